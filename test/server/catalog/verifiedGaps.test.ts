@@ -71,6 +71,16 @@ describe('a backup in which only a later check finds a skipped block', () => {
     assert.deepEqual(await listConditions(), ['good', 'incomplete']);
   });
 
+  it('stays incomplete in a copy', async () => {
+    await run(3, 'verify', newer);
+    await run(0, 'copy', newer, folder('offsite'));
+    const catalog = await new CatalogReader().read([folder('offsite')], 'prod');
+    assert.deepEqual(
+      catalog.histories.get('S')?.points.map(({ isComplete }) => isComplete),
+      [false],
+    );
+  });
+
   it('stays incomplete after the set is renamed', async () => {
     await run(3, 'verify', join(newer, 'data', 'S'));
     renameSync(newer, folder('backups', 'prod', 'before-migration'));

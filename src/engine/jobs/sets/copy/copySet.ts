@@ -10,7 +10,6 @@ import type { Manifest } from '../../../backupSet/manifest/manifest';
 import { readManifest } from '../../../backupSet/manifest/manifestFile';
 import { withReadLock } from '../../../backupSet/manifest/readLocks';
 import { assertNotDeleted } from '../../../backupSet/remote/remoteSetState';
-import { copyHistory } from '../../../catalog/historyLog';
 import { VerificationLog } from '../../../catalog/verificationLog';
 import { withFileErrors } from '../../../disk/fileError';
 import { ifExists } from '../../../disk/readJson';
@@ -28,6 +27,7 @@ import { RunMeter } from '../../run/runMeter';
 import { removeLeftovers } from '../removeLeftovers';
 import { assertIntactCopy } from './assertIntactCopy';
 import { claimPrefix } from './claimPrefix';
+import { copyCatalogRecords } from './copyCatalogRecords';
 import { copyIntoBucket } from './copyIntoBucket';
 import { copyIntoFolder } from './copyIntoFolder';
 import { findMissingAncestors } from './findMissingAncestors';
@@ -73,7 +73,7 @@ async function copyWithAncestors(request: CopySetRequest, emit: Emit, signal: Ab
     ancestors.push((await copy(ancestorRequest, await readManifest(ancestor), emit, signal)).directory);
   }
   const result = await copy(request, manifest, emit, signal);
-  await copyHistory(dirname(source), dirname(result.directory), manifest.context);
+  await copyCatalogRecords(source, result.directory, manifest);
   const [removed] = await findMissing();
   if (removed === undefined) return { ...result, ...(ancestors.length > 0 && { ancestors }) };
   const text = `${result.directory} cannot be restored, because the copy of ${removed} was removed during the copy. Copy again.`;

@@ -1,4 +1,3 @@
-import { dirname } from 'node:path';
 import { formatSetFolderName, isSetFolderName } from '../../../backupSet/layout/layout';
 import { listOptionalFolder } from '../../../backupSet/layout/listFolder';
 import { contextFolderName } from '../../../backupSet/layout/names';
@@ -8,7 +7,6 @@ import { withReadLock } from '../../../backupSet/manifest/readLocks';
 import { createRemoteSet } from '../../../backupSet/write/writeRemoteSet';
 import { createSet } from '../../../backupSet/write/writeSet';
 import { ignoreUnreadable } from '../../../catalog/catalogFolder';
-import { copyHistory } from '../../../catalog/historyLog';
 import { BackupError } from '../../../errors';
 import type { RunEvent, RunProgress } from '../../../progress';
 import type { CopyBackupResult } from '../../../results/runResults';
@@ -17,6 +15,7 @@ import { withWorkers, type WorkerPool } from '../../../transfer/threads/workerPo
 import { forwardRunEvents, type InterimRunEvent } from '../../run/forwardRunEvents';
 import { runEvents } from '../../run/runEvents';
 import { verifyBackup } from '../../verify/verify';
+import { copyCatalogRecords } from './copyCatalogRecords';
 import { readCopySource, type CopySetRequest } from './copySet';
 import { alreadyExistsError } from './setCopy';
 import { writeStandaloneSet } from './writeStandaloneSet';
@@ -41,8 +40,9 @@ async function copy(request: CopySetRequest, emit: Emit, signal: AbortSignal): P
   const { source, target, workerFile, acceptsExistingCopy = false } = request;
   const startTime = performance.now();
   const finish = async (directory: string) => {
-    const { files, context } = await readManifest(directory);
-    await copyHistory(dirname(source), dirname(directory), context);
+    const written = await readManifest(directory);
+    await copyCatalogRecords(source, directory, written);
+    const { files } = written;
     const bytes = files.reduce((sum, { size }) => sum + size, 0);
     return { directory, files: files.length, bytes, seconds: (performance.now() - startTime) / 1000 };
   };
