@@ -5,7 +5,7 @@ import { BackupError } from '../errors';
 import type { VerifiedBackup } from '../results/recoveryResults';
 import { countOf } from '../util/countOf';
 import { groupBy } from '../util/groupBy';
-import { joinNames } from '../util/joinNames';
+import { joinFirstNames, joinNames } from '../util/joinNames';
 import { isStreamSelected, selectStreams, type StreamSelection } from '../util/streamSelection';
 import type { Catalog } from './catalog';
 import { isDeleted, selectReset, type Reset, type StreamHistory } from './judgement/streamHistory';
@@ -84,7 +84,7 @@ export function selectDefaultRestorePoints(
     }
   }
   const unselected = known.filter((stream) => !isStreamSelected(stream, request));
-  if (unselected.length > 0) result.notes.push(`These streams are not selected: ${joinNames(unselected)}.`);
+  if (unselected.length > 0) result.notes.push(`These streams are not selected: ${joinFirstNames(unselected, 20)}.`);
   return { ...result, gaps: describeIgnoredSets(location, request, result.points) };
 }
 

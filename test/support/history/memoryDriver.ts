@@ -14,6 +14,7 @@ import {
 } from '../../../src/engine/catalog/selectDefaultRestorePoints';
 import { decodeSample, encodeSample } from '../../../src/engine/catalog/streamSample';
 import { exitCodes } from '../../../src/engine/jobs/report/report';
+import { listForgottenDeletions } from '../../../src/engine/jobs/sets/cleanUpAfterPrune';
 import { assessLocation } from '../../../src/engine/jobs/status/readStatus';
 import { reportStatus } from '../../../src/engine/jobs/status/reportStatus';
 import type { JsonObject, SequenceRange } from '../../../src/engine/model';
@@ -210,6 +211,8 @@ export class MemoryDriver implements HistoryDriver {
     const { decisions } = await applyRetention(catalog, rule);
     const kept = [...decisions].flatMap(([set, { isKept }]) => (isKept ? set : []));
     this.locations[name].sets = [...new Set([...kept, ...catalog.chains.findNeededSets(kept).keys()])];
+    if (catalog.listDeletedStreams().length === 0) return;
+    this.locations[name].log.findings.push(...listForgottenDeletions(catalog, await this.readCatalog(name)));
   }
 
   async acceptReset(stream: string): Promise<boolean> {

@@ -56,7 +56,8 @@ export async function judgeRun(catalog: Catalog, evidence: RunEvidence): Promise
 
   const isRevealed = ({ stream, seenAt }: Finding) => seenAt === (sightings.get(stream)?.time ?? started);
   const isDeclared = ({ stream }: Finding) => isStreamSelected(stream, { streams: expectResets });
-  const found = ledgers.flatMap((ledger) => ledger.listFindings()).filter(isRevealed);
+  const findings = ledgers.flatMap((ledger) => ledger.listFindings(started));
+  const found = findings.filter(isRevealed);
   const resets = found.filter(({ kind }) => kind === 'reset' || kind === 'lost');
   // A wipe also resets the declared streams, so the declaration does not apply if anything else was lost.
   const isRoutine = resets.every((finding) => finding.kind === 'reset' && isDeclared(finding));
@@ -68,7 +69,7 @@ export async function judgeRun(catalog: Catalog, evidence: RunEvidence): Promise
   const verdict: SetVerdict = {
     deployment,
     since,
-    findings: ledgers.flatMap((ledger) => ledger.listFindings()).filter(isReported),
+    findings: findings.filter(isReported),
     acceptances: ledgers.flatMap((ledger) => ledger.summarizeClosedResets(since) ?? []),
     ...(expectResets.length > 0 && { expectResets: [...expectResets] }),
   };
@@ -132,20 +133,21 @@ class Ledger {
       .reduce((latest, time) => Math.max(latest, time), -Infinity);
   }
 
-  listFindings(): Finding[] {
+  /** @param started Start of the run that is being judged. */
+  listFindings(started: number): Finding[] {
     const { stream, lastSeen, missingSince, partialLosses } = this.replay;
     const { histories, input } = this.catalog;
     const resets = this.resets
       .filter(({ finding, isOpen, delimitsPoints }) => isOpen || delimitsPoints || finding.seenAt > this.closedUntil)
       .map(({ finding }) => finding);
     const findings = [...resets, ...partialLosses.filter(({ seenAt }) => input.now - seenAt < partialLossPeriodMs)];
-    // Record the time of a deletion, because the set that first missed the stream will be pruned.
-    if (missingSince !== undefined && histories.has(stream) && !resets.some(({ seenAt }) => seenAt === missingSince))
+    // Later sets do not repeat a deletion, because an account can have thousands. See `listForgottenDeletions`.
+    if (missingSince === started && histories.has(stream) && !resets.some(({ seenAt }) => seenAt === started))
       findings.push({
         stream,
         kind: 'deleted',
         lastSeen: Math.max(0, lastSeen),
-        seenAt: missingSince,
+        seenAt: started,
         reason: missingReason,
       });
     return findings;

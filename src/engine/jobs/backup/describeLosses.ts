@@ -1,7 +1,7 @@
 import type { StreamInfo } from '../../model';
 import type { BackupResult, FoundReset } from '../../results/runResults';
 import { countOf } from '../../util/countOf';
-import { joinNames } from '../../util/joinNames';
+import { joinFirstNames } from '../../util/joinNames';
 import { isStreamSelected } from '../../util/streamSelection';
 
 const maxListedStreams = 5;
@@ -24,8 +24,7 @@ export function describeLosses({
   if (partialLosses.length > maxListedStreams)
     warnings.push(`In total, ${countOf(partialLosses.length, 'stream')} lost some of their messages.`);
   if (missing.length > 0) {
-    const more = missing.length > maxListedStreams ? [`${missing.length - maxListedStreams} more`] : [];
-    const names = joinNames([...missing.slice(0, maxListedStreams), ...more]);
+    const names = joinFirstNames(missing, maxListedStreams);
     warnings.push(`These streams no longer exist, and their last backups are kept: ${names}.`);
   }
   if (isNoLongerEncrypted)

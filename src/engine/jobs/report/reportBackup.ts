@@ -2,7 +2,7 @@ import type { BackupResult, StreamBackupResult } from '../../results/runResults'
 import { countOf } from '../../util/countOf';
 import { formatBytes } from '../../util/formatBytes';
 import { groupBy } from '../../util/groupBy';
-import { joinNames } from '../../util/joinNames';
+import { joinFirstNames, joinNames } from '../../util/joinNames';
 import { describeComparison } from '../backup/describeComparison';
 import { describeLosses } from '../backup/describeLosses';
 import { describeRolledBackConsumers } from '../run/describeRolledBackConsumers';
@@ -15,9 +15,10 @@ const missingStreamAdvice = 'the stream does not exist. Check its name and the c
  * complete.
  */
 export function reportBackup(result: BackupResult): RunReport {
-  const { directory, streams, mayLackStreams, seconds } = result;
+  const { directory, streams, mayLackStreams, expectedResets, seconds } = result;
   const details = [
     ...describeLosses(result),
+    ...(expectedResets === undefined ? [] : [`Accepted the expected reset of ${joinFirstNames(expectedResets, 5)}.`]),
     ...streams.flatMap(describeStreamProblems),
     ...describeFullBackups(streams),
     ...(mayLackStreams === undefined ? [] : [mayLackStreams]),

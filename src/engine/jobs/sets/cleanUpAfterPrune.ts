@@ -4,15 +4,17 @@ import type { Catalog } from '../../catalog/catalog';
 import { setExists } from '../../catalog/catalogFolder';
 import type { CatalogReader } from '../../catalog/catalogReader';
 import { removeDrillFailures } from '../../catalog/drillLog';
-import { trimHistory } from '../../catalog/historyLog';
+import { appendToHistory, trimHistory } from '../../catalog/historyLog';
+import type { Finding } from '../../catalog/judgement/records';
+import { missingReason } from '../../catalog/judgement/streamReplay';
 import { isRemote } from '../../storage/address';
 import { inParallel } from '../../util/inParallel';
 
 const maxConcurrentRequests = 16;
 
 /**
- * Updates the catalog's files after a prune. Removing the backups between two restore points without a verdict can make a stream appear
- * to have been reset, so such apparent resets are recorded as accepted. Never throws.
+ * Updates the catalog's files after a prune. Removing the backups between two restore points without a verdict can make
+ * a stream appear to have been reset, so such apparent resets are recorded as accepted. Never throws.
  */
 export async function cleanUpAfterPrune(
   catalog: Catalog,
@@ -30,10 +32,24 @@ export async function cleanUpAfterPrune(
     resets.filter(({ lost }) => !lost.some((point) => openLostPoints.has(point))),
   );
   await recordAcceptances(context, apparentResets).catch(() => undefined);
+  const findings = listForgottenDeletions(catalog, after);
+  for (const folder of folders) await appendToHistory(folder, context, { findings }).catch(() => undefined);
   const failedSets = new Set([...catalog.input.drillFailures.keys()].map(({ set }) => set));
   await removeDrillFailures([...failedSets], after.input.sets);
   const oldest = after.input.sets.reduce((time, { started }) => Math.min(time, started), Infinity);
   for (const folder of folders) await Promise.all([trimHistory(folder, context, oldest), verifications.trim(folder)]);
+}
+
+/**
+ * Returns the deletions that only removed sets had shown. Without a record, each prune would make such a deletion seem
+ * more recent, and `keepDeletedDays` would never pass.
+ */
+export function listForgottenDeletions(before: Catalog, after: Catalog): Finding[] {
+  return [...after.histories].flatMap(([stream, { missingSince, points }]): Finding[] => {
+    const seenAt = before.histories.get(stream)?.missingSince;
+    if (seenAt === undefined || seenAt === missingSince) return [];
+    return [{ stream, kind: 'deleted', lastSeen: points.at(-1)?.time ?? 0, seenAt, reason: missingReason }];
+  });
 }
 
 /** Returns the remote sets that another process, such as a concurrent prune, has removed. */

@@ -86,6 +86,18 @@ describe('pruneSets', () => {
     assert.equal((await readRestorePoints(temp())).get('A')?.directory, first);
   });
 
+  it('releases a deleted stream after keepDeletedDays, although the set that first missed it was removed', async () => {
+    const dateOf = (day: number) => Date.UTC(2026, 10, day);
+    const last = await writeSet(temp(), dateOf(1), { A: fullStream, GONE: fullStream });
+    const released = [];
+    for (let day = 2; day <= 6; day += 1) {
+      await writeSet(temp(), dateOf(day), { A: fullStream });
+      const sets = await runPrune(temp(), { keepLast: 1, keepDeletedDays: 3 }, { now: dateOf(day) });
+      for (const { directory, lastBackupOf } of sets) if (lastBackupOf) released.push([day, directory, lastBackupOf]);
+    }
+    assert.deepEqual(released, [[5, last, ['GONE']]]);
+  });
+
   it('removes the sets from before a reset only after the reset is accepted, and the acceptance once a later set repeats it', async () => {
     const [first = ''] = await writeDailySets(fullStream, { first: 0, last: 0, messages: 0 });
     assert.deepEqual(deletedSetDirectories(await runPrune(temp(), { keepLast: 1 })), []);
