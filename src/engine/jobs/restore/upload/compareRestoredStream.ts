@@ -168,9 +168,10 @@ function compareStatistics(
   actual: StreamFigures,
   fields: readonly (keyof StreamFigures)[],
 ): Difference[] {
-  // A stream that never had a message can report a first sequence of 0 or 1 (2.15.2 restores it with 1).
-  const isUnused = expected.lastSeq === '0' && actual.lastSeq === '0';
-  const compared = isUnused ? fields.filter((field) => field !== 'firstSeq') : fields;
+  // The first sequence of an empty stream refers to no message, and the next message overwrites it. 2.15.2 restores an
+  // unused stream with 1, and 2.9.10 can report 0 for the drained stream of a later server.
+  const areEmpty = expected.messages === 0 && actual.messages === 0;
+  const compared = areEmpty ? fields.filter((field) => field !== 'firstSeq') : fields;
   return compared.flatMap((field) => diffValues(field, expected[field], actual[field]));
 }
 
