@@ -16,8 +16,8 @@ export interface CommandSpec {
 
 const selection = ['stream', 'exclude'] as const;
 const approval = ['dry-run', 'yes'] as const;
-const recipients = ['recipient', 'recipients-file'] as const;
-const placement = ['replicas', 'cluster', 'tag', 'config'] as const;
+export const recipients = ['recipient', 'recipients-file'] as const;
+export const placement = ['replicas', 'cluster', 'tag', 'config'] as const;
 
 export const commandTable = {
   backup: {

@@ -48,6 +48,7 @@ export { applyLiveState, findOpenResets, latestBackupOf } from './catalog/liveSt
 export type { RetentionRule } from './catalog/retentionSlots';
 export {
   AmbiguousRestoreError,
+  listLossAlternatives,
   selectDefaultRestorePoints,
   type RestoreAlternative,
 } from './catalog/selectDefaultRestorePoints';

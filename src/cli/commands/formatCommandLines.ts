@@ -1,11 +1,27 @@
 import { basename } from 'node:path';
 import type { RecoveryReport, RestoreAlternative, RunbookCommand } from '../../engine';
 import { groupBy } from '../../engine/helpers';
-import { storageFlags } from '../flags';
+import { placement, recipients } from '../commandTable';
+import { connectionFlags, storageFlags } from '../flags';
 import type { Invocation } from '../readArguments';
+import { findContextName } from '../resolveConnection';
 
 /** Maximum number of command lines for one step. The next assessment shows more. */
 const maxLines = 5;
+
+/** The options that a suggested restore keeps, because it would otherwise write something else or fail. */
+const repeatedRestoreFlags = [
+  'rename-to',
+  'until',
+  'subject',
+  'keep-outputs',
+  ...placement,
+  'safety-directory',
+  'identity',
+  ...recipients,
+  'allow-programs',
+  'dry-run',
+] as const;
 
 interface Assessment {
   invocation: Invocation;
@@ -46,34 +62,48 @@ export function formatCommandLines(
   }
 }
 
-/** Returns a sentence and a command line for another way to restore from the location of an invocation. */
-export function describeAlternative(invocation: Invocation, alternative: RestoreAlternative): string[] {
-  const goal =
-    'source' in alternative
-      ? `stream ${alternative.stream} from ${basename(alternative.source)} instead`
-      : 'before' in alternative
-        ? 'the state from before the latest loss'
-        : 'only the other streams';
-  return [`To restore ${goal}, run:`, `  ${formatRestoreCommand(invocation, alternative)}`];
+/** Returns a sentence and a command line for each other way to restore from the location of an invocation. */
+export async function describeAlternatives(
+  invocation: Invocation,
+  alternatives: readonly RestoreAlternative[],
+): Promise<string[]> {
+  if (alternatives.length === 0) return [];
+  const { command, flags } = invocation;
+  // `status --name` uses no context, so the selected one may belong to another server.
+  const isUnrelated = command === 'status' && flags.name !== undefined;
+  const context = isUnrelated ? flags.context : await findContextName(invocation);
+  const hasConnectionFlags = Object.keys(flags).some((name) => Object.hasOwn(connectionFlags, name));
+  const options = repeatedRestoreFlags.flatMap((name) => formatFlag(name, flags[name]));
+  return alternatives.flatMap((alternative) => {
+    const words = ['restore', ...formatSelection(invocation, alternative), ...options];
+    const line = formatToolCommand(words, invocation, context);
+    const connection = context !== undefined && hasConnectionFlags ? ` ${formatConnection(undefined)}` : '';
+    return [`To ${describeGoal(alternative)}, run:`, `  ${line}${connection}`];
+  });
 }
 
-function formatRestoreCommand(invocation: Invocation, alternative: RestoreAlternative): string {
-  const { flags, streams = [], exclude = [] } = invocation;
-  const context = flags.server === undefined ? flags.context : undefined;
-  if ('source' in alternative) {
-    const { source, stream } = alternative;
-    return formatToolCommand(['restore', source, '--stream', stream, '--existing', 'replace'], invocation, context);
-  }
-  const excluded = 'exclude' in alternative ? [...exclude, ...alternative.exclude] : exclude;
-  const words = [
-    'restore',
-    ...('before' in alternative ? ['--before', alternative.before] : []),
-    ...streams.flatMap((each) => ['--stream', each]),
-    ...excluded.flatMap((each) => ['--exclude', each]),
-    '--existing',
-    flags.existing ?? 'replace-empty',
-  ];
-  return formatToolCommand(words, invocation, context);
+function describeGoal(alternative: RestoreAlternative): string {
+  if ('source' in alternative)
+    return `restore stream ${alternative.stream} from ${basename(alternative.source)} instead`;
+  if ('exclude' in alternative) return 'restore only the other streams';
+  return alternative.replace === undefined
+    ? 'restore the state from before the latest loss'
+    : 'also replace the streams that have held messages since that loss';
+}
+
+function formatSelection({ flags, streams = [], exclude = [] }: Invocation, alternative: RestoreAlternative): string[] {
+  if ('source' in alternative) return [alternative.source, '--stream', alternative.stream, '--existing', 'replace'];
+  const selection = [...formatFlag('stream', streams), ...formatFlag('exclude', exclude)];
+  const existing = ['--existing', flags.existing ?? 'replace-empty'];
+  if ('exclude' in alternative) return [...selection, ...formatFlag('exclude', alternative.exclude), ...existing];
+  const { before, replace } = alternative;
+  return replace === undefined
+    ? ['--before', before, ...selection, ...existing]
+    : ['--before', before, ...formatFlag('stream', replace), '--existing', 'replace'];
+}
+
+function formatFlag(name: string, value: string | boolean | readonly string[] | undefined): string[] {
+  return [value ?? []].flat().flatMap((each) => (typeof each === 'string' ? [`--${name}`, each] : [`--${name}`]));
 }
 
 function formatToolCommand(words: readonly string[], invocation: Invocation, context: string | undefined): string {
@@ -92,7 +122,7 @@ function formatConnection(context: string | undefined): string {
 function formatStorageFlags({ flags }: Invocation): string[] {
   return Object.entries(flags)
     .filter(([name]) => Object.hasOwn(storageFlags, name))
-    .flatMap(([name, value]) => (typeof value === 'string' ? [`--${name}`, value] : [`--${name}`]));
+    .flatMap(([name, value]) => formatFlag(name, value));
 }
 
 /** Quotes a word for a POSIX shell, because names come from servers. */

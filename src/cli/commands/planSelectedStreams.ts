@@ -20,7 +20,7 @@ import { createEventLogger } from '../output';
 import type { Invocation } from '../readArguments';
 import { describeBackupNames, resolveBackupName } from '../resolveConnection';
 import { usageError } from '../usageError';
-import { describeAlternative } from './formatCommandLines';
+import { describeAlternatives } from './formatCommandLines';
 import type { AnnotatedPlan, TargetRequest } from './runRestorePlan';
 
 /**
@@ -65,7 +65,7 @@ export async function planSelectedStreams(
     createEventLogger(invocation),
   );
   const rejected = [...unavailable].map(([stream, error]) => createRejectedStream(stream, error));
-  const commands = alternatives.flatMap((alternative) => describeAlternative(invocation, alternative));
+  const commands = await describeAlternatives(invocation, alternatives);
   return {
     plan: { ...plan, streams: [...plan.streams, ...rejected] },
     notes: [...notes, ...(omissions.length === 0 ? commands : [])],

@@ -13,7 +13,7 @@ import type { Invocation } from '../readArguments';
 import { readOverrides } from '../readOverrides';
 import { resolveWritableSettings, unnamedServer } from '../resolveConnection';
 import { usageError } from '../usageError';
-import { describeAlternative } from './formatCommandLines';
+import { describeAlternatives } from './formatCommandLines';
 import { planSelectedStreams } from './planSelectedStreams';
 import { runResolve } from './resolve';
 import { restoreFromMirror } from './restoreFromMirror';
@@ -44,7 +44,7 @@ export async function runRestore(invocation: Invocation, signal: AbortSignal): P
     return await runRestorePlan(invocation, request, await planSelectedStreams(invocation, request, signal), signal);
   } catch (error) {
     if (!(error instanceof AmbiguousRestoreError)) throw error;
-    const nextSteps = error.alternatives.flatMap((alternative) => describeAlternative(invocation, alternative));
+    const nextSteps = await describeAlternatives(invocation, error.alternatives);
     return { ...reportError(error), error: toPlainError(error), nextSteps };
   }
 }

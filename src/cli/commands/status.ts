@@ -1,9 +1,9 @@
-import { checkStatus } from '../../engine';
+import { checkStatus, listLossAlternatives } from '../../engine';
 import { printLog, type Outcome } from '../output';
 import { resolveLocalPath, type Invocation } from '../readArguments';
 import { describeBackupNames, resolveBackupName } from '../resolveConnection';
 import { readDuration } from '../usageError';
-import { describeAlternative } from './formatCommandLines';
+import { describeAlternatives } from './formatCommandLines';
 
 export async function runStatus(invocation: Invocation, signal: AbortSignal): Promise<Outcome> {
   const { directory: location, streams, exclude, flags } = invocation;
@@ -18,9 +18,8 @@ export async function runStatus(invocation: Invocation, signal: AbortSignal): Pr
   for (const text of 'result' in outcome ? outcome.result.warnings : []) printLog(invocation, 'warning', text);
   const isEmpty = 'result' in outcome && outcome.result.streams.length === 0;
   const names = isEmpty ? (await describeBackupNames(location)).trim() : '';
-  const before = 'result' in outcome ? outcome.result.lossTime : undefined;
-  const details = [...outcome.details];
-  if (before !== undefined) details.push(...describeAlternative(invocation, { before }));
+  const alternatives = 'result' in outcome ? listLossAlternatives(outcome.result) : [];
+  const details = [...outcome.details, ...(await describeAlternatives(invocation, alternatives))];
   if (names !== '') details.push(names);
   return { ...outcome, details };
 }

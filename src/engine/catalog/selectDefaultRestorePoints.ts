@@ -13,8 +13,18 @@ import { selectLatestPoint } from './judgement/streamReplay';
 import type { ContextBackups } from './readLocation';
 import { isDataRestorePoint, toVerifiedBackup, type DataRestorePoint } from './restorePoint';
 
-/** Another way to restore, which the caller can show as a command. `before` is a time (RFC 3339, UTC). */
-export type RestoreAlternative = { stream: string; source: string } | { before: string } | { exclude: string[] };
+/**
+ * Another way to restore, which the caller can show as a command. `before` is a time (RFC 3339, UTC), and `replace`
+ * limits the restore to streams that must be replaced although they have held messages.
+ */
+export type RestoreAlternative =
+  { stream: string; source: string } | { before: string; replace?: string[] } | { exclude: string[] };
+
+/** The latest loss among the open resets. It has no fields if no reset is open. */
+interface LatestLoss {
+  lossTime?: string;
+  usedSinceLoss?: string[];
+}
 
 export interface DefaultRestoreRequest extends StreamSelection {
   /** Time before which the restore points must have been taken, in milliseconds since 1970. Default: any time. */
@@ -88,6 +98,24 @@ export function selectDefaultRestorePoints(
   return { ...result, gaps: describeIgnoredSets(location, request, result.points) };
 }
 
+/** Returns the time of the latest loss of these streams, and those of its streams that are in use again. */
+export function findLatestLoss(catalog: Catalog, streams: readonly string[]): LatestLoss {
+  const time = catalog.findLatestLossTime(streams);
+  if (time === undefined) return {};
+  const usedSinceLoss = streams.filter((stream) => {
+    const { resets = [], missingSince, baseline, latest } = catalog.histories.get(stream) ?? {};
+    const isUsed = missingSince === undefined && ((baseline ?? latest?.sample)?.serverLastSeq ?? '0') !== '0';
+    return isUsed && resets.some(({ seenAt, before }) => seenAt >= time && (before?.sample.messages ?? 0) > 0);
+  });
+  return { lossTime: new Date(time).toISOString(), ...(usedSinceLoss.length > 0 && { usedSinceLoss }) };
+}
+
+/** Returns the restores that together undo a loss. The first one deletes no message. */
+export function listLossAlternatives({ lossTime: before, usedSinceLoss: replace }: LatestLoss): RestoreAlternative[] {
+  if (before === undefined) return [];
+  return replace === undefined ? [{ before }] : [{ before }, { before, replace }];
+}
+
 function selectPoint(catalog: Catalog, history: StreamHistory, before = Infinity): DataRestorePoint | undefined {
   if (before === Infinity) return selectReset(history)?.before ?? history.latest;
   const earlier = listRegularPoints(history).filter((point) => point.time < before && catalog.isGood(point));
@@ -122,7 +150,7 @@ function assertUnambiguous(catalog: Catalog, streams: readonly string[]): void {
   if (choices.size === 0) return;
   const advice = 'Specify the backup to restore as the source, exclude the stream, or accept the reset.';
   throw new AmbiguousRestoreError([...choices.values(), advice].join(' '), [
-    { before: new Date(catalog.findLatestLossTime(streams) ?? 0).toISOString() },
+    ...listLossAlternatives(findLatestLoss(catalog, streams)),
     ...(choices.size < streams.length ? [{ exclude: [...choices.keys()] }] : []),
   ]);
 }

@@ -62,6 +62,8 @@ export interface BackupStatus {
   lastPassedDrill?: DrillRecord;
   /** Time before which the backups predate the latest loss (RFC 3339, UTC). Present if a reset is open. */
   lossTime?: string;
+  /** The streams of that loss that have held messages since, so that `replace-empty` does not replace them. */
+  usedSinceLoss?: string[];
   /** The sets that prune keeps regardless of its rule, oldest first. Absent if there are none. */
   heldSets?: HeldSet[];
   /** Facts that do not affect the exit code. */

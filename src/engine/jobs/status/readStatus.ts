@@ -19,6 +19,7 @@ import {
   type StreamSelection,
 } from '../../util/streamSelection';
 import { readLastFailedRun, type FailedRun } from '../schedule/failedRuns';
+import { findLatestLoss } from '../../catalog/selectDefaultRestorePoints';
 import { assessStream } from './assessStream';
 import type { BackupStatus, StreamStatus } from './backupStatus';
 import { findLostBackups } from './findLostBackups';
@@ -81,12 +82,11 @@ export async function assessLocation(
     notes.push(`${directory} is ignored because its date is in the future. Check the clocks.`);
   notes.push(...describeUndecryptedBackups(catalog, streams));
   notes.push(...names.flatMap((name) => describePartialLosses(catalog, name)));
-  const lossTime = catalog.findLatestLossTime(names);
   const warnings = describeUnmatchedPatterns(request, names);
   const [lastDrill, lastPassedDrill] = [drills.at(-1), drills.findLast(({ exitCode }) => exitCode === 0)];
   return {
     ...{ context, directory: contextFolder, streams, failedRuns, unreadableSets, jobs, notes, warnings },
-    ...(lossTime !== undefined && { lossTime: new Date(lossTime).toISOString() }),
+    ...findLatestLoss(catalog, names),
     ...(lastDrill && { lastDrill }),
     ...(lastPassedDrill && { lastPassedDrill }),
   };
