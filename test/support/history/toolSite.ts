@@ -1,0 +1,181 @@
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import {
+  cpSync,
+  existsSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { basename, join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import type { StreamConfig } from 'nats';
+import type { BackupResult } from '../../../src/engine';
+import { toolFile } from '../engine/useTool';
+import { startNatsServer, type NatsServer } from '../servers/natsServer';
+import { natsServerVersions } from '../servers/tools';
+import { deleteStream, withClient } from '../streams/sampleStreams';
+import { writeContextFiles } from '../vscode/contextFiles';
+
+/** With this body, a block file of 8 MiB holds about 8,100 messages. */
+const body = Buffer.alloc(1000, 'x');
+
+/** Size of a record in a block file, apart from its subject and body. */
+const recordOverheadBytes = 30;
+
+/** The default backup location of the tool. */
+export const mainLocation = 'jetstream-backups';
+
+/** A production server, and a folder in which the command-line tool runs with that server as its context `prod`. */
+export class ToolSite {
+  readonly folder = realpathSync(mkdtempSync(join(tmpdir(), 'jetstream-backup-')));
+  private readonly servers: NatsServer[];
+
+  private constructor(
+    public server: NatsServer,
+    private readonly config: string,
+  ) {
+    this.servers = [server];
+    writeContextFiles(this.folder, { prod: { url: server.url } });
+  }
+
+  /** @param config Text for the configuration file of every server. */
+  static async start(version = natsServerVersions.at(-1) ?? '', config = ''): Promise<ToolSite> {
+    return new ToolSite(await startNatsServer({ version, config }), config);
+  }
+
+  async stop(): Promise<void> {
+    for (const server of this.servers.toReversed()) await server.stop();
+    rmSync(this.folder, { recursive: true, force: true });
+  }
+
+  /** Starts an empty server at another address. */
+  async startScratchServer(): Promise<NatsServer> {
+    return this.own(await startNatsServer({ version: this.server.version, config: this.config }));
+  }
+
+  /** Kills the server, and starts one with an empty disk at its address. */
+  async wipe(): Promise<void> {
+    const { version, port } = this.server;
+    await this.server.stop();
+    this.server = this.own(await startNatsServer({ version, port, config: this.config }));
+  }
+
+  async restart(whileStopped?: () => void): Promise<void> {
+    await this.server.end();
+    whileStopped?.();
+    this.server = this.own(await this.server.restart());
+  }
+
+  /** Restarts the server with one flipped bit in the length of a record. The record must be in the stream's first block. */
+  async damageRecord(stream: string, sequence: number): Promise<void> {
+    await this.restart(() => {
+      const path = join(this.server.storeDirectory, 'jetstream', '$G', 'streams', stream, 'msgs', '1.blk');
+      const block = readFileSync(path);
+      const offset = (sequence - 1) * (recordOverheadBytes + stream.length + body.length) + 3;
+      block.writeUInt8(block.readUInt8(offset) ^ 0x40, offset);
+      writeFileSync(path, block);
+    });
+    // The server checks only the last block at startup, and truncates another one when a client reads from it.
+    await withClient(this.server.url, (_, jsm) => jsm.streams.getMessage(stream, { seq: sequence }).catch(() => null));
+  }
+
+  /** Creates a stream that listens on its own name. */
+  async create(name: string, count = 0, config: Partial<StreamConfig> = {}): Promise<void> {
+    await withClient(this.server.url, (_, jsm) => jsm.streams.add({ name, ...config }));
+    await this.publish(name, count);
+  }
+
+  async publish(stream: string, count: number): Promise<void> {
+    await withClient(this.server.url, async (connection) => {
+      const client = connection.jetstream({ timeout: 60_000 });
+      for (let left = count; left > 0; left -= 1000)
+        await Promise.all(Array.from({ length: Math.min(left, 1000) }, () => client.publish(stream, body)));
+    });
+  }
+
+  /** Purges a stream as another client would, up to but not including the sequence `until`. */
+  async purge(stream: string, until?: number): Promise<void> {
+    await withClient(this.server.url, (_, jsm) =>
+      jsm.streams.purge(stream, until === undefined ? undefined : { seq: until }),
+    );
+  }
+
+  async delete(stream: string): Promise<void> {
+    await deleteStream(this.server.url, stream);
+  }
+
+  /** Returns the number of messages in each stream of a server. */
+  async countMessages({ url } = this.server): Promise<Record<string, number>> {
+    const streams = await withClient(url, (_, jsm) => jsm.streams.list().next());
+    return Object.fromEntries(streams.map(({ config, state }) => [config.name, state.messages]));
+  }
+
+  startTool(...args: string[]) {
+    const env = { XDG_CONFIG_HOME: this.folder, HOME: this.folder, NATS_CONTEXT: 'prod' };
+    const child = spawn(process.execPath, [toolFile, ...args], { cwd: this.folder, env });
+    const streams = Promise.all([text(child.stdout), text(child.stderr), once(child, 'close')]);
+    return { child, ended: streams.then(([out, log]) => ({ exitCode: child.exitCode ?? -1, out, output: out + log })) };
+  }
+
+  /** Runs the tool, checks its exit code, and returns everything that it printed. */
+  async run(expectedCode: number, ...args: string[]): Promise<string> {
+    const { exitCode, output } = await this.startTool(...args).ended;
+    assert.equal(exitCode, expectedCode, `${args.join(' ')} exited with ${exitCode}:\n${output}`);
+    return output;
+  }
+
+  async runForResult<Result>(expectedCode: number, ...args: string[]): Promise<Result> {
+    const { exitCode, out, output } = await this.startTool(...args, '--json').ended;
+    assert.equal(exitCode, expectedCode, `${args.join(' ')} exited with ${exitCode}:\n${output}`);
+    return (JSON.parse(out) as { result: Result }).result;
+  }
+
+  /** Runs the first command line in `output` that contains `part`, and approves its plan. */
+  async runPrinted(expectedCode: number, output: string, part: string, ...args: string[]): Promise<string> {
+    return await this.run(expectedCode, ...findPrintedCommand(output, part), '--yes', ...args);
+  }
+
+  /** Returns the folder of the new set. */
+  async backUp(...args: string[]): Promise<string> {
+    return (
+      (await this.runForResult<BackupResult>(0, 'backup', ...args)).directory ?? assert.fail('No set was written.')
+    );
+  }
+
+  /** Returns the folders of a location's sets, oldest first. */
+  listSets(location = mainLocation): string[] {
+    const folder = join(this.folder, location, 'prod');
+    const names = existsSync(folder) ? readdirSync(folder).filter((name) => /^\d{4}-[\dTZ-]+$/.test(name)) : [];
+    return names.sort().map((name) => join(folder, name));
+  }
+
+  /** Copies only the folder of a set, as `cp -a` does. */
+  copyFolder(set: string, location: string): void {
+    cpSync(set, join(this.folder, location, 'prod', basename(set)), { recursive: true, preserveTimestamps: true });
+  }
+
+  private own(server: NatsServer): NatsServer {
+    this.servers.push(server);
+    return server;
+  }
+}
+
+/** Gives each test a site of its own. Call this inside a `describe`. */
+export function useToolSite(assign: (site: ToolSite) => void, version?: string): void {
+  let site: ToolSite | undefined;
+  beforeEach(async () => assign((site = await ToolSite.start(version))));
+  afterEach(() => site?.stop());
+}
+
+/** Returns the arguments of the first command line in the tool's output that contains `part`. */
+function findPrintedCommand(output: string, part: string): string[] {
+  const lines = [...output.matchAll(/^ +jetstream-backup (.*)$/gm)].map(([, line = '']) => line);
+  const line = lines.find((each) => each.includes(part)) ?? assert.fail(`No command with ${part} in:\n${output}`);
+  return [...line.matchAll(/'([^']*)'|\S+/g)].map(([word, quoted]) => quoted ?? word);
+}
