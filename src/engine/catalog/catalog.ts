@@ -1,7 +1,8 @@
 import type { StreamReset, VerifiedBackup } from '../results/recoveryResults';
 import { mapYielding } from '../util/eventLoopYielder';
 import { Chains } from './chains';
-import { mergeHistoryLogs, type HistoryLog } from './historyLog';
+import { mergeHistoryLogs } from './historyLog';
+import type { HistoryLog } from './judgement/records';
 import {
   isDataRestorePoint,
   messageRangeOf,

@@ -3,23 +3,7 @@ import { storageOf } from '../storage/storageOf';
 import { inParallel } from '../util/inParallel';
 import { stringifyJson } from '../util/json/losslessJson';
 import { catalogPath, folderExists, listCatalogFolder, readCatalogFile, writeCatalogFile } from './catalogFolder';
-import {
-  decodeAcceptances,
-  decodeFindings,
-  decodeObservations,
-  type Finding,
-  type ResetAcceptance,
-  type StreamObservation,
-} from './judgement/records';
-
-/**
- * The changes, decisions and findings that were recorded outside of a set. The next set repeats those that still matter.
- */
-export interface HistoryLog {
-  observations: StreamObservation[];
-  acceptances: ResetAcceptance[];
-  findings: Finding[];
-}
+import { decodeAcceptances, decodeFindings, decodeObservations, type HistoryLog } from './judgement/records';
 
 const folderName = 'history';
 const maxConcurrentReads = 8;

@@ -2,7 +2,7 @@ import { basename } from 'node:path';
 import { formatSetFolderName } from '../../../src/engine/backupSet/layout/layout';
 import { toAcceptance } from '../../../src/engine/catalog/acceptResets';
 import { Catalog } from '../../../src/engine/catalog/catalog';
-import type { HistoryLog } from '../../../src/engine/catalog/historyLog';
+import type { HistoryLog } from '../../../src/engine/catalog/judgement/records';
 import { judgeRun } from '../../../src/engine/catalog/judgement/judgeRun';
 import type { CatalogSet, RestorePoint } from '../../../src/engine/catalog/restorePoint';
 import { applyRetention } from '../../../src/engine/catalog/retention';

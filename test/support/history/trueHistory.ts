@@ -104,7 +104,7 @@ export class TrueHistory {
     for (let night = this.random.intBelow(nights); night > 0; night -= 1) {
       await this.runApplications();
       if (this.random.oneIn(5)) await this.purgeByAnotherClient();
-      else if (this.random.oneIn(5)) await this.cutOffBlock();
+      else if (this.random.oneIn(4)) await this.cutOffBlock();
       await this.runNight();
     }
     await this.wipe();

@@ -1,9 +1,8 @@
 import { EventLoopYielder } from '../../util/eventLoopYielder';
 import { groupBy } from '../../util/groupBy';
 import { isStreamSelected } from '../../util/streamSelection';
-import type { HistoryLog } from '../historyLog';
 import type { CatalogSet, RestorePoint } from '../restorePoint';
-import type { Finding, ResetAcceptance, StreamObservation } from './records';
+import type { Finding, HistoryLog, ResetAcceptance, StreamObservation } from './records';
 import type { Run, Step } from './streamReplay';
 
 /** Everything that the sets and the history log of a context record, indexed by stream. */

@@ -1,10 +1,18 @@
 import { mapYielding } from '../../util/eventLoopYielder';
 import { isStreamSelected, type StreamSelection } from '../../util/streamSelection';
-import type { Catalog } from '../catalog';
 import type { Deployment } from './deployment';
+import type { Evidence } from './evidence';
 import type { Finding, ResetAcceptance, SetVerdict, StreamVerdict } from './records';
-import { isAccepted, partialLossPeriodMs } from './streamHistory';
+import { isAccepted, partialLossPeriodMs, type StreamHistory } from './streamHistory';
 import { missingReason, type Ending, type Run, type Sighting, type Step, type StreamReplay } from './streamReplay';
+
+/** The part of the catalog that a run is judged against. */
+export interface KnownHistory {
+  input: { now: number };
+  evidence: Evidence;
+  histories: ReadonlyMap<string, StreamHistory>;
+  replay(stream: string, further: readonly Step[]): StreamReplay;
+}
 
 /** What a backup or a connected command has just seen on a server. */
 export interface RunEvidence {
@@ -36,7 +44,7 @@ export interface Judgement {
  * Compares what a run saw with the earlier evidence and decisions. This is the only place that decides whether a stream
  * was reset, lost or deleted. The result depends only on the arguments.
  */
-export async function judgeRun(catalog: Catalog, evidence: RunEvidence): Promise<Judgement> {
+export async function judgeRun(catalog: KnownHistory, evidence: RunEvidence): Promise<Judgement> {
   const { started, deployment, sightings, listed, expectResets = [] } = evidence;
   const run: Run = { started, deployment, isNew: true };
   const replayWith = (stream: string, sighting: Sighting | undefined) => {
@@ -81,7 +89,7 @@ export async function judgeRun(catalog: Catalog, evidence: RunEvidence): Promise
 }
 
 /** Returns whether another run has backed up a stream since a time. Such a stream can be newer than this run's listing. */
-function hasLaterPoint({ histories }: Catalog, stream: string, time = Infinity): boolean {
+function hasLaterPoint({ histories }: KnownHistory, stream: string, time = Infinity): boolean {
   return (histories.get(stream)?.points.at(-1)?.time ?? 0) > time;
 }
 
@@ -110,7 +118,7 @@ class Ledger {
   private readonly closedUntil: number;
 
   constructor(
-    private readonly catalog: Catalog,
+    private readonly catalog: KnownHistory,
     private readonly replay: StreamReplay,
     isProvablyDeleted: DeletionTest,
   ) {

@@ -54,6 +54,15 @@ export type StreamObservation = {
   target?: Deployment;
 };
 
+/**
+ * The changes, decisions and findings that were recorded outside of a set. The next set repeats those that still matter.
+ */
+export interface HistoryLog {
+  observations: StreamObservation[];
+  acceptances: ResetAcceptance[];
+  findings: Finding[];
+}
+
 /** The findings and decisions that a set repeats, so that a copy of the set reaches the same judgement. */
 export type SetVerdict = {
   deployment: Deployment;

@@ -1,5 +1,6 @@
 import { identifySource } from '../../backupSet/manifest/identifySource';
 import { isPartial } from '../../backupSet/manifest/isPartial';
+import { readManifest } from '../../backupSet/manifest/manifestFile';
 import { removeSet } from '../../backupSet/write/removeSet';
 import type { StreamObservation } from '../../catalog/judgement/records';
 import { recordObservations } from '../../catalog/recordObservations';
@@ -39,9 +40,15 @@ export async function recordStreamChanges(
   const target = deploymentOf(server);
   const targeted = observations.map((observation) => ({ ...observation, target }));
   // The user may restore through another context than the one that takes the backups.
-  const restoredSet = source === undefined ? undefined : await identifySource(source).catch(() => undefined);
-  for (const context of new Set([settings.context, restoredSet?.set?.context ?? settings.context]))
+  const sourceContext = source === undefined ? undefined : await findBackedUpContext(source).catch(() => undefined);
+  for (const context of new Set([settings.context, sourceContext ?? settings.context]))
     await recordObservations([safetyFolder, ...otherLocations], context, targeted);
+}
+
+/** Returns the context of the set that is or contains a source. The temporary set of a copy belongs to no history. */
+async function findBackedUpContext(source: string): Promise<string | undefined> {
+  const { set } = await identifySource(source);
+  return set !== undefined && (await readManifest(set.path)).safety !== 'copy' ? set.context : undefined;
 }
 
 type Emit = (event: RunEvent<never>) => void;
