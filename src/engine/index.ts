@@ -44,7 +44,9 @@ export { acceptResets } from './catalog/acceptResets';
 export type { Catalog } from './catalog/catalog';
 export { CatalogReader, readCatalog } from './catalog/catalogReader';
 export { readLocation } from './catalog/readLocation';
-export { applyLiveState, findOpenResets, latestBackupOf } from './catalog/liveState';
+export type { Deployment } from './catalog/judgement/deployment';
+export { judgeLiveStream } from './catalog/liveState';
+export { findOpenResets, latestBackupOf, listBackupsBeforeResets, restorableBackupOf } from './catalog/recoveryBackups';
 export type { RetentionRule } from './catalog/retentionSlots';
 export {
   AmbiguousRestoreError,
@@ -144,7 +146,7 @@ export { buildOfflineSteps } from './jobs/recovery/runbook/offlineSteps';
 export { buildRunbook, type Runbook } from './jobs/recovery/runbook/runbook';
 export { unknownServersPlaceholder } from './jobs/recovery/runbook/serverSteps';
 export type { RunbookCommand, RunbookPhase, RunbookStep, RunbookTarget } from './jobs/recovery/runbook/step';
-export { streamExtentOf } from './jobs/recovery/buildObservedStreams';
+export { describeReset } from './jobs/recovery/describeResetBackups';
 export { simulateServerLoss } from './jobs/recovery/simulateServerLoss';
 export { exitCodes, reportError, type RunReport, type RunStatus } from './jobs/report/report';
 export { reportBackup } from './jobs/report/reportBackup';
@@ -178,7 +180,7 @@ export {
 export { describeMessageFilter, parseMessageFilter } from './jobs/restore/rewrite/messageFilter';
 export { describeLeftBehind } from './jobs/restore/upload/cleanUpFailedRestore';
 export { forwardRunEvents } from './jobs/run/forwardRunEvents';
-export { describeKnownServer } from './jobs/run/knownServer';
+export { deploymentOf, describeKnownServer, identifyServer } from './jobs/run/knownServer';
 export { minRetryDelayMs, type BackupSchedule } from './jobs/schedule/nextBackup';
 export { ScheduledBackup, type ScheduledReport } from './jobs/schedule/scheduledBackup';
 export { canHaveTimeOfDay, isTimeOfDay } from './jobs/schedule/timeOfDay';

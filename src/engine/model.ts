@@ -50,6 +50,8 @@ export interface StreamState {
   lastTime: string;
   consumerCount: number;
   numDeleted: number;
+  /** Number of distinct subjects. Absent if the server reports none. */
+  subjectCount?: number;
 }
 
 /** A consumer sequence and the corresponding stream sequence. */

@@ -1,12 +1,15 @@
 import {
   assessRecovery,
   buildRunbook,
+  describeReset,
   forwardRunEvents,
   readCatalog,
+  restorableBackupOf,
   type RecoveryReport,
   type RunbookCommand,
   type RunbookStep,
   type StreamRecovery,
+  type VerifiedBackup,
 } from '../../engine';
 import { countOf } from '../../engine/helpers';
 import { formatTable } from '../formatTable';
@@ -20,9 +23,9 @@ export async function runAssess(invocation: Invocation, signal: AbortSignal): Pr
   const systemContext = invocation.flags['system-context'];
   const system =
     systemContext === undefined ? {} : { systemSettings: await resolveOtherContext(systemContext, invocation, signal) };
-  const backups = await (await readCatalog(invocation.directory, settings.context, { signal })).selectRecoveryBackups();
+  const catalog = await readCatalog(invocation.directory, settings.context, { signal });
   const report = await forwardRunEvents(
-    assessRecovery({ settings, backups, ...system }, signal),
+    assessRecovery({ settings, catalog, ...system }, signal),
     createEventLogger(invocation),
   );
   // Command lines for the NATS CLI must name the real context, which `--name` and `--server` override.
@@ -55,23 +58,27 @@ export async function runAssess(invocation: Invocation, signal: AbortSignal): Pr
 }
 
 function describeStreams({ streams, onlyInBackups = [] }: RecoveryReport): string[] {
-  const formatTime = (time = 'none') => time.replace(/\.\d+Z$/, 'Z');
+  const formatTime = (backup: VerifiedBackup | undefined) =>
+    restorableBackupOf(backup)?.takenAt.replace(/\.\d+Z$/, 'Z') ?? 'none';
   const toRow = ({ name, verdict, hasSingleCopy, current, replicas, lastVerifiedBackup }: StreamRecovery) => [
     name,
     hasSingleCopy ? `${verdict} (single copy)` : verdict,
     `${current} of ${replicas}`,
-    formatTime(lastVerifiedBackup?.takenAt),
+    formatTime(lastVerifiedBackup),
   ];
   const savedRows = onlyInBackups.map(({ name, lastVerifiedBackup }) => [
     name,
-    'only in backups',
+    lastVerifiedBackup.reset === undefined ? 'only in backups' : 'lost',
     '0',
-    formatTime(lastVerifiedBackup.takenAt),
+    formatTime(lastVerifiedBackup),
   ]);
   return [
     ...formatTable([['STREAM', 'STATUS', 'REPLICAS', 'LAST GOOD BACKUP'], ...streams.map(toRow), ...savedRows]),
     '',
     ...streams.flatMap(({ name, verdict, why }) => (verdict === 'healthy' ? [] : `${name}: ${why}`)),
+    ...onlyInBackups.flatMap(({ name, lastVerifiedBackup: backup }) =>
+      backup.reset === undefined ? [] : `${name}: ${describeReset(backup)}`,
+    ),
   ];
 }
 

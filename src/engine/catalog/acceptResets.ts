@@ -1,4 +1,5 @@
 import { dirname } from 'node:path';
+import type { JsonObject } from '../model';
 import type { MessageRange } from '../results/recoveryResults';
 import { groupBy } from '../util/groupBy';
 import type { Catalog } from './catalog';
@@ -12,27 +13,31 @@ import { encodeSample } from './streamSample';
  * longer reported and no longer protect older backups from pruning.
  *
  * @param streams Live state of each stream by name, if known. It is recorded so that a loss that happened after the
- * last backup is accepted too.
+ * last backup is accepted too. `missing` means that the stream does not exist.
  * @throws BackupError An error of the storage, if a location cannot be written to
  */
 export async function acceptResets(
   catalog: Catalog,
-  streams: ReadonlyMap<string, MessageRange | undefined>,
+  streams: ReadonlyMap<string, MessageRange | 'missing' | undefined>,
 ): Promise<void> {
   const { context } = catalog.input;
   const resets = [...streams.keys()].flatMap((stream) => catalog.histories.get(stream)?.resets ?? []);
   await recordAcceptances(context, resets);
+  const time = Date.now();
   const observed = [...streams].flatMap(([stream, live]) => {
-    const latest = catalog.histories.get(stream)?.latest;
-    if (latest === undefined || live === undefined) return [];
-    const { messages, firstSeq, lastSeq, firstTime = '' } = live;
-    const state = { messages, first_seq: BigInt(firstSeq), last_seq: BigInt(lastSeq), first_ts: firstTime };
-    const observation = { stream, time: Date.now(), sample: encodeSample({}, state), isConfirmed: true };
-    return [{ folder: dirname(latest.set.directory), observation }];
+    if (live === undefined) return [];
+    const observation = { stream, time, ...(live !== 'missing' && { sample: encodeRange(live) }), isConfirmed: true };
+    // The next backup to any of these locations would find the loss.
+    const folders = new Set(catalog.replay(stream).current.points.map(({ set }) => dirname(set.directory)));
+    return [...folders].map((folder) => ({ folder, observation }));
   });
   for (const [folder, entries] of groupBy(observed, (each) => each.folder)) {
     await appendToHistory(folder, context, { observations: entries.map(({ observation }) => observation) });
   }
+}
+
+function encodeRange({ messages, firstSeq, lastSeq, firstTime = '' }: MessageRange): JsonObject {
+  return encodeSample({}, { messages, first_seq: BigInt(firstSeq), last_seq: BigInt(lastSeq), first_ts: firstTime });
 }
 
 /**

@@ -1,44 +1,100 @@
-import type { MessageRange, RecoveryReport, SavedStream, VerifiedBackup } from '../results/recoveryResults';
-import { findRewind, hasMessageOf } from './judgement/compareStates';
+/** Passes the live state of streams to the judgement that backups use, without storing it. */
+import type { StreamInfo } from '../model';
+import type { VerifiedBackup } from '../results/recoveryResults';
+import { mapYielding } from '../util/eventLoopYielder';
+import { isStreamSelected } from '../util/streamSelection';
+import { Catalog, selectBackup } from './catalog';
+import { findLoss } from './judgement/compareStates';
+import type { Deployment } from './judgement/deployment';
+import { judgeRun } from './judgement/judgeRun';
+import type { StreamHistory } from './judgement/streamHistory';
+import type { Sighting } from './judgement/streamReplay';
+import { isDataRestorePoint } from './restorePoint';
+import { decodeSample, encodeLiveSample } from './streamSample';
 
-/**
- * Compares a stream's backup with its live state, which can be newer than any backup. Returns the backup with `reset`
- * added if the stream has lost the backed-up messages, or removed if they were restored. Returns undefined if there is
- * no backup or only a safety backup.
- */
-export function applyLiveState(backup: VerifiedBackup | undefined, live: MessageRange): VerifiedBackup | undefined {
-  if (backup === undefined || backup.safety !== undefined) return undefined;
-  const { reset, baseline, ...point } = backup;
-  // A reset without `seenAt` was detected from this same live state.
-  if (reset !== undefined)
-    return reset.seenAt !== undefined && reset.count === 1 && areMessagesRestored(point, live, baseline ?? reset.latest)
-      ? point
-      : backup;
-  const reason = point.messages === 0 || baseline?.messages === 0 ? undefined : findRewind(baseline ?? point, live);
-  // Do not report a reset if the backed-up messages are present. The backup may have been restored with another tool
-  // after the last known state was recorded.
-  if (reason === undefined || areMessagesRestored(point, live, baseline)) return backup;
-  return { ...backup, reset: { reason, count: 1 } };
+/** The time and place at which a live state was read. */
+export interface LiveReading {
+  /** Time before the request was sent, in milliseconds since 1970. */
+  time: number;
+  deployment: Deployment;
 }
 
-function areMessagesRestored(lost: MessageRange, live: MessageRange, previous: MessageRange | undefined): boolean {
-  if (!hasMessageOf(lost, live) || findRewind(lost, live) !== undefined || live.messages * 2 <= lost.messages)
-    return false;
-  if (previous === undefined || previous.messages === 0 || live.lastTime === lost.lastTime) return true;
-  return findRewind(previous, live) !== undefined || BigInt(live.firstSeq) < BigInt(previous.firstSeq);
+export interface LiveAccount extends LiveReading {
+  /** The streams that exist, by name. The value is undefined if neither a leader nor a current replica responded. */
+  streams: ReadonlyMap<string, StreamInfo | undefined>;
+  /** Whether a stream that is not in `streams` is known not to exist. */
+  isComplete: boolean;
 }
 
-/** Returns the newest good restore point of a stream, which determines the age of its backup. */
-export function latestBackupOf(backup: VerifiedBackup | undefined): VerifiedBackup | undefined {
-  return backup?.safety !== undefined ? undefined : (backup?.reset?.latest ?? backup);
-}
-
-/**
- * Returns the streams of a report whose loss of messages (reset) was neither repaired nor accepted, including streams
- * that no longer exist.
- */
-export function findOpenResets({ streams, onlyInBackups = [] }: RecoveryReport): SavedStream[] {
-  return [...streams, ...onlyInBackups].flatMap(({ name, lastVerifiedBackup }) =>
-    lastVerifiedBackup?.reset === undefined ? [] : [{ name, lastVerifiedBackup }],
+/** Selects the backup from which each stream should be recovered, with the resets that a backup would find now. */
+export async function judgeLiveAccount(catalog: Catalog, account: LiveAccount): Promise<Map<string, VerifiedBackup>> {
+  const { time, deployment, streams, isComplete } = account;
+  const { histories, input } = catalog;
+  const sightings = new Map(
+    await mapYielding(streams, ([name, info]) => [name, toSighting(histories.get(name), info, time)] as const),
   );
+  const declared = await mapYielding(histories, ([name, history]) => (expectsResets(name, history) ? [name] : []));
+  const { verdict } = await judgeRun(catalog, {
+    started: time,
+    deployment,
+    sightings,
+    listed: isComplete ? {} : undefined,
+    expectResets: declared.flat(),
+  });
+  const log = {
+    ...input.log,
+    findings: [...input.log.findings, ...verdict.findings],
+    acceptances: [...input.log.acceptances, ...verdict.acceptances],
+  };
+  const judged = await Catalog.build({ ...input, log, now: Math.max(input.now, time) });
+  const backups = new Map<string, VerifiedBackup>();
+  await mapYielding(judged.histories, ([name, history]) => {
+    const backup = selectLiveBackup(history, time, streams.get(name) !== undefined);
+    if (backup !== undefined) backups.set(name, backup);
+  });
+  return backups;
+}
+
+/**
+ * Selects the backup from which one stream should be recovered, with the resets that its live state shows. Only
+ * {@link judgeLiveAccount} detects that an expected reset is part of a wider loss.
+ *
+ * @param info The stream as its leader reported it.
+ */
+export function judgeLiveStream(catalog: Catalog, info: StreamInfo, reading: LiveReading): VerifiedBackup | undefined {
+  const { time, deployment } = reading;
+  const { name } = info.config;
+  const recorded = catalog.histories.get(name);
+  if (recorded === undefined) return undefined;
+  const { sample } = toSighting(recorded, info, time);
+  const previous = recorded.baseline ?? recorded.latest?.sample;
+  // A view calls this for thousands of streams, so replay only the histories that the live state can change.
+  const hasLoss = sample && previous && findLoss(name, previous, { sample, time })?.kind === 'reset';
+  if (recorded.resets.length === 0 && !hasLoss) return selectLiveBackup(recorded, time, true);
+  const run = { started: time, deployment, isNew: true } as const;
+  const history = catalog.buildHistory(name, [{ kind: 'sighting', time, sample, run }]);
+  const isReset = history.resets.at(-1)?.seenAt === time;
+  if (isReset && expectsResets(name, recorded)) return selectLiveBackup(recorded, time, true);
+  // The replay ends with the live state, which is not a recorded baseline.
+  return selectLiveBackup({ ...history, baseline: isReset ? undefined : recorded.baseline }, time, true);
+}
+
+/** Omits a state that may be older than the stream's latest backup. */
+function toSighting(history: StreamHistory | undefined, info: StreamInfo | undefined, time: number): Sighting {
+  const isCurrent = info !== undefined && (history?.points.at(-1)?.time ?? -Infinity) < time;
+  return { time, sample: isCurrent ? decodeSample(encodeLiveSample(info)) : undefined };
+}
+
+/** Returns whether the latest backup of a stream's messages declared its resets as routine. */
+function expectsResets(stream: string, { points }: StreamHistory): boolean {
+  const latest = points.findLast((point) => isDataRestorePoint(point) && point.set.safety === undefined);
+  return isStreamSelected(stream, { streams: latest?.set.verdict?.expectResets ?? [] });
+}
+
+/** @param isAvailable Whether the stream responds. A safety backup is then not its only copy. */
+function selectLiveBackup(history: StreamHistory, time: number, isAvailable: boolean): VerifiedBackup | undefined {
+  const backup = selectBackup(history);
+  if (backup?.safety !== undefined && isAvailable) return undefined;
+  if (backup?.reset?.seenAt !== undefined && Date.parse(backup.reset.seenAt) === time) delete backup.reset.seenAt;
+  return backup;
 }

@@ -81,9 +81,9 @@ export function encodeIncrementSample(
 
 /** Encodes a live stream's state and configuration for storage. */
 export function encodeLiveSample({ config, state, created }: StreamInfo): JsonObject {
-  const { messages, bytes, firstSeq, firstTime, lastSeq, lastTime } = state;
+  const { messages, bytes, firstSeq, firstTime, lastSeq, lastTime, subjectCount = 0 } = state;
   const range = { first_seq: firstSeq, first_ts: firstTime, last_seq: lastSeq, last_ts: lastTime };
-  return { ...encodeSample(config, { messages, bytes, ...range }), created };
+  return { ...encodeSample(config, { messages, bytes, ...range, num_subjects: subjectCount }), created };
 }
 
 /**

@@ -154,9 +154,12 @@ export interface VerifiedBackup extends MessageRange {
 export interface StreamReset {
   /** Clause that describes the evidence of the reset, such as "it ends at sequence 0, but it had reached 500". */
   reason: string;
-  /** Time when the reset was first recorded. Absent if so far only the live stream shows it. */
+  /** Time when the reset was first recorded. Absent if so far only the live state shows it. */
   seenAt?: string;
-  /** Number of the stream's message losses that are neither repaired nor accepted. This object describes the newest that has a good backup. */
+  /**
+   * Number of the stream's message losses that are neither repaired nor accepted. This object describes the newest that
+   * has a good backup, preferably one with messages.
+   */
   count: number;
   /** The latest good restore point after the reset, if there is one. */
   latest?: VerifiedBackup;
@@ -383,8 +386,8 @@ export interface RecoveryPicture {
   /** Facts that could not be determined, each with the reason and how to find out. */
   notKnown: string[];
   /**
-   * Streams that have a verified backup but are not on the server, because they were lost or deleted. Absent if there
-   * are none.
+   * Streams that have a verified backup but are not on the server, because they were lost or deleted. A lost stream
+   * has a `reset`. Absent if there are none.
    */
   onlyInBackups?: SavedStream[];
 }

@@ -1,5 +1,5 @@
 import type { CancellationToken } from 'vscode';
-import { latestBackupOf, type VerifiedBackup } from '../../engine';
+import { latestBackupOf, listBackupsBeforeResets, type VerifiedBackup } from '../../engine';
 import { groupBy } from '../../engine/helpers';
 import type { ComparedConfiguration, JetStreamVerbs } from '../api';
 import { readStreamsOption } from '../commands/options/backupOptions';
@@ -73,11 +73,16 @@ function createBackupsTool(sets: BackupSets): Tool {
         for (const entry of await catalog.selectRecoveryBackups()) entries.push(entry);
       }
       const entriesByLatestDirectory = groupBy(entries, ([, backup]) => latestBackupOf(backup)?.directory);
-      const entriesByPreResetDirectory = groupBy(entries, ([, { reset, directory }]) => reset && directory);
+      const entriesByPreResetDirectory = groupBy(
+        entries.flatMap(([stream, backup]) => listBackupsBeforeResets(backup).map((each) => [stream, each] as const)),
+        ([, { directory }]) => directory,
+      );
+      const entriesByDamagedDirectory = groupBy(entries, ([, { isDamaged, directory }]) => isDamaged && directory);
       const described = backups.map((backup) => ({
         ...backup,
         latestGoodOf: entriesByLatestDirectory.get(backup.path)?.map(([stream]) => stream),
         lastBeforeResetOf: entriesByPreResetDirectory.get(backup.path)?.map(([stream]) => stream),
+        damagedBeforeResetOf: entriesByDamagedDirectory.get(backup.path)?.map(([stream]) => stream),
       }));
       return [
         ...unread.map(({ url, error }) => ({ path: url, kind: 'unreadLocation', reason: error.message })),

@@ -1,5 +1,6 @@
 import type { RecoveryVerdict, StreamRecovery } from '../../engine';
 import { t } from './l10n';
+import { newestBackupOf } from './recoveryTexts';
 
 /** Display text of each recovery status, most severe first. */
 export const recoveryStatusLabels: Readonly<Record<RecoveryVerdict, string>> = {
@@ -57,7 +58,8 @@ export const streamComparators = {
 
 export type StreamOrder = keyof typeof streamComparators;
 
-function lastBackupTimeOf({ lastVerifiedBackup: backup }: SortableStream): number {
+function lastBackupTimeOf({ lastVerifiedBackup }: SortableStream): number {
+  const backup = newestBackupOf(lastVerifiedBackup);
   return backup === undefined ? 0 : Date.parse(backup.takenAt);
 }
 

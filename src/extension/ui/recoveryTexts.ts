@@ -1,4 +1,5 @@
 import {
+  describeReset,
   latestBackupOf,
   type RecoveryCondition,
   type RecoveryConditions,
@@ -52,9 +53,9 @@ export function describePeerState({ state, lag, offlineSince }: RecoveryPeer): s
   return lag === undefined ? t('lagging') : t('lagging by {0}', countOf(lag, 'entry'));
 }
 
-/** Returns the newest backup that a stream has, even if it is a safety backup or was taken after a reset. */
+/** Returns the newest good backup that a stream has, even if it is a safety backup or was taken after a reset. */
 export function newestBackupOf(backup: VerifiedBackup | undefined): VerifiedBackup | undefined {
-  return latestBackupOf(backup) ?? backup;
+  return backup?.safety === undefined ? latestBackupOf(backup) : backup;
 }
 
 /** Formats the age of a backup, such as `2 h ago`. Without a backup, returns whether there is none or it is unknown. */
@@ -64,11 +65,11 @@ export function describeBackupAge(backup: VerifiedBackup | undefined, { unreadLo
 }
 
 /** Explains what to do about a stream that exists only in backups. */
-export function describeSavedStream({ lastVerifiedBackup: { reset } }: SavedStream, context: string): string {
-  return reset === undefined
+export function describeSavedStream({ lastVerifiedBackup: backup }: SavedStream, context: string): string {
+  return backup.reset === undefined
     ? t(
         'This stream does not exist in {0}. If it was deleted on purpose, no action is needed. Otherwise, run Restore Streams.',
         context,
       )
-    : t('The stream was reset: {0}. Restore it, or accept the reset.', reset.reason);
+    : withLocalTimes(describeReset(backup));
 }

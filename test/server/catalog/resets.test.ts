@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { DiscardPolicy, RetentionPolicy, AckPolicy, nanos, type StreamConfig } from 'nats';
 import { acceptResets } from '../../../src/engine/catalog/acceptResets';
 import { readCatalog } from '../../../src/engine/catalog/catalogReader';
-import { findOpenResets } from '../../../src/engine/catalog/liveState';
+import { findOpenResets } from '../../../src/engine/catalog/recoveryBackups';
 import { assessRecovery } from '../../../src/engine/jobs/recovery/assessRecovery';
 import { removeFromStreams, type Removal } from '../../../src/engine/jobs/delete/removeFromStreams';
 import { reportBackup } from '../../../src/engine/jobs/report/reportBackup';
@@ -12,7 +12,7 @@ import { planRestore } from '../../../src/engine/jobs/restore/plan/planRestore';
 import { verifyBackup } from '../../../src/engine/jobs/verify/verify';
 import { flipBit } from '../../support/disk/flipBit';
 import { useTempDir } from '../../support/disk/tempDir';
-import { deletedSetDirectories, readRestorePoints, runPrune } from '../../support/engine/catalogRun';
+import { deletedSetDirectories, runPrune } from '../../support/engine/catalogRun';
 import {
   backupRequest,
   finishRun,
@@ -54,7 +54,7 @@ eachServerTiered('the catalog of real backups', (server, version) => {
     return { ...result, directory: result.directory ?? '' };
   }
   async function assess() {
-    const request = { settings: plainSettings(server().url), backups: await readRestorePoints(temp()) };
+    const request = { settings: plainSettings(server().url), catalog: await readCatalog(temp(), 'test') };
     return (await finishRun(assessRecovery(request, neverAborted))).result;
   }
   async function readRecoveryStatus() {
@@ -208,6 +208,25 @@ eachServerTiered('the catalog of real backups', (server, version) => {
       findOpenResets(await assess()).map(({ name }) => name),
       ['ORDERS'],
     );
+  });
+
+  it('reports streams as lost before the next backup if only a queue was recreated, until each is accepted', async () => {
+    const queue = { name: 'QUEUE', retention: RetentionPolicy.Workqueue };
+    await recreateStream(5);
+    await recreateStream(5, { name: 'PAYMENTS' });
+    await recreateStream(0, queue);
+    await backUp();
+    await deleteAllStreams();
+    await recreateStream(0, queue);
+    const listOpenResets = async () => findOpenResets(await assess()).map(({ name }) => name);
+    assert.deepEqual(await listOpenResets(), ['ORDERS', 'PAYMENTS']);
+    await acceptResets(await readCatalog(temp(), 'test'), new Map([['ORDERS', 'missing']]));
+    assert.deepEqual(await listOpenResets(), ['PAYMENTS']);
+    assert.deepEqual(
+      (await backUp()).resets?.map(({ stream }) => stream),
+      ['PAYMENTS'],
+    );
+    assert.deepEqual(await listOpenResets(), ['PAYMENTS']);
   });
 
   it('rejects a restore from a set that has no messages', async () => {

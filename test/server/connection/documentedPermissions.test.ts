@@ -155,7 +155,7 @@ eachServer(
       } finally {
         await connection.close();
       }
-      const { result } = await finishRun(assessRecovery({ settings, backups: new Map() }, signal));
+      const { result } = await finishRun(assessRecovery({ settings }, signal));
       assert.deepEqual(
         result.streams.map(({ name }) => name),
         [stream],

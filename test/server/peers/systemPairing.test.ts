@@ -17,8 +17,7 @@ const serverMismatchError = {
   option: 'systemContext',
   message: /does not reach the same servers/,
 };
-const toAccountContexts = (...settingsList: ConnectionSettings[]) =>
-  settingsList.map((settings) => ({ settings, backups: new Map() }));
+const toAccountContexts = (...settingsList: ConnectionSettings[]) => settingsList.map((settings) => ({ settings }));
 
 for (const version of natsServerVersions) {
   describe(`two clusters of nats-server ${version} with the same server and account names`, () => {
@@ -87,7 +86,7 @@ for (const version of natsServerVersions) {
       });
 
       it('reports a stream as lost even if the system context connects to a cluster where a stream of that name is healthy', async () => {
-        const request = { settings: prod.settings, systemSettings: staging.systemSettings, backups: new Map() };
+        const request = { settings: prod.settings, systemSettings: staging.systemSettings };
         const { result } = await finishRun(assessRecovery(request, neverAborted));
         assert.equal(result.streams.find(({ name }) => name === 'ORDERS')?.verdict, 'noWayBack');
         assert.match(result.notKnown.join(), serverMismatchError.message);

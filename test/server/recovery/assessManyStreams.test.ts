@@ -21,9 +21,7 @@ describe('recovery assessment of many streams', () => {
         // The server counts every API request, including the one that reads the count.
         const countAssessmentRequests = async (streams: number) => {
           const before = (await jsm.getAccountInfo()).api.total;
-          const { result } = await finishRun(
-            assessRecovery({ settings: plainSettings(url), backups: new Map() }, neverAborted),
-          );
+          const { result } = await finishRun(assessRecovery({ settings: plainSettings(url) }, neverAborted));
           assert.equal(result.streams.filter(({ verdict }) => verdict === 'healthy').length, streams);
           return (await jsm.getAccountInfo()).api.total - before - 1;
         };

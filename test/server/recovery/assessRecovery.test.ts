@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { connect, type JetStreamManager, type NatsConnection, type StreamConfig } from 'nats';
+import { readCatalog } from '../../../src/engine/catalog/catalogReader';
 import { assessRecovery } from '../../../src/engine/jobs/recovery/assessRecovery';
-import { readRestorePoints } from '../../support/engine/catalogRun';
 import { simulateServerLoss } from '../../../src/engine/jobs/recovery/simulateServerLoss';
 import { serverRules } from '../../../src/engine/nats/api/serverRules';
 import type { RecoveryReport, StreamRecovery } from '../../../src/engine/results/recoveryResults';
@@ -80,8 +80,8 @@ for (const version of natsServerVersions.slice(1)) {
       );
     };
     const assess = async (asSystem = true): Promise<RecoveryReport> => {
-      const backups = await readRestorePoints(folder('backups'), 'test');
-      const request = { settings: settings(), backups, ...(asSystem ? { systemSettings: systemSettings() } : {}) };
+      const catalog = await readCatalog(folder('backups'), 'test');
+      const request = { settings: settings(), catalog, ...(asSystem ? { systemSettings: systemSettings() } : {}) };
       return (await finishRun(assessRecovery(request, neverAborted))).result;
     };
     const summarizeStatuses = ({ streams }: RecoveryReport) =>

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { JetStreamManager, NatsConnection } from 'nats';
+import { readCatalog } from '../../../src/engine/catalog/catalogReader';
 import { assessRecovery } from '../../../src/engine/jobs/recovery/assessRecovery';
-import { readRestorePoints } from '../../support/engine/catalogRun';
 import { useTempDir } from '../../support/disk/tempDir';
 import { backupRequest, finishRun, plainSettings, runBackup } from '../../support/engine/engineRun';
 import { eachServerTiered } from '../../support/servers/eachServer';
@@ -16,13 +16,13 @@ eachServerTiered('recovery assessment of a recreated stream', (server) => {
   const createStream = (jsm: JetStreamManager) => jsm.streams.add({ name: 'ORDERS', subjects: ['orders'] });
   const assess = async () => {
     const settings = plainSettings(server().url);
-    const backups = await readRestorePoints(folder('backups'), settings.context);
-    const { result } = await finishRun(assessRecovery({ settings, backups }, new AbortController().signal));
+    const catalog = await readCatalog(folder('backups'), settings.context);
+    const { result } = await finishRun(assessRecovery({ settings, catalog }, new AbortController().signal));
     const [stream] = result.streams;
     return `${stream?.verdict}: ${stream?.why}`;
   };
 
-  it("reports a reset even after the new stream passes the backup's last sequence, but does not report a purge as a reset @quick", async () => {
+  it("reports a reset even after the new stream passes the backup's last sequence, and after a purge of all messages @quick", async () => {
     await withClient(server().url, async (nc, jsm) => {
       await createStream(jsm);
       await publish(nc, 10);
@@ -32,7 +32,7 @@ eachServerTiered('recovery assessment of a recreated stream', (server) => {
       await jsm.streams.purge('ORDERS', { seq: 8 });
       assert.match(await assess(), /^healthy/);
       await jsm.streams.purge('ORDERS');
-      assert.match(await assess(), /^healthy/);
+      assert.match(await assess(), /^behindBackup: .*none of the 10 messages/);
 
       await jsm.streams.delete('ORDERS');
       await createStream(jsm);

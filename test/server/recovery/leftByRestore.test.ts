@@ -69,7 +69,7 @@ eachCluster('leftovers of a failed restore', (cluster, version) => {
       // This stream was created after its failed restore ended.
       ['NEW1', pastFailurePeriod],
     ]);
-    const request = { settings: plainSettings(cluster().url), backups: new Map(), failures };
+    const request = { settings: plainSettings(cluster().url), failures };
     const { streams } = (await finishRun(assessRecovery(request, neverAborted))).result;
     assert.deepEqual(
       streams.flatMap(({ name, verdict, leftByRestore: leftover, command }) =>

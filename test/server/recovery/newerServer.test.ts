@@ -21,7 +21,7 @@ for (const version of natsServerVersions.slice(1)) {
       markStreamAsRequiringNewerServer(server, 'AHEAD');
       const restarted = await server.restart();
       try {
-        const request = { settings: plainSettings(restarted.url), backups: new Map() };
+        const request = { settings: plainSettings(restarted.url) };
         const { result } = await finishRun(assessRecovery(request, new AbortController().signal));
         assert.deepEqual(
           result.streams.map(({ name, verdict }) => [name, verdict]),

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
+import { readCatalog } from '../../../src/engine/catalog/catalogReader';
 import { assessRecovery } from '../../../src/engine/jobs/recovery/assessRecovery';
 import { buildRunbook } from '../../../src/engine/jobs/recovery/runbook/runbook';
-import { readRestorePoints } from '../../support/engine/catalogRun';
 import { useTempDir } from '../../support/disk/tempDir';
 import { backupRequest, finishRun, plainSettings, runBackup } from '../../support/engine/engineRun';
 import { startNatsServer, type NatsServer } from '../../support/servers/natsServer';
@@ -21,9 +21,9 @@ describe('recovery assessment of a server that has lost streams', () => {
     const settings = plainSettings(server.url);
     const { directory } = (await runBackup(backupRequest(settings, temp('backups'), { streams: ['EVENTS', 'ORDERS'] })))
       .result;
-    const backups = await readRestorePoints(temp('backups'), 'test');
+    const catalog = await readCatalog(temp('backups'), 'test');
     const assess = async () => {
-      const { result } = await finishRun(assessRecovery({ settings, backups }, new AbortController().signal));
+      const { result } = await finishRun(assessRecovery({ settings, catalog }, new AbortController().signal));
       const { steps } = await buildRunbook(result);
       return {
         saved: result.onlyInBackups?.map(({ name, lastVerifiedBackup }) => [name, lastVerifiedBackup.directory]),

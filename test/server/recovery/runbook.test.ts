@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { connect } from 'nats';
+import { readCatalog } from '../../../src/engine/catalog/catalogReader';
 import { assessRecovery } from '../../../src/engine/jobs/recovery/assessRecovery';
 import { buildRunbook, type Runbook } from '../../../src/engine/jobs/recovery/runbook/runbook';
-import { readRestorePoints } from '../../support/engine/catalogRun';
 import { serverRules } from '../../../src/engine/nats/api/serverRules';
 import { useTempDir } from '../../support/disk/tempDir';
 import {
@@ -65,8 +65,8 @@ describe(`runbook for a nats-server ${version} cluster`, () => {
     eventually(async () => {
       const settings = plainSettings(cluster.url);
       const systemSettings = { ...settings, context: 'system', credentials: { user: 'sys', password: 'sys' } };
-      const backups = await readRestorePoints(folder('backups'), 'test');
-      const assessment = assessRecovery({ settings, systemSettings, backups }, new AbortController().signal);
+      const catalog = await readCatalog(folder('backups'), 'test');
+      const assessment = assessRecovery({ settings, systemSettings, catalog }, new AbortController().signal);
       runbook = await buildRunbook((await finishRun(assessment)).result, runbook);
       const marks = { open: '', done: '+', underWay: '…', waits: '-' };
       const steps = runbook.steps.map(({ kind, state, open, underWay, done }) =>

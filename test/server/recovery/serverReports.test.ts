@@ -1,11 +1,14 @@
 import assert from 'node:assert/strict';
+import { readCatalog } from '../../../src/engine/catalog/catalogReader';
 import { readServerAccounts } from '../../../src/engine/jobs/peers/readServerAccounts';
 import { buildRunbook } from '../../../src/engine/jobs/recovery/runbook/runbook';
+import { useTempDir } from '../../support/disk/tempDir';
 import { plainSettings } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';
 import { Deployment } from '../../support/servers/deployment';
 import { withNatsServer } from '../../support/servers/natsServer';
 import { natsServerVersions } from '../../support/servers/tools';
+import { writeSet } from '../../unit/catalog/catalogSets';
 
 const withDeployment = async (
   options: Parameters<typeof Deployment.start>[0],
@@ -21,6 +24,8 @@ const withDeployment = async (
 
 for (const version of natsServerVersions) {
   describe(`server reports of nats-server ${version}`, () => {
+    const temp = useTempDir();
+
     it('lists more accounts than one reply holds', async () => {
       const names = Array.from({ length: 1100 }, (_, index) => `A${index}`);
       const accounts = names.map((name) => `${name} { jetstream: enabled, users: [{ user: ${name}, password: p }] }`);
@@ -58,9 +63,14 @@ for (const version of natsServerVersions) {
           for (const name of names) await jsm.streams.add({ name, placement: { cluster: 'east', tags: ['n1'] } });
         });
         await deployment.server('n2').end();
-        const backup = { directory: '/set', takenAt: '', messages: 0, firstSeq: '0', lastSeq: '0', replicas: 1 };
+        await writeSet(
+          temp(),
+          Date.now(),
+          Object.fromEntries(names.map((name) => [name, { first: 0, last: 0, messages: 0 }])),
+        );
+        const catalog = await readCatalog(temp(), 'test');
         const report = await eventually(async () => {
-          const assessed = await deployment.assess({ backups: new Map(names.map((name) => [name, backup])) }, false);
+          const assessed = await deployment.assess({ catalog }, false);
           assert.equal(assessed.quorumOfMeta?.held, false);
           return assessed;
         });

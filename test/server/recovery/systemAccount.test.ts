@@ -26,7 +26,7 @@ eachServer(
       credentials: { user, password: user },
     });
     const assess = async (user: string) => {
-      const request = { settings: settingsForUser('app'), systemSettings: settingsForUser(user), backups: new Map() };
+      const request = { settings: settingsForUser('app'), systemSettings: settingsForUser(user) };
       return (await finishRun(assessRecovery(request, new AbortController().signal))).result;
     };
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
+import { readCatalog } from '../../../src/engine/catalog/catalogReader';
 import { buildRunbook, type Runbook } from '../../../src/engine/jobs/recovery/runbook/runbook';
 import type { RecoveryReport } from '../../../src/engine/results/recoveryResults';
 import { useSuiteTempDir } from '../../support/disk/tempDir';
-import { readRestorePoints } from '../../support/engine/catalogRun';
 import { backupRequest, runBackup } from '../../support/engine/engineRun';
 import { runSteps } from '../../support/engine/runSteps';
 import { eventually } from '../../support/eventually';
@@ -36,7 +36,7 @@ for (const [index, [topology, options]] of Object.entries(topologies).entries())
       let deployment: Deployment;
 
       const assess = async (hasSystemContext: boolean) =>
-        await deployment.assess({ backups: await readRestorePoints(folder('backups')) }, hasSystemContext);
+        await deployment.assess({ catalog: await readCatalog(folder('backups'), 'test') }, hasSystemContext);
 
       before(async () => {
         deployment = await Deployment.start({ version, ...options });

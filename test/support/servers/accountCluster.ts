@@ -4,7 +4,7 @@ import { planServerRemoval, type ServerRemovalRequest } from '../../../src/engin
 import { assessRecovery } from '../../../src/engine/jobs/recovery/assessRecovery';
 import type { ConnectionSettings } from '../../../src/engine/model';
 import type { ServerRemovalPlan } from '../../../src/engine/results/peerResults';
-import type { RecoveryReport, VerifiedBackup } from '../../../src/engine/results/recoveryResults';
+import type { RecoveryReport } from '../../../src/engine/results/recoveryResults';
 import { finishRun, plainSettings } from '../engine/engineRun';
 import { eventually } from '../eventually';
 import { withClient } from '../streams/sampleStreams';
@@ -78,14 +78,14 @@ export class AccountCluster {
     });
   }
 
-  async assess(settings = this.settings, backups = new Map<string, VerifiedBackup>()): Promise<RecoveryReport> {
-    const request = { settings, backups, systemSettings: this.systemSettings };
+  async assess(settings = this.settings): Promise<RecoveryReport> {
+    const request = { settings, systemSettings: this.systemSettings };
     return (await finishRun(assessRecovery(request, neverAborted))).result;
   }
 
   async planRemoval(peer: string, overrides: Partial<ServerRemovalRequest> = {}): Promise<ServerRemovalPlan> {
     const { settings, systemSettings } = this;
-    return await planServerRemoval({ settings, systemSettings, backups: new Map(), peer, ...overrides }, neverAborted);
+    return await planServerRemoval({ settings, systemSettings, peer, ...overrides }, neverAborted);
   }
 
   async readMessageCount(stream: string): Promise<number> {

@@ -174,7 +174,7 @@ export class Deployment {
   /** Assesses the account, by default with the system context and without backups. */
   async assess(overrides: Partial<RecoveryRequest> = {}, hasSystemContext = true): Promise<RecoveryReport> {
     const system = hasSystemContext ? { systemSettings: this.systemSettings } : {};
-    const request = { settings: this.settings, ...system, backups: new Map(), ...overrides };
+    const request = { settings: this.settings, ...system, ...overrides };
     return (await finishRun(assessRecovery(request, new AbortController().signal))).result;
   }
 

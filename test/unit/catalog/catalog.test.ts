@@ -4,13 +4,20 @@ import { join } from 'node:path';
 import { acceptResets } from '../../../src/engine/catalog/acceptResets';
 import { CatalogReader, readCatalog } from '../../../src/engine/catalog/catalogReader';
 import { recordObservations } from '../../../src/engine/catalog/recordObservations';
-import { applyLiveState } from '../../../src/engine/catalog/liveState';
+import { judgeLiveStream } from '../../../src/engine/catalog/liveState';
 import type { ArchiveSummary } from '../../../src/engine/model';
 import { encodeArchiveSample, encodeSample } from '../../../src/engine/catalog/streamSample';
 import { VerificationLog } from '../../../src/engine/catalog/verificationLog';
 import { useTempDir } from '../../support/disk/tempDir';
 import { readRestorePoints } from '../../support/engine/catalogRun';
-import { buildStreamState, writeSet, type FakeStream, type SetOptions } from './catalogSets';
+import {
+  buildLiveInfo,
+  buildStreamState,
+  liveDeployment,
+  writeSet,
+  type FakeStream,
+  type SetOptions,
+} from './catalogSets';
 
 const fullStream = { first: 1, last: 500 };
 const emptyStream = { first: 0, last: 0, messages: 0 };
@@ -102,8 +109,9 @@ describe('the catalog', () => {
   it('keeps the reset of a rewound stream open when new messages reuse its sequences', async () => {
     const goodSet = await addSet(1, fullStream);
     await addSet(2, { first: 1, last: 100 });
-    const live = { messages: 600, firstSeq: '1', lastSeq: '600', firstTime: buildStreamState(fullStream).first_ts };
-    assert.equal(applyLiveState(await readBackup(), live)?.reset?.count, 1);
+    const live = buildLiveInfo('A', { first: 1, last: 600 });
+    const reading = { time: november(3), deployment: liveDeployment };
+    assert.equal(judgeLiveStream(await readCatalog(temp(), 'test'), live, reading)?.reset?.count, 1);
     await addSet(3, { first: 1, last: 600 });
     assert.deepEqual([(await readBackup())?.directory, (await readBackup())?.reset?.count], [goodSet, 1]);
     await observe(4, undefined, true);

@@ -3,7 +3,8 @@ import { openArchiveFile } from '../../../src/engine/backupSet/write/openArchive
 import { createRemoteSet } from '../../../src/engine/backupSet/write/writeRemoteSet';
 import { createSet } from '../../../src/engine/backupSet/write/writeSet';
 import { encodeSample } from '../../../src/engine/catalog/streamSample';
-import type { JsonObject } from '../../../src/engine/model';
+import type { JsonObject, StreamInfo } from '../../../src/engine/model';
+import { toStreamInfo } from '../../../src/engine/nats/api/replies';
 import type { SafetyReason } from '../../../src/engine/results/recoveryResults';
 import { isRemote } from '../../../src/engine/storage/address';
 import { archiveBytes, buildManifestContent } from '../backupSet/sampleSet';
@@ -48,6 +49,14 @@ export function buildStreamState({
   const zeroTime = '0001-01-01T00:00:00Z';
   const times = { first_ts: messages > 0 ? timeOf(first) : zeroTime, last_ts: last > 0 ? timeOf(last) : zeroTime };
   return { messages, bytes: 40 * messages, first_seq: first, last_seq: last, ...times, ...state };
+}
+
+export const liveDeployment = { addresses: ['nats.invalid:4222'], apiPrefix: '$JS.API', name: 'n1', serverId: 'ID' };
+
+/** Returns the information that a server would report for the stream. */
+export function buildLiveInfo(name: string, stream: FakeStream): StreamInfo {
+  const created = new Date(stream.created ?? Date.UTC(2026, 0, 1)).toISOString();
+  return toStreamInfo({ config: { name, ...stream.config }, state: buildStreamState(stream), created });
 }
 
 /** Writes a set without a server and returns its path. Its archives match the manifest but cannot be restored. */

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { findLoss, type TimedState } from '../../../src/engine/catalog/judgement/compareStates';
+import { findLoss, findRewind, type TimedState } from '../../../src/engine/catalog/judgement/compareStates';
 import { findLegacyLoss } from '../../../src/engine/catalog/judgement/findLegacyLoss';
 import type { ArchiveSummary } from '../../../src/engine/model';
 import {
@@ -8,6 +8,7 @@ import {
   encodeSample,
   type StreamSample,
 } from '../../../src/engine/catalog/streamSample';
+import type { MessageRange } from '../../../src/engine/results/recoveryResults';
 import { dayMs, buildStreamState, type FakeStream } from './catalogSets';
 
 const streamCreatedAt = Date.UTC(2026, 0, 1);
@@ -156,5 +157,22 @@ describe('the losses that only a set with a verdict reports', () => {
       assert.equal(classify({ first: 11, last: 1000, messages: 200, config }), 'reset');
       assert.equal(classify({ first: 801, last: 1000, config }), undefined);
     }
+  });
+});
+
+describe('findRewind', () => {
+  const noon = '2026-12-01T12:00:00.5Z';
+  const backup = { messages: 10, firstSeq: '1', lastSeq: '10', lastTime: noon };
+  const isRewound = (firstSeq: string, firstTime: string, older: MessageRange = backup) =>
+    findRewind(older, { messages: 10, firstSeq, lastSeq: '5000', firstTime }) !== undefined;
+
+  it('detects a reset from timestamps if the sequences have passed those of the backup', () => {
+    assert.equal(isRewound('1', '2026-12-01T12:00:00.51Z'), true);
+    assert.equal(isRewound('1', noon), false);
+    // All messages in the backup have expired normally.
+    assert.equal(isRewound('11', '2026-12-02T12:00:00Z'), false);
+    // Messages published during the backup are included in it and are newer than its `lastTime`.
+    assert.equal(isRewound('9', '2026-12-01T12:00:01Z'), true);
+    assert.equal(isRewound('9', '2026-12-01T12:00:01Z', { ...backup, lastTimeSeq: '8' }), false);
   });
 });

@@ -1,3 +1,4 @@
+import { restorableBackupOf } from '../../catalog/recoveryBackups';
 import { BackupError } from '../../errors';
 import { serverRules } from '../../nats/api/serverRules';
 import type { ServerRemovalPlan, StreamAtStake } from '../../results/peerResults';
@@ -122,7 +123,8 @@ function findStreamsAtRisk(reports: readonly RecoveryReport[], peer: string): St
 }
 
 function assessStreamRisk(context: string, stream: StreamRecovery, peer: string): StreamAtStake | undefined {
-  const { name, peers, lastVerifiedBackup: backup, needsNewerServer } = stream;
+  const { name, peers, needsNewerServer } = stream;
+  const backup = restorableBackupOf(stream.lastVerifiedBackup);
   const buildRisk = (loses: StreamAtStake['loses']) => ({
     ...{ context, name, loses },
     ...(backup === undefined ? {} : { lastVerifiedBackup: backup }),

@@ -1,3 +1,4 @@
+import { judgeLiveAccount } from '../../catalog/liveState';
 import { isBackupError, isCancelled } from '../../errors';
 import type { StreamInfo, StreamListing } from '../../model';
 import { findReachableServers } from '../../nats/api/contextAccount';
@@ -13,6 +14,7 @@ import type {
 } from '../../results/recoveryResults';
 import { throwIfAborted } from '../../util/abort';
 import { mapYielding } from '../../util/eventLoopYielder';
+import { deploymentOf, identifyServer } from '../run/knownServer';
 import { runEvents } from '../run/runEvents';
 import { ServerWatch } from '../run/serverWatch';
 import { findDifferingReplicas } from './findDifferingReplicas';
@@ -22,7 +24,7 @@ import { findRestoreLeftovers, type AccountObservation } from './restoreLeftover
 import { evaluateMetaQuorum, findUnmatchedServers, selectOwnAccount } from './metaGroup';
 import type { RecoveryRequest } from './recoveryRequest';
 import { ServerStatusTracker } from './serverStatusTracker';
-import { buildObservedStreams } from './buildObservedStreams';
+import { buildObservedStreams, selectCurrentStates } from './buildObservedStreams';
 import { querySystemAccount, type SystemAccount } from './systemAccount';
 import { addressedDomainOf } from './systemPairing';
 import { assessStreams } from './assessStreams';
@@ -47,7 +49,8 @@ export function assessRecovery(
 
 /** @param awaitsMetaLeader Whether to start again if the meta group turns out to have been electing a leader. */
 async function assess(request: RecoveryRequest, signal: AbortSignal, awaitsMetaLeader = true): Promise<RecoveryReport> {
-  const { settings, backups } = request;
+  const { settings, catalog } = request;
+  const backedUp = [...((await catalog?.selectRecoveryBackups())?.keys() ?? [])];
   const watch = await ServerWatch.connect(request, signal);
   let systemRequest: Promise<SystemAccount> | undefined;
   try {
@@ -57,7 +60,7 @@ async function assess(request: RecoveryRequest, signal: AbortSignal, awaitsMetaL
     const [listing, system] = await Promise.all([listStreamsIfMetaLeader(api), systemRequest]);
     throwIfAborted(signal, 'The assessment');
     const names = new Set(
-      listing === undefined ? backups.keys() : assignedStreamsOf(listing).map(({ config }) => config.name),
+      listing === undefined ? backedUp : assignedStreamsOf(listing).map(({ config }) => config.name),
     );
     const { account } = system;
     const own = selectOwnAccount(system.own, account, names);
@@ -71,7 +74,7 @@ async function assess(request: RecoveryRequest, signal: AbortSignal, awaitsMetaL
       async () => (latestReports = selectOwnAccount(await system.rereadReports(), account, names)),
     );
     const areComplete = own.length > 0 && !isAccountUnknown && unmatched.length === 0 && hasAllReports(own);
-    const listed = await discoverStreams(api, listing, { reports: own, areComplete }, backups.keys(), signal);
+    const listed = await discoverStreams(api, listing, { reports: own, areComplete }, backedUp, signal);
     // Server reports already show which servers are offline, so there is no need to wait for elections.
     const elected = own.length > 0 ? undefined : await awaitElections(api, listed.streams, signal);
     const streams = listed.streams.map((info) => elected?.get(info.config.name) ?? info);
@@ -95,7 +98,17 @@ async function assess(request: RecoveryRequest, signal: AbortSignal, awaitsMetaL
     }
     const clustered = api.clustered || meta !== undefined;
     const ownAccount = account ?? own.flatMap(({ accounts }) => accounts)[0]?.id;
-    const backupOnlyStreams = listing === undefined ? [] : findBackupOnlyStreams(listing, listed.streams, backups);
+    const keptOffline = listing?.keptOffline ?? {};
+    const standaloneServer = clustered ? undefined : homeServer;
+    const live = {
+      time: assessedAt.getTime(),
+      deployment: deploymentOf(identifyServer(api, [])),
+      streams: await selectCurrentStates({ streams, silent: listed.silent, keptOffline }, servers, standaloneServer),
+      // The listing may omit a stream if streams were created or deleted concurrently.
+      isComplete: listing !== undefined && !listing.unsure,
+    };
+    const backups = catalog === undefined ? new Map<string, never>() : await judgeLiveAccount(catalog, live);
+    const backupOnlyStreams = live.isComplete ? findBackupOnlyStreams(live.streams, backups) : [];
     const clusterState: RecoveryPicture = {
       context: settings.context,
       ...(own.length > 0 && request.systemSettings && { systemContext: request.systemSettings.context }),
@@ -116,7 +129,6 @@ async function assess(request: RecoveryRequest, signal: AbortSignal, awaitsMetaL
       ],
       ...(backupOnlyStreams.length === 0 ? {} : { onlyInBackups: backupOnlyStreams }),
     };
-    const keptOffline = listing?.keptOffline ?? {};
     const found = {
       ...listed,
       streams,
@@ -127,7 +139,7 @@ async function assess(request: RecoveryRequest, signal: AbortSignal, awaitsMetaL
       backups,
     };
     const observedStreams = await mapYielding(
-      buildObservedStreams(found, servers, clustered ? undefined : homeServer),
+      buildObservedStreams(found, servers, standaloneServer),
       (stream) => stream,
     );
     return { ...clusterState, streams: await assessStreams(observedStreams, clusterState) };
@@ -192,18 +204,13 @@ async function findLeftovers(
 }
 
 function findBackupOnlyStreams(
-  listing: StreamListing,
-  streams: readonly StreamInfo[],
+  existing: ReadonlyMap<string, unknown>,
   backups: ReadonlyMap<string, VerifiedBackup>,
 ): SavedStream[] {
-  // The listing may omit a stream if streams were created or deleted concurrently.
-  if (listing.unsure) return [];
-  const known = new Set([...streams.map(({ config }) => config.name), ...listing.missing]);
-  const isMissingFromAccount = (name: string) => !known.has(name) && listing.keptOffline?.[name] === undefined;
-  const backupOnlyStreams = [...backups]
-    .filter(([name]) => isMissingFromAccount(name))
-    .sort(([a], [b]) => compareNames(a, b));
-  return backupOnlyStreams.map(([name, lastVerifiedBackup]) => ({ name, lastVerifiedBackup }));
+  return [...backups]
+    .filter(([name]) => !existing.has(name))
+    .sort(([a], [b]) => compareNames(a, b))
+    .map(([name, lastVerifiedBackup]) => ({ name, lastVerifiedBackup }));
 }
 
 function describeOmissions(

@@ -1,4 +1,4 @@
-import { applyLiveState } from '../../catalog/liveState';
+import { restorableBackupOf } from '../../catalog/recoveryBackups';
 import { serverRules } from '../../nats/api/serverRules';
 import type {
   LeftByRestore,
@@ -11,6 +11,7 @@ import type {
 import { mapYielding } from '../../util/eventLoopYielder';
 import { assessRestartedOrigin, assessUnreachable, describeMirrorAhead } from './assessUnreachable';
 import { evaluateRecoveryConditions } from './conditions';
+import { describeDamage, describeReset } from './describeResetBackups';
 import { formatServerNames, isOffline, quorumOf, type Assessment } from './peerStates';
 import { describeRestoreLeftover } from './restoreLeftovers';
 import { countOf } from '../../util/countOf';
@@ -30,11 +31,10 @@ export async function assessStreams(
  * @param streamsByName All streams of the account by name, used to find mirrors and origins.
  */
 export function assessStream(
-  seen: SeenStream,
+  stream: SeenStream,
   clusterState: RecoveryPicture,
   streamsByName: ReadonlyMap<string, SeenStream>,
 ): StreamRecovery {
-  const stream = withLiveState(seen);
   const conditions = evaluateRecoveryConditions(stream, clusterState);
   return {
     ...stream,
@@ -43,17 +43,6 @@ export function assessStream(
     ...classifyStream(stream, conditions, clusterState, streamsByName),
     conditions,
   };
-}
-
-/**
- * Returns the stream with its last verified backup compared against the live state, which can reveal a reset. Returns
- * the stream unchanged if no current replica can be reached.
- */
-function withLiveState(seen: SeenStream): SeenStream {
-  const { lastVerifiedBackup, ...stream } = seen;
-  if (stream.holds === undefined || !stream.peers.some(({ state }) => state === 'current')) return seen;
-  const backup = applyLiveState(lastVerifiedBackup, stream.holds);
-  return backup === undefined ? stream : { ...stream, lastVerifiedBackup: backup };
 }
 
 function classifyStream(
@@ -86,9 +75,10 @@ function classifyStream(
 /**
  * Returns the status for the leftover of a failed restore: replace it from a backup, or clean it up if there is none.
  */
-function assessRestoreLeftover({ name, lastVerifiedBackup: backup }: SeenStream, left: LeftByRestore): Assessment {
+function assessRestoreLeftover({ name, lastVerifiedBackup }: SeenStream, left: LeftByRestore): Assessment {
+  const backup = restorableBackupOf(lastVerifiedBackup);
   const cause = left.restore === undefined ? ' A failed restore can leave a stream in this state.' : '';
-  const seen = describeRestoreLeftover(name, left) + cause;
+  const seen = describeRestoreLeftover(name, left) + cause + describeDamage(lastVerifiedBackup);
   if (backup === undefined) {
     const command: RecoveryCommand = { id: 'cleanUpRestore', options: { streams: [name] } };
     const advice =
@@ -107,12 +97,10 @@ function assessRestoreLeftover({ name, lastVerifiedBackup: backup }: SeenStream,
 function assessReset(stream: SeenStream, streamsByName: ReadonlyMap<string, SeenStream>): Assessment | undefined {
   const { name, lastVerifiedBackup: backup } = stream;
   if (backup?.reset === undefined) return undefined;
-  const advice = `Restore the backup from ${backup.takenAt} with ${countOf(backup.messages, 'message')}, or accept the reset.`;
-  return {
-    verdict: 'behindBackup',
-    why: `The stream was reset: ${backup.reset.reason}. ${advice}${describeMirrorAhead(stream, streamsByName)}`,
-    command: { id: 'restoreStream', options: { source: backup.directory, streams: [name], existing: 'replace' } },
-  };
+  const why = describeReset(backup) + describeMirrorAhead(stream, streamsByName);
+  if (backup.isDamaged) return { verdict: 'behindBackup', why };
+  const options = { source: backup.directory, streams: [name], existing: 'replace' as const };
+  return { verdict: 'behindBackup', why, command: { id: 'restoreStream', options } };
 }
 
 function assessWithQuorum(

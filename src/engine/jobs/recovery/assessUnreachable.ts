@@ -1,5 +1,7 @@
+import { restorableBackupOf } from '../../catalog/recoveryBackups';
 import type { SeenStream, VerifiedBackup } from '../../results/recoveryResults';
 import { countOf } from '../../util/countOf';
+import { describeDamage, describeOtherResets } from './describeResetBackups';
 import { hasRestartedBehindMirror } from './hasRestartedBehindMirror';
 import { formatServerNames, hasQuorum, isOffline, type Assessment } from './peerStates';
 
@@ -7,7 +9,9 @@ type StreamsByName = ReadonlyMap<string, SeenStream>;
 
 /** Returns the status of a stream that has no reachable replica. */
 export function assessUnreachable(stream: SeenStream, streamsByName: StreamsByName): Assessment {
-  const { name, peers, lastVerifiedBackup: backup, mirrorOf } = stream;
+  const { name, peers, lastVerifiedBackup, mirrorOf } = stream;
+  const backup = restorableBackupOf(lastVerifiedBackup);
+  const damageNote = lastVerifiedBackup?.isDamaged ? ` The stream was reset.${describeDamage(lastVerifiedBackup)}` : '';
   const offline = peers.filter(isOffline);
   const servers = offline.length === 0 ? 'its servers' : formatServerNames(offline);
   const startAdvice = `No replica can be reached. Start ${servers} if the data is intact`;
@@ -20,7 +24,7 @@ export function assessUnreachable(stream: SeenStream, streamsByName: StreamsByNa
     const restoreAdvice = `restore the backup from ${backup.takenAt} with ${countOf(backup.messages, 'message')}`;
     return {
       verdict: 'restoreFromBackup',
-      why: `${startAdvice}. Otherwise, ${restoreAdvice}.${describeBackupCaveat(backup)}${describeMirrorAhead(stream, streamsByName)}${partialCopyNote}`,
+      why: `${startAdvice}. Otherwise, ${restoreAdvice}.${describeBackupCaveat(backup)}${damageNote}${describeOtherResets(backup)}${describeMirrorAhead(stream, streamsByName)}${partialCopyNote}`,
       command: { id: 'restoreStream', options: { source: backup.directory, streams: [name] } },
     };
   }
@@ -28,7 +32,10 @@ export function assessUnreachable(stream: SeenStream, streamsByName: StreamsByNa
     const why = `${startAdvice}. Otherwise, recreate the stream. It mirrors ${mirrorOf} and will copy the messages that ${mirrorOf} still has.`;
     return { verdict: 'restoreFromMirror', why };
   }
-  return { verdict: 'noWayBack', why: `${startAdvice}. There is no verified backup and no mirror.${partialCopyNote}` };
+  return {
+    verdict: 'noWayBack',
+    why: `${startAdvice}. There is no verified backup and no mirror.${damageNote}${partialCopyNote}`,
+  };
 }
 
 /** Returns the status of a responding stream whose messages are now only in a mirror. Otherwise returns undefined. */
@@ -39,7 +46,7 @@ export function assessRestartedOrigin(
 ): Assessment | undefined {
   const mirror = findMirrorAhead(stream, streamsByName);
   if (mirror === undefined || !hasRestartedBehindMirror(stream, mirror, readAt)) return undefined;
-  const { lastVerifiedBackup: backup } = stream;
+  const backup = restorableBackupOf(stream.lastVerifiedBackup);
   if (backup?.reset !== undefined && !isBetterThanBackup(mirror, backup)) return undefined;
   const assessment = recommendMirror(
     stream,
@@ -69,16 +76,17 @@ function recommendMirror({ name, lastVerifiedBackup }: SeenStream, mirror: SeenS
     : ` First make ${mirror.name} available again, because it has lost its quorum.`;
   return {
     verdict: 'restoreFromMirror',
-    why: `${opening} its mirror ${mirror.name} as ${name}.${quorumNote} ${compareWithBackup(mirror, lastVerifiedBackup)}`,
+    why: `${opening} its mirror ${mirror.name} as ${name}.${quorumNote} ${compareWithBackup(mirror, restorableBackupOf(lastVerifiedBackup))}`,
     command: { id: 'promoteMirror', options: { stream: mirror.name, as: name } },
   };
 }
 
 /** Returns the reachable mirror with the latest messages, unless the stream's backup already has them. */
 export function findMirrorAhead(
-  { mirrors, lastVerifiedBackup: backup }: SeenStream,
+  { mirrors, lastVerifiedBackup }: SeenStream,
   streamsByName: StreamsByName,
 ): SeenStream | undefined {
+  const backup = restorableBackupOf(lastVerifiedBackup);
   const isAhead = (mirror: SeenStream) => {
     if (backup === undefined) return true;
     // A mirror of an earlier stream of that name can have higher sequences, but only older messages.

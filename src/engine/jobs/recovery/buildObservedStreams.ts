@@ -9,6 +9,7 @@ import type {
   StreamExtent,
   VerifiedBackup,
 } from '../../results/recoveryResults';
+import { mapYielding } from '../../util/eventLoopYielder';
 import type { ServerStatusTracker } from './serverStatusTracker';
 
 /** All information collected about the streams of an account. */
@@ -72,6 +73,21 @@ export function* buildObservedStreams(
   }
 }
 
+/** Returns every stream of the account by name, with its information only if it has a leader or a current replica. */
+export async function selectCurrentStates(
+  { streams, silent, keptOffline }: Pick<CollectedStreamData, 'streams' | 'silent' | 'keptOffline'>,
+  servers: ServerStatusTracker,
+  standaloneServer: string | undefined,
+): Promise<Map<string, StreamInfo | undefined>> {
+  const states = new Map<string, StreamInfo | undefined>();
+  await mapYielding(streams, (info) => {
+    const isCurrent = peersOf(info, servers, standaloneServer).some(({ state }) => state === 'current');
+    states.set(info.config.name, isCurrent ? info : undefined);
+  });
+  for (const name of [...silent, ...Object.keys(keptOffline)]) states.set(name, undefined);
+  return states;
+}
+
 export function contentsOf(info: StreamInfo): Pick<SeenStream, 'holds' | 'lastMessageAt'> {
   return { holds: streamExtentOf(info), ...(info.state.messages > 0 && { lastMessageAt: info.state.lastTime }) };
 }
@@ -103,7 +119,7 @@ export function messageRangeOf({ state }: StreamInfo): HeldMessages {
   return { messages: state.messages, firstSeq: String(state.firstSeq), lastSeq: String(state.lastSeq) };
 }
 
-export function streamExtentOf(info: StreamInfo): StreamExtent {
+function streamExtentOf(info: StreamInfo): StreamExtent {
   const { messages, firstTime, bytes } = info.state;
   return { ...messageRangeOf(info), bytes, ...(messages === 0 ? {} : { firstTime }) };
 }

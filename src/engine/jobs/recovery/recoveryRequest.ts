@@ -1,5 +1,6 @@
+import type { Catalog } from '../../catalog/catalog';
 import type { ConnectionSettings } from '../../model';
-import type { FailedRestore, VerifiedBackup } from '../../results/recoveryResults';
+import type { FailedRestore } from '../../results/recoveryResults';
 
 export interface RecoveryRequest {
   settings: ConnectionSettings;
@@ -8,8 +9,8 @@ export interface RecoveryRequest {
    * group and the contents of each replica. Without it, the report lists what is unknown.
    */
   systemSettings?: ConnectionSettings;
-  /** The restore point that recovers each stream, by stream name, from `Catalog.backups`. */
-  backups: ReadonlyMap<string, VerifiedBackup>;
+  /** The backups of the context. Default: none. */
+  catalog?: Catalog;
   /** Restores that are known to have failed in this account, by stream name. */
   failures?: ReadonlyMap<string, FailedRestore>;
 }

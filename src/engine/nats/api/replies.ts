@@ -36,6 +36,7 @@ export function toStreamState(state: JsonObject): StreamState {
     lastTime: textOf(state['last_ts']),
     consumerCount: numberOf(state['consumer_count']),
     numDeleted: numberOf(state['num_deleted']),
+    ...(state['num_subjects'] !== undefined && { subjectCount: numberOf(state['num_subjects']) }),
   };
 }
 

@@ -85,12 +85,16 @@ function describeAcceptance(streams: readonly SavedStream[]): string {
   return [...lines, ...overflowNote, '', effect].join('\n');
 }
 
-function describeReset({ lastVerifiedBackup: { takenAt, messages, reset } }: SavedStream): string {
+function describeReset({ lastVerifiedBackup: { takenAt, messages, isDamaged, reset } }: SavedStream): string {
   const text = t(
     'The last backup before the reset is from {0} and has {1}.',
     describeTime(Date.parse(takenAt)),
     countOf(messages, 'message'),
   );
   const count = reset?.count ?? 1;
-  return count === 1 ? text : `${text} ${t('All {0} open resets of this stream are included.', count)}`;
+  return [
+    text,
+    ...(isDamaged ? [t('It is damaged or unverified.')] : []),
+    ...(count === 1 ? [] : [t('All {0} open resets of this stream are included.', count)]),
+  ].join(' ');
 }

@@ -1,4 +1,10 @@
-import type { RecoveryReport, StreamRecovery } from '../../../engine';
+import {
+  describeReset,
+  restorableBackupOf,
+  type RecoveryReport,
+  type SavedStream,
+  type StreamRecovery,
+} from '../../../engine';
 import { escapeMarkdown, mapYielding } from '../../../engine/helpers';
 import { joinWithAnd } from '../../ui/format';
 import { t } from '../../ui/l10n';
@@ -42,12 +48,7 @@ export async function formatRecoveryMarkdown(
     }),
     ...(onlyInBackups.length === 0
       ? []
-      : [
-          '',
-          t('Deleted or lost streams that still exist in backups:'),
-          '',
-          ...onlyInBackups.map(({ name, lastVerifiedBackup: { takenAt } }) => `- ${escapeMarkdown(name)}, ${takenAt}`),
-        ]),
+      : ['', t('Deleted or lost streams that still exist in backups:'), '', ...onlyInBackups.map(formatSavedStream)]),
     ...notKnown.flatMap((each) => ['', escapeMarkdown(each)]),
     '',
   ];
@@ -55,8 +56,15 @@ export async function formatRecoveryMarkdown(
   return lines.join('\n').replaceAll(/(T\d\d:\d\d:\d\d)\.\d+Z/g, '$1Z');
 }
 
+function formatSavedStream({ name, lastVerifiedBackup: backup }: SavedStream): string {
+  return backup.reset === undefined
+    ? `- ${escapeMarkdown(name)}, ${backup.takenAt}`
+    : `- ${escapeMarkdown(name)}: ${escapeMarkdown(describeReset(backup))}`;
+}
+
 function formatStreamRow(stream: StreamRecovery, { unreadLocations }: RecoveryReport): string {
   const { name, current, replicas, lastVerifiedBackup, why } = stream;
-  const backup = lastVerifiedBackup?.takenAt ?? (unreadLocations === undefined ? t('none') : t('unknown'));
+  const backup =
+    restorableBackupOf(lastVerifiedBackup)?.takenAt ?? (unreadLocations === undefined ? t('none') : t('unknown'));
   return `| ${escapeMarkdown(name)} | ${formatRecoveryStatus(stream)} | ${t('{0} of {1}', current, replicas)} | ${backup} | ${escapeMarkdown(why)} |`;
 }

@@ -1,11 +1,12 @@
-import { latestBackupOf, type VerifiedBackup } from '../../../engine';
+import { latestBackupOf, listBackupsBeforeResets, type VerifiedBackup } from '../../../engine';
 import { groupBy } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
-import { countOf, describeTime, formatStreamNameOrCount } from '../../ui/format';
+import { formatStreamNameOrCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { pickOne } from '../../ui/questions/ask';
 import type { BackupRecommendation } from '../backup/chooseBackup';
 import { readSourceDisplayName } from '../options/sourceNames';
+import { listResetChoices, type ResetChoice } from './listResetChoices';
 import type { RestoreSource } from './restoreSource';
 
 /**
@@ -32,11 +33,13 @@ export async function recommendSets(
   const notes = new Map<string, string>();
   const addNotes = (
     text: (names: string) => string,
-    select: (backup: VerifiedBackup) => VerifiedBackup | undefined,
+    select: (backup: VerifiedBackup) => VerifiedBackup | VerifiedBackup[] | undefined,
   ) => {
-    for (const [directory, group] of groupBy(entries, ([, backup]) => select(backup)?.directory)) {
-      if (directory !== undefined) notes.set(directory, text(formatStreamNameOrCount(group.map(([name]) => name))));
-    }
+    const selected = entries.flatMap(([name, backup]) =>
+      [select(backup) ?? []].flat().map(({ directory }) => ({ name, directory })),
+    );
+    for (const [directory, group] of groupBy(selected, (each) => each.directory))
+      notes.set(directory, text(formatStreamNameOrCount(group.map(({ name }) => name))));
   };
   addNotes(
     (names) => t('only copy of {0}', names),
@@ -48,9 +51,10 @@ export async function recommendSets(
     ({ reset }) => reset?.latest,
   );
   addNotes(
-    (names) => t('before the reset of {0}', names),
-    (backup) => backup.reset && backup,
+    (names) => t('damaged or unverified, before the reset of {0}', names),
+    (backup) => backup.isDamaged && backup,
   );
+  addNotes((names) => t('before the reset of {0}', names), listBackupsBeforeResets);
   const reset = entries.filter(([, backup]) => backup.reset !== undefined).map(([name]) => name);
   if (reset.length > 0) return { notes, warning: formatResetWarning(reset) };
   const [newest] = entries
@@ -63,8 +67,8 @@ export async function recommendSets(
 }
 
 /**
- * Lets the user choose between the backups from before and after a stream lost its messages (a reset), if the reset has
- * not been accepted and the Recovery view proposed the earlier backup.
+ * Lets the user choose among the backups from before and after each open reset, newest first, if the Recovery view
+ * proposed a backup of a stream that has several of them.
  *
  * @returns The sources to restore, or undefined if the user cancels.
  */
@@ -75,31 +79,19 @@ export async function chooseBeforeOrAfterReset(
 ): Promise<RestoreSource[] | undefined> {
   const backups = await (await sets.readCatalog(context)).catalog.selectRecoveryBackups();
   const proposed = sources.flatMap(({ source, streams }) =>
-    streams.map((stream) => {
-      const before = backups.get(stream);
-      return { stream, source, before, after: before?.directory === source ? before.reset?.latest : undefined };
-    }),
+    streams.map((stream) => ({ stream, source, backup: backups.get(stream) })),
   );
-  const reset = proposed.filter(({ after }) => after !== undefined);
-  if (reset.length === 0) return sources;
-  const warning = formatResetWarning(reset.map(({ stream }) => stream));
-  const choices = [
-    { label: warning, value: 'none' },
-    {
-      label: t('Before the reset'),
-      description: describeRestorePoints(reset.flatMap(({ before }) => before ?? [])),
-      value: 'before',
-    },
-    {
-      label: t('After the reset'),
-      description: describeRestorePoints(reset.flatMap(({ after }) => after ?? [])),
-      value: 'after',
-    },
-  ];
-  let answer: string | undefined = 'none';
-  while (answer === 'none') answer = await pickOne(t('Restore into {0}', context), t('Which backup?'), choices);
-  if (answer !== 'after') return answer === undefined ? undefined : sources;
-  const streamsBySet = groupBy(proposed, ({ source, after }) => after?.directory ?? source);
+  const choices = listResetChoices(proposed);
+  if (choices.length === 0) return sources;
+  const warning = formatResetWarning([...new Set(choices.flatMap(({ value }) => [...value.keys()]))]);
+  let answer: ResetChoice['value'] | 'none' | undefined = 'none';
+  while (answer === 'none')
+    answer = await pickOne<ResetChoice['value'] | 'none'>(t('Restore into {0}', context), t('Which backup?'), [
+      { label: warning, value: 'none' },
+      ...choices,
+    ]);
+  if (answer === undefined) return undefined;
+  const streamsBySet = groupBy(proposed, ({ stream, source }) => answer.get(stream)?.directory ?? source);
   return await Promise.all(
     [...streamsBySet].map(async ([source, group]) => ({
       source,
@@ -113,12 +105,4 @@ function formatResetWarning(streams: readonly string[]): string {
   return streams.length === 1
     ? t('{0} was reset, so no backup is preselected. Choose a backup below.', formatStreamNameOrCount(streams))
     : t('{0} were reset, so no backup is preselected. Choose a backup below.', formatStreamNameOrCount(streams));
-}
-
-function describeRestorePoints(points: readonly VerifiedBackup[]): string {
-  const newest = points.reduce((time, { takenAt }) => Math.max(time, Date.parse(takenAt)), 0);
-  return `${describeTime(newest)} · ${countOf(
-    points.reduce((sum, { messages }) => sum + messages, 0),
-    'message',
-  )}`;
 }

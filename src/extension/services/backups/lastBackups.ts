@@ -1,5 +1,13 @@
 import { EventEmitter, workspace, type Disposable, type Event } from 'vscode';
-import { isCancelled, latestBackupOf, type VerifiedBackup } from '../../../engine';
+import {
+  isCancelled,
+  judgeLiveStream,
+  latestBackupOf,
+  type Catalog,
+  type Deployment,
+  type StreamInfo,
+  type VerifiedBackup,
+} from '../../../engine';
 import { CoalescingRunner } from '../../../engine/helpers';
 import { t } from '../../ui/l10n';
 import type { Log } from '../../ui/log';
@@ -32,6 +40,10 @@ interface TrackedContext {
   listed?: ListedStreams;
   /** Backups by stream name. Undefined until the disk has been read. */
   backups?: ReadonlyMap<string, VerifiedBackup>;
+  /** The catalog from which `backups` was selected. */
+  catalog?: Catalog;
+  /** The deployment that the tree last read. */
+  deployment?: Deployment;
   /** The remote locations that `backups` may not cover. */
   unread: readonly UnreadLocation[];
   overdue: ReadonlySet<string>;
@@ -101,6 +113,12 @@ export class LastBackups implements Disposable {
     this.emitter.fire({ context, streams: [] });
   }
 
+  /** Records the deployment from which the tree reads the streams of a context. */
+  recordDeployment(context: string, deployment: Deployment): void {
+    const tracked = this.contexts.get(context);
+    if (tracked !== undefined) tracked.deployment = deployment;
+  }
+
   /** Stops tracking a context that was removed or changed. */
   forget(context: string): void {
     if (this.contexts.delete(context)) this.emitter.fire({ context, streams: [] });
@@ -109,6 +127,17 @@ export class LastBackups implements Disposable {
   /** Returns a stream's last verified backup, or undefined if there is none or the disk has not been read yet. */
   of(context: string, stream: string): VerifiedBackup | undefined {
     return this.contexts.get(context)?.backups?.get(stream);
+  }
+
+  /**
+   * Returns a stream's last verified backup, with the resets that its live state shows.
+   *
+   * @param time When `info` was read, in milliseconds since 1970.
+   */
+  compareWithLive(context: string, info: StreamInfo, time: number): VerifiedBackup | undefined {
+    const { catalog, deployment } = this.contexts.get(context) ?? {};
+    if (catalog === undefined || deployment === undefined) return this.of(context, info.config.name);
+    return judgeLiveStream(catalog, info, { time, deployment });
   }
 
   /** Returns the remote locations that could not be read, and that may therefore have newer backups. */
@@ -142,6 +171,7 @@ export class LastBackups implements Disposable {
     if (this.contexts.get(context) !== tracked) return;
     const affectsAll = describeUnread(unread) !== describeUnread(tracked.unread);
     tracked.unread = unread;
+    tracked.catalog = catalog;
     const changed = this.recomputeOverdue(tracked, backups);
     this.emitter.fire({ context, streams: affectsAll ? (tracked.listed?.names ?? []) : changed });
   }
@@ -191,7 +221,8 @@ export class LastBackups implements Disposable {
 
 /** Returns a key that changes whenever the stream's row may need to be updated. */
 function backupFingerprintOf(backup: VerifiedBackup | undefined): string {
-  return [backup?.takenAt, latestBackupOf(backup)?.takenAt, backup?.reset?.count, backup?.baseline?.lastSeq].join();
+  const { takenAt, isDamaged, reset, baseline } = backup ?? {};
+  return [takenAt, isDamaged, latestBackupOf(backup)?.takenAt, reset?.count, baseline?.lastSeq].join();
 }
 
 function describeUnread(unread: readonly UnreadLocation[]): string {

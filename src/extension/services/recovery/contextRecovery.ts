@@ -137,17 +137,19 @@ async function buildFingerprint({ report, supposed, error }: ShownRecovery): Pro
   const { streams = [], servers = [], quorumOfMeta, onlyInBackups = [], unreadLocations } = report ?? {};
   const account = JSON.stringify([
     [supposed, error?.message, unreadLocations, quorumOfMeta?.held],
-    onlyInBackups.map(({ name, lastVerifiedBackup: { directory, takenAt, reset } }) => [
+    onlyInBackups.map(({ name, lastVerifiedBackup: { directory, takenAt, isDamaged, reset } }) => [
       name,
       directory,
       takenAt,
+      isDamaged,
       reset?.count,
     ]),
     servers.map(({ name, online }) => [name, online]),
   ]);
   const lines = await mapYielding(streams, ({ name, verdict, current, leader, lastVerifiedBackup: backup }) => {
-    const { directory, takenAt, reset } = backup ?? {};
-    return JSON.stringify([name, verdict, current, leader, directory, takenAt, reset?.count, formatBackupAge(takenAt)]);
+    const { directory, takenAt, isDamaged, reset } = backup ?? {};
+    const backupFields = [directory, takenAt, isDamaged, reset?.count, formatBackupAge(takenAt)];
+    return JSON.stringify([name, verdict, current, leader, backupFields]);
   });
   return account + lines.join();
 }

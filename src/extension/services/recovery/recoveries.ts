@@ -145,8 +145,7 @@ export class Recoveries implements Disposable {
       this.resolve(context),
       this.sets.readCatalog(context, signalOf(token)),
     ]);
-    const backups = await catalog.selectRecoveryBackups();
-    return { request: { settings, backups, failures: this.failedRestores.of(context) }, unread };
+    return { request: { settings, catalog, failures: this.failedRestores.of(context) }, unread };
   }
 }
 

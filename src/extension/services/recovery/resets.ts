@@ -3,6 +3,7 @@ import {
   acceptResets,
   findOpenResets,
   type AcceptResetResult,
+  type MessageRange,
   type RecoveryReport,
   type SavedStream,
 } from '../../../engine';
@@ -48,7 +49,9 @@ export class Resets {
   async accept({ report, streams }: UnacceptedResets, names: readonly string[]): Promise<AcceptResetResult> {
     const requested = new Set(names);
     const accepted = streams.map(({ name }) => name).filter((name) => requested.has(name));
-    const live = new Map(report.streams.map(({ name, holds }) => [name, holds]));
+    const live = new Map<string, MessageRange | 'missing' | undefined>();
+    for (const { name, holds } of report.streams) live.set(name, holds);
+    for (const { name } of report.onlyInBackups ?? []) live.set(name, 'missing');
     const { catalog } = await this.sets.readCatalog(report.context);
     await acceptResets(catalog, new Map(accepted.map((name) => [name, live.get(name)])));
     this.sets.refresh();

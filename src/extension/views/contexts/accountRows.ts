@@ -1,5 +1,7 @@
 import {
   compareNames,
+  deploymentOf,
+  identifyServer,
   toBackupError,
   type BackupError,
   type FirstStreamPage,
@@ -121,6 +123,7 @@ export class AccountRows {
   ): Promise<Row[]> {
     const { context } = this.parent;
     const { drift, lastBackups } = this.services;
+    lastBackups.recordDeployment(context, deploymentOf(identifyServer(api, [])));
     const before = this.streams;
     const changed: Row[] = [];
     const outdated: Row[] = [];

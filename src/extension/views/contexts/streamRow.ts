@@ -1,7 +1,5 @@
 import { ThemeIcon, TreeItem, TreeItemCollapsibleState, type MarkdownString } from 'vscode';
 import {
-  applyLiveState,
-  streamExtentOf,
   latestBackupOf,
   mayBeRestoreLeftover,
   findStreamReplicaProblem,
@@ -59,14 +57,15 @@ export class StreamRow extends Row {
   }
 
   override item(): TreeItem {
-    const { info, stream, mark } = this;
+    const { info, stream, backup } = this;
+    const mark = this.selectMark(backup);
     const item = new TreeItem(stream, TreeItemCollapsibleState.Collapsed);
     item.id = `${this.context}/${stream}`;
-    const backup = this.backupAge;
+    const age = this.describeBackupAge(backup);
     const description = info === undefined ? t('no reply') : describeStream(info);
     // A narrow view truncates the end of the description, so warnings go first.
-    const isReset = this.backup?.reset !== undefined;
-    const parts = this.isOverdue ? [backup, description] : [description, backup];
+    const isReset = backup?.reset !== undefined;
+    const parts = this.isOverdue ? [age, description] : [description, age];
     item.description = joinWithDots(isReset ? t('reset') : '', ...parts);
     item.iconPath = info === undefined ? kindIcons.plain : iconOf(info);
     item.contextValue = info === undefined ? 'stream unanswered' : contextValueOf(info, isReset);
@@ -75,7 +74,8 @@ export class StreamRow extends Row {
   }
 
   override accessibleDetails() {
-    const { info, mark } = this;
+    const { info } = this;
+    const mark = this.selectMark(this.backup);
     return [info && streamKindNames[streamKindOf(info.config)], info?.config.sealed ? t('sealed') : '', mark?.text];
   }
 
@@ -126,10 +126,7 @@ export class StreamRow extends Row {
   applyInfo(info: StreamInfo | undefined): boolean {
     // The children depend on whether the stream responded.
     if ((info === undefined) !== (this.info === undefined)) this.clearChildren();
-    return this.applyAndCheckChanged(() => {
-      this.info = info;
-      this.readAt = Date.now();
-    });
+    return this.applyAndCheckChanged(() => this.setInfo(info));
   }
 
   /** Refreshes an expanded stream and renders the rows that changed. */
@@ -144,10 +141,15 @@ export class StreamRow extends Row {
     this.entriesRow?.applyVersion(contentVersionOf(found.info));
   }
 
-  private get mark(): RowMark | undefined {
+  private setInfo(info: StreamInfo | undefined): void {
+    this.info = info;
+    this.readAt = Date.now();
+  }
+
+  private selectMark(backup: VerifiedBackup | undefined): RowMark | undefined {
     const replicaProblem = this.info === undefined ? unavailableStreamProblem : findStreamReplicaProblem(this.info);
     // Failures take precedence over drift.
-    return createResetMark(this.backup) ?? replicaProblem ?? driftMarkOf(this.drift);
+    return createResetMark(backup) ?? replicaProblem ?? driftMarkOf(this.drift);
   }
 
   private get drift() {
@@ -159,16 +161,15 @@ export class StreamRow extends Row {
   }
 
   private get backup(): VerifiedBackup | undefined {
-    const backup = this.services.lastBackups.of(this.context, this.stream);
-    // Do not compare the backup with stream info that may be stale: without a leader, a lagging replica may have
-    // responded, and the backup may be newer than the info.
-    const isLeaderless = this.info?.cluster !== undefined && this.info.cluster.leader === undefined;
-    const isUncertain = isLeaderless || this.readAt < Date.parse(latestBackupOf(backup)?.takenAt ?? '');
-    return this.info === undefined || isUncertain ? backup : applyLiveState(backup, streamExtentOf(this.info));
+    const { context, info } = this;
+    const { lastBackups } = this.services;
+    // Without a leader, a lagging replica may have responded.
+    const isCurrent = info !== undefined && (info.cluster === undefined || info.cluster.leader !== undefined);
+    return isCurrent ? lastBackups.compareWithLive(context, info, this.readAt) : lastBackups.of(context, this.stream);
   }
 
-  private get backupAge(): string {
-    const age = formatBackupAge(latestBackupOf(this.backup)?.takenAt, this.isOverdue);
+  private describeBackupAge(backup: VerifiedBackup | undefined): string {
+    const age = formatBackupAge(latestBackupOf(backup)?.takenAt, this.isOverdue);
     return age === '' && this.services.lastBackups.unreadLocationsOf(this.context).length > 0
       ? t('backups unknown')
       : age;
@@ -183,7 +184,7 @@ export class StreamRow extends Row {
       return [new InfoRow(this, describePartialStream(found.info))];
     consumerRows.applyInfo(found);
     // Keep the stream's row consistent with its children.
-    if (this.applyAndCheckChanged(() => (this.info = found.info))) this.services.redraw(this);
+    if (this.applyAndCheckChanged(() => this.setInfo(found.info))) this.services.redraw(this);
     this.childRows = consumerRows;
     this.entriesRow = entriesRow;
     entriesRow?.list.reset(contentVersionOf(found.info));

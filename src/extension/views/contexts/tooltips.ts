@@ -1,9 +1,16 @@
 import type { MarkdownString } from 'vscode';
-import type { AccountInfo, ConsumerInfo, ReplicaInfo, StreamInfo, VerifiedBackup } from '../../../engine';
+import {
+  describeReset,
+  type AccountInfo,
+  type ConsumerInfo,
+  type ReplicaInfo,
+  type StreamInfo,
+  type VerifiedBackup,
+} from '../../../engine';
 import { formatBytes, groupDigits } from '../../../engine/helpers';
 import type { UnreadLocation } from '../../services/backups/listedBackup';
 import { formatByteUsage, describeConsumer } from '../../ui/describeAccount';
-import { countOf, describeAge, describeTime } from '../../ui/format';
+import { countOf, describeAge, describeTime, withLocalTimes } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { buildTooltip, type TooltipLine, type TooltipNote } from '../buildTooltip';
 import type { RowMark } from './decorations';
@@ -36,15 +43,7 @@ export function formatBackupLines(
  * no reset or the user has accepted it.
  */
 export function createResetMark(backup: VerifiedBackup | undefined): RowMark | undefined {
-  if (backup?.reset === undefined) return undefined;
-  const [time, messages] = [describeTime(Date.parse(backup.takenAt)), countOf(backup.messages, 'message')];
-  const text = t(
-    'The stream was reset: {0}. Restore the backup from {1}, which contains {2}, or accept the reset.',
-    backup.reset.reason,
-    time,
-    messages,
-  );
-  return { kind: 'reset', text };
+  return backup?.reset === undefined ? undefined : { kind: 'reset', text: withLocalTimes(describeReset(backup)) };
 }
 
 /**

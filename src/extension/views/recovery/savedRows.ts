@@ -1,5 +1,6 @@
 import { ThemeIcon, TreeItem, TreeItemCollapsibleState, type MarkdownString } from 'vscode';
-import type { SavedStream } from '../../../engine';
+import { restorableBackupOf, type SavedStream } from '../../../engine';
+import { groupDigits } from '../../../engine/helpers';
 import { formatBackupAge } from '../../ui/formatBackupAge';
 import { countOf, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
@@ -15,9 +16,7 @@ import { recoveryStatusIcons } from './recoveryStatusIcons';
  */
 const maxExpandedStreams = 5;
 
-/**
- * Groups the streams that exist only in backups. Most were deleted on purpose, so this row is not shown as a warning.
- */
+/** Groups the streams that exist only in backups, with the lost ones before those that were deleted. */
 export class BackupOnlyStreamsRow extends Row {
   constructor(
     parent: Row,
@@ -30,21 +29,30 @@ export class BackupOnlyStreamsRow extends Row {
   override item(): TreeItem {
     const { Collapsed, Expanded } = TreeItemCollapsibleState;
     const item = new TreeItem(t('Only in backups'), this.streams.length > maxExpandedStreams ? Collapsed : Expanded);
-    item.description = countOf(this.streams.length, 'stream');
+    const lostCount = this.streams.filter(isLost).length;
+    item.description = joinWithDots(
+      countOf(this.streams.length, 'stream'),
+      lostCount === 0 ? '' : t('{0} lost', groupDigits(lostCount)),
+    );
     item.iconPath = new ThemeIcon('archive');
     item.contextValue = 'savedStreams';
     return item;
   }
 
   protected override load(): Promise<readonly Row[]> {
-    return Promise.resolve(this.streams.map((stream) => new BackupOnlyStreamRow(this, this.contextName, stream)));
+    const sorted = this.streams.toSorted((a, b) => Number(isLost(b)) - Number(isLost(a)));
+    return Promise.resolve(sorted.map((stream) => new BackupOnlyStreamRow(this, this.contextName, stream)));
   }
+}
+
+function isLost({ lastVerifiedBackup }: SavedStream): boolean {
+  return lastVerifiedBackup.reset !== undefined;
 }
 
 class BackupOnlyStreamRow extends Row {
   override readonly stream: string;
-  /** Path of the backup to restore the stream from. */
-  override readonly source: string;
+  /** Path of the backup to restore the stream from. Absent if no backup is good. */
+  declare readonly source?: string;
 
   constructor(
     parent: Row,
@@ -53,13 +61,17 @@ class BackupOnlyStreamRow extends Row {
   ) {
     super(parent);
     this.stream = saved.name;
-    this.source = saved.lastVerifiedBackup.directory;
+    const backup = restorableBackupOf(saved.lastVerifiedBackup);
+    if (backup !== undefined) Object.assign(this, { source: backup.directory });
   }
 
   override item(): TreeItem {
     const item = new TreeItem(this.stream);
-    const { takenAt, reset } = this.saved.lastVerifiedBackup;
-    item.description = joinWithDots(reset === undefined ? '' : t('reset'), formatBackupAge(takenAt));
+    const { takenAt, reset, isDamaged } = this.saved.lastVerifiedBackup;
+    item.description = joinWithDots(
+      reset === undefined ? '' : t('lost'),
+      isDamaged ? t('backup damaged') : formatBackupAge(takenAt),
+    );
     item.iconPath = reset === undefined ? new ThemeIcon('archive') : recoveryStatusIcons.behindBackup;
     item.contextValue = reset === undefined ? 'savedStream' : 'savedStream reset';
     return item;

@@ -14,6 +14,7 @@ import { assertNonBlocking } from '../../../support/vscode/threadLoad';
 import { sampleBackup, sampleStreamState, createTopology, createStream } from './pictures';
 
 const withBackup = { lastVerifiedBackup: sampleBackup };
+const withReset = { lastVerifiedBackup: { ...sampleBackup, reset: { reason: 'it was emptied', count: 1 } } };
 const buildReport = (topology: RecoveryPicture, ...streams: SeenStream[]): RecoveryReport => {
   const all = new Map(streams.map((each) => [each.name, each]));
   return { ...topology, streams: streams.map((each) => assessStream(each, topology, all)) };
@@ -180,7 +181,7 @@ describe('buildRunbook', () => {
   it('includes steps for a stream that was emptied, needs a newer server or has no backup', async () => {
     const emptied = createStream('n1', {
       name: 'EMPTIED',
-      ...withBackup,
+      ...withReset,
       holds: { ...sampleStreamState, lastSeq: '0', messages: 0 },
     });
     const newer = createStream('', { name: 'NEWER', needsNewerServer: 'level 9' });
@@ -196,7 +197,7 @@ describe('buildRunbook', () => {
   });
 
   const oneServerLost = cluster('n1 n2 n3- n4');
-  const emptied = { ...withBackup, holds: { ...sampleStreamState, lastSeq: '0', messages: 0 } };
+  const emptied = { ...withReset, holds: { ...sampleStreamState, lastSeq: '0', messages: 0 } };
   /**
    * Expected step for each recovery status. A new status does not compile without an entry, so none can lack a step.
    */

@@ -7,10 +7,9 @@ import type {
   SeenStream,
   StreamExtent,
   StreamRecovery,
-  VerifiedBackup,
 } from '../../../../src/engine/results/recoveryResults';
 import { assertNonBlocking } from '../../../support/vscode/threadLoad';
-import { sampleBackup, sampleStreamState, noon, createTopology, createStream } from './pictures';
+import { sampleBackup, sampleStreamState, createTopology, createStream } from './pictures';
 
 const assess = (seen: SeenStream, topology: RecoveryPicture, ...others: SeenStream[]) =>
   assessStream(seen, topology, new Map([seen, ...others].map((each) => [each.name, each])));
@@ -182,37 +181,6 @@ describe('recovery status of a stream', () => {
     assert.equal(hasSingleCopy(createStream('n1')), true);
     const copied = [createStream('n1 n2'), createStream('n1', withBackup), createStream('n1', { mirrors: ['COPY'] })];
     assert.deepEqual(copied.map(hasSingleCopy), [false, false, false]);
-  });
-});
-
-describe('detection of a stream reset', () => {
-  const assessWithState = (held: Partial<typeof sampleStreamState>, backupOverrides: Partial<VerifiedBackup> = {}) =>
-    assess(
-      createStream('n1', {
-        holds: { ...sampleStreamState, ...held },
-        lastVerifiedBackup: { ...sampleBackup, ...backupOverrides },
-      }),
-      createTopology('n1 n2'),
-    );
-
-  it('detects a reset from the sequences even if all replicas are healthy', () => {
-    const emptied = assessWithState({ messages: 0, firstSeq: '0', lastSeq: '0' });
-    assert.equal(summarizeStatus(emptied), 'behindBackup restoreStream');
-    assert.match(emptied.why, /ends at sequence 0, but it had reached 10/);
-    assert.equal(assessWithState({ lastSeq: '9' }).verdict, 'behindBackup');
-    assert.equal(assessWithState({ lastSeq: '9' }, { lastSeq: '10', messages: 0 }).verdict, 'healthy');
-  });
-
-  it('detects a reset from timestamps if the sequences have passed those of the backup', () => {
-    assert.equal(assessWithState({ lastSeq: '5000', firstTime: '2026-12-01T12:00:00.51Z' }).verdict, 'behindBackup');
-    assert.equal(assessWithState({ lastSeq: '5000', firstTime: noon }).verdict, 'healthy');
-    // All messages in the backup have expired normally.
-    const aged = { firstSeq: '11', lastSeq: '5000', firstTime: '2026-12-02T12:00:00Z' };
-    assert.equal(assessWithState(aged).verdict, 'healthy');
-    // Messages published during the backup are included in it and are newer than its `lastTime`.
-    const published = { firstSeq: '9', lastSeq: '5000', firstTime: '2026-12-01T12:00:01Z' };
-    assert.equal(assessWithState(published).verdict, 'behindBackup');
-    assert.equal(assessWithState(published, { lastTimeSeq: '8' }).verdict, 'healthy');
   });
 });
 

@@ -1,3 +1,4 @@
+import { restorableBackupOf } from '../../../catalog/recoveryBackups';
 import type { StreamRecovery } from '../../../results/recoveryResults';
 import { countOf } from '../../../util/countOf';
 import { describeMirrorAhead, findMirrorAhead } from '../assessUnreachable';
@@ -10,6 +11,8 @@ import {
   settleWhenHealthy,
   describeAvailable,
   describeBackupTimes,
+  describeResetCaveats,
+  hasRestorableBackup,
   lookUpStreams,
 } from './streamStepParts';
 
@@ -24,18 +27,26 @@ export const replaceResetStreamsRule: StepRule = {
   phase: 'first',
   findAffected: selectNamesByStatus('behindBackup'),
   getSettledState: settleWhenHealthy,
-  describe: (names, runbookState) => ({
-    text: `Restore ${formatNamesOrCount(names)} from before the reset, or accept the reset.`,
-    why:
-      `${singularOrPlural(names, 'The stream is', 'The streams are')} available but no longer ${singularOrPlural(names, 'holds', 'hold')} the messages that were backed up. ` +
-      'A restore first takes a safety backup of the messages that were published since. Accept the reset if the loss was intended.' +
-      describeMirrorsAhead(names, runbookState),
-    commands: [
-      ...buildRestoreCommands(names, runbookState),
-      ...buildPromotionCommands(names, runbookState),
-      { id: 'acceptReset', targets: names.map((stream) => ({ stream })) },
-    ],
-  }),
+  describe: (names, runbookState) => {
+    const found = lookUpStreams(names, runbookState.streams);
+    const restorable = namesOf(found.filter(({ lastVerifiedBackup }) => !lastVerifiedBackup?.isDamaged));
+    return {
+      text:
+        restorable.length === 0
+          ? `Look for another copy of ${formatNamesOrCount(names)}, or accept the reset.`
+          : `Restore ${formatNamesOrCount(restorable)} from before the reset, or accept the reset.`,
+      why:
+        `${singularOrPlural(names, 'The stream is', 'The streams are')} available but no longer ${singularOrPlural(names, 'holds', 'hold')} the messages that were backed up. ` +
+        'A restore first takes a safety backup of the messages that were published since. Accept the reset if the loss was intended.' +
+        describeResetCaveats(found) +
+        describeMirrorsAhead(names, runbookState),
+      commands: [
+        ...buildRestoreCommands(restorable, runbookState),
+        ...buildPromotionCommands(names, runbookState),
+        { id: 'acceptReset', targets: names.map((stream) => ({ stream })) },
+      ],
+    };
+  },
   describeDone: (names) =>
     `${formatNamesOrCount(names)} ${singularOrPlural(names, 'has', 'have')} no unresolved reset.`,
 };
@@ -48,7 +59,7 @@ export const redoRestoreRule: StepRule = {
   getSettledState: (name, runbookState) =>
     runbookState.streams.has(name) ? settleWhenHealthy(name, runbookState) : 'done',
   describe: (names, runbookState) => {
-    const unsaved = lookUpStreams(names, runbookState.streams).filter((each) => each.lastVerifiedBackup === undefined);
+    const unsaved = lookUpStreams(names, runbookState.streams).filter((each) => !hasRestorableBackup(each));
     const saved = names.filter((name) => unsaved.every((each) => each.name !== name));
     const namesToCleanUp = namesOf(unsaved);
     const instructions = [
@@ -59,7 +70,7 @@ export const redoRestoreRule: StepRule = {
       text: instructions.join(' '),
       why: describeRedoReason(names, runbookState),
       commands: [
-        ...(saved.length === 0 ? [] : buildRestoreCommands(saved, runbookState)),
+        ...buildRestoreCommands(saved, runbookState),
         ...(namesToCleanUp.length === 0
           ? []
           : [{ id: 'cleanUpRestore' as const, targets: namesToCleanUp.map((stream) => ({ stream })) }]),
@@ -100,6 +111,7 @@ export const restoreFromBackupRule: StepRule = {
     text: `Restore ${formatNamesOrCount(names)} from ${singularOrPlural(names, 'its backup', 'their backups')}.`,
     why:
       describeBackupContents(names, runbookState) +
+      describeResetCaveats(lookUpStreams(names, runbookState.streams)) +
       (describeMirrorsAhead(names, runbookState) ||
         ' Later messages are lost, unless a stream in another account or domain has copied them.') +
       ' The cluster still reserves the name of a lost stream, so the restore deletes the lost stream first.',
@@ -116,11 +128,7 @@ export const recoverFromMirrorRule: StepRule = {
   getSettledState: settleWhenHealthy,
   describe: (names, runbookState) => {
     const found = lookUpStreams(names, runbookState.streams);
-    const hasBackup = found.some(({ lastVerifiedBackup }) => lastVerifiedBackup !== undefined);
-    const commands = [
-      ...buildPromotionCommands(names, runbookState),
-      ...(hasBackup ? buildRestoreCommands(names, runbookState) : []),
-    ];
+    const commands = [...buildPromotionCommands(names, runbookState), ...buildRestoreCommands(names, runbookState)];
     const reasons = found
       .slice(0, maxPerStreamCommands)
       .map(({ name, why }) => (found.length === 1 ? why : `${name}: ${why}`));
@@ -204,14 +212,17 @@ function buildPromotionCommands(names: readonly string[], runbookState: RunbookS
 
 function buildRestoreCommands(names: readonly string[], { streams }: RunbookState): RunbookCommand[] {
   const targets: { stream: string; source: string }[] = [];
-  for (const { name: stream, lastVerifiedBackup: backup } of lookUpStreams(names, streams)) {
+  for (const { name: stream, lastVerifiedBackup } of lookUpStreams(names, streams)) {
+    const backup = restorableBackupOf(lastVerifiedBackup);
     if (backup !== undefined) targets.push({ stream, source: backup.directory });
   }
-  return [{ id: 'restoreStream', targets }];
+  return targets.length === 0 ? [] : [{ id: 'restoreStream', targets }];
 }
 
 function describeBackupContents(names: readonly string[], { streams }: RunbookState): string {
-  const backups = lookUpStreams(names, streams).flatMap(({ lastVerifiedBackup }) => lastVerifiedBackup ?? []);
+  const backups = lookUpStreams(names, streams).flatMap(
+    ({ lastVerifiedBackup }) => restorableBackupOf(lastVerifiedBackup) ?? [],
+  );
   const messageCount = backups.reduce((sum, { messages }) => sum + messages, 0);
   return `Backed up ${countOf(messageCount, 'message')} ${describeBackupTimes(backups)}.`;
 }

@@ -1,34 +1,44 @@
+import { restorableBackupOf } from '../../../catalog/recoveryBackups';
 import type { SavedStream } from '../../../results/recoveryResults';
 import { formatNamesOrCount, singularOrPlural, type RunbookState, type StepRule } from './step';
-import { describeAvailable, describeBackupTimes } from './streamStepParts';
+import { describeAvailable, describeBackupTimes, describeResetCaveats } from './streamStepParts';
 
-/** Step that restores the streams of an account that has lost all of them, such as one on a replacement server. */
+/** Step that restores the streams that are lost: they no longer exist, and nothing shows that they were deleted. */
 export const restoreMissingStreamsRule: StepRule = {
   kind: 'restoreAnew',
   phase: 'first',
-  findAffected: (runbookState) => findMissingStreams(runbookState).map(({ name }) => name),
+  findAffected: (runbookState) => findLostStreams(runbookState).map(({ name }) => name),
   getSettledState: (name, { streams }) => (streams.has(name) ? 'done' : undefined),
   describe: (names, runbookState) => {
-    const missing = findMissingStreams(runbookState);
-    const times = describeBackupTimes(missing.map(({ lastVerifiedBackup }) => lastVerifiedBackup));
-    const targets = missing.map(({ name, lastVerifiedBackup }) => ({
-      stream: name,
-      source: lastVerifiedBackup.directory,
-    }));
+    const lost = findLostStreams(runbookState);
+    const restorable = lost.flatMap(({ name, lastVerifiedBackup }) => {
+      const backup = restorableBackupOf(lastVerifiedBackup);
+      return backup === undefined ? [] : { name, backup };
+    });
+    const targets = restorable.map(({ name, backup }) => ({ stream: name, source: backup.directory }));
+    const times = describeBackupTimes(restorable.map(({ backup }) => backup));
+    const alternative = `accept the reset if ${singularOrPlural(names, 'it was', 'they were')} deleted on purpose`;
     return {
-      text: `Restore ${formatNamesOrCount(names)}, unless ${singularOrPlural(names, 'it was', 'they were')} deleted on purpose.`,
-      why: `${singularOrPlural(names, 'The stream exists', 'The streams exist')} only in backups. Backed up ${times}.`,
-      commands: [{ id: 'restoreStream', targets }],
+      text:
+        targets.length === 0
+          ? `Look for another copy of ${formatNamesOrCount(names)}, or ${alternative}.`
+          : `Restore ${formatNamesOrCount(names)}, or ${alternative}.`,
+      why:
+        `${singularOrPlural(names, 'The stream exists', 'The streams exist')} only in backups.` +
+        (targets.length === 0 ? '' : ` Backed up ${times}.`) +
+        describeResetCaveats(lost),
+      commands: [
+        ...(targets.length === 0 ? [] : [{ id: 'restoreStream' as const, targets }]),
+        { id: 'acceptReset', targets: names.map((stream) => ({ stream })) },
+      ],
     };
   },
   describeDone: describeAvailable,
 };
 
-/** Excludes the streams that are missing from an otherwise intact account, because most were deleted on purpose. */
-function findMissingStreams({ report, streams, hasMetaQuorum }: RunbookState): SavedStream[] {
+function findLostStreams({ report, streams, hasMetaQuorum }: RunbookState): SavedStream[] {
   if (!hasMetaQuorum) return [];
   return (report.onlyInBackups ?? []).filter(
-    ({ name, lastVerifiedBackup }) =>
-      !streams.has(name) && (streams.size === 0 || lastVerifiedBackup.reset !== undefined),
+    ({ name, lastVerifiedBackup }) => !streams.has(name) && lastVerifiedBackup.reset !== undefined,
   );
 }

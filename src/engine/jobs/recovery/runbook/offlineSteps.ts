@@ -1,3 +1,4 @@
+import { restorableBackupOf } from '../../../catalog/recoveryBackups';
 import type { RecoveryReport, VerifiedBackup } from '../../../results/recoveryResults';
 import {
   singularOrPlural,
@@ -8,7 +9,7 @@ import {
   type RunbookText,
 } from './step';
 import { buildShellCommand } from './buildShellCommand';
-import { describeBackupTimes } from './streamStepParts';
+import { describeBackupTimes, describeResetCaveats } from './streamStepParts';
 
 /** Information available while no server responds. */
 export interface OfflineState {
@@ -21,9 +22,15 @@ export interface OfflineState {
 
 /** Returns the ordered recovery steps for an account whose servers are all unreachable. */
 export function buildOfflineSteps(offline: OfflineState): RunbookStep[] {
-  const { context, backups, last } = offline;
+  const { context, last } = offline;
+  const backups = new Map<string, VerifiedBackup>();
+  for (const [name, each] of offline.backups) {
+    const backup = restorableBackupOf(each);
+    if (backup !== undefined) backups.set(name, backup);
+  }
   const backedUpStreams = [...backups.keys()].sort();
-  const streamsWithoutBackup = (last?.streams ?? []).map(({ name }) => name).filter((name) => !backups.has(name));
+  const knownStreams = new Set([...(last?.streams ?? []).map(({ name }) => name), ...offline.backups.keys()]);
+  const streamsWithoutBackup = [...knownStreams].filter((name) => !backups.has(name));
   const servers = (last?.servers ?? []).map(({ name }) => name);
   return [
     createOpenStep('findServers', 'first', [], {
@@ -42,7 +49,7 @@ export function buildOfflineSteps(offline: OfflineState): RunbookStep[] {
     }),
     backedUpStreams.length === 0
       ? createOpenStep('restoreAnew', 'ifGone', [], noBackupStepText)
-      : buildRestoreStep(backedUpStreams, backups),
+      : buildRestoreStep(backedUpStreams, backups, offline.backups),
     ...(backedUpStreams.length === 0
       ? []
       : [createOpenStep('extract', 'ifGone', backedUpStreams, describeExtractStep(backedUpStreams, backups))]),
@@ -68,10 +75,17 @@ function describeKeepDisksStep(streamsWithoutBackup: readonly string[]): Runbook
   };
 }
 
-function buildRestoreStep(backedUpStreams: string[], backups: OfflineState['backups']): RunbookStep {
+function buildRestoreStep(
+  backedUpStreams: string[],
+  backups: OfflineState['backups'],
+  recorded: OfflineState['backups'],
+): RunbookStep {
+  const caveats = describeResetCaveats(
+    [...recorded].map(([name, lastVerifiedBackup]) => ({ name, lastVerifiedBackup })),
+  );
   return createOpenStep('restoreAnew', 'ifGone', backedUpStreams, {
     text: `Restore ${formatNamesOrCount(backedUpStreams)} to the new server or cluster.`,
-    why: `Backed up ${describeBackupTimes(backups.values())}. Later messages are lost.`,
+    why: `Backed up ${describeBackupTimes(backups.values())}. Later messages are lost.${caveats}`,
     commands: [{ id: 'restoreStream', targets: buildBackupTargets(backedUpStreams, backups), elsewhere: true }],
   });
 }

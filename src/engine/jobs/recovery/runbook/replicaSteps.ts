@@ -7,11 +7,12 @@ import {
   describeAvailable,
   describeReplicated,
   describeBackedUp,
+  hasRestorableBackup,
   lookUpStreams,
 } from './streamStepParts';
 
 const settleWhenBackedUp: StepRule['getSettledState'] = (name, { streams }) =>
-  streams.get(name)?.lastVerifiedBackup === undefined ? undefined : 'done';
+  hasRestorableBackup(streams.get(name)) ? 'done' : undefined;
 
 /**
  * Returns whether a stream with missing replicas is still available, meaning that its quorum is not known to be lost.
@@ -33,11 +34,7 @@ export const backUpDegradedStreamsRule: StepRule = {
   kind: 'saveFirst',
   phase: 'first',
   findAffected: (runbookState) =>
-    namesOf(
-      findStreamsLackingServers(runbookState).filter(
-        (each) => isDegraded(each) && each.lastVerifiedBackup === undefined,
-      ),
-    ),
+    namesOf(findStreamsLackingServers(runbookState).filter((each) => isDegraded(each) && !hasRestorableBackup(each))),
   getSettledState: settleWhenBackedUp,
   describe: (names) => ({
     text: `Back up ${formatNamesOrCount(names)}.`,

@@ -1,3 +1,4 @@
+import { restorableBackupOf } from '../../../catalog/recoveryBackups';
 import type { RecoveryReport } from '../../../results/recoveryResults';
 import { findStreamsAwaitingServerRemoval } from './replicaSteps';
 import { isOffline } from '../peerStates';
@@ -95,9 +96,10 @@ export const regainQuorumRule: StepRule = {
         'Never run it on both sides of a network partition: the cluster would split permanently.';
       return { text, why: `${why} ${rescueAdvice}`, typed: [buildSystemCommand('nats server cluster rescue', report)] };
     }
-    const restoreTargets = [...streams.values()].flatMap(({ name, lastVerifiedBackup: backup }) =>
-      backup === undefined ? [] : [{ stream: name, source: backup.directory }],
-    );
+    const restoreTargets = [...streams.values()].flatMap(({ name, lastVerifiedBackup }) => {
+      const backup = restorableBackupOf(lastVerifiedBackup);
+      return backup === undefined ? [] : [{ stream: name, source: backup.directory }];
+    });
     return {
       text,
       why: `${why} If you cannot start replacements, back up the streams that still respond, and restore the account into a new cluster.`,

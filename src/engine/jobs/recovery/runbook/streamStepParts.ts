@@ -1,4 +1,5 @@
-import type { RecoveryVerdict, StreamRecovery, VerifiedBackup } from '../../../results/recoveryResults';
+import { restorableBackupOf } from '../../../catalog/recoveryBackups';
+import type { RecoveryVerdict, SeenStream, StreamRecovery, VerifiedBackup } from '../../../results/recoveryResults';
 import { formatNamesOrCount, singularOrPlural, type RunbookState, type StepRule } from './step';
 
 export const namesOf = (streams: readonly StreamRecovery[]) => streams.map(({ name }) => name);
@@ -20,6 +21,27 @@ export const describeBackedUp = (names: readonly string[]) =>
 /** Returns the streams with the given names, skipping unknown names. */
 export function lookUpStreams(names: readonly string[], streams: RunbookState['streams']): StreamRecovery[] {
   return names.map((name) => streams.get(name)).filter((stream) => stream !== undefined);
+}
+
+export function hasRestorableBackup(stream: StreamRecovery | undefined): boolean {
+  return restorableBackupOf(stream?.lastVerifiedBackup) !== undefined;
+}
+
+/** Returns the sentences about the streams that one restore cannot repair completely, each with a leading space. */
+export function describeResetCaveats(streams: readonly Pick<SeenStream, 'name' | 'lastVerifiedBackup'>[]): string {
+  const select = (test: (backup: VerifiedBackup) => boolean) =>
+    streams.flatMap(({ name, lastVerifiedBackup: backup }) => (backup !== undefined && test(backup) ? name : []));
+  const damaged = select(({ isDamaged }) => isDamaged === true);
+  const repeated = select(({ reset }) => (reset?.count ?? 0) > 1);
+  const formatSubject = (names: string[]) => `${formatNamesOrCount(names)} ${singularOrPlural(names, 'has', 'have')}`;
+  return (
+    (damaged.length === 0
+      ? ''
+      : ` ${formatSubject(damaged)} only damaged or unverified backups from before the reset.`) +
+    (repeated.length === 0
+      ? ''
+      : ` ${formatSubject(repeated)} several open resets. A restore brings back the messages from before only one of them.`)
+  );
 }
 
 /** Returns `at <time>`, or `between <time> and <time>` if the backups were taken more than a minute apart. */

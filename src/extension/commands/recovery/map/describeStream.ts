@@ -108,10 +108,16 @@ function listCopies(entry: MapEntry, report: RecoveryReport): DetailLine[] {
   const describeBackup = (each: typeof backup) =>
     each === undefined
       ? describeBackupAge(each, report)
-      : joinWithDots(describeTimestamp(each.takenAt), countOf(each.messages, 'message'), safetyLabel(each.safety));
+      : joinWithDots(
+          describeTimestamp(each.takenAt),
+          countOf(each.messages, 'message'),
+          safetyLabel(each.safety),
+          each.isDamaged ? t('damaged or unverified') : '',
+        );
   return [
     { term: t('Last verified backup'), text: describeBackup(newest) },
     { term: t('Before the reset'), text: backup === newest ? '' : describeBackup(backup) },
+    ...(backup?.reset?.others ?? []).map((each) => ({ term: t('Before another reset'), text: describeBackup(each) })),
     { term: t('Mirrors'), text: mirrors.join(', ') },
     { term: t('Sourced by'), text: sourcedBy.join(', ') },
   ].filter(({ text }) => text !== '');

@@ -1,3 +1,4 @@
+import { restorableBackupOf } from '../../../../engine';
 import type { Action } from '../../../../webview/protocol/recoveryMap';
 import type { ApiCommandName, RowCommandName } from '../../../ids';
 import type { ShownRecovery } from '../../../services/recovery/contextRecovery';
@@ -32,7 +33,8 @@ export function listContextActions({ report, supposed }: ShownRecovery): MapActi
  * because there is no failure to repair.
  */
 export function listStreamActions(entry: MapEntry, isSimulated: boolean): MapAction[] {
-  const { name: stream, lastVerifiedBackup: backup } = entry;
+  const { name: stream, lastVerifiedBackup } = entry;
+  const backup = restorableBackupOf(lastVerifiedBackup);
   const live = isLive(entry) ? entry : undefined;
   const { command, verdict } = live ?? {};
   const canBackUp = live?.holds !== undefined && (isSimulated || live.conditions.quorum.state === 'met');
@@ -47,7 +49,7 @@ export function listStreamActions(entry: MapEntry, isSimulated: boolean): MapAct
     command?.id === 'promoteMirror' && { name: 'promoteMirror', label: t('Promote Mirror…'), target: { stream } },
     command?.id === 'removePeer' && { name: 'removePeer', label: t('Remove Peer…'), target: { stream } },
     verdict === 'leftByRestore' && { name: 'cleanUpRestore', label: t('Clean Up Failed Restore…'), target: { stream } },
-    backup?.reset !== undefined && { name: 'acceptReset', label: t('Accept Reset…'), target: { stream } },
+    lastVerifiedBackup?.reset !== undefined && { name: 'acceptReset', label: t('Accept Reset…'), target: { stream } },
     live !== undefined && verdict !== 'healthy' && runbookAction,
   ];
   const recommended = live === undefined && backup?.reset !== undefined ? 'restoreStream' : command?.id;

@@ -5,7 +5,7 @@ import type { MapView, Mark } from '../../../../webview/protocol/recoveryMap';
 import type { ShownRecovery } from '../../../services/recovery/contextRecovery';
 import { countOf, describeTimestamp, formatFirstNames, joinWithDots } from '../../../ui/format';
 import { t } from '../../../ui/l10n';
-import { describeMetaGroup } from '../../../ui/recoveryTexts';
+import { describeMetaGroup, newestBackupOf } from '../../../ui/recoveryTexts';
 import { createNote, toDisplayText } from '../../../ui/displayText';
 import { groupEntries } from './mapEntries';
 
@@ -69,7 +69,9 @@ function countStreams(report: RecoveryReport): Mark[] {
   const counts = groupEntries(report).map(({ status: { shape, text }, entries }) => {
     return { shape, text: `${text}: ${groupDigits(entries.length)}` };
   });
-  const unsaved = report.streams.filter(({ lastVerifiedBackup }) => lastVerifiedBackup === undefined).length;
+  const unsaved = report.streams.filter(
+    ({ lastVerifiedBackup }) => newestBackupOf(lastVerifiedBackup) === undefined,
+  ).length;
   const label = report.unreadLocations === undefined ? t('no verified backup') : t('backups unknown');
   return unsaved === 0 ? counts : [...counts, { shape: 'notMet', text: `${label}: ${groupDigits(unsaved)}` }];
 }

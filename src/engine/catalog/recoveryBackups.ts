@@ -1,0 +1,31 @@
+/** Accessors for the backups in a recovery report. */
+import type { RecoveryReport, SavedStream, VerifiedBackup } from '../results/recoveryResults';
+
+/** Returns the last good restore point before each open reset of a stream, newest first. */
+export function listBackupsBeforeResets(backup: VerifiedBackup | undefined): VerifiedBackup[] {
+  if (backup?.reset === undefined) return [];
+  return [...(backup.isDamaged ? [] : [backup]), ...(backup.reset.others ?? [])].sort(
+    (a, b) => Date.parse(b.takenAt) - Date.parse(a.takenAt),
+  );
+}
+
+/** Returns the newest good restore point of a stream, which determines the age of its backup. */
+export function latestBackupOf(backup: VerifiedBackup | undefined): VerifiedBackup | undefined {
+  if (backup?.reset !== undefined) return backup.reset.latest ?? listBackupsBeforeResets(backup)[0];
+  return backup?.safety === undefined ? backup : undefined;
+}
+
+/** Returns the backup to restore if a stream is unavailable. It is never a damaged one. */
+export function restorableBackupOf(backup: VerifiedBackup | undefined): VerifiedBackup | undefined {
+  return backup?.isDamaged ? backup.reset?.latest : backup;
+}
+
+/**
+ * Returns the streams of a report whose loss of messages (reset) was neither repaired nor accepted, including streams
+ * that no longer exist.
+ */
+export function findOpenResets({ streams, onlyInBackups = [] }: RecoveryReport): SavedStream[] {
+  return [...streams, ...onlyInBackups].flatMap(({ name, lastVerifiedBackup }) =>
+    lastVerifiedBackup?.reset === undefined ? [] : [{ name, lastVerifiedBackup }],
+  );
+}
