@@ -40,6 +40,16 @@ describe('the backups of an account whose applications delete and purge streams'
     assert.doesNotMatch(await site.run(0, 'status'), /IMPORT|Prune keeps/);
   });
 
+  it("do not report a job's last set as missing after --keep-deleted has released it", async () => {
+    await site.backUp('--exclude', 'IMPORT_*');
+    await site.create('IMPORT_1', 1);
+    await site.backUp('--stream', 'IMPORT_*');
+    await site.delete('IMPORT_1');
+    await site.run(1, 'backup', '--stream', 'IMPORT_*');
+    assert.match(await prune('--keep-deleted', '1ms'), /last backup of .*IMPORT_1/);
+    assert.doesNotMatch(await site.run(3, 'status'), /^IMPORT_1:/m);
+  });
+
   it('stay good and bounded while the resets of an outbox are expected', async () => {
     const expectResets = ['--expect-resets', 'OUT*'];
     await site.create('OUTBOX', 5);

@@ -63,12 +63,14 @@ const maxFileBytes = 16 * 1024 * 1024;
  * Stores the last run of a job, and removes the local markers of its killed runs. If the disk is too full for the record,
  * leaves a marker for a failed run.
  *
+ * The streams in `deleted` are removed from the job's last set, because a prune may release their backups.
+ *
  * @returns The job's new state, even if it could not be stored. It lacks the earlier runs if they could not be read.
  */
 export async function recordJobRun(
   contextFolder: string,
   context: string,
-  { scope, lastRun, lastSet }: Pick<JobRecord, 'scope' | 'lastRun' | 'lastSet'>,
+  { scope, lastRun, lastSet, deleted = [] }: Pick<JobRecord, 'scope' | 'lastRun' | 'lastSet'> & { deleted?: string[] },
   onError: (error: unknown) => void,
 ): Promise<JobRecord> {
   const name = scopeFileNameOf(scope);
@@ -78,7 +80,11 @@ export async function recordJobRun(
   try {
     const previous = (await readJobs(contextFolder, context)).find((each) => scopeFileNameOf(each.scope) === name);
     job.lastSuccess ||= previous?.lastSuccess ?? 0;
-    job.lastSet ??= previous?.lastSet;
+    const deletedStreams = new Set(deleted);
+    job.lastSet ??= previous?.lastSet && {
+      ...previous.lastSet,
+      streams: previous.lastSet.streams.filter((stream) => !deletedStreams.has(stream)),
+    };
     const failures = keepFailures(previous === undefined ? [] : listJobFailures(previous));
     const content = { context, ...job, ...failures };
     const replace = () => writeCatalogFile(contextFolder, [folderName, name], content);

@@ -69,6 +69,7 @@ export async function runBackupJob(
   const lastRun = toJobRun(outcome, Math.round(performance.now() - startTime));
   const saved = listSavedStreams(outcome).map(({ name }) => name);
   const lastSet = saved.length === 0 ? undefined : { started, streams: saved };
+  const deleted = 'result' in outcome ? listDeletedStreams(outcome.result) : [];
   let job: JobRecord = {
     scope,
     lastRun,
@@ -81,7 +82,7 @@ export async function runBackupJob(
     if (marked === undefined && !(await folderExists(contextFolder).catch(() => false))) return;
     const warn = (error: unknown) =>
       emit({ kind: 'message', level: 'warning', text: `Could not record this run for status: ${messageOf(error)}` });
-    job = await recordJobRun(contextFolder, context, { scope, lastRun, lastSet }, warn);
+    job = await recordJobRun(contextFolder, context, { scope, lastRun, lastSet, deleted }, warn);
     await removeMarker?.();
   };
   await waitUnlessCanceled(record(), signal, canceledRecordTimeoutMs);
@@ -114,6 +115,11 @@ async function backUpScope(
   const names = result.streams.map(({ name }) => name);
   for (const text of describeUnmatchedPatterns(selection, names)) emit({ kind: 'message', level: 'warning', text });
   return report;
+}
+
+function listDeletedStreams({ missingStreams = [], resets = [] }: BackupResult): string[] {
+  const lost = new Set(resets.map(({ stream }) => stream));
+  return missingStreams.filter((stream) => !lost.has(stream));
 }
 
 function listSavedStreams(outcome: BackupJobOutcome): StreamBackupResult[] {
