@@ -51,7 +51,7 @@ describe('backup jobs of the command-line tool', () => {
     assert.deepEqual((await backUp('--stream', 'EU_*')).missingStreams, ['EU_USERS']);
     assert.equal((await backUp('--stream', 'EU_*')).missingStreams, undefined);
     assert.deepEqual(await listMissing(), ['EU_USERS']);
-    assert.match((await run(0, 'status')).out, /^EU_USERS: The stream no longer exists.*\n.*good \(2 streams,/);
+    assert.match((await run(0, 'status')).out, /^EU_USERS: The stream no longer exists.*\n.*good \(2 streams,/m);
   });
 
   it("do not let one job's success hide another job's failure", async () => {

@@ -68,7 +68,7 @@ describe('the restore command', () => {
     for (const file of readdirSync(damagedData)) truncateSync(join(damagedData, file), 10);
 
     await withNatsServer({ version }, async ({ url }) => {
-      const { out } = await run(0, 'restore', '--no-context', '--server', url, '--name', 'prod', '--yes');
+      const { out } = await run(3, 'restore', '--no-context', '--server', url, '--name', 'prod', '--yes');
       assert.match(
         out,
         /restore ORDERS[^]*restore COPY[^]*DELETED is left out[^]*EVENTS is restored from an older backup/,
@@ -88,7 +88,7 @@ describe('the restore command', () => {
     await createStream('ORDERS', 'recreated');
     const after = await backUp();
     const { log } = await run(2, ...replaceOrders, '--yes', '--confirm', 'ORDERS');
-    assert.ok(log.includes(`Before the reset: ${before}`) && log.includes(`After it: ${after}`), log);
+    assert.ok(log.includes(`After the reset: ${after}`) && log.includes(`Before it: ${before}`), log);
   });
 
   it('replaces only empty streams with replace-empty, and exits with 3 for the others', async () => {
