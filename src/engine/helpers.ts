@@ -20,7 +20,7 @@ export { countOf } from './util/countOf';
 export { escapeInvisible } from './util/escapeInvisible';
 export { escapeMarkdown } from './util/escapeMarkdown';
 export { mapYielding, EventLoopYielder } from './util/eventLoopYielder';
-export { checkStreamNames } from './util/existingName';
+export { areStreamPatterns, checkStreamNames } from './util/existingName';
 export { formatBytes } from './util/formatBytes';
 export { formatDuration } from './util/formatDuration';
 export { groupBy } from './util/groupBy';

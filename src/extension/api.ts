@@ -122,6 +122,11 @@ export interface BackupOptions extends Cancellable {
   incremental?: boolean;
   /** Whether to read memory streams through a temporary consumer on servers before 2.15. Default: false. */
   memoryStreams?: boolean;
+  /**
+   * Names of the streams that applications routinely purge or recreate, in which `*` matches any text. This backup
+   * accepts their resets, unless it also finds a lost stream or another reset. Default: none.
+   */
+  expectResets?: string | string[];
   /** Whether to keep the streams that were backed up completely if the backup is canceled. Default: true. */
   keepPartial?: boolean;
 }
@@ -168,7 +173,7 @@ export interface BackupAccountOptions extends Omit<BackupOptions, 'context'> {
  * open. Replaces the context's existing schedule. For a protected or read-only context, the user is prompted before
  * each backup.
  */
-export interface ScheduleBackupsOptions extends Pick<BackupOptions, 'incremental' | 'memoryStreams'> {
+export interface ScheduleBackupsOptions extends Pick<BackupOptions, 'incremental' | 'memoryStreams' | 'expectResets'> {
   /** Name of the context. */
   context: string;
   /** Interval between backup sets in hours, from 1 to 8,760. 0 removes the schedule. */
@@ -183,7 +188,7 @@ export interface ScheduleBackupsOptions extends Pick<BackupOptions, 'incremental
    * Retention rule, with the counts of {@link PruneBackupsOptions}. After each successful scheduled backup, the context's sets
    * in `directory` that the rule does not keep are deleted permanently. Default: all sets are kept.
    */
-  retention?: { keepLast?: number; daily?: number; weekly?: number; monthly?: number };
+  retention?: { keepLast?: number; daily?: number; weekly?: number; monthly?: number; keepDeletedDays?: number };
 }
 
 /** Options of `jetstream.restoreStream`, which restores all streams in a backup, or the selected ones. */
@@ -485,6 +490,11 @@ export interface PruneBackupsOptions extends Cancellable {
   daily?: number;
   weekly?: number;
   monthly?: number;
+  /**
+   * Number of days for which a deleted stream keeps its last backup, from the first backup that missed it. A set that
+   * is removed for this reason names the streams in `lastBackupOf`. Default: indefinitely.
+   */
+  keepDeletedDays?: number;
   /** Whether to download and hash the kept archives of a remote location, instead of comparing ETags. Default: false. */
   rehash?: boolean;
   /** Whether to report which sets would be removed and kept, without removing any. Default: false. */

@@ -84,6 +84,33 @@ describe('Stream resets and pruning in the workbench', () => {
     await vscode.screenshot('reset-repaired');
   });
 
+  it('shows the streams that a wipe has lost before the next backup, and offers the backup from before each reset', async () => {
+    const { url, create: recreateStream, open: openWorkbench, backUp } = await startScenario();
+    await recreateStream('ORDERS', 10);
+    await recreateStream('PAYMENTS', 20);
+    await recreateStream('QUEUE', 0);
+    await backUp();
+    await recreateStream('ORDERS', 300);
+    await backUp();
+    await withClient(url, async (_, jsm) => {
+      for (const name of ['ORDERS', 'PAYMENTS']) await jsm.streams.delete(name);
+    });
+    await recreateStream('QUEUE', 0);
+    const vscode = await openWorkbench();
+    await vscode.runContextMenuEntry('Contexts', /^shop/, 'Assess Recovery…');
+    await vscode.treeRow('Recovery', /^PAYMENTS.*lost/);
+    await vscode.screenshot('reset-wipe');
+    await vscode.clickRowButton('Recovery', /^ORDERS/, 'Restore Streams…');
+    await vscode.quickPickRow('Before an earlier reset').waitFor();
+    await vscode.screenshot('reset-several');
+    await vscode.page.keyboard.press('Escape');
+
+    await vscode.clickRowButton('Recovery', /^ORDERS/, 'Accept Reset…');
+    await vscode.answerDialog('Accept Reset');
+    await vscode.waitForTreeRowRemoval('Recovery', /^ORDERS.*lost/);
+    await vscode.treeRow('Recovery', /^PAYMENTS.*lost/);
+  });
+
   it('still treats a set as damaged after a reload, and keeps damaged, configuration-only and future-dated sets when it prunes a symlinked folder', async () => {
     const { create: recreateStream, open: openWorkbench, backUp } = await startScenario();
     mkdirSync(temp('disk'));

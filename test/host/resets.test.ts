@@ -55,4 +55,15 @@ describe('resets in the API @quick', () => {
     await run('acceptReset', { streams: 'C' });
     assert.deepEqual(await readPruneActions(), ['keep', 'remove']);
   });
+
+  it('are accepted by a backup that expects them', async () => {
+    await recreateStreams(3);
+    await run('backupAccount', { data: true });
+    await withClient(server.url, (_, jsm) => jsm.streams.purge('A'));
+    await assert.rejects(run('backupAccount', { expectResets: 'a b' }), { option: 'expectResets' });
+    const { resets, expectedResets } = await run<BackupResult>('backupAccount', { data: true, expectResets: 'A*' });
+    assert.deepEqual([resets, expectedResets], [undefined, ['A']]);
+    await assert.rejects(run('pruneBackups', { keepDeletedDays: 30 }), { option: 'keepLast' });
+    await run('pruneBackups', { keepLast: 1, keepDeletedDays: 30, dryRun: true });
+  });
 });

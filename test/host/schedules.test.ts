@@ -135,16 +135,18 @@ describe('backup schedules', () => {
     ]);
   });
 
-  it('reject an invalid time of day or retention rule', async () => {
+  it('reject an invalid time of day, retention rule or stream pattern', async () => {
     const invalid = [
       { timeOfDay: '24:00' },
       { timeOfDay: '02:30', hours: 5 },
       { retention: {} },
       { retention: { keepLast: 0 } },
       { retention: { keepLast: 1, montly: 12 } },
+      { retention: { keepDeletedDays: 30 } },
+      { expectResets: ['a b'] },
     ];
     for (const options of invalid) {
-      await assert.rejects(schedule(options), /"(timeOfDay|retention)"/);
+      await assert.rejects(schedule(options), /"(timeOfDay|retention|expectResets)"/);
       await writeSetting({ [context]: { hours: 24, directory: temp(), ...options } });
       assert.deepEqual(readSchedules(), { schedules: [], invalid: [context] });
     }

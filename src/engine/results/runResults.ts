@@ -63,7 +63,10 @@ export interface StreamBackupResult extends Partial<ComparedArchive> {
 }
 
 /** Outcome for one account in a backup of several accounts. */
-export interface AccountBackup extends Pick<BackupResult, 'resets' | 'missingStreams' | 'isNoLongerEncrypted'> {
+export interface AccountBackup extends Pick<
+  BackupResult,
+  'resets' | 'partialLosses' | 'expectedResets' | 'missingStreams' | 'isNoLongerEncrypted'
+> {
   context: string;
   /** Folder of the backup set. Absent if nothing was kept. */
   directory?: string;

@@ -40,3 +40,10 @@ export function checkStreamNames(names: readonly string[] | undefined, option = 
       throw new BackupError('invalidOption', `The option "${option}" ${nameProblem}.`, { option });
   }
 }
+
+/** Returns whether a value is a list of stream names, in which `*` matches any text. */
+export function areStreamPatterns(value: unknown): value is string[] {
+  const isPattern = (each: unknown) =>
+    typeof each === 'string' && each !== '' && describeInvalidName('stream', each.replaceAll('*', '_')) === undefined;
+  return Array.isArray(value) && value.every(isPattern);
+}

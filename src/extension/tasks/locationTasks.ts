@@ -24,6 +24,7 @@ import { readRetentionRule } from '../commands/sets/pruneBackups';
 import { signalOf } from '../services/runs/cancellation';
 import { t } from '../ui/l10n';
 import { confirm } from '../ui/questions/ask';
+import { describeReleasedStreams } from '../ui/releasedStreams';
 
 interface LocationTaskRun {
   verbs: JetStreamVerbs;
@@ -52,7 +53,8 @@ export async function runPruneTask(definition: RawOptions, location: string, run
   const detail = isRemote(folder)
     ? t("The task's terminal shows the plan. A bucket has no trash, so the sets are deleted permanently.")
     : t("The task's terminal shows the plan. If there is no trash, the sets are deleted permanently.");
-  if (!isApproved && !(await confirm(question, detail, t('Delete'))))
+  const warning = describeReleasedStreams(sets);
+  if (!isApproved && !(await confirm(question, warning === undefined ? detail : `${warning} ${detail}`, t('Delete'))))
     throw new BackupError('cancelled', t('The task was canceled. Nothing was deleted.'));
   const result = await run.verbs.pruneBackups({ ...options, confirm: approved, forGood: true });
   return reportApprovedPrune(result, new Set(approved));

@@ -11,7 +11,7 @@ import {
 } from '../../engine';
 import { resolvePath } from '../../engine/helpers';
 import type { JetStreamVerbs } from '../api';
-import { readConsumerReadOptions, readStreamsOption } from '../commands/options/backupOptions';
+import { readConsumerReadOptions, readExpectResets, readStreamsOption } from '../commands/options/backupOptions';
 import {
   readBooleanOption,
   readOptionalString,
@@ -66,6 +66,7 @@ async function backUp(definition: RawOptions, run: TaskRun): Promise<RunReport> 
     data: readBooleanOption(definition, 'data', true),
     consumers: readBooleanOption(definition, 'consumers', true),
     ...readConsumerReadOptions(definition),
+    ...readExpectResets(definition),
   };
   await confirmConnection(context, run);
   run.print(t('Backing up {0}…', context));

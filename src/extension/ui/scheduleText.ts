@@ -51,12 +51,13 @@ export function describeIntervalHours(hours: number): string {
 }
 
 /** Formats a retention rule: `last 3, daily 7`. */
-export function describeRetention({ keepLast, daily, weekly, monthly }: RetentionRule): string {
+export function describeRetention({ keepLast, daily, weekly, monthly, keepDeletedDays }: RetentionRule): string {
   const parts = [
     keepLast && t('last {0}', keepLast),
     daily && t('daily {0}', daily),
     weekly && t('weekly {0}', weekly),
     monthly && t('monthly {0}', monthly),
+    keepDeletedDays && t('deleted {0}', keepDeletedDays),
   ];
   return parts.filter(Boolean).join(', ');
 }
@@ -86,6 +87,7 @@ export function buildScheduleTooltipLines(state: ScheduleState | undefined): [st
     [data ? dataLabel : t('Configuration backups'), describeIntervalHours(hours)],
     [t('Time of day'), timeOfDay ?? ''],
     [t('Retention'), retention === undefined ? t('all backups are kept') : describeRetention(retention)],
+    [t('Expected resets'), state.expectResets?.join(', ') ?? ''],
     [t('Backup folder'), directory],
     [t('Next backup'), nextBackupTextByPhase[phase]],
   ];

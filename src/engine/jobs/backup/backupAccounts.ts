@@ -23,11 +23,13 @@ export function backupAccounts(
       try {
         const result = await forwardRunEvents(backup(request, signal), (event) => emit(labelEvent(context, event)));
         streams.push(...result.streams.map((stream) => ({ ...stream, context })));
-        const { directory, resets, missingStreams, isNoLongerEncrypted } = result;
+        const { directory, resets, partialLosses, expectedResets, missingStreams, isNoLongerEncrypted } = result;
         accounts.push({
           context,
           ...(directory && { directory }),
           ...(resets && { resets }),
+          ...(partialLosses && { partialLosses }),
+          ...(expectedResets && { expectedResets }),
           ...(missingStreams && { missingStreams }),
           ...(isNoLongerEncrypted && { isNoLongerEncrypted }),
         });

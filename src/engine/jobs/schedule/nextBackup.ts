@@ -12,6 +12,8 @@ export interface BackupSchedule {
   /** See `BackupRequest`. Default: false. */
   incremental?: boolean;
   memoryStreams?: boolean;
+  /** Names and patterns of the streams that applications routinely purge or recreate. Default: none. */
+  expectResets?: string[];
   /** Local time such as `02:30`. If undefined, the interval counts from the last backup. */
   timeOfDay?: string;
   /** Retention rule that is applied after each successful scheduled backup. If undefined, nothing is deleted. */

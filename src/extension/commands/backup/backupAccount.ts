@@ -5,7 +5,16 @@ import type { BackupPrompts } from './backupPrompts';
 import type { Command, RowCommand } from '../options/command';
 import { invalidOptionError, readOptionalStrings, asRawOptions } from '../options/readOptions';
 
-const knownOptions = ['context', 'directory', 'data', 'consumers', 'streams', 'keepPartial', ...consumerReadOptions];
+const knownOptions = [
+  'context',
+  'directory',
+  'data',
+  'consumers',
+  'streams',
+  'keepPartial',
+  'expectResets',
+  ...consumerReadOptions,
+];
 
 /**
  * Creates the command that backs up the configuration of every stream and consumer in an account and, with `data`, the

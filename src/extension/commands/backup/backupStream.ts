@@ -14,6 +14,7 @@ const knownOptions = [
   'chunkSize',
   'windowSize',
   'keepPartial',
+  'expectResets',
   ...consumerReadOptions,
 ];
 

@@ -1,6 +1,6 @@
 import type { CancellationToken } from 'vscode';
 import type { BackupRequest } from '../../../engine';
-import { checkStreamNames } from '../../../engine/helpers';
+import { areStreamPatterns, checkStreamNames } from '../../../engine/helpers';
 import {
   invalidOptionError,
   readBooleanOption,
@@ -36,6 +36,7 @@ export function readBackupOptions(
     checkMessages: readBooleanOption(raw, 'checkMessages', false),
     keepPartial: readBooleanOption(raw, 'keepPartial', true),
     ...readConsumerReadOptions(raw),
+    ...readExpectResets(raw),
     ...(streams === undefined ? {} : { streams }),
     ...(chunkSize === undefined ? {} : { chunkSize }),
     ...(windowSize === undefined ? {} : { windowSize }),
@@ -49,6 +50,19 @@ export const consumerReadOptions = ['incremental', 'memoryStreams'] as const;
 export function readConsumerReadOptions(raw: RawOptions): Pick<BackupRequest, 'incremental' | 'memoryStreams'> {
   const enabled = consumerReadOptions.filter((option) => readBooleanOption(raw, option, false));
   return Object.fromEntries(enabled.map((option) => [option, true]));
+}
+
+/**
+ * Reads the `expectResets` option and validates its names and patterns.
+ *
+ * @throws BackupError `invalidOption`
+ */
+export function readExpectResets(raw: RawOptions): { expectResets?: string[] } {
+  const expectResets = readOptionalStrings(raw, 'expectResets');
+  if (expectResets === undefined) return {};
+  if (!areStreamPatterns(expectResets))
+    throw invalidOptionError('expectResets', t('must contain stream names, in which * matches any text'));
+  return { expectResets };
 }
 
 /** Rejects {@link consumerReadOptions} for a backup without messages, which would ignore them. */

@@ -12,7 +12,12 @@ import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
 import { describeRetention } from '../../ui/scheduleText';
 import type { ContextPrompts } from '../contexts/contextPrompts';
-import { assertSavesMessages, consumerReadOptions, readConsumerReadOptions } from '../options/backupOptions';
+import {
+  assertSavesMessages,
+  consumerReadOptions,
+  readConsumerReadOptions,
+  readExpectResets,
+} from '../options/backupOptions';
 import type { Command } from '../options/command';
 import {
   readBooleanOption,
@@ -48,13 +53,14 @@ export function createScheduleBackupsCommand(
         'data',
         'timeOfDay',
         'retention',
+        'expectResets',
         ...consumerReadOptions,
       ]);
       const raw = asRawOptions(options);
       const context = readRequiredString(raw, 'context');
       const hours = readRequiredInteger(raw, 'hours', { min: 0, max: maxIntervalHours });
       if (hours === 0) return await writeSchedule(context);
-      const optionalSettings = { ...readTimeOfDay(raw, hours), ...readRetention(raw) };
+      const optionalSettings = { ...readTimeOfDay(raw, hours), ...readRetention(raw), ...readExpectResets(raw) };
       const contents = { data: readBooleanOption(raw, 'data', true), ...readConsumerReadOptions(raw) };
       assertSavesMessages(contents);
       // Reject an unknown context here, instead of failing at every backup.
@@ -86,7 +92,9 @@ export function createScheduleBackupsCommand(
       if (retentionChoice === undefined) return;
       const directory = await backupPrompts.chooseDestination(existingSchedule?.directory);
       if (directory === undefined) return;
-      await writeSchedule(context, { hours, directory, ...contents, ...time, ...retentionChoice });
+      // Keep `expectResets`, which has no prompt.
+      const declared = existingSchedule?.expectResets && { expectResets: existingSchedule.expectResets };
+      await writeSchedule(context, { hours, directory, ...contents, ...time, ...retentionChoice, ...declared });
       notifier.info(
         retentionChoice.retention === undefined
           ? t('Backups of {0} are scheduled. They are saved in {1} and kept until you prune them.', context, directory)
@@ -115,6 +123,9 @@ function readRetention({ retention }: RawOptions): Pick<BackupSchedule, 'retenti
   if (isRetentionRule(retention)) return { retention };
   throw invalidOptionError(
     'retention',
-    t('must have one or more of "keepLast", "daily", "weekly" and "monthly", each from 1 to {0}', maxRetentionCount),
+    t(
+      'must have one or more of "keepLast", "daily", "weekly" and "monthly", and optionally "keepDeletedDays", each from 1 to {0}',
+      maxRetentionCount,
+    ),
   );
 }

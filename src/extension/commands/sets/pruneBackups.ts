@@ -4,12 +4,13 @@ import { isWithin, resolvePath } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { PruneParameters, BackupSetManager } from '../../services/backups/backupSetManager';
 import { findLocation } from '../../services/storage/locationSetting';
-import { pickMany, type Choice } from '../../ui/questions/ask';
+import { confirm, pickMany, type Choice } from '../../ui/questions/ask';
 import { describeStoredSize } from '../../ui/describeSource';
 import { countOf, describeAge, describeTime, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
 import { withWaitingIndicator } from '../../ui/progress';
+import { describeReleasedStreams } from '../../ui/releasedStreams';
 import { readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import {
@@ -30,7 +31,13 @@ import { confirmPermanentDeletion, throwIfAnyDeletionFailed } from './deleteBack
 import { promptForRetentionRule } from './retentionRule';
 import { withBackNavigation } from '../../ui/questions/backNavigation';
 
-const ruleOptions = ['keepLast', 'daily', 'weekly', 'monthly'] as const satisfies readonly (keyof RetentionRule)[];
+const ruleOptions = [
+  'keepLast',
+  'daily',
+  'weekly',
+  'monthly',
+  'keepDeletedDays',
+] as const satisfies readonly (keyof RetentionRule)[];
 const retentionCountBounds = { min: 1, max: 9999 };
 
 /** Creates the command that removes the backup sets that a retention rule does not keep. */
@@ -79,6 +86,12 @@ export function createPruneBackupsCommand(
       const directories = toRemove.map(({ directory }) => directory);
       const chosen = await pickMany(title, question, choices, directories);
       if (chosen === undefined) return;
+      const warning = describeReleasedStreams(toRemove.filter(({ directory }) => chosen.includes(directory)));
+      if (
+        warning !== undefined &&
+        !(await confirm(t('Delete the last backups of deleted streams?'), warning, t('Delete')))
+      )
+        return;
       let confirmation: Promise<boolean | undefined> | undefined;
       const confirmPermanentDeletionOnce = async () =>
         (await (confirmation ??= withBackNavigation(() => confirmPermanentDeletion(chosen)))) === true;
@@ -105,16 +118,16 @@ export function createPruneBackupsCommand(
 }
 
 /**
- * Reads the options `keepLast`, `daily`, `weekly` and `monthly`.
+ * Reads the options `keepLast`, `daily`, `weekly`, `monthly` and `keepDeletedDays`.
  *
- * @throws BackupError `invalidOption` unless at least one is set.
+ * @throws BackupError `invalidOption` unless at least one of the first four is set.
  */
 export function readRetentionRule(raw: RawOptions): RetentionRule {
   const ruleEntries = ruleOptions.flatMap((name) => {
     const value = readOptionalInteger(raw, name, retentionCountBounds);
     return value === undefined ? [] : [[name, value] as const];
   });
-  if (ruleEntries.length === 0)
+  if (ruleEntries.every(([name]) => name === 'keepDeletedDays'))
     throw invalidOptionError('keepLast', t('is required unless "daily", "weekly" or "monthly" is set'));
   return Object.fromEntries(ruleEntries);
 }

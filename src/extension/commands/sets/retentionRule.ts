@@ -2,7 +2,13 @@ import type { RetentionRule } from '../../../engine';
 import { runPromptSteps, type Choice, type Step } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
 
-const ruleFields = ['keepLast', 'daily', 'weekly', 'monthly'] as const satisfies readonly (keyof RetentionRule)[];
+const ruleFields = [
+  'keepLast',
+  'daily',
+  'weekly',
+  'monthly',
+  'keepDeletedDays',
+] as const satisfies readonly (keyof RetentionRule)[];
 
 /** Keyword for each part of a rule, as in `last 3, daily 7`. */
 const keywordsByRuleField: Readonly<Record<(typeof ruleFields)[number], string>> = {
@@ -10,6 +16,7 @@ const keywordsByRuleField: Readonly<Record<(typeof ruleFields)[number], string>>
   daily: 'daily',
   weekly: 'weekly',
   monthly: 'monthly',
+  keepDeletedDays: 'deleted',
 };
 
 // Not translated: example retention rules, which contain the English keywords that the user must type.
@@ -41,7 +48,10 @@ export async function promptForRetentionRule(title: string): Promise<RetentionRu
   };
   const customRuleStep: Step = {
     kind: 'text',
-    prompt: t('Enter the number of most recent, daily, weekly and monthly backups to keep.'),
+    prompt: t(
+      'Enter the number of most recent, daily, weekly and monthly backups to keep. Add "{0}" to keep the last backup of a deleted stream for only 30 days.',
+      `${keywordsByRuleField.keepDeletedDays} 30`,
+    ),
     placeholder: examples.year,
     validate: (text) => (parseRetentionRule(text) === undefined ? t('Use this format: {0}', examples.week) : undefined),
     apply: (text) => (rule = parseRetentionRule(text)),
@@ -59,5 +69,5 @@ function parseRetentionRule(text: string): RetentionRule | undefined {
     if (kind === undefined || rule[kind] !== undefined) return undefined;
     rule[kind] = Number(count);
   }
-  return rule;
+  return Object.keys(rule).some((field) => field !== 'keepDeletedDays') ? rule : undefined;
 }

@@ -13,10 +13,11 @@ import {
   type ScheduledReport,
 } from '../../../engine';
 import { CoalescingRunner } from '../../../engine/helpers';
-import { countOf } from '../../ui/format';
+import { countOf, formatStreamNameOrCount, joinNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { Log } from '../../ui/log';
 import type { Notifier } from '../../ui/notify';
+import { listReleasedStreams } from '../../ui/releasedStreams';
 import { formatDueTime, type ScheduleState } from '../../ui/scheduleText';
 import type { Contexts } from '../contexts/contexts';
 import type { Runner } from '../runs/runner';
@@ -114,7 +115,7 @@ export class ScheduleRunner implements Disposable {
 
   private async backUp(): Promise<BackupResult> {
     const { context, directory: backupFolder, data, incremental = false, memoryStreams = false } = this.schedule;
-    const contents = { data, incremental, memoryStreams, consumers: true };
+    const contents = { data, incremental, memoryStreams, consumers: true, expectResets: this.schedule.expectResets };
     const request = { context, backupFolder, ...contents, checkMessages: false, keepPartial: false };
     const { transfers, notifier } = this.services;
     const result = await transfers.backup(request, t('Scheduled backup of {0}', context));
@@ -128,14 +129,37 @@ export class ScheduleRunner implements Disposable {
         ),
         notifier.showLogAction(),
       );
+    const partialLosses = result.partialLosses?.map(({ stream }) => stream) ?? [];
+    if (partialLosses.length > 0)
+      notifier.warn(
+        t(
+          'Some messages of {0} were lost. The scheduled backup of {1} keeps the last backup before the loss for 30 days.',
+          formatStreamNameOrCount(partialLosses),
+          context,
+        ),
+        notifier.showLogAction(),
+      );
     return result;
   }
 
-  private prune(request: PruneRequest): Promise<PruneBackupsResult> {
-    const { runner, workerFile, undoFolders } = this.services;
+  private async prune(request: PruneRequest): Promise<PruneBackupsResult> {
+    const { runner, workerFile, undoFolders, notifier } = this.services;
     const operationLocations = undoFolders.operationLocations();
     const title = t('Pruning the backups of {0}', this.schedule.context);
-    return runner.run(title, (signal) => pruneSets({ ...request, workerFile, operationLocations }, signal));
+    const result = await runner.run(title, (signal) =>
+      pruneSets({ ...request, workerFile, operationLocations }, signal),
+    );
+    const released = listReleasedStreams(result.sets.filter(({ outcome = 'failed' }) => outcome !== 'failed'));
+    if (released.length > 0)
+      notifier.info(
+        t(
+          'The retention rule of {0} deleted the last backup of these deleted streams: {1}.',
+          this.schedule.context,
+          joinNames(released),
+        ),
+        notifier.showLogAction(),
+      );
+    return result;
   }
 
   private showPruneReport({ status, summary, details }: RunReport): void {

@@ -1,6 +1,6 @@
 import { ConfigurationTarget, workspace } from 'vscode';
 import { canHaveTimeOfDay, isTimeOfDay, type BackupSchedule, type RetentionRule } from '../../../engine';
-import { isObject } from '../../../engine/helpers';
+import { areStreamPatterns, isObject } from '../../../engine/helpers';
 import { completeWalkthroughStep } from '../../ui/walkthrough';
 import { parseScheduleDirectory, readUserSetting } from '../settings';
 
@@ -13,7 +13,7 @@ export const scheduleSettingKey = 'jetstream.schedules';
 /** Maximum backup interval in hours (one year). */
 export const maxIntervalHours = 8760;
 
-/** Maximum value of `keepLast`, `daily`, `weekly` or `monthly` in a retention rule. */
+/** Maximum value of `keepLast`, `daily`, `weekly`, `monthly` or `keepDeletedDays` in a retention rule. */
 export const maxRetentionCount = 9999;
 
 /** Returns the user's schedules and the names of the contexts whose entries are invalid. */
@@ -29,7 +29,7 @@ export function readSchedules(): { schedules: BackupSchedule[]; invalid: string[
 }
 
 function parseSchedule(context: string, entry: Record<string, unknown>): BackupSchedule | undefined {
-  const { hours, data = true, timeOfDay, retention } = entry;
+  const { hours, data = true, timeOfDay, retention, expectResets } = entry;
   const directory = parseScheduleDirectory(entry['directory']);
   if (!isValidIntervalHours(hours) || directory === undefined || typeof data !== 'boolean') return undefined;
   const schedule: BackupSchedule = { context, hours, directory, data };
@@ -40,6 +40,10 @@ function parseSchedule(context: string, entry: Record<string, unknown>): BackupS
   if (timeOfDay !== undefined) {
     if (!isTimeOfDay(timeOfDay) || !canHaveTimeOfDay(hours)) return undefined;
     schedule.timeOfDay = timeOfDay;
+  }
+  if (expectResets !== undefined) {
+    if (!areStreamPatterns(expectResets)) return undefined;
+    if (expectResets.length > 0) schedule.expectResets = [...expectResets];
   }
   if (retention !== undefined) {
     if (!isRetentionRule(retention)) return undefined;
@@ -57,8 +61,10 @@ export function isRetentionRule(value: unknown): value is RetentionRule {
   const isCount = (count: unknown) =>
     typeof count === 'number' && Number.isInteger(count) && count >= 1 && count <= maxRetentionCount;
   return (
-    counts.length > 0 &&
-    counts.every(([key, count]) => ['keepLast', 'daily', 'weekly', 'monthly'].includes(key) && isCount(count))
+    counts.some(([key]) => key !== 'keepDeletedDays') &&
+    counts.every(
+      ([key, count]) => ['keepLast', 'daily', 'weekly', 'monthly', 'keepDeletedDays'].includes(key) && isCount(count),
+    )
   );
 }
 

@@ -82,7 +82,7 @@ export class Schedules implements Disposable {
 
 function describeInvalidSchedules(contexts: readonly string[]): string {
   return t(
-    'No backups of {0} are scheduled because the setting "{1}" is invalid. In each entry, "hours" must be an integer from 1 to {2} and "directory" must be an absolute path or the address of a backup location. The optional "timeOfDay" must be HH:MM, with "hours" a divisor or a multiple of 24. The optional "retention" must have a positive "keepLast", "daily", "weekly" or "monthly".',
+    'No backups of {0} are scheduled because the setting "{1}" is invalid. In each entry, "hours" must be an integer from 1 to {2} and "directory" must be an absolute path or the address of a backup location. The optional "timeOfDay" must be HH:MM, with "hours" a divisor or a multiple of 24. The optional "retention" must have a positive "keepLast", "daily", "weekly" or "monthly", and can have a positive "keepDeletedDays". The optional "expectResets" must be a list of stream names or patterns.',
     joinNames(contexts),
     scheduleSettingKey,
     maxIntervalHours,
