@@ -161,7 +161,7 @@ describe('the Recovery map', () => {
     await map.waitFor(/Recovery could not be assessed/);
     await vscode.screenshot('map-unreachable');
     await vscode.runContextMenuEntry('Contexts', /^shop/, 'Assess Recovery…');
-    await map.waitForRows(['EVENTS: single copy', 'ORDERS: only in backups']);
+    await map.waitForRows(['ORDERS: lost', 'EVENTS: single copy']);
     await map.button('ORDERS').click();
     await map.button('Restore…').waitFor();
     await vscode.screenshotInBothThemes('map-standalone');
