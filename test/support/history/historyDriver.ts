@@ -42,6 +42,8 @@ export interface RestoreOutcome {
 export interface HistoryDriver {
   /** Maximum number of sets that one kept increment can need. */
   readonly maxChainLength: number;
+  /** Whether a job that selects no stream fails, which `status` then reports. */
+  readonly failsEmptyJobs: boolean;
   startDay(): Promise<void>;
   change(change: ServerChange): Promise<void>;
   /** Returns the new set, or undefined if the job selected no stream. */

@@ -71,6 +71,7 @@ class MemoryLocation {
 /** Plays a history on the catalog's pure functions, with a server and two locations that exist only in memory. */
 export class MemoryDriver implements HistoryDriver {
   readonly maxChainLength = 3;
+  readonly failsEmptyJobs = false;
   private now = Date.UTC(2026, 0, 1);
   private serverStarts = 0;
   private readonly streams = new Map<string, MemoryStream>();

@@ -79,6 +79,7 @@ export class TrueHistory {
 
   /** Plays nights on which nothing is lost, apart from purges that the operator accepts. */
   async checkQuiet(nights: number): Promise<void> {
+    if (this.driver.failsEmptyJobs) await this.create('IMPORT_LOG', 'log', 1);
     await this.goLive();
     for (let night = 0; night < nights; night += 1) {
       await this.runApplications();
@@ -127,7 +128,7 @@ export class TrueHistory {
   private async runApplications(): Promise<void> {
     await this.driver.startDay();
     for (const [stream, { kind }] of [...this.streams]) {
-      if (stream.startsWith('IMPORT_')) {
+      if (/^IMPORT_\d/.test(stream)) {
         if (!this.random.oneIn(3)) await this.change({ kind: 'delete', stream });
         continue;
       }

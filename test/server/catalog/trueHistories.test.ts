@@ -1,0 +1,34 @@
+import { ToolDriver } from '../../support/history/toolDriver';
+import { useToolSite, type ToolSite } from '../../support/history/toolSite';
+import { TrueHistory } from '../../support/history/trueHistory';
+import { SeededRandom } from '../../support/mutation/seededRandom';
+import { natsServerVersions } from '../../support/servers/tools';
+
+const seedsFromEnvironment = process.env['JETSTREAM_TEST_TOOL_HISTORY_SEEDS']?.split(',').map(Number);
+const safeSeeds = seedsFromEnvironment ?? [1, 2, 3, 4];
+const quietSeeds = seedsFromEnvironment ?? [1, 2, 3];
+
+for (const [index, version] of natsServerVersions.entries()) {
+  const isOwnSeed = (seed: number) => seed % natsServerVersions.length === index;
+
+  describe(`the command-line tool on nats-server ${version}, compared with what really happened`, () => {
+    let site: ToolSite;
+    useToolSite((started) => (site = started), version);
+    const startHistory = async (seed: number) => {
+      const driver = new ToolDriver(site, await site.startScratchServer());
+      return new TrueHistory(driver, new SeededRandom(seed), new Map(), ToolDriver.keepDeletedDays);
+    };
+
+    for (const seed of safeSeeds.filter(isOwnSeed))
+      it(`restores the last state from before each loss, or fails and prints a way to it (seed ${seed})`, async function () {
+        this.timeout(0);
+        await (await startHistory(seed)).checkSafe(6);
+      });
+
+    for (const seed of quietSeeds.filter(isOwnSeed))
+      it(`reports no problem and keeps a bounded number of sets if nothing is lost (seed ${seed})`, async function () {
+        this.timeout(0);
+        await (await startHistory(seed)).checkQuiet(6);
+      });
+  });
+}

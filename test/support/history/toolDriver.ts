@@ -1,0 +1,181 @@
+import assert from 'node:assert/strict';
+import { existsSync, readFileSync } from 'node:fs';
+import { basename, join, relative, sep } from 'node:path';
+import { nanos, RetentionPolicy, type StreamConfig } from 'nats';
+import type { BackupResult, BackupStatus, RunReport } from '../../../src/engine';
+import type { RetentionRule } from '../../../src/engine/catalog/retentionSlots';
+import { flipBit } from '../disk/flipBit';
+import type { NatsServer } from '../servers/natsServer';
+import { deleteStream, withClient } from '../streams/sampleStreams';
+import type {
+  BackupJob,
+  HistoryDriver,
+  LocationName,
+  RestoreOptions,
+  RestoreOutcome,
+  ServerChange,
+  StreamKind,
+} from './historyDriver';
+import { mainLocation, type ToolSite } from './toolSite';
+
+const locations: Record<LocationName, string> = { main: mainLocation, copy: 'offsite' };
+
+const configs: Record<StreamKind, Partial<StreamConfig>> = {
+  log: {},
+  outbox: {},
+  queue: { retention: RetentionPolicy.Workqueue },
+  // A purge stands in for the expiry. The catalog cannot tell them apart, because it allows for a minute of clock skew.
+  ttl: { max_age: nanos(60_000), max_msgs_per_subject: 1000, allow_rollup_hdrs: true },
+};
+
+interface StoredSet {
+  started: string;
+  streams: { name: string; messages: number; increment?: { parent: { started: string } } }[];
+}
+
+interface PrintedRestore extends RunReport {
+  nextSteps?: string[];
+  result?: { plan: { name: string; source?: string }[] };
+}
+
+const repeatFlag = (flag: string, values: readonly string[] = []) => values.flatMap((value) => [flag, value]);
+
+/** Plays a history through the command-line tool, on a production server and a scratch server. */
+export class ToolDriver implements HistoryDriver {
+  /** A value for `keepDeletedDays` that is shorter than this driver's days, which take no time. */
+  static readonly keepDeletedDays = 1 / (24 * 60 * 60 * 1000);
+
+  readonly maxChainLength = 30;
+  readonly failsEmptyJobs = true;
+  /** The manifest of every set that was written, by the set's name. */
+  private readonly manifests = new Map<string, StoredSet>();
+  /** The damaged restore points of the main location, each as its set and stream. */
+  private readonly damaged = new Set<string>();
+
+  constructor(
+    private readonly site: ToolSite,
+    private readonly scratch: NatsServer,
+  ) {}
+
+  startDay(): Promise<void> {
+    return Promise.resolve();
+  }
+
+  async change(change: ServerChange): Promise<void> {
+    const { site } = this;
+    if (change.kind === 'wipe') await site.wipe();
+    else if (change.kind === 'create') await site.create(change.stream, 0, configs[change.streamKind]);
+    else if (change.kind === 'publish') await site.publish(change.stream, change.count);
+    else if (change.kind === 'empty') await site.purge(change.stream);
+    else if (change.kind === 'delete') await site.delete(change.stream);
+    else
+      await withClient(site.server.url, async (_, jsm) => {
+        for (let sequence = change.first; sequence <= change.last; sequence += 1)
+          await jsm.streams.deleteMessage(change.stream, sequence, false);
+      });
+  }
+
+  async backUp({ streams, exclude, expectResets, incremental }: BackupJob): Promise<string | undefined> {
+    const { exitCode, out, output } = await this.site.startTool(
+      'backup',
+      ...repeatFlag('--stream', streams),
+      ...repeatFlag('--exclude', exclude),
+      ...repeatFlag('--expect-resets', expectResets),
+      ...(incremental ? ['--incremental'] : []),
+      '--json',
+    ).ended;
+    const directory = (JSON.parse(out) as { result?: BackupResult }).result?.directory;
+    if (directory === undefined) return undefined;
+    assert.equal(exitCode, 0, output);
+    const manifest = JSON.parse(readFileSync(join(directory, 'manifest.json'), 'utf8')) as StoredSet;
+    this.manifests.set(basename(directory), manifest);
+    return basename(directory);
+  }
+
+  async copy(set: string, withCatalog: boolean): Promise<void> {
+    if (withCatalog) return void (await this.site.run(0, 'copy', this.pathOf('main', set), locations.copy));
+    if (existsSync(this.pathOf('copy', set))) return;
+    this.site.copyFolder(this.pathOf('main', set), locations.copy);
+    for (const { name } of this.manifests.get(set)!.streams) {
+      const parent = this.findParent(set, name);
+      if (parent !== undefined) await this.copy(parent, false);
+    }
+  }
+
+  async damage(set: string, stream: string): Promise<void> {
+    flipBit(this.pathOf('main', set), stream);
+    this.damaged.add(`${set} ${stream}`);
+    await this.site.run(4, 'verify', this.pathOf('main', set));
+  }
+
+  async isIntact(location: LocationName, set: string, stream: string): Promise<boolean> {
+    if (!existsSync(this.pathOf(location, set))) return false;
+    if (location === 'main' && this.damaged.has(`${set} ${stream}`)) return false;
+    const parent = this.findParent(set, stream);
+    return parent === undefined || (await this.isIntact(location, parent, stream));
+  }
+
+  async prune(location: LocationName, { keepLast, keepDeletedDays = 0 }: RetentionRule): Promise<void> {
+    const age = `${Math.ceil(keepDeletedDays / ToolDriver.keepDeletedDays)}ms`;
+    const rule = ['--keep-last', String(keepLast), '--keep-deleted', age];
+    await this.site.run(0, 'prune', '--directory', locations[location], ...rule, '--yes');
+  }
+
+  async acceptReset(stream: string): Promise<boolean> {
+    const { out, output } = await this.site.startTool('status', '--accept-reset', stream, '--json').ended;
+    const { result } = JSON.parse(out) as { result?: BackupStatus };
+    if (result === undefined) assert.match(output, /no open reset/);
+    return result !== undefined;
+  }
+
+  async restoreStream(set: string, stream: string, target: 'production' | 'scratch'): Promise<void> {
+    const server = target === 'scratch' ? ['--server', this.scratch.url] : [];
+    await this.site.run(0, 'restore', this.pathOf('main', set), '--stream', stream, ...server, '--yes');
+    await this.clearScratchServer();
+  }
+
+  /** Also runs the restore, and checks that each stream arrives with the messages of the set that the plan names. */
+  async planDefaultRestore(location: LocationName, { before, exclude }: RestoreOptions = {}): Promise<RestoreOutcome> {
+    const { exitCode, out, output } = await this.site.startTool(
+      'restore',
+      ...repeatFlag('--before', before === undefined ? [] : [before]),
+      ...repeatFlag('--exclude', exclude),
+      ...['--directory', locations[location], '--server', this.scratch.url, '--yes', '--json'],
+    ).ended;
+    const { details, summary, nextSteps = [], result } = JSON.parse(out) as PrintedRestore;
+    const restored = await this.site.countMessages(this.scratch);
+    const sources = new Map<string, string>();
+    for (const { name, source } of result?.plan ?? []) {
+      if (source === undefined) continue;
+      const [set = ''] = relative(this.pathOf(location, ''), source).split(sep);
+      const saved = this.manifests.get(set)?.streams.find((each) => each.name === name);
+      assert.ok(saved !== undefined && name in restored, output);
+      if (!name.startsWith('KV_')) assert.equal(restored[name], saved.messages, output);
+      sources.set(name, set);
+    }
+    await this.clearScratchServer();
+    return { exitCode, sources, output: [...details, summary, ...nextSteps].join('\n') };
+  }
+
+  async readStatus(location: LocationName): Promise<{ exitCode: number; output: string }> {
+    return await this.site.startTool('status', '--directory', locations[location]).ended;
+  }
+
+  listSets(location: LocationName): Promise<string[]> {
+    return Promise.resolve(this.site.listSets(locations[location]).map((set) => basename(set)));
+  }
+
+  private findParent(set: string, stream: string): string | undefined {
+    const parent = this.manifests.get(set)?.streams.find(({ name }) => name === stream)?.increment?.parent;
+    return [...this.manifests].find(([, { started }]) => started === parent?.started)?.[0];
+  }
+
+  private pathOf(location: LocationName, set: string): string {
+    return join(this.site.folder, locations[location], 'prod', set);
+  }
+
+  private async clearScratchServer(): Promise<void> {
+    for (const stream of Object.keys(await this.site.countMessages(this.scratch)))
+      await deleteStream(this.scratch.url, stream);
+  }
+}
