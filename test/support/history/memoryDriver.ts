@@ -120,6 +120,14 @@ export class MemoryDriver implements HistoryDriver {
     return Promise.resolve();
   }
 
+  /** Runs `body` while the server has none of its streams, as if its volume were not mounted. */
+  async whileUnmounted(body: () => Promise<unknown>): Promise<void> {
+    const streams = [...this.streams];
+    this.streams.clear();
+    await body();
+    for (const [name, stream] of streams) this.streams.set(name, stream);
+  }
+
   async backUp({ expectResets, incremental, ...selection }: BackupJob): Promise<string | undefined> {
     const { main } = this.locations;
     const started = this.tick();

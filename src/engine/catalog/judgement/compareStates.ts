@@ -108,7 +108,7 @@ export function hasSurvived(older: { sample: StreamSample | undefined; time: num
  * Returns whether `newer` has the messages of `lost` again, provided that it has no reset compared with `lost`. The
  * absence of a reset alone does not prove that the messages are back.
  *
- * @param previous The state before `newer`. A stream that was rewound and then grew has different messages.
+ * @param previous A state after the loss. If it still had messages of `lost`, `newer` must have more of them.
  */
 export function hasRegainedMessages(
   lost: StreamSample,
@@ -125,7 +125,7 @@ export function hasRegainedMessages(
   return (
     hasFilledGaps ||
     BigInt(newer.firstSeq) < BigInt(previous.firstSeq) ||
-    findRewind({ ...previous, lastSeq: previous.serverLastSeq }, newer) !== undefined
+    (!hasMessageOf(lost, previous) && findRewind({ ...previous, lastSeq: previous.serverLastSeq }, newer) !== undefined)
   );
 }
 

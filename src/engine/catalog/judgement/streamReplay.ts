@@ -126,8 +126,7 @@ export class StreamReplay {
     if (!this.isJudged(run, this.tip?.time ?? this.lastSeen)) {
       if (state !== undefined) this.compare(state, run.deployment === undefined ? findLegacyLoss : findLoss);
       const ending = this.endings.at(-1);
-      // A lost stream that never had a message is back as soon as it exists.
-      if (this.missingSince !== undefined && ending?.findings[0].kind === 'lost' && !ending.era.hadMessages)
+      if (this.missingSince !== undefined && ending?.findings[0].kind === 'lost' && this.hasReturned(ending.era, state))
         this.resume(ending, time);
     }
     this.markPresent(time);
@@ -137,14 +136,24 @@ export class StreamReplay {
       point?.verdict?.hadMessages ?? (this.current.hadMessages || (state?.sample.messages ?? 0) > 0);
     if (sample !== undefined || point !== undefined) {
       const { witness } = this;
+      // A stream that was created during the run says nothing about the streams that the run saved before it.
+      const existsSince = Date.parse(sample?.created ?? '') > run.started ? time : run.started;
       const since =
         point?.verdict?.survivedSince ??
-        (witness && sample && hasSurvived(witness, sample) ? witness.since : run.started);
+        (witness && sample && hasSurvived(witness, sample) ? witness.since : existsSince);
       this.witness = { sample, time, since };
     }
     if (point === undefined) return;
     this.current.points.push(point);
     for (const ending of this.endings) if (ending.findings[0].seenAt === time) ending.after = point;
+  }
+
+  /** Returns whether a lost stream is back as it was. One that never had a message is back as soon as it exists. */
+  private hasReturned({ points, hadMessages }: Era, state: TimedState | undefined): boolean {
+    if (!hadMessages) return true;
+    const last = points.findLast(isDataRestorePoint);
+    if (last === undefined || state === undefined) return false;
+    return hasSurvived(last, state.sample) && findLoss(this.stream, last.sample, state) === undefined;
   }
 
   private applyAbsence(run: Run): void {
@@ -189,7 +198,9 @@ export class StreamReplay {
   private decidePending(run: Run, sample: StreamSample | undefined, state: TimedState | undefined): void {
     if (this.pending.length === 0) return;
     const groups = groupBy(this.pending, ({ target }) => target?.serverId);
-    const isRecreated = this.witness?.sample?.created !== sample?.created;
+    const { sample: { created } = {}, time: seenAt = Infinity } = this.witness ?? {};
+    const isRecreated =
+      created === undefined ? Date.parse(sample?.created ?? '') > seenAt : created !== sample?.created;
     const mayBeRestoredHere = ({ isRestored, target }: StreamObservation) =>
       isRestored && target && (isRecreated || mayBeSameDeployment(target, run.deployment));
     if (this.pending.some(mayBeRestoredHere)) this.witness = undefined;
@@ -233,7 +244,8 @@ export class StreamReplay {
       const lost = this.findLastGoodPoint(ending.era)?.sample;
       if (lost === undefined) return false;
       const isBack =
-        (change.isRestored && this.isRestoredBy(ending, sample)) || hasRegainedMessages(lost, sample, tip?.sample);
+        (change.isRestored && this.isRestoredBy(ending, sample)) ||
+        hasRegainedMessages(lost, sample, this.findRemnant(ending, lost) ?? tip?.sample);
       return isBack && find(stream, lost, state)?.kind !== 'reset';
     });
     const loss = change.isConfirmed || tip === undefined ? undefined : find(stream, tip.sample, state);
@@ -243,6 +255,13 @@ export class StreamReplay {
       else if (this.current.hadMessages || tip.sample.messages > 0) this.end(finding);
     }
     if (restored !== undefined) this.resume(restored, time);
+  }
+
+  /** Returns the first backed-up state after a reset that still had some of the earlier messages. */
+  private findRemnant({ findings: [{ seenAt }] }: Ending, lost: StreamSample): StreamSample | undefined {
+    return [...this.endings.map(({ era }) => era), this.current]
+      .flatMap(({ points }) => points)
+      .find(({ time, sample }) => time >= seenAt && sample !== undefined && hasMessageOf(lost, sample))?.sample;
   }
 
   private applyFinding(finding: Finding): void {
