@@ -128,8 +128,11 @@ describe('the command-line tool, interrupted at each step in object storage', ()
     await backUp(location);
     const { seq } = await withClient(url(), (nc) => nc.jetstream().publish('small.new'));
     await backUp(location);
+    const reset = await snapshot(location);
     await withNatsServer({ version }, (target) =>
       atEachStep(rejectAt, async (hook) => {
+        // Each restore adds a history file that the next one would read, so the steps would never end.
+        await reset();
         const result = await run(location, ['restore', '--yes'], { hook, url: target.url });
         assertNoDamageReported(result);
         await withClient(target.url, async (_, jsm) => {
