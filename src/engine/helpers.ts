@@ -17,6 +17,7 @@ export { isRemote, isWithin, joinPath, parseS3Address, resolvePath } from './sto
 export { onAbort } from './util/abort';
 export { CoalescingRunner } from './util/coalescingRunner';
 export { countOf } from './util/countOf';
+export { dayMs } from './util/dayMs';
 export { escapeInvisible } from './util/escapeInvisible';
 export { escapeMarkdown } from './util/escapeMarkdown';
 export { mapYielding, EventLoopYielder } from './util/eventLoopYielder';

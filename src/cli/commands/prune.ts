@@ -11,7 +11,7 @@ import {
   CatalogReader,
   type RetentionRule,
 } from '../../engine';
-import { joinPath } from '../../engine/helpers';
+import { dayMs, joinPath } from '../../engine/helpers';
 import { approvePlan } from '../approvePlan';
 import { workerFile } from '../installation';
 import { findSafetyLocation } from '../locations';
@@ -20,8 +20,6 @@ import type { Invocation } from '../readArguments';
 import { resolveBackupName } from '../resolveConnection';
 import { readDuration, readInteger, usageError } from '../usageError';
 import { noBackupsError } from './list';
-
-const dayMs = 24 * 60 * 60 * 1000;
 
 const ruleFlags = {
   keepLast: 'keep-last',

@@ -16,7 +16,7 @@ export interface CopyStreamsRequest extends Omit<ReplaceRequest, 'source' | 'str
   /** Connection to the account that has the streams. */
   from: ConnectionSettings;
   streams: string[];
-  /** What to do if the target stream exists. See `RestoreRequest.existing`. */
+  /** Action if the target stream exists. See `RestoreRequest.existing`. */
   existing: 'fail' | 'replace' | 'replace-empty';
   /** Inspects the plan and throws to prevent it from being applied. */
   checkPlan?: (plan: RestorePlan) => void;

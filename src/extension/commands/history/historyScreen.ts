@@ -1,6 +1,6 @@
 import { commands } from 'vscode';
 import { HistoryReader, isCancelled, toBackupError } from '../../../engine';
-import { CoalescingRunner } from '../../../engine/helpers';
+import { CoalescingRunner, dayMs } from '../../../engine/helpers';
 import { commandId } from '../../ids';
 import type { BackupSets } from '../../services/backups/backupSets';
 import { Disposables } from '../../services/disposables';
@@ -13,7 +13,6 @@ import { HistoryState } from './historyState';
 import { parseHistoryMessage } from './parseHistoryMessage';
 import { actions, findPointBackup, toCommandArguments } from './pointActions';
 
-const dayMs = 24 * 60 * 60 * 1000;
 /** Interval between renderings that keep the displayed ages current. */
 const ageIntervalMs = 60_000;
 

@@ -28,16 +28,9 @@ import type { Selection } from '../options/selection';
 import { chooseLocation } from '../storage/chooseLocation';
 import { isSetConfirmed } from './chooseSets';
 import { confirmPermanentDeletion, throwIfAnyDeletionFailed } from './deleteBackup';
-import { promptForRetentionRule } from './retentionRule';
+import { promptForRetentionRule, ruleFields } from './retentionRule';
 import { withBackNavigation } from '../../ui/questions/backNavigation';
 
-const ruleOptions = [
-  'keepLast',
-  'daily',
-  'weekly',
-  'monthly',
-  'keepDeletedDays',
-] as const satisfies readonly (keyof RetentionRule)[];
 const retentionCountBounds = { min: 1, max: 9999 };
 
 /** Creates the command that removes the backup sets that a retention rule does not keep. */
@@ -48,7 +41,7 @@ export function createPruneBackupsCommand(
 ): Command<'pruneBackups'> {
   return {
     run: async (options) => {
-      rejectUnknownOptions(options, ['folder', 'context', ...ruleOptions, 'rehash', 'dryRun', 'confirm', 'forGood']);
+      rejectUnknownOptions(options, ['folder', 'context', ...ruleFields, 'rehash', 'dryRun', 'confirm', 'forGood']);
       const raw = asRawOptions(options);
       const folder = readOptionalString(raw, 'folder');
       const context = readOptionalString(raw, 'context');
@@ -123,7 +116,7 @@ export function createPruneBackupsCommand(
  * @throws BackupError `invalidOption` unless at least one of the first four is set.
  */
 export function readRetentionRule(raw: RawOptions): RetentionRule {
-  const ruleEntries = ruleOptions.flatMap((name) => {
+  const ruleEntries = ruleFields.flatMap((name) => {
     const value = readOptionalInteger(raw, name, retentionCountBounds);
     return value === undefined ? [] : [[name, value] as const];
   });

@@ -2,7 +2,7 @@ import type { RetentionRule } from '../../../engine';
 import { runPromptSteps, type Choice, type Step } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
 
-const ruleFields = [
+export const ruleFields = [
   'keepLast',
   'daily',
   'weekly',

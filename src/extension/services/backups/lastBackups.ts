@@ -8,7 +8,7 @@ import {
   type StreamInfo,
   type VerifiedBackup,
 } from '../../../engine';
-import { CoalescingRunner } from '../../../engine/helpers';
+import { CoalescingRunner, dayMs } from '../../../engine/helpers';
 import { t } from '../../ui/l10n';
 import type { Log } from '../../ui/log';
 import { Disposables } from '../disposables';
@@ -16,7 +16,6 @@ import type { Settings } from '../settings';
 import type { BackupSets } from './backupSets';
 import type { UnreadLocation } from './listedBackup';
 
-const dayMs = 24 * 60 * 60 * 1000;
 /** Interval between checks for backups that have become overdue through age alone. */
 const checkIntervalMs = 60 * 60 * 1000;
 
