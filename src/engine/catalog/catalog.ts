@@ -11,8 +11,9 @@ import {
   type RestorePoint,
 } from './restorePoint';
 import { Evidence, wouldContainStream } from './judgement/evidence';
+import { explainEndings } from './judgement/explainEndings';
 import { buildHistory, isDeleted, selectReset, type StreamHistory } from './judgement/streamHistory';
-import { StreamReplay, type Step } from './judgement/streamReplay';
+import { StreamReplay, type Ending, type Step } from './judgement/streamReplay';
 
 /** Tolerance for timestamps in the future, because machines that share a backup location have different clocks. */
 const clockSkewMs = 60_000;
@@ -43,6 +44,9 @@ export class Catalog {
   /** The sets that are neither safety backups nor dated in the future, newest first. */
   readonly regularSets: readonly CatalogSet[];
 
+  /** Keys of the expected resets that no backup has recorded, for example because it was canceled. */
+  private readonly expectedEndings = new Set<string>();
+
   private constructor(
     readonly input: CatalogInput,
     readonly chains: Chains,
@@ -58,7 +62,10 @@ export class Catalog {
     const pastSets = sets.filter((set) => !isFuture(set, now));
     const evidence = await Evidence.collect(pastSets, log, now + clockSkewMs);
     const catalog = new Catalog(input, await Chains.build(sets), evidence);
-    await mapYielding(evidence.points.keys(), (stream) => catalog.histories.set(stream, catalog.buildHistory(stream)));
+    const replays = await mapYielding(evidence.points.keys(), (stream) => catalog.replay(stream));
+    // Only a backup can prove a deletion. A copy of the location may lack the record that the witness was restored.
+    for (const ending of explainEndings(replays, []).expected) catalog.expectedEndings.add(keyOf(ending));
+    await mapYielding(replays, (replay) => catalog.histories.set(replay.stream, catalog.buildHistory(replay)));
     return catalog;
   }
 
@@ -91,9 +98,11 @@ export class Catalog {
     });
   }
 
-  /** Derives the history of a stream from its recorded events and further ones. */
-  buildHistory(stream: string, further?: readonly Step[]): StreamHistory {
-    return buildHistory(this.replay(stream, further), {
+  /** Derives the history of a stream from a result of {@link replay}. */
+  buildHistory(replay: StreamReplay): StreamHistory {
+    const { stream } = replay;
+    return buildHistory(replay, {
+      isExpected: (ending) => this.expectedEndings.has(keyOf(ending)),
       points: this.evidence.points.get(stream) ?? [],
       acceptances: this.evidence.acceptances.get(stream) ?? [],
       isGood: (point) => this.isGood(point),
@@ -210,6 +219,11 @@ export class Catalog {
     }
     return new Set([...sets].filter((set) => set !== undefined));
   }
+}
+
+/** Returns a key that identifies an ending in every replay of its stream. */
+function keyOf({ findings: [{ stream, seenAt }] }: Ending): string {
+  return `${seenAt} ${stream}`;
 }
 
 function isFuture({ started, finished }: CatalogSet, now: number): boolean {

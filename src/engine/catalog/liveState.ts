@@ -10,7 +10,7 @@ import { judgeRun } from './judgement/judgeRun';
 import type { StreamHistory } from './judgement/streamHistory';
 import type { Sighting } from './judgement/streamReplay';
 import { isDataRestorePoint } from './restorePoint';
-import { decodeSample, encodeLiveSample } from './streamSample';
+import { toLiveSample } from './streamSample';
 
 /** The time and place at which a live state was read. */
 export interface LiveReading {
@@ -72,7 +72,7 @@ export function judgeLiveStream(catalog: Catalog, info: StreamInfo, reading: Liv
   const hasLoss = sample && previous && findLoss(name, previous, { sample, time })?.kind === 'reset';
   if (recorded.resets.length === 0 && !hasLoss) return selectLiveBackup(recorded, time, true);
   const run = { started: time, deployment, isNew: true } as const;
-  const history = catalog.buildHistory(name, [{ kind: 'sighting', time, sample, run }]);
+  const history = catalog.buildHistory(catalog.replay(name, [{ kind: 'sighting', time, sample, run }]));
   const isReset = history.resets.at(-1)?.seenAt === time;
   if (isReset && expectsResets(name, recorded)) return selectLiveBackup(recorded, time, true);
   // The replay ends with the live state, which is not a recorded baseline.
@@ -82,7 +82,7 @@ export function judgeLiveStream(catalog: Catalog, info: StreamInfo, reading: Liv
 /** Omits a state that may be older than the stream's latest backup. */
 function toSighting(history: StreamHistory | undefined, info: StreamInfo | undefined, time: number): Sighting {
   const isCurrent = info !== undefined && (history?.points.at(-1)?.time ?? -Infinity) < time;
-  return { time, sample: isCurrent ? decodeSample(encodeLiveSample(info)) : undefined };
+  return { time, sample: isCurrent ? toLiveSample(info) : undefined };
 }
 
 /** Returns whether the latest backup of a stream's messages declared its resets as routine. */

@@ -1,13 +1,14 @@
 import { basename } from 'node:path';
 import { isSetFolderName } from '../backupSet/layout/layout';
 import { countOf } from '../util/countOf';
+import { dayMs } from '../util/dayMs';
 import { joinNames } from '../util/joinNames';
 import { mapYielding } from '../util/eventLoopYielder';
 import { Catalog } from './catalog';
 import { findLegacyLoss } from './judgement/findLegacyLoss';
 import { findPointsBeforeKeyChange } from './keyChanges';
 import { isDataRestorePoint, type CatalogSet, type RestorePoint } from './restorePoint';
-import { dayMs, RetentionSlots, type RetentionRule, type SlotReason } from './retentionSlots';
+import { RetentionSlots, type RetentionRule, type SlotReason } from './retentionSlots';
 import { groupCompetingPoints, isDeleted, type StreamHistory } from './judgement/streamHistory';
 
 const minSafetyAgeMs = 30 * dayMs;
@@ -205,6 +206,9 @@ function decideRetention(
     return { isKept: true, why, reason, ...(reason === 'beforeKeyChange' && { isHeldBack: true }) };
   }
   if (!isSetFolderName(basename(set.directory))) return { isKept: true, why: 'It was renamed, so it is kept.' };
+  // Each compared set repeats the open resets, so only the newest one is needed for that.
+  if (set !== catalog.regularSets[0] && set === catalog.regularSets.find(({ verdict }) => verdict?.since !== undefined))
+    return { isKept: true, why: 'It records the open resets, because no newer backup was compared with earlier ones.' };
   const lastBackupOf = set.points.filter((point) => released.has(point)).map(({ stream }) => stream);
   if (lastBackupOf.length === 0) return { isKept: false, why: 'Newer verified backups replace everything in it.' };
   const why = `It has the last backup of ${joinNames(lastBackupOf)}, and the time for keeping deleted streams has passed.`;

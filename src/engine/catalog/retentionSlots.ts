@@ -1,3 +1,4 @@
+import { dayMs } from '../util/dayMs';
 import type { RestorePoint } from './restorePoint';
 
 /** How many backups of each stream to keep: the most recent ones, and the last one of each recent period that has one. */
@@ -10,8 +11,6 @@ export interface RetentionRule {
   /** Days for which a deleted stream keeps its last backup, from the first backup that missed it. Default: indefinitely. */
   keepDeletedDays?: number;
 }
-
-export const dayMs = 24 * 60 * 60 * 1000;
 
 /**
  * Functions that map a time to the number of its month, week or day. Periods are in UTC, so that all machines that

@@ -168,7 +168,9 @@ function explainChoice(choice: Choice, { notes, omissions, alternatives }: Defau
   const { stream, time, sample } = point;
   const { before = Infinity } = request;
   const ownReset = history.resets.find(({ lost }) => lost.includes(point));
-  if (ownReset !== undefined) notes.push(`Stream ${stream} is restored from before its reset: ${ownReset.reason}.`);
+  if (ownReset?.kind === 'lost') notes.push(`Stream ${stream} was lost, and is restored from before the loss.`);
+  else if (ownReset !== undefined)
+    notes.push(`Stream ${stream} is restored from before its reset: ${ownReset.reason}.`);
 
   const newer = listRegularPoints(history).filter((each) => each.time > time);
   for (const [reason, group] of groupBy(newer, (each) => explainPassingOver(choice, each, ownReset))) {

@@ -86,6 +86,10 @@ export function encodeLiveSample({ config, state, created }: StreamInfo): JsonOb
   return { ...encodeSample(config, { messages, bytes, ...range, num_subjects: subjectCount }), created };
 }
 
+export function toLiveSample(info: StreamInfo): StreamSample {
+  return decodeSample(encodeLiveSample(info));
+}
+
 /**
  * Decodes a stream state that was stored by {@link encodeSample}.
  *

@@ -48,6 +48,8 @@ export interface HistoryDriver {
   change(change: ServerChange): Promise<void>;
   /** Returns the new set, or undefined if the job selected no stream. */
   backUp(job: BackupJob): Promise<string | undefined>;
+  /** Returns whether the backup that wrote a set compared it with the earlier ones. */
+  wasCompared(set: string): boolean;
   /** Copies a set and those that it needs. Without `withCatalog`, it copies as another program would. */
   copy(set: string, withCatalog: boolean): Promise<void>;
   /** Damages a restore point in the main location, and verifies it. */

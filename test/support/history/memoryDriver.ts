@@ -3,7 +3,8 @@ import { formatSetFolderName } from '../../../src/engine/backupSet/layout/layout
 import { toAcceptance } from '../../../src/engine/catalog/acceptResets';
 import { Catalog } from '../../../src/engine/catalog/catalog';
 import type { HistoryLog } from '../../../src/engine/catalog/judgement/records';
-import { judgeRun } from '../../../src/engine/catalog/judgement/judgeRun';
+import { deferJudgement, judgeRun } from '../../../src/engine/catalog/judgement/judgeRun';
+import type { Sighting } from '../../../src/engine/catalog/judgement/streamReplay';
 import type { CatalogSet, RestorePoint } from '../../../src/engine/catalog/restorePoint';
 import { applyRetention } from '../../../src/engine/catalog/retention';
 import type { RetentionRule } from '../../../src/engine/catalog/retentionSlots';
@@ -72,9 +73,14 @@ class MemoryLocation {
 export class MemoryDriver implements HistoryDriver {
   readonly maxChainLength = 3;
   readonly failsEmptyJobs = false;
+  /** Returns whether the next backup fails to compare its streams with the earlier sets, as a canceled backup does. */
+  skipsComparison = () => false;
+  /** The streams that backups fail to save. */
+  readonly failingStreams = new Set<string>();
   private now = Date.UTC(2026, 0, 1);
   private serverStarts = 0;
   private readonly streams = new Map<string, MemoryStream>();
+  private readonly uncomparedSets = new Set<string>();
   private readonly archives = new Map<string, MemoryStream>();
   private readonly locations = { main: new MemoryLocation(), copy: new MemoryLocation() };
 
@@ -131,25 +137,35 @@ export class MemoryDriver implements HistoryDriver {
   async backUp({ expectResets, incremental, ...selection }: BackupJob): Promise<string | undefined> {
     const { main } = this.locations;
     const started = this.tick();
-    const sightings = [...this.streams].map(([name, stream]) => {
-      const sample = decodeSample({ ...encodeState(stream), created: formatTime(stream.created) });
-      return [name, { time: started, sample, ranges: listRanges(stream) }] as const;
-    });
+    const failed = [...this.failingStreams];
+    const sightings = [...this.streams]
+      .filter(([name]) => !failed.includes(name))
+      .map(([name, stream]) => {
+        const sample = decodeSample({ ...encodeState(stream), created: formatTime(stream.created) });
+        return [name, { time: started, sample, ranges: listRanges(stream) }] as const;
+      });
     const selected = sightings.filter(([name]) => isStreamSelected(name, selection));
     const deployment = this.identify('production');
-    const { verdict, streams, revealed } = await judgeRun(await this.readCatalog('main'), {
+    const evidence = {
       started,
       deployment,
-      sightings: new Map(selected),
+      sightings: new Map<string, Sighting>([
+        ...selected,
+        ...failed.map((name) => [name, { time: started, sample: undefined }] as const),
+      ]),
       witnesses: new Map(sightings.filter((each) => !selected.includes(each))),
       listed: selection,
       expectResets,
-    });
+    };
+    const { verdict, streams, revealed } = this.skipsComparison()
+      ? deferJudgement(evidence)
+      : await judgeRun(await this.readCatalog('main'), evidence);
     if (selected.length === 0) {
       main.log.findings.push(...revealed.map((finding) => ({ ...finding, deployment })));
       return undefined;
     }
     const name = formatSetFolderName(new Date(started));
+    if (verdict.since === undefined) this.uncomparedSets.add(name);
     const takenAt = new Date(started).toISOString();
     const set: CatalogSet = {
       directory: `/main/${name}`,
@@ -162,18 +178,19 @@ export class MemoryDriver implements HistoryDriver {
       scope: { ...selection, data: true, consumers: true },
       recipientsId: undefined,
       mayLackStreams: false,
-      failures: new Map(),
+      failures: new Map(failed.map((name) => [name, { code: 'timeout', message: 'The server did not respond.' }])),
       verdict,
       points: [],
     };
     for (const [stream, { sample }] of selected) {
+      const own = streams.get(stream);
       const point = {
         set,
         stream,
         takenAt,
         time: started,
         sample,
-        verdict: streams.get(stream)!,
+        ...(own && { verdict: own }),
         consumers: 1,
         isComplete: true,
         wasVerified: true,
@@ -183,6 +200,10 @@ export class MemoryDriver implements HistoryDriver {
     }
     main.sets.push(set);
     return name;
+  }
+
+  wasCompared(set: string): boolean {
+    return !this.uncomparedSets.has(set);
   }
 
   copy(set: string, withCatalog: boolean): Promise<void> {
@@ -243,6 +264,18 @@ export class MemoryDriver implements HistoryDriver {
       target: this.identify(target),
     });
     return Promise.resolve();
+  }
+
+  /** Purges a stream through the product, which records the state before and after the confirmed change. */
+  async purgeWithConfirmation(stream: string): Promise<void> {
+    const observe = (isConfirmed: boolean) => {
+      const sample = encodeState(this.streams.get(stream)!);
+      const target = this.identify('production');
+      this.locations.main.log.observations.push({ stream, time: this.tick(), sample, isConfirmed, target });
+    };
+    observe(false);
+    await this.change({ kind: 'empty', stream });
+    observe(true);
   }
 
   async planDefaultRestore(name: LocationName, { before, exclude }: RestoreOptions = {}): Promise<RestoreOutcome> {

@@ -24,7 +24,7 @@ const configs: Record<StreamKind, Partial<StreamConfig>> = {
   log: {},
   outbox: {},
   queue: { retention: RetentionPolicy.Workqueue },
-  // A purge stands in for the expiry. The catalog cannot tell them apart, because it allows for a minute of clock skew.
+  // A purge stands in for the expiry. The catalog cannot distinguish them, because it allows for a minute of clock skew.
   ttl: { max_age: nanos(60_000), max_msgs_per_subject: 1000, allow_rollup_hdrs: true },
 };
 
@@ -90,6 +90,10 @@ export class ToolDriver implements HistoryDriver {
     const manifest = JSON.parse(readFileSync(join(directory, 'manifest.json'), 'utf8')) as StoredSet;
     this.manifests.set(basename(directory), manifest);
     return basename(directory);
+  }
+
+  wasCompared(): boolean {
+    return true;
   }
 
   async copy(set: string, withCatalog: boolean): Promise<void> {

@@ -4,7 +4,7 @@ import { isStreamSelected } from '../../../src/engine/util/streamSelection';
 import type { SeededRandom } from '../mutation/seededRandom';
 import type { BackupJob, HistoryDriver, LocationName, ServerChange, StreamKind } from './historyDriver';
 
-/** What a stream really holds. It shares nothing with the states that the product records. */
+/** The true contents of a stream. It shares nothing with the states that the product records. */
 interface TrueState {
   kind: StreamKind;
   /** Changes whenever the stream is created or loses data, so that states from both sides of a loss differ. */
@@ -14,13 +14,13 @@ interface TrueState {
   hasGap: boolean;
 }
 
-/** Data that the server lost although nobody wanted that. */
+/** Data that the server lost by accident. */
 interface TrueLoss {
   stream: string;
   life: number;
   /** Whether a backup has run since the loss. */
   isSeen: boolean;
-  /** Whether no backup could tell the loss from normal operation. docs/retention.md lists these cases. */
+  /** Whether no backup could distinguish the loss from normal operation. docs/retention.md lists these cases. */
   isHidden: boolean;
 }
 
@@ -99,7 +99,7 @@ export class TrueHistory {
     }
   }
 
-  /** Plays some nights with losses and damage, then a wipe and the nights before anybody reacts to it. */
+  /** Plays some nights with losses and damage, then a wipe and the nights before the operator reacts to it. */
   async checkSafe(nights: number): Promise<void> {
     await this.goLive();
     for (let night = this.random.intBelow(nights); night > 0; night -= 1) {
@@ -116,7 +116,9 @@ export class TrueHistory {
     }
     await this.rehearse();
     await this.assertSafe('main');
-    if (this.copied.size > 0) await this.assertSafe('copy');
+    // A set without a comparison does not repeat the resets that were found in sets which the copy lacks.
+    const newestCopied = [...this.copied].sort().at(-1);
+    if (newestCopied !== undefined && this.driver.wasCompared(newestCopied)) await this.assertSafe('copy');
   }
 
   /** Every job runs once before a stream can be deleted, because a proof of survival needs an earlier backup. */

@@ -6,10 +6,17 @@ import { SeededRandom } from '../../support/mutation/seededRandom';
 const seedCount = Number(process.env['JETSTREAM_TEST_TRUE_HISTORIES'] ?? 1000);
 
 describe('the catalog, compared with what really happened', () => {
-  async function playSeeds(play: (history: TrueHistory) => Promise<void>, expectedEvents: string[]): Promise<void> {
+  async function playSeeds(
+    play: (history: TrueHistory) => Promise<void>,
+    expectedEvents: string[],
+    cancelsBackups = false,
+  ): Promise<void> {
     const events: HistoryEvents = new Map();
     for (let seed = 1; seed <= seedCount; seed += 1) {
-      const history = new TrueHistory(new MemoryDriver(seed % 2 === 0), new SeededRandom(seed), events);
+      const driver = new MemoryDriver(seed % 2 === 0);
+      const cancellations = new SeededRandom(-seed);
+      if (cancelsBackups && seed % 3 === 0) driver.skipsComparison = () => cancellations.oneIn(4);
+      const history = new TrueHistory(driver, new SeededRandom(seed), events);
       await play(history).catch((error: Error) => assert.fail(`Seed ${seed}: ${error.message}`));
     }
     const rareEvents = expectedEvents.filter((event) => (events.get(event) ?? 0) < seedCount / 20);
@@ -21,6 +28,7 @@ describe('the catalog, compared with what really happened', () => {
     await playSeeds(
       (history) => history.checkSafe(6),
       ['purge', 'cut', 'damage', 'acceptance', 'rehearsal', 'restore', 'recovery', 'exit 0', 'exit 2', 'exit 3'],
+      true,
     );
   });
 

@@ -18,7 +18,7 @@ export interface TimedState {
   time: number;
   /**
    * Sequences of the stream's messages, which show whether its gaps are among the earlier messages or the new ones.
-   * Absent if they were not requested, and `unavailable` if the server could not list them.
+   * Absent if they were not requested, and `unavailable` if the server could not list them or the backup was not compared.
    */
   ranges?: readonly SequenceRange[] | 'unavailable' | undefined;
 }
@@ -193,7 +193,8 @@ function countEarlierGaps(older: StreamSample, { sample: newer, ranges }: TimedS
   const atLeast = Math.max(0, shared - newer.messages);
   if (ranges === undefined) return atLeast;
   // A stream without earlier gaps is not one from which applications delete, so its new messages are presumably complete.
-  if (ranges === 'unavailable') return countGaps(older) > 0 ? atLeast : Math.min(shared - 1, countGaps(newer));
+  if (ranges === 'unavailable')
+    return countGaps(older) > 0 || !needsSequences(older, newer) ? atLeast : Math.min(shared - 1, countGaps(newer));
   // The sequences were listed after the backup, and the oldest messages may have expired since.
   const earlier = clipRanges(ranges, 0, Number(older.lastSeq));
   const first = earlier[0]?.[0];

@@ -57,9 +57,12 @@ export class Evidence {
     for (const set of this.failures.get(stream) ?? [])
       steps.push({ kind: 'sighting', time: set.started, sample: undefined, run: runOf(set) });
     const lastSeen = [...points, ...steps].reduce((latest, { time }) => Math.max(latest, time), -Infinity);
-    for (const set of this.regularSets)
-      if (set.started > lastSeen && wouldContainStream(set, stream))
+    for (const set of this.regularSets) {
+      // An earlier absence is a finding of its set, unless that set was not compared.
+      const isAbsent = set.started > lastSeen || (isDeferred(set) && !points.some((point) => point.set === set));
+      if (isAbsent && wouldContainStream(set, stream))
         steps.push({ kind: 'absence', time: set.started, run: runOf(set) });
+    }
     for (const observation of this.observations.get(stream) ?? [])
       steps.push({ kind: 'observation', time: observation.time, observation });
     for (const finding of this.findings.get(stream)?.values() ?? []) {
@@ -99,12 +102,18 @@ export function wouldContainStream({ scope, mayLackStreams, failures }: CatalogS
   return !mayLackStreams && !failures.has(stream) && isStreamSelected(stream, scope);
 }
 
+/** Returns whether a backup left the comparison with earlier ones to the readers of its set. */
+function isDeferred({ verdict }: CatalogSet): boolean {
+  return verdict !== undefined && verdict.since === undefined;
+}
+
 function toSighting(point: RestorePoint): Step {
   const { time, sample, listedState, set } = point;
   const isConfigurationOnly = sample === undefined;
-  return { kind: 'sighting', time, sample: sample ?? listedState, isConfigurationOnly, run: runOf(set), point };
+  const ranges = isDeferred(set) ? 'unavailable' : undefined;
+  return { kind: 'sighting', time, sample: sample ?? listedState, ranges, isConfigurationOnly, run: runOf(set), point };
 }
 
 function runOf({ started, verdict }: CatalogSet): Run {
-  return { started, deployment: verdict?.deployment };
+  return { started, deployment: verdict?.deployment, expectResets: verdict?.expectResets };
 }

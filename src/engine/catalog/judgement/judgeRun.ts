@@ -2,6 +2,7 @@ import { mapYielding } from '../../util/eventLoopYielder';
 import { isStreamSelected, type StreamSelection } from '../../util/streamSelection';
 import type { Deployment } from './deployment';
 import type { Evidence } from './evidence';
+import { expectsResets, explainEndings } from './explainEndings';
 import type { Finding, ResetAcceptance, SetVerdict, StreamVerdict } from './records';
 import { isAccepted, partialLossPeriodMs, type StreamHistory } from './streamHistory';
 import { missingReason, type Ending, type Run, type Sighting, type Step, type StreamReplay } from './streamReplay';
@@ -14,7 +15,7 @@ export interface KnownHistory {
   replay(stream: string, further: readonly Step[]): StreamReplay;
 }
 
-/** What a backup or a connected command has just seen on a server. */
+/** The state of a server, as a backup or a connected command has just seen it. */
 export interface RunEvidence {
   /** Start of the run, in milliseconds since 1970. */
   started: number;
@@ -41,12 +42,12 @@ export interface Judgement {
 }
 
 /**
- * Compares what a run saw with the earlier evidence and decisions. This is the only place that decides whether a stream
- * was reset, lost or deleted. The result depends only on the arguments.
+ * Compares what a run saw with the earlier evidence and decisions, and decides for each stream whether it was reset,
+ * lost or deleted. The result depends only on the arguments.
  */
 export async function judgeRun(catalog: KnownHistory, evidence: RunEvidence): Promise<Judgement> {
-  const { started, deployment, sightings, listed, expectResets = [] } = evidence;
-  const run: Run = { started, deployment, isNew: true };
+  const { started, deployment, sightings, listed, expectResets } = evidence;
+  const run: Run = { started, deployment, expectResets, isNew: true };
   const replayWith = (stream: string, sighting: Sighting | undefined) => {
     const isAbsent =
       listed !== undefined && isStreamSelected(stream, listed) && !hasLaterPoint(catalog, stream, started);
@@ -55,59 +56,59 @@ export async function judgeRun(catalog: KnownHistory, evidence: RunEvidence): Pr
   };
   const names = new Set([...catalog.evidence.listStreams(), ...sightings.keys()]);
   const replays = await mapYielding(names, (stream) => replayWith(stream, sightings.get(stream)));
-  const witnesses = await mapYielding(evidence.witnesses ?? [], ([stream, sighting]) => replayWith(stream, sighting));
-  const isProvablyDeleted = createDeletionTest([
-    ...replays.filter(({ stream }) => sightings.has(stream)),
-    ...witnesses,
-  ]);
-  const ledgers = await mapYielding(replays, (replay) => new Ledger(catalog, replay, isProvablyDeleted));
+  const witnesses = replays.some(({ missingSince }) => missingSince !== undefined)
+    ? await mapYielding(evidence.witnesses ?? [], ([stream, sighting]) => replayWith(stream, sighting))
+    : [];
+  const { deleted, expected, alarmedRuns } = explainEndings(replays, [...replays, ...witnesses]);
+  const isLoss = (ending: Ending) => !deleted.has(ending) && !expected.has(ending);
+  const ledgers = await mapYielding(replays, (replay) => new Ledger(catalog, replay, replay.endings.filter(isLoss)));
 
   const isRevealed = ({ stream, seenAt }: Finding) => seenAt === (sightings.get(stream)?.time ?? started);
-  const isDeclared = ({ stream }: Finding) => isStreamSelected(stream, { streams: expectResets });
-  const findings = ledgers.flatMap((ledger) => ledger.listFindings(started));
-  const found = findings.filter(isRevealed);
-  const resets = found.filter(({ kind }) => kind === 'reset' || kind === 'lost');
-  // A wipe also resets the declared streams, so the declaration does not apply if anything else was lost.
-  const isRoutine = resets.every((finding) => finding.kind === 'reset' && isDeclared(finding));
-  const expected = isRoutine ? resets : [];
-  const isReported = (finding: Finding) =>
-    !(isRoutine && finding.kind !== 'deleted' && isRevealed(finding) && isDeclared(finding));
+  const isExpectedPartialLoss = (finding: Finding) =>
+    finding.kind === 'partialLoss' &&
+    isRevealed(finding) &&
+    expectsResets(run, finding.stream) &&
+    !alarmedRuns.has(started);
+  const findings = ledgers
+    .flatMap((ledger) => ledger.listFindings(started))
+    .filter((finding) => !isExpectedPartialLoss(finding));
 
   const since = Math.min(catalog.evidence.since, started);
   const verdict: SetVerdict = {
-    deployment,
+    ...deferJudgement(evidence).verdict,
     since,
-    findings: findings.filter(isReported),
+    findings,
     acceptances: ledgers.flatMap((ledger) => ledger.summarizeClosedResets(since) ?? []),
-    ...(expectResets.length > 0 && { expectResets: [...expectResets] }),
   };
   const streams = new Map<string, StreamVerdict>();
   for (const { stream, verdict: own } of replays)
     if (own !== undefined && sightings.has(stream) && !hasLaterPoint(catalog, stream, sightings.get(stream)?.time))
       streams.set(stream, own);
-  return { verdict, streams, revealed: found.filter(isReported), expected };
+  return {
+    verdict,
+    streams,
+    revealed: findings.filter(isRevealed),
+    expected: [...expected].map(({ findings: [finding] }) => finding).filter(isRevealed),
+  };
+}
+
+/** Returns the judgement of a run that could not be compared. Readers of the location then compare its set. */
+export function deferJudgement({
+  deployment,
+  expectResets = [],
+}: Pick<RunEvidence, 'deployment' | 'expectResets'>): Judgement {
+  const verdict: SetVerdict = {
+    deployment,
+    findings: [],
+    acceptances: [],
+    ...(expectResets.length > 0 && { expectResets: [...expectResets] }),
+  };
+  return { verdict, streams: new Map(), revealed: [], expected: [] };
 }
 
 /** Returns whether another run has backed up a stream since a time. Such a stream can be newer than this run's listing. */
 function hasLaterPoint({ histories }: KnownHistory, stream: string, time = Infinity): boolean {
   return (histories.get(stream)?.points.at(-1)?.time ?? 0) > time;
-}
-
-type DeletionTest = (missing: Ending) => boolean;
-
-/**
- * Returns a test of whether a missing stream was deleted, which requires that another stream has survived since the
- * missing one was last seen. A mirror refills itself, and a file stream outlives a restart that a memory stream does not.
- */
-function createDeletionTest(present: readonly StreamReplay[]): DeletionTest {
-  const survivors = present.flatMap(({ witness }) => (witness?.sample?.isMirror === false ? witness : []));
-  const findEarliest = (list: typeof survivors) => list.reduce((time, { since }) => Math.min(time, since), Infinity);
-  const anySince = findEarliest(survivors);
-  const memorySince = findEarliest(survivors.filter(({ sample }) => sample?.isInMemory));
-  return ({ era, findings: [{ lastSeen }] }) => {
-    const last = era.points.at(-1);
-    return ((last?.sample ?? last?.listedState)?.isInMemory === true ? memorySince : anySince) <= lastSeen;
-  };
 }
 
 /** The findings and decisions about one stream that still matter, in the form in which a new set repeats them. */
@@ -120,14 +121,13 @@ class Ledger {
   constructor(
     private readonly catalog: KnownHistory,
     private readonly replay: StreamReplay,
-    isProvablyDeleted: DeletionTest,
+    endings: readonly Ending[],
   ) {
     this.acceptances = catalog.evidence.acceptances.get(replay.stream) ?? [];
     const oldestPointTime = catalog.histories.get(replay.stream)?.points[0]?.time ?? Infinity;
-    for (const ending of replay.endings) {
-      const { era, restoredAt, isRecorded } = ending;
+    for (const ending of endings) {
+      const { era, restoredAt } = ending;
       const { stream, kind, lastSeen, seenAt, reason } = ending.findings[0];
-      if (!isRecorded && seenAt === replay.missingSince && kind === 'lost' && isProvablyDeleted(ending)) continue;
       const hasAcceptance = isAccepted(ending, this.acceptances);
       const finding: Finding = { stream, kind, lastSeen, seenAt, reason };
       if (restoredAt !== undefined) finding.restoredAt = restoredAt;

@@ -8,7 +8,7 @@ import { decodeDeployment, type Deployment } from './deployment';
 
 const findingKinds = ['reset', 'lost', 'deleted', 'partialLoss'] as const;
 
-/** What a backup found when it compared a stream with its earlier states. */
+/** The result of comparing a stream with its earlier states, if the comparison found a change. */
 export type Finding = {
   stream: string;
   /**

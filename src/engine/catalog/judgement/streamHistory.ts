@@ -1,13 +1,14 @@
+import { dayMs } from '../../util/dayMs';
 import { isDataRestorePoint, type DataRestorePoint, type RestorePoint } from '../restorePoint';
 import type { StreamSample } from '../streamSample';
 import type { Finding, ResetAcceptance } from './records';
 import { selectLatestPoint, type Ending, type StreamReplay } from './streamReplay';
 
 /** Time for which a partial loss is reported, and the restore point before it is kept. */
-export const partialLossPeriodMs = 30 * 24 * 60 * 60 * 1000;
+export const partialLossPeriodMs = 30 * dayMs;
 
 /** An unexpected loss or rewind of a stream's messages, or the loss of the stream. */
-export interface Reset extends Pick<Finding, 'stream' | 'lastSeen' | 'seenAt' | 'reason'> {
+export interface Reset extends Pick<Finding, 'stream' | 'kind' | 'lastSeen' | 'seenAt' | 'reason'> {
   /** The restore points from before the reset and since the previous one, oldest first. Never empty. */
   lost: RestorePoint[];
   /** The last good restore point in `lost`. Undefined if all are damaged or have only the configuration. */
@@ -47,6 +48,8 @@ export interface HistoryInput {
   points: readonly RestorePoint[];
   acceptances: readonly ResetAcceptance[];
   isGood: (point: RestorePoint) => boolean;
+  /** Returns whether an ending is an expected reset that no backup has recorded yet. */
+  isExpected: (ending: Ending) => boolean;
   now: number;
 }
 
@@ -56,7 +59,9 @@ export function buildHistory(replay: StreamReplay, input: HistoryInput): StreamH
   const isUsable = (point: RestorePoint): point is DataRestorePoint =>
     isDataRestorePoint(point) && point.isComplete && input.isGood(point);
   const listRegularPoints = () => points.filter(isUsable).filter(({ set }) => set.safety === undefined);
-  const unrestored = replay.endings.filter(({ era, restoredAt }) => restoredAt === undefined && era.points.length > 0);
+  const unrestored = replay.endings.filter(
+    (ending) => ending.restoredAt === undefined && ending.era.points.length > 0 && !input.isExpected(ending),
+  );
   const listResets = (areAccepted: boolean) =>
     unrestored
       .filter((each) => isAccepted(each, input.acceptances) === areAccepted)
@@ -118,12 +123,13 @@ export function groupCompetingPoints({ points, resets }: StreamHistory): Restore
 }
 
 function toReset(
-  { era, findings: [{ stream, lastSeen, seenAt, reason }], after }: Ending,
+  { era, findings: [{ stream, kind, lastSeen, seenAt, reason }], after }: Ending,
   replay: StreamReplay,
 ): Reset {
   const hadMessages = era.hadMessages || era.points.some(({ sample }) => (sample?.messages ?? 0) > 0);
   return {
     stream,
+    kind,
     lost: era.points,
     before: replay.findLastGoodPoint(era),
     hadMessages,

@@ -1,14 +1,7 @@
 import { groupBy } from '../../util/groupBy';
 import { isDataRestorePoint, type DataRestorePoint, type RestorePoint } from '../restorePoint';
 import { decodeSample, type StreamSample } from '../streamSample';
-import {
-  findLoss,
-  hasMessageOf,
-  hasRegainedMessages,
-  hasSurvived,
-  type FindLoss,
-  type TimedState,
-} from './compareStates';
+import { findLoss, hasMessageOf, hasRegainedMessages, hasSurvived, type TimedState } from './compareStates';
 import { isSameDeployment, mayBeSameDeployment, type Deployment } from './deployment';
 import { findLegacyLoss } from './findLegacyLoss';
 import type { Finding, StreamObservation, StreamVerdict } from './records';
@@ -19,6 +12,8 @@ export interface Run {
   started: number;
   /** Undefined for a set without a verdict. */
   deployment: Deployment | undefined;
+  /** Patterns of the streams that applications routinely purge or recreate. */
+  expectResets?: readonly string[] | undefined;
   /** Present if the run is being judged now, so that no recorded verdict applies to it. */
   isNew?: true;
 }
@@ -51,8 +46,8 @@ export interface Ending {
   era: Era;
   /** The reset, followed by the same reset as other jobs or locations have recorded it. */
   findings: [Finding, ...Finding[]];
-  /** Whether a backup has recorded the reset. Otherwise it follows from the states alone. */
-  isRecorded: boolean;
+  /** The run whose states show the reset. Undefined if a backup has recorded the reset. */
+  seenBy: Run | undefined;
   /** The restore point that revealed the reset, if there is one. */
   after?: RestorePoint;
   restoredAt?: number;
@@ -90,6 +85,8 @@ export class StreamReplay {
   /** The last state that a run saw, and the time since which the stream has provably survived. */
   witness: { sample: StreamSample | undefined; time: number; since: number } | undefined;
   private currentSince = -Infinity;
+  /** The declaration of the latest run that saw the stream. It also applies to the observations until the next run. */
+  private expectResets: Run['expectResets'];
   /** The deployment that the latest run read. */
   private deployment: Deployment | undefined;
   /** Observations of other deployments, about which the next run decides. */
@@ -124,13 +121,14 @@ export class StreamReplay {
     const state = sample === undefined || isConfigurationOnly === true ? undefined : { sample, time, ranges };
     if (sample !== undefined) this.decidePending(run, sample, state);
     if (!this.isJudged(run, this.tip?.time ?? this.lastSeen)) {
-      if (state !== undefined) this.compare(state, run.deployment === undefined ? findLegacyLoss : findLoss);
+      if (state !== undefined) this.compare(state, run);
       const ending = this.endings.at(-1);
       if (this.missingSince !== undefined && ending?.findings[0].kind === 'lost' && this.hasReturned(ending.era, state))
         this.resume(ending, time);
     }
     this.markPresent(time);
     this.deployment = run.deployment;
+    this.expectResets = run.expectResets;
     this.tip = state ?? this.tip;
     this.current.hadMessages =
       point?.verdict?.hadMessages ?? (this.current.hadMessages || (state?.sample.messages ?? 0) > 0);
@@ -160,9 +158,9 @@ export class StreamReplay {
     this.decidePending(run, undefined, undefined);
     this.deployment = run.deployment;
     if (this.missingSince !== undefined) return;
-    // Release fe4dc63 counts every missing stream as deleted. For a new run, `judgeRun` looks for proof of a deletion.
-    if (run.deployment !== undefined && !this.isDeletionConfirmed && !this.isJudged(run, this.lastSeen))
-      this.end(this.createFinding('lost', this.lastSeen, run.started, missingReason));
+    // Release fe4dc63 counts every missing stream as deleted. Otherwise `explainEndings` looks for proof.
+    if (!isLegacy(run) && !this.isDeletionConfirmed && !this.isJudged(run, this.lastSeen))
+      this.end(this.createFinding('lost', this.lastSeen, run.started, missingReason), run);
     this.missingSince = run.started;
   }
 
@@ -177,8 +175,9 @@ export class StreamReplay {
     const state = { sample: decodeSample(stored ?? {}), time };
     const before = this.current;
     if (!isJudged) {
-      const find = target === undefined ? findLegacyLoss : findLoss;
-      this.compare(state, find, { isConfirmed, isRestored, isMissing: stored === undefined });
+      const isMissing = stored === undefined;
+      const run = { started: time, deployment: target, expectResets: isMissing ? [] : this.expectResets };
+      this.compare(state, run, { isConfirmed, isRestored, isMissing });
     }
     this.tip = state;
     if (isRestored || target === undefined) this.witness = undefined;
@@ -236,8 +235,9 @@ export class StreamReplay {
   }
 
   /** Ends the current era if a state reveals a reset, and resumes an earlier era if the state has its messages again. */
-  private compare(state: TimedState, find: FindLoss, change: Change = {}): void {
+  private compare(state: TimedState, run: Run, change: Change = {}): void {
     const { stream, tip } = this;
+    const find = isLegacy(run) ? findLegacyLoss : findLoss;
     const { sample, time } = state;
     const restored = this.endings.findLast((ending) => {
       if (ending.restoredAt !== undefined) return false;
@@ -252,7 +252,7 @@ export class StreamReplay {
     if (tip !== undefined && loss !== undefined) {
       const finding = this.createFinding(loss.kind, tip.time, time, change.isMissing ? missingReason : loss.reason);
       if (loss.kind === 'partialLoss') this.partialLosses.push(finding);
-      else if (this.current.hadMessages || tip.sample.messages > 0) this.end(finding);
+      else if (this.current.hadMessages || tip.sample.messages > 0) this.end(finding, run);
     }
     if (restored !== undefined) this.resume(restored, time);
   }
@@ -270,7 +270,7 @@ export class StreamReplay {
     if (kind === 'partialLoss') this.partialLosses.push(finding);
     // A reset that was seen after this finding's last good state is the same reset.
     else if (kind !== 'deleted' && this.currentSince > lastSeen) this.endings.at(-1)?.findings.push(finding);
-    else if (kind !== 'deleted') this.end(finding, { isRecorded: true });
+    else if (kind !== 'deleted') this.end(finding, undefined);
     if (kind === 'lost' || kind === 'deleted') this.missingSince ??= seenAt;
   }
 
@@ -280,9 +280,9 @@ export class StreamReplay {
   }
 
   /** A recorded reset is kept even without restore points, because a copy of the location may have some. */
-  private end(finding: Finding, { isRecorded = false } = {}): void {
-    if (isRecorded || this.current.points.length > 0)
-      this.endings.push({ era: this.current, findings: [finding], isRecorded });
+  private end(finding: Finding, seenBy: Run | undefined): void {
+    if (seenBy === undefined || this.current.points.length > 0)
+      this.endings.push({ era: this.current, findings: [finding], seenBy });
     this.current = { points: [], hadMessages: false };
     this.currentSince = finding.seenAt;
     this.tip = undefined;
@@ -318,6 +318,11 @@ interface Change {
   isConfirmed?: boolean;
   isRestored?: boolean | undefined;
   isMissing?: boolean;
+}
+
+/** Returns whether release fe4dc63 or an earlier one recorded a state, so that the rules of that release apply to it. */
+function isLegacy({ deployment }: Run): boolean {
+  return deployment === undefined;
 }
 
 export const missingReason = 'it no longer exists';

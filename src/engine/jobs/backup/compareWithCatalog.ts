@@ -1,13 +1,12 @@
 import type { Catalog } from '../../catalog/catalog';
 import { appendToHistory } from '../../catalog/historyLog';
 import { needsSequences } from '../../catalog/judgement/compareStates';
-import { judgeRun, type Judgement } from '../../catalog/judgement/judgeRun';
+import { deferJudgement, judgeRun, type Judgement } from '../../catalog/judgement/judgeRun';
 import type { Finding } from '../../catalog/judgement/records';
 import type { Sighting } from '../../catalog/judgement/streamReplay';
 import { isDataRestorePoint } from '../../catalog/restorePoint';
-import { decodeSample, encodeLiveSample } from '../../catalog/streamSample';
+import { decodeSample, toLiveSample } from '../../catalog/streamSample';
 import { isCancelled, messageOf } from '../../errors';
-import type { StreamInfo } from '../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jetstreamApi';
 import { readLiveSequences } from '../../nats/api/readLiveSequences';
 import type { BackupResult, FoundReset } from '../../results/runResults';
@@ -49,8 +48,8 @@ export async function compareWithCatalog(
     return await raceWithAbort(compare(run, backups), run.signal, 'The backup');
   } catch (error) {
     if (!isCancelled(error)) warn(`Could not compare the backup with earlier ones: ${messageOf(error)}`);
-    const verdict = { deployment: deploymentOf(identifyServer(run.api, [])), findings: [], acceptances: [] };
-    return { judgement: { verdict, streams: new Map(), revealed: [], expected: [] }, findings: {} };
+    const deployment = deploymentOf(identifyServer(run.api, []));
+    return { judgement: deferJudgement({ deployment, expectResets: run.request.expectResets }), findings: {} };
   }
 }
 
@@ -75,7 +74,7 @@ async function compare(run: ComparedRun, backups: readonly StreamBackup[]): Prom
     started,
     deployment: deploymentOf(identifyServer(api, [])),
     sightings: new Map(sightings.flatMap(([name, sighting]) => (sighting === undefined ? [] : [[name, sighting]]))),
-    witnesses: new Map(unselected.map((info) => [info.config.name, toWitness(info, started)])),
+    witnesses: new Map(unselected.map((info) => [info.config.name, { time: started, sample: toLiveSample(info) }])),
     listed: unsure ? undefined : selectListedStreams(request, backups),
     expectResets: request.expectResets,
   });
@@ -107,7 +106,7 @@ async function readSighting(
   const { name, outcome, error, messages, bytes, takenAt = startedAt.toISOString() } = result;
   const time = Date.parse(takenAt);
   if (outcome === 'configurationOnly' && info !== undefined)
-    return { ...toWitness(info, time), isConfigurationOnly: true };
+    return { time, sample: toLiveSample(info), isConfigurationOnly: true };
   if (outcome !== 'backedUp' || info === undefined || summary === undefined)
     return error?.code === 'streamNotFound' ? undefined : { time: startedAt.getTime(), sample: undefined };
   const archived = { messages, bytes, firstSeq: String(summary.firstSeq), lastSeq: String(summary.lastSeq) };
@@ -117,10 +116,6 @@ async function readSighting(
   if (previous === undefined || !needsSequences(previous, sample)) return { time, sample };
   const live = await readLiveSequences(api.connection, name).catch(() => undefined);
   return { time, sample, ranges: live?.ranges ?? 'unavailable' };
-}
-
-function toWitness(info: StreamInfo, time: number): Sighting {
-  return { time, sample: decodeSample(encodeLiveSample(info)) };
 }
 
 function describeJudgement(catalog: Catalog, { revealed, expected }: Judgement): CatalogFindings {
