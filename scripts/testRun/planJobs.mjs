@@ -14,6 +14,9 @@ import { listTestFiles } from './testFiles.mjs';
 /** Assumed duration of a file that has its own process and no recorded duration. */
 const defaultSeconds = 10;
 
+/** Duration up to which the quick tier runs shorter files in one process, because each process must load the engine. */
+const batchSeconds = 25;
+
 /**
  * Returns the jobs of a run, longest first. Throws if an area has no tests.
  * @param {Pick<import('./options.mjs').TestOptions, 'tier' | 'areas' | 'grep' | 'shard'>} options
@@ -26,7 +29,12 @@ export function planJobs({ tier, areas, grep, shard }, seconds) {
     .flatMap((level) => {
       const files = listTestFiles(level.name).filter((name) => areas.length === 0 || areas.some(isAreaOf(name)));
       const pattern = grep ?? (tier === 'quick' ? level.quickPattern : undefined);
-      return splitIntoProcesses(level, files, seconds).map((job) => ({ ...job, level, grep: pattern }));
+      const processes = splitIntoProcesses(level, files, seconds);
+      return (tier === 'quick' ? batchShortFiles(processes) : processes).map((job) => ({
+        ...job,
+        level,
+        grep: pattern,
+      }));
     })
     .sort((a, b) => b.seconds - a.seconds);
   const emptyArea = areas.find((area) => !jobs.some(({ files }) => files.some((name) => isAreaOf(name)(area))));
@@ -49,6 +57,27 @@ function splitIntoProcesses(level, files, seconds) {
     return files.map((name) => ({ title: name, files: [name], seconds: seconds[name] ?? defaultSeconds }));
   if (files.length === 0) return [];
   return [{ title: level.name, files, seconds: files.reduce((sum, name) => sum + (seconds[name] ?? 1), 0) }];
+}
+
+/**
+ * Combines the processes that are known to be short.
+ * @param {Pick<Job, 'title' | 'files' | 'seconds'>[]} processes
+ */
+function batchShortFiles(processes) {
+  const batches = processes.filter(({ seconds }) => seconds >= defaultSeconds);
+  /** @type {(typeof batches)[number] | undefined} */
+  let batch;
+  for (const short of processes.filter(({ seconds }) => seconds < defaultSeconds)) {
+    if (batch === undefined || batch.seconds + short.seconds > batchSeconds) {
+      batch = { ...short, files: [...short.files] };
+      batches.push(batch);
+      continue;
+    }
+    batch.files.push(...short.files);
+    batch.seconds += short.seconds;
+    batch.title = `${batch.files[0]} and ${batch.files.length - 1} more`;
+  }
+  return batches;
 }
 
 /**

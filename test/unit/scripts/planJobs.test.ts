@@ -24,6 +24,16 @@ describe('the plan of a test run', () => {
     assert.ok(Math.max(...loads) < 1.1 * Math.min(...loads), String(loads));
   });
 
+  it('runs short files together only in the quick tier, and loses none of them', async () => {
+    const [quick, full] = await Promise.all([plan('server'), plan('--full', 'server')]);
+
+    assert.deepEqual(filesOf(quick), filesOf(full));
+    assert.deepEqual(
+      [quick, full].map((jobs) => jobs.some(({ files }) => files.length > 1)),
+      [true, false],
+    );
+  });
+
   it('selects folders and files by whole names', async () => {
     const jobs = await plan('test/server/restore/replaces/replace.test.ts', 'server/extract/');
 

@@ -8,7 +8,7 @@ import { EventLoopYielder } from '../../../../src/engine/util/eventLoopYielder';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { assertNonBlocking } from '../../../support/vscode/threadLoad';
 
-describe('the files of 4,000 consumers of one stream', () => {
+describe('the files of 4,000 consumers of one stream @full', () => {
   const temp = useTempDir();
   const names = Array.from({ length: 4000 }, (_, index) => `Consumer_${index}`);
   const consumer = (name: string) => ({ durable_name: name, ack_policy: 'explicit', metadata: { owner: name } });

@@ -48,7 +48,7 @@ const missingConsumer: Manifest['streams'][number]['missingConsumers'][number] =
   },
 };
 
-describe('the manifest of 10,000 streams', () => {
+describe('the manifest of 10,000 streams @full', () => {
   const temp = useTempDir();
   const manifest = buildLargeManifest();
 
@@ -73,7 +73,7 @@ describe('the manifest of 10,000 streams', () => {
   });
 });
 
-describe('an artificially large manifest', () => {
+describe('an artificially large manifest @full', () => {
   const temp = useTempDir();
 
   it('is inspected without blocking the event loop, whether it is valid or not', async () => {

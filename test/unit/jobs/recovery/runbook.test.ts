@@ -262,7 +262,7 @@ describe('buildRunbook', () => {
     assert.deepEqual(await getCommandLines('a;b'), ['nats stream rm --context <CONTEXT>']);
   });
 
-  it('does not block the event loop with 10,000 streams', async () => {
+  it('does not block the event loop with 10,000 streams @full', async () => {
     const topology = cluster('n1 n2 n3- n4');
     for (const [peers, kind] of Object.entries({ 'n3-': 'restore', 'n1 n2 n3-': 'removePeer' })) {
       const manyStreams = Array.from({ length: 10_000 }, (_, index) =>

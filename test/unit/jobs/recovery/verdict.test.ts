@@ -224,7 +224,7 @@ describe('simulation of server loss', () => {
     await assert.rejects(simulateLoss('n9'), /n9.*Known servers: n1, n2, n3/);
   });
 
-  it('assesses 10,000 streams in a cluster of 45 servers without blocking the event loop', async () => {
+  it('assesses 10,000 streams in a cluster of 45 servers without blocking the event loop @full', async () => {
     const servers = ['n', 'o', 'p', 'q', 'r'].flatMap((row) => Array.from({ length: 9 }, (_, at) => `${row}${at + 1}`));
     const largeCluster = createTopology(servers.join(' '));
     const manyStreams = Array.from({ length: 10_000 }, (_, index) => createStream('n1 n2 n3', { name: `S${index}` }));

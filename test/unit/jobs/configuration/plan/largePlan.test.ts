@@ -9,7 +9,7 @@ import { assertNonBlocking } from '../../../../support/vscode/threadLoad';
 const neverAborted = new AbortController().signal;
 const streams = 5000;
 
-describe(`a plan of ${streams} streams`, () => {
+describe(`a plan of ${streams} streams @full`, () => {
   const server = { version: '2.14.9', clustered: false };
   const config = (number: number, overrides: object = {}): StreamConfig => ({
     name: `S${number}`,
