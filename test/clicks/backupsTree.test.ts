@@ -90,8 +90,7 @@ describe('the Backups view in the workbench', () => {
     await vscode.runContextMenuEntry('Backups', /^ORDERS500/, 'Open File…');
     await vscode.pickQuickPick('stream_ORDERS_consumer_NEW.json');
     await eventually(async () => assert.match(await vscode.editorText(), /"durable_name": "NEW"/));
-    await vscode.clickTitleButton('Backups', 'More Actions');
-    await vscode.chooseMenuEntry('Show Files in Backups View');
+    await vscode.runTitleMenuEntry('Backups', 'Show Files in Backups View');
     await vscode
       .view('Backups')
       .getByRole('treeitem', { name: /^ORDERS,/, expanded: false })

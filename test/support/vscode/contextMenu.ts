@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import type { Locator, Page } from 'playwright-core';
 import { retryInputUntil } from './retryInputUntil';
 import { inputTimeoutMs } from './vscodeWindow';
@@ -16,13 +17,16 @@ export class ContextMenu {
    */
   async choose(title: string): Promise<void> {
     const item = itemOf(await this.openMenuWith(title), title);
+    let isPressed = false;
     await retryInputUntil(
       async () => {
         await item.hover({ timeout: inputTimeoutMs });
         await this.page.keyboard.press('Enter');
+        isPressed = true;
       },
       async () => !(await this.isOpen()),
     );
+    assert.ok(isPressed, `the menu closed before "${title}" was chosen`);
   }
 
   /** Returns the titles from top to bottom. Each submenu is replaced with its entries. */

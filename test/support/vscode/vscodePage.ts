@@ -93,12 +93,28 @@ export class VscodePage extends VscodePrompts {
     });
   }
 
-  /** Opens the context menu of a row. */
+  /** Opens the context menu of a row. If another row moves under the pointer just before the click, it clicks again. */
   async openContextMenu(row: Locator): Promise<void> {
     await this.waitForStableRows();
     await retryInputUntil(
-      () => row.click({ button: 'right', timeout: inputTimeoutMs }),
-      () => this.menu.isOpen(),
+      async () => {
+        await this.menu.close();
+        await row.click({ button: 'right', timeout: inputTimeoutMs });
+      },
+      async () => (await this.menu.isOpen()) && (await row.and(this.page.locator('.focused')).count()) > 0,
+    );
+  }
+
+  /** Chooses an entry of the menu in a view's title bar. VS Code closes that menu whenever it renders the title bar. */
+  async runTitleMenuEntry(viewTitle: string, entry: string): Promise<void> {
+    let isChosen = false;
+    await retryInputUntil(
+      async () => {
+        if (!(await this.menu.isOpen())) await this.clickTitleButton(viewTitle, 'More Actions');
+        await this.menu.choose(entry);
+        isChosen = true;
+      },
+      () => Promise.resolve(isChosen),
     );
   }
 
