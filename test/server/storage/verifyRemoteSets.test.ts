@@ -32,9 +32,10 @@ function corruptUndetectably({ status, body }: Reply, position: number): Reply {
 }
 
 describe('verifying a set in object storage', () => {
+  // Hooks run in the order of their definition, and a later one removes the temporary folder.
+  afterEach(() => assert.deepEqual(listScratchFolders(), []));
   const remote = useRemoteBackups();
   const { s3, proxy, temp, url, backUp, archiveOf, flipBit, verify, downloadedStreams, listScratchFolders } = remote;
-  afterEach(() => assert.deepEqual(listScratchFolders(), []));
 
   it('downloads each archive once, with progress, and names it by its address', async () => {
     const set = await backUp();

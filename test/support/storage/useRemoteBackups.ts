@@ -43,7 +43,7 @@ export function useRemoteBackups(version = natsServerVersions.at(-1) ?? '') {
   });
   after(() => server.stop());
   const downloaded = () => proxy().requests.filter(isArchiveDownload);
-  const listScratchFolders = () => readdirSync(process.env['TMPDIR'] ?? '').filter((name) => name.includes('download'));
+  const listScratchFolders = () => readdirSync(temp('tmp')).filter((name) => name.includes('download'));
   return {
     ...{ s3, proxy, temp, listScratchFolders },
     url: () => server.url,
