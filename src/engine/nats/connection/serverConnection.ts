@@ -58,8 +58,8 @@ export interface ReceivedMessage {
 
 /** A received message as the server sent it. */
 export interface MessageBytes {
-  subject: Uint8Array;
-  /** Untrusted reply subject. Empty if there is none. */
+  subject: Buffer;
+  /** Untrusted reply subject, with one character for each byte (Latin-1). Empty if there is none. */
   reply: string;
   headers: Uint8Array;
   body: Uint8Array;
@@ -236,7 +236,8 @@ export class ServerConnection {
   subscribeToBytes(subject: Subject, handler: (message: MessageBytes) => void): () => void {
     const callback = (error: Error | null, message: Msg) => {
       if (error !== null) return;
-      const { _msg: parsed, _rdata: bytes, reply } = message as MsgImpl;
+      const { _msg: parsed, _rdata: bytes } = message as MsgImpl;
+      const reply = parsed.reply === undefined ? '' : Buffer.from(parsed.reply).toString('latin1');
       const headerSize = Math.max(0, parsed.hdr);
       // The client's parser reuses the memory of the subject.
       const copy = Buffer.from(parsed.subject);

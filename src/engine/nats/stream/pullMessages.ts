@@ -30,7 +30,7 @@ export interface PullResult {
 /**
  * Requests the next messages of a pull consumer, without waiting for new ones.
  *
- * @throws BackupError `timeout`, `connectionLost`, `permissionDenied`, `cancelled`
+ * @throws BackupError `serverError` if the server changed a subject; `timeout`, `connectionLost`, `permissionDenied`, `cancelled`
  */
 export async function pullMessages(connection: ServerConnection, request: PullRequest): Promise<PullResult> {
   const { stream, consumer, maxMessages, maxBytes, idleTimeoutMs, signal } = request;
@@ -41,13 +41,23 @@ export async function pullMessages(connection: ServerConnection, request: PullRe
     const fail = () => reject(new BackupError('timeout', `The server stopped sending the messages of ${stream}.`));
     const timer = setTimeout(fail, idleTimeoutMs);
     let [bytes, replyBytes] = [0, 0];
-    const receive = ({ reply, subject: messageSubject, headers, body }: MessageBytes) => {
+    const inboxId = Buffer.from(inbox.slice(inbox.lastIndexOf('.') + 1));
+    const receive = (delivered: MessageBytes) => {
+      const { headers, body } = delivered;
       // Only the status that ends a request has no reply subject.
-      if (reply === '') return resolve({ messages, status: readStatus(headers) });
-      messages.push({ ...parseAckSubject(reply), subject: messageSubject, headers, body });
+      if (delivered.reply === '') return resolve({ messages, status: readStatus(headers) });
+      const { subject: messageSubject, reply } = rejoinSubject(delivered);
+      const position = parseAckSubject(reply);
+      // The server delivers a message under the name of the inbox if another account imports the inbox and subscribes
+      // to it. Servers before 2.10.28 and 2.11.2 also do so if the subject ends with "@" and comes from another server.
+      if (messageSubject.includes(inboxId)) {
+        const text = `The server changed the subject of message ${position.seq} during its delivery.`;
+        return reject(new BackupError('serverError', text));
+      }
+      messages.push({ ...position, subject: messageSubject, headers, body });
       timer.refresh();
       bytes += messageSubject.length + headers.length + body.length;
-      replyBytes += Buffer.byteLength(reply);
+      replyBytes += reply.length;
       // A request that is filled to the last byte gets no status. Whether reply subjects count depends on the version.
       if (messages.length === maxMessages || bytes === maxBytes || bytes + replyBytes === maxBytes)
         resolve({ messages });
@@ -66,6 +76,17 @@ export async function pullMessages(connection: ServerConnection, request: PullRe
   } finally {
     for (const cleanUp of cleanUps) cleanUp();
   }
+}
+
+/**
+ * Returns the stored subject and the ack subject of a message. Between servers, both travel as `<ack subject>@<stored
+ * subject>`. Servers before 2.10.28 and 2.11.2 split this at the last "@", which leaves the start of a stored subject
+ * that contains "@" in the ack subject. Stream names can contain "@" too, but they precede the eighth dot.
+ */
+function rejoinSubject({ subject, reply }: MessageBytes): Pick<MessageBytes, 'subject' | 'reply'> {
+  const [, ackSubject, start] = (reply.includes('@') && /^((?:[^.]*\.){8}[^@]*)@(.*)$/s.exec(reply)) || [];
+  if (ackSubject === undefined) return { subject, reply };
+  return { subject: Buffer.concat([Buffer.from(`${start}@`, 'latin1'), subject]), reply: ackSubject };
 }
 
 function readStatus(headers: Uint8Array): string {
