@@ -48,14 +48,20 @@ eachServer('a reply that names an API command as the data subject', (server) => 
     const source = { next: () => Promise.resolve(undefined), checkSent: () => undefined };
     const listener = { reached: () => undefined, uploaded: () => undefined, refused: () => undefined };
     await assertStreamSurvives(
-      (request) => request.respond(JSON.stringify({ deliver_subject: deleteCommandSubject })),
+      (request) =>
+        request.respond(
+          JSON.stringify({
+            type: 'io.nats.jetstream.api.v1.stream_restore_response',
+            deliver_subject: deleteCommandSubject,
+          }),
+        ),
       (connection) =>
         restoreStream(connection, rules, { stream: 'S', config: { name: 'S' }, state: {} }, source, listener),
     );
   });
 
   it('makes a backup fail without sending an acknowledgment to that subject', async () => {
-    const request = { stream: 'S', noConsumers: true, checkMessages: false, chunkSize: 1024, idleTimeoutMs: 10_000 };
+    const request = { stream: 'S', noConsumers: true, chunkSize: 1024, idleTimeoutMs: 10_000 };
     const sink = {
       announce: () => undefined,
       chunk: () => undefined,
@@ -65,7 +71,9 @@ eachServer('a reply that names an API command as the data subject', (server) => 
     };
     await assertStreamSurvives(
       (snapshotRequest, nc) => {
-        snapshotRequest.respond('{"config":{"name":"S"},"state":{}}');
+        snapshotRequest.respond(
+          '{"type":"io.nats.jetstream.api.v1.stream_snapshot_response","config":{"name":"S"},"state":{}}',
+        );
         nc.publish(snapshotRequest.json<{ deliver_subject: string }>().deliver_subject, 'chunk', {
           reply: deleteCommandSubject,
         });

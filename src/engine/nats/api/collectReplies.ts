@@ -3,6 +3,7 @@ import { parseReplyInSlices } from '../../util/json/jsonInSlices';
 import { stringifyJson } from '../../util/json/losslessJson';
 import { toNatsError } from '../connection/requestErrors';
 import type { ReceivedMessage, ServerConnection } from '../connection/serverConnection';
+import { isApiReply } from '../connection/serverReplies';
 import { parseSubject } from '../connection/subject';
 import { objectOf } from './replies';
 
@@ -11,7 +12,7 @@ const replyTimeoutMs = 5000;
 /** Time to wait for further replies after all known online servers have replied. */
 const lateReplyGraceMs = 250;
 
-/** Yields all replies to one request. Ends shortly after `isComplete` returns true, or after 5 seconds. */
+/** Yields the servers' replies to one request. Ends shortly after `isComplete` returns true, or after 5 seconds. */
 export async function* collectReplies(
   connection: ServerConnection,
   subject: string,
@@ -42,7 +43,7 @@ export async function* collectReplies(
       if (message !== undefined) {
         // No responders, so this is not the system account.
         if (message.status?.code === 503) return;
-        yield objectOf(await parseReplyInSlices(Buffer.from(message.data)));
+        if (isApiReply(message.data)) yield objectOf(await parseReplyInSlices(Buffer.from(message.data)));
         continue;
       }
       if (failure !== undefined) throw toNatsError(failure, operation, connection.lostReason);

@@ -2,6 +2,7 @@ import { BackupError } from '../../errors';
 import { assertWritable } from '../connection/readOnly';
 import { toNatsError } from '../connection/requestErrors';
 import type { ServerConnection } from '../connection/serverConnection';
+import { isPublishReply } from '../connection/serverReplies';
 import type { Subject } from '../connection/subject';
 import { readReply } from './apiRequest';
 import { bigintOf } from './replies';
@@ -24,8 +25,7 @@ export function measureMessage(headers: Headers, bodySize: number): number {
 }
 
 /**
- * Returns whether an error of {@link publishToStream} proves that the message was not stored. An unreadable reply does
- * not, because any subscriber of the subject can reply before the stream does.
+ * Returns whether an error of {@link publishToStream} proves that the message was not stored.
  */
 export function isPublishRejection({ code, serverCode = 0, cause }: BackupError): boolean {
   const hasNoResponders = cause instanceof BackupError && cause.code === 'jetStreamNotEnabled';
@@ -45,13 +45,15 @@ export async function publishToStream(
   operation: string,
 ): Promise<bigint> {
   assertWritable(connection.settings);
-  const ack = await connection.request(subject, body, ackTimeoutMs, headers).catch((thrown: unknown) => {
-    const error = toNatsError(thrown, operation, connection.lostReason);
-    if (error.code !== 'jetStreamNotEnabled') throw error;
-    const text =
-      `${operation}: no stream receives the subject ${subject}. Check that the stream has a leader. With a JetStream ` +
-      'domain or API prefix, this subject must also be routed or imported.';
-    throw new BackupError('serverError', text, { cause: error });
-  });
+  const ack = await connection
+    .request(subject, body, ackTimeoutMs, headers, isPublishReply)
+    .catch((thrown: unknown) => {
+      const error = toNatsError(thrown, operation, connection.lostReason);
+      if (error.code !== 'jetStreamNotEnabled') throw error;
+      const text =
+        `${operation}: no stream receives the subject ${subject}. Check that the stream has a leader. With a JetStream ` +
+        'domain or API prefix, this subject must also be routed or imported.';
+      throw new BackupError('serverError', text, { cause: error });
+    });
   return bigintOf(readReply(ack, operation)['seq']);
 }

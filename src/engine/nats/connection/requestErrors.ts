@@ -1,5 +1,6 @@
 import { ErrorCode as NatsCode, NatsError } from 'nats/lib/nats-base-client/core';
 import { BackupError, isBackupError, messageOf } from '../../errors';
+import { UnansweredRequestError } from './serverReplies';
 
 /**
  * Converts the failure of a request, publish or subscription into a BackupError.
@@ -13,6 +14,14 @@ export function toNatsError(error: unknown, operationLabel: string, connectionLo
     // `operationLabel` already names the context.
     const reason = connectionLostError.message.replace(/^Context ".*?": /, '');
     return new BackupError(connectionLostError.code, `${operationLabel}: ${reason}`, { cause: error });
+  }
+  if (error instanceof UnansweredRequestError) {
+    return new BackupError(
+      'timeout',
+      `${operationLabel}: the server did not reply, but another client that subscribes to "${error.subject}" did. ` +
+        "Check that JetStream is available, and check the context's domain or API prefix.",
+      { cause: error },
+    );
   }
   switch (error instanceof NatsError ? error.code : undefined) {
     case NatsCode.NoResponders:

@@ -7,6 +7,8 @@ import type { ConnectionSettings } from '../../model';
 import { toConnectionLostError } from './connectErrors';
 import { assertReadOnlyRequest } from './readOnly';
 import { toNatsError } from './requestErrors';
+import { isApiReply } from './serverReplies';
+import { ServerRequest } from './serverRequest';
 import type { ServerTransport } from './serverTransport';
 import { parseSubjectPrefixes, appendSubjectTokens, type Subject } from './subject';
 
@@ -186,27 +188,33 @@ export class ServerConnection {
   }
 
   /**
-   * Sends a request and resolves with the data of the first reply. Fails immediately on a disconnect, in which case it
-   * is unknown whether the server executed the request.
+   * Sends a request and resolves with the data of the server's first reply. Fails immediately on a disconnect, in which
+   * case it is unknown whether the server executed the request.
    *
-   * @throws any error of the NATS client
+   * @throws any error of the NATS client; `UnansweredRequestError` if only other clients replied
    */
   async request(
     subject: Subject,
     data: Uint8Array | string = '',
     timeoutMs = 5000,
     headers: readonly (readonly [name: string, value: string])[] = [],
+    isServerReply = isApiReply,
   ): Promise<Uint8Array> {
     const block = new MsgHdrsImpl();
     for (const [name, value] of headers) block.append(name, value);
-    const options = { timeout: timeoutMs, ...(headers.length > 0 && { headers: block }) };
-    let onLost = () => {};
-    const lost = new Promise<never>((_, reject) => {
-      onLost = () => reject(new NatsError('the connection was lost', ErrorCode.Disconnect));
-    });
+    const { muxSubscriptions } = this.protocol;
+    const request = new ServerRequest(muxSubscriptions, subject, timeoutMs, isServerReply);
+    const onLost = () => request.cancel(new NatsError('the connection was lost', ErrorCode.Disconnect));
     this.pendingRequestRejecters.add(onLost);
     try {
-      return (await Promise.race([this.#client.request(subject, data, options), lost])).data;
+      this.protocol.request(request);
+      const reply = `${muxSubscriptions.baseInbox}${request.token}`;
+      this.#client.publish(subject, data, { reply, ...(headers.length > 0 && { headers: block }) });
+    } catch (error) {
+      request.cancel(error as NatsError);
+    }
+    try {
+      return await request.waitForReply();
     } finally {
       this.pendingRequestRejecters.delete(onLost);
     }

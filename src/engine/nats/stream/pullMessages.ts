@@ -44,8 +44,11 @@ export async function pullMessages(connection: ServerConnection, request: PullRe
     const inboxId = Buffer.from(inbox.slice(inbox.lastIndexOf('.') + 1));
     const receive = (delivered: MessageBytes) => {
       const { headers, body } = delivered;
-      // Only the status that ends a request has no reply subject.
-      if (delivered.reply === '') return resolve({ messages, status: readStatus(headers) });
+      // The status that ends a request has no reply subject, and neither has the reply of another subscriber.
+      if (delivered.reply === '') {
+        const status = readStatus(headers);
+        return status === '' ? undefined : resolve({ messages, status });
+      }
       const { subject: messageSubject, reply } = rejoinSubject(delivered);
       const position = parseAckSubject(reply);
       // The server delivers a message under the name of the inbox if another account imports the inbox and subscribes

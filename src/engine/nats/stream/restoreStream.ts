@@ -6,6 +6,7 @@ import { withTimeout } from '../../util/withTimeout';
 import { readReply } from '../api/apiRequest';
 import { toNatsError } from '../connection/requestErrors';
 import type { ServerConnection } from '../connection/serverConnection';
+import { isApiReply } from '../connection/serverReplies';
 import { objectOf, textOf, toStreamState } from '../api/replies';
 import type { ServerRules } from '../api/serverRules';
 import { parseSnapshotSubject, type Subject } from '../connection/subject';
@@ -236,6 +237,7 @@ function requestRestore(
             `${operation}: no server responds to JetStream requests in this account.`,
           );
         }
+        if (!isApiReply(message.data)) return;
         resolve(
           parseSnapshotSubject(textOf(readReply(message.data, operation)['deliver_subject']), 'RESTORE', operation),
         );

@@ -5,6 +5,7 @@ import { stringifyJson } from '../../util/json/losslessJson';
 import { readReply } from '../api/apiRequest';
 import { toNatsError } from '../connection/requestErrors';
 import type { ReceivedMessage, ServerConnection } from '../connection/serverConnection';
+import { isApiReply } from '../connection/serverReplies';
 import { objectOf } from '../api/replies';
 import { clampWindowSize, type ServerRules } from '../api/serverRules';
 import { parseSnapshotSubject, type Subject } from '../connection/subject';
@@ -195,6 +196,7 @@ class SnapshotReceiver {
         `${operation}: no server responds to JetStream requests in this account.`,
       );
     }
+    if (!isApiReply(message.data)) return;
     const reply = readReply(message.data, operation);
     this.hasReceivedReply = true;
     // Start the measurement now, because a very slow network delivers only one chunk before the snapshot fails.

@@ -4,6 +4,7 @@ import { settledWithin, withTimeout } from '../../util/withTimeout';
 import { readReply } from '../api/apiRequest';
 import { toNatsError } from '../connection/requestErrors';
 import type { ReceivedMessage, ServerConnection } from '../connection/serverConnection';
+import { isApiReply } from '../connection/serverReplies';
 import type { RestoreWindow } from '../api/serverRules';
 import { appendSubjectTokens, type Subject } from '../connection/subject';
 
@@ -28,7 +29,7 @@ interface PendingChunk {
 
 /**
  * Limits the chunks in flight to the upload window. Each chunk has its own reply subject under one wildcard inbox. The
- * first reply that is not an empty acknowledgment ends the upload, and nothing more is sent.
+ * first reply of the server that is not an empty acknowledgment ends the upload, and nothing more is sent.
  */
 export class UploadWindow {
   private readonly inbox: Subject;
@@ -132,6 +133,7 @@ export class UploadWindow {
   private handleReply(error: Error | null, message: ReceivedMessage): void {
     if (error !== null) return this.fail(toNatsError(error, this.operation));
     const token = message.subject.slice(message.subject.lastIndexOf('.') + 1);
+    if (!isServerReply(message, token)) return;
     if (this.isProbing) this.discardEarlierProbes(token);
     if (message.status?.code === 503)
       return this.isProbing ? this.removePendingChunk(token) : this.handleNoResponders(token);
@@ -233,4 +235,10 @@ export class UploadWindow {
     }
     if (this.failure !== undefined) throw this.failure;
   }
+}
+
+/** Returns false for the reply of another client. An empty one cannot be distinguished from a chunk's acknowledgment. */
+function isServerReply({ data, status }: ReceivedMessage, token: string): boolean {
+  if (data.length === 0) return token !== 'end' || status?.code === 503;
+  return isApiReply(data) || Buffer.from(data.subarray(0, 4)).toString() === '-ERR';
 }

@@ -158,8 +158,9 @@ describe('UploadWindow', () => {
     await waitForChunks(1);
     assert.equal(received[0]?.data.length, 0);
     await new Promise((resolve) => setTimeout(resolve, 400));
-    received[0]?.respond(Buffer.from('{"created":"now"}'));
-    assert.equal(Buffer.from(await finalReply).toString(), '{"created":"now"}');
+    const reply = '{"type":"io.nats.jetstream.api.v1.stream_create_response"}';
+    for (const text of ['+ACK', '', reply]) received[0]?.respond(text);
+    assert.equal(Buffer.from(await finalReply).toString(), reply);
     await assertRejectsWith(window.sendEnd(subject, 200), 'timeout', /did not finish the restore/);
   });
 });
