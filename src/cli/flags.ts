@@ -68,7 +68,7 @@ export const flags = {
   'no-consumers': toggle('Omit consumers'),
   parallel: text('1-8', 'Large streams to process concurrently (default: 2)'),
   'window-size': text('bytes', 'Unacknowledged bytes per snapshot, such as 256KiB (default: automatic)'),
-  check: toggle('Have the server check every message before it sends a snapshot'),
+  check: toggle('Take a full backup, so that every stored message is checked'),
   incremental: toggle('Save only the changes since the last backup with this flag, if possible'),
   'expect-resets': list('pattern', 'Accept the resets of these streams, which are routinely purged or recreated'),
   'memory-streams': toggle('Read memory streams through a temporary consumer on servers before 2.15'),

@@ -98,6 +98,8 @@ export interface ArchiveIndexLocation extends ArchiveFileLocation {
   version: number;
   /** Number of messages that limits removed but that remain in the blocks. Only the index records their removal. */
   hides: number;
+  /** Present if the index lists messages that are lost. A restore erases it, so that the server counts the records. */
+  isMisleading?: true;
 }
 
 /** A file in a V1 archive whose content a restore replaces with `bytes`, padded with zeros to the original size. */
@@ -206,6 +208,13 @@ export interface ArchiveSummary {
   hasGaps?: true;
   /** Present if the server may have skipped a block of a V1 archive. */
   blockGap?: BlockGap;
+  /** Messages that `index.db` lists, but that the server lost when it cut off a damaged block. */
+  truncated?: MissingMessages;
+  /**
+   * Largest number of consecutive sequences without a message, in V1 only between blocks. Present only for a new
+   * snapshot.
+   */
+  longestGap?: number;
   /** Consumers of a V1 archive whose ack floor has passed a pending message that exists. Absent if there are none. */
   consumersPastPending?: string[];
   /** Distribution of the messages. Present only if requested. */
@@ -241,12 +250,19 @@ export interface ArchiveSummary {
   archiveBytes: number;
 }
 
+/** A number of messages that an archive lacks, and the range of their sequences. */
+export interface MissingMessages {
+  messages: number;
+  firstSeq: bigint;
+  lastSeq: bigint;
+}
+
 /** Signs that a server skipped a message block while it wrote a V1 archive. */
 export interface BlockGap {
   /** The last sequence of each block of the archive. */
   blockEnds: bigint[];
   /** The messages that `index.db` lists in blocks that the archive lacks. */
-  omitted?: { messages: number; firstSeq: bigint; lastSeq: bigint };
+  omitted?: MissingMessages;
   /** Present if the server wrote a block twice. Such an archive does not pass a verification. */
   hasRepeatedBlock?: true;
   /** Upper bound of the last block's first sequence. Present if there is no `index.db` to check the blocks against. */

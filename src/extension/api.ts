@@ -136,8 +136,8 @@ export interface BackupStreamOptions extends BackupOptions {
   /** Names of the streams to back up. */
   streams: string | string[];
   /**
-   * Whether the server verifies every message before it sends the first one. This is slow, and the server reports no
-   * progress during the check. Default: false.
+   * Whether to check every stored message, by taking a full backup instead of an increment. The server's own check is
+   * never requested, because it destroys intact messages before 2.15. Default: false.
    */
   checkMessages?: boolean;
   /** Chunk size in bytes, clamped to between 1 KiB and 1 MiB. */

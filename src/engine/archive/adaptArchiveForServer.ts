@@ -20,7 +20,7 @@ interface ChangedFile {
 
 /**
  * Adapts a V1 archive for the target server. Converts `index.db` to the version that the server supports (see
- * {@link IndexDowngrader}), and replaces the state of consumers that are ahead of the stream. Chunks from the first changed
+ * {@link IndexDowngrader}) or erases a misleading one, and replaces the state of consumers that are ahead of the stream. Chunks from the first changed
  * file to the last are stored uncompressed; all other chunks pass through unchanged. Holds only one or two chunks in
  * memory, regardless of the size of the archive or the files.
  *
@@ -34,8 +34,10 @@ export async function* adaptArchiveForServer(
   indexVersion: number,
 ): AsyncGenerator<Uint8Array, void, undefined> {
   const files: ChangedFile[] = ahead.map(createOverwrittenFile);
-  // Servers before 2.10 do not use `index.db` at all. The restore plan reports the consequences.
-  if (index !== undefined && indexVersion > 0 && index.version > indexVersion) {
+  if (index?.isMisleading === true) {
+    files.push(createOverwrittenFile({ ...index, bytes: new Uint8Array(0) }));
+  } else if (index !== undefined && indexVersion > 0 && index.version > indexVersion) {
+    // Servers before 2.10 do not use `index.db` at all. The restore plan reports the consequences.
     const downgrader = new IndexDowngrader(index.size, index.version, indexVersion, stream);
     files.push({ place: index, write: (bytes) => downgrader.write(bytes) });
   }

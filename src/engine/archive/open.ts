@@ -49,6 +49,8 @@ export function createArchiveVerifier(options: VerifierOptions = {}): ArchiveVer
 interface ContentReader {
   write(bytes: Uint8Array): void;
   end(): ContentSummary;
+  /** See {@link ArchiveSummary.longestGap}. Valid after `end`. */
+  readonly longestGap: number;
 }
 
 class Verifier implements ArchiveVerifier {
@@ -91,7 +93,8 @@ class Verifier implements ArchiveVerifier {
       const summary = this.reader.end();
       const sequences = this.recorder?.end(summary.messages + (summary.uncounted ?? 0));
       const { archiveBytes, uncompressedBytes } = this;
-      return { ...summary, archiveBytes, uncompressedBytes, ...(sequences && { sequences }) };
+      const gap = this.options.isNewSnapshot === true && { longestGap: this.reader.longestGap };
+      return { ...summary, archiveBytes, uncompressedBytes, ...gap, ...(sequences && { sequences }) };
     });
   }
 

@@ -66,6 +66,8 @@ export interface ScannedBlock {
   bytes: number;
   /** Highest sequence in any record, or 0 if there is none. */
   lastSeq: bigint;
+  /** Sequences of the first and last live record. Absent if there is none. */
+  live?: { firstSeq: bigint; lastSeq: bigint };
 }
 
 /**
@@ -87,6 +89,9 @@ export class MessageBlockScanner {
    */
   private lastSeqHigh = 0;
   private lastSeqLow = 0;
+  private firstLiveSeq: bigint | undefined;
+  private lastLiveSeqHigh = 0;
+  private lastLiveSeqLow = 0;
   /** Whether any record so far had a non-consecutive sequence. */
   private hasNonConsecutiveRecords = false;
   /** Number of sequences after the first live record that have no record. */
@@ -133,7 +138,10 @@ export class MessageBlockScanner {
     const last = uint64FromHalves(this.lastSeqHigh, this.lastSeqLow);
     const tombstone = uint64FromHalves(this.tombstoneSeqHigh, this.tombstoneSeqLow);
     const indexedFirstSeq = this.blockIndex?.firstSeq ?? 0n;
+    const { firstLiveSeq: firstSeq } = this;
+    const lastLiveSeq = uint64FromHalves(this.lastLiveSeqHigh, this.lastLiveSeqLow);
     return {
+      ...(firstSeq !== undefined && { live: { firstSeq, lastSeq: lastLiveSeq } }),
       index: this.index,
       size: this.offset,
       lastChecksum: new Uint8Array(Uint32Array.of(this.checksumLow, this.checksumHigh).buffer),
@@ -217,6 +225,9 @@ export class MessageBlockScanner {
     this.lastSeqLow = low;
     if ((seqHighWithFlags & erasedBit) !== 0 || this.blockIndex?.isDeleted(high, low) === true) return false;
     if (this.hasNonConsecutiveRecords) this.tally.hasGaps = true;
+    this.firstLiveSeq ??= uint64FromHalves(high, low);
+    this.lastLiveSeqHigh = high;
+    this.lastLiveSeqLow = low;
     this.tally.live.add(high, low);
     this.tally.liveBytes += size;
     this.messages++;

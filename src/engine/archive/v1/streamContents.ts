@@ -3,6 +3,7 @@ import { archiveDamagedError } from '../bytes/archiveErrors';
 import type { BlockIndex } from './blockIndex';
 import { countSequencesPerPart, type SequenceRange } from './countSequencesPerPart';
 import { findBlockGap } from './findBlockGap';
+import { findTruncatedBlocks } from './findTruncatedBlocks';
 import type { RecordTally, ScannedBlock } from './messageBlock';
 import { limits, requireWithinLimit } from '../bytes/limits';
 import { SequenceSet } from '../bytes/sequenceSet';
@@ -24,6 +25,7 @@ export type MessageSummary = Pick<
   | 'hasTombstones'
   | 'hasGaps'
   | 'blockGap'
+  | 'truncated'
   | 'firstTime'
   | 'lastTime'
   | 'spread'
@@ -43,6 +45,9 @@ export class StreamContents {
   private readonly blocks = new Map<number, ScannedBlock>();
   private readonly blockIndexes = new Map<number, BlockIndex>();
   private streamIndex: StreamIndex | undefined;
+  private isIndexAfterBlocks = false;
+  /** Largest number of sequences between the live records of two blocks. Set by {@link summarize}. */
+  longestGap = 0;
   /**
    * Number of live records that `index.db` marks as removed but that have no tombstone, as happens when limits remove
    * messages. Set by {@link summarize}.
@@ -71,6 +76,7 @@ export class StreamContents {
 
   setStreamIndex(index: StreamIndex): void {
     this.streamIndex = index;
+    this.isIndexAfterBlocks = this.hasBlocks;
   }
 
   /** Whether any block has been added. */
@@ -96,13 +102,17 @@ export class StreamContents {
   /**
    * Summarizes the messages that the restored stream will contain.
    *
-   * @throws BackupError `archiveDamaged` if `index.db` is up to date but does not match the messages in the blocks.
+   * @throws BackupError `archiveDamaged` if the sequences of two blocks overlap, or if `index.db` is up to date but does
+   * not match the messages in the blocks.
    */
   summarize(config: StreamConfig): MessageSummary {
     const { times, expiring, oddMessages, sources, hasGaps } = this.tally;
     const blockGap = findBlockGap([...this.blocks.values()], this.streamIndex, this.hasRepeatedBlock);
+    this.checkBlockOrder();
+    const index = this.isIndexAfterBlocks ? this.streamIndex : undefined;
+    const truncated = index && findTruncatedBlocks(this.blocks, index, this.tally.live);
     const contents = {
-      ...this.countMessages(config),
+      ...(truncated === undefined ? this.countMessages(config) : { ...this.rebuildFromBlocks(config), truncated }),
       ...(blockGap === undefined ? {} : { blockGap }),
       ...(expiring === 0 ? {} : { expiring }),
       ...(oddMessages === 0 ? {} : { oddMessages }),
@@ -111,6 +121,26 @@ export class StreamContents {
     };
     if (times === undefined || contents.messages === 0) return contents;
     return { ...contents, firstTime: formatNanosecondTime(times.first), lastTime: formatNanosecondTime(times.last) };
+  }
+
+  /**
+   * Checks that sequences rise with the block number, and measures the gaps. A server would count a sequence once for
+   * each block that has it, and finds a message by a binary search over the blocks.
+   */
+  private checkBlockOrder(): void {
+    let previous: { index: number; lastSeq: bigint } | undefined;
+    for (const { index, live } of [...this.blocks.values()].sort((a, b) => a.index - b.index)) {
+      if (live === undefined) continue;
+      if (previous !== undefined) {
+        if (live.firstSeq <= previous.lastSeq) {
+          throw archiveDamagedError(
+            `block ${index} begins at sequence ${live.firstSeq}, but block ${previous.index} ends at ${previous.lastSeq}`,
+          );
+        }
+        this.longestGap = Math.max(this.longestGap, Number(live.firstSeq - previous.lastSeq) - 1);
+      }
+      previous = { index, lastSeq: live.lastSeq };
+    }
   }
 
   private countMessages(config: StreamConfig): MessageSummary {

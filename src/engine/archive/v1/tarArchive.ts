@@ -87,15 +87,22 @@ export class TarArchiveReader {
     this.meta.requireVerifiedJson();
     const contents = this.summarize();
     const { indexLocation: indexPlace } = this;
+    const hides = this.contents.removedOnlyByIndexCount;
     return {
       format: 'v1',
       stream: config.name,
       config,
       ...(created === undefined ? {} : { created }),
       ...contents,
-      ...(indexPlace === undefined ? {} : { index: { ...indexPlace, hides: this.contents.removedOnlyByIndexCount } }),
+      ...(indexPlace === undefined
+        ? {}
+        : { index: { ...indexPlace, hides, ...(contents.truncated && { isMisleading: true }) } }),
       ...this.consumers.summarize(),
     };
+  }
+
+  get longestGap(): number {
+    return this.contents.longestGap;
   }
 
   private openFile(archivedPath: string, size: number): FileSink {

@@ -80,6 +80,8 @@ export class NatsArchiveReader {
   private configurationBytes = 0;
   private bytes = 0;
   private firstSeq: bigint | undefined;
+  /** Largest number of consecutive sequences without a message, before the latest message. */
+  private longestGapSoFar = 0;
   private lastSeqHigh = 0;
   private lastSeqLow = 0;
   /** Last sequence that `state.json` declares, as two 32-bit halves. */
@@ -137,6 +139,11 @@ export class NatsArchiveReader {
       consumers: [...this.consumers.values()],
       ...this.rejectionRisks.summarize(),
     };
+  }
+
+  get longestGap(): number {
+    const last = this.messages > 0 ? uint64FromHalves(this.lastSeqHigh, this.lastSeqLow) : this.state.firstSeq - 1n;
+    return Math.max(this.longestGapSoFar, Number(this.state.lastSeq - last));
   }
 
   private describeProgress(): string {
@@ -237,6 +244,7 @@ export class NatsArchiveReader {
     const size = recordOverhead + nameSize + headersSize + payloadSize + (headersSize > 0 ? 4 : 0);
     if (size > limits.message)
       requireWithinLimit(size, limits.message, `the size of message ${uint64FromHalves(high, low)}`);
+    this.trackGap(high, low);
     this.checkSequenceOrder(high, low);
     this.lastSeqHigh = high;
     this.lastSeqLow = low;
@@ -269,6 +277,14 @@ export class NatsArchiveReader {
     spread?.parts.add(high, low, size, time);
     if (nameSize > 0) spread?.subjects?.add(bytes, start + headSize, start + headersOffset);
     return headersOffset + headersSize + payloadSize;
+  }
+
+  private trackGap(high: number, low: number): void {
+    const gap =
+      this.firstSeq === undefined
+        ? Number(uint64FromHalves(high, low) - this.state.firstSeq)
+        : (high - this.lastSeqHigh) * 0x1_0000_0000 + low - this.lastSeqLow - 1;
+    if (gap > this.longestGapSoFar) this.longestGapSoFar = gap;
   }
 
   private checkSequenceOrder(high: number, low: number): void {

@@ -9,7 +9,7 @@ import { buildNotRestorableField } from '../run/notRestorable';
 import type { ServerWatch } from '../run/serverWatch';
 import type { ListedStream, StreamBackup } from './common/buildBackupManifest';
 import { getDurableConsumerConfigs, createEmptyStreamResult } from './common/backupStreams';
-import { compareWithServer } from './compareWithServer';
+import { compareWithServer, type SnapshotComparison } from './compareWithServer';
 import { completeSnapshot, type Snapshot, type TailContext } from './completeSnapshot';
 import { describeLaggingConsumers, explainMissingMessages } from './completeness';
 import { describeComparison } from './describeComparison';
@@ -18,8 +18,10 @@ import {
   invalidAckFloorError,
   offlineConsumersError,
   mergeIntoErrorField,
+  truncatedBlockError,
 } from './common/incompleteBackup';
 import { findSkippedBlockError } from './skippedBlock';
+import { vanishedMessagesError } from './vanishedMessages';
 
 export interface AcceptSnapshotContext extends TailContext {
   set: BackupSetWriter;
@@ -27,18 +29,25 @@ export interface AcceptSnapshotContext extends TailContext {
   withConsumers: boolean;
 }
 
+/** Findings of the failed attempts that preceded a snapshot. */
+export interface EarlierAttempts {
+  /** Whether a snapshot or an increment was attempted, which may have made the server lose messages. */
+  isRetry: boolean;
+  /** Consumers whose ack floor had passed a pending message. */
+  consumersPastPending?: readonly string[];
+}
+
 /**
  * Checks a verified snapshot against the server, adds the messages and consumers that the snapshot omitted, and
  * registers its files with the set. If some cannot be added, the snapshot is kept and the result has an `error`.
  *
- * @param knownPastPending Consumers whose ack floor had passed a pending message in an earlier attempt.
  * @throws BackupError if the snapshot must be discarded
  */
 export async function acceptSnapshot(
   context: AcceptSnapshotContext,
   backup: ListedStream,
   snapshot: Snapshot,
-  knownPastPending: readonly string[],
+  { isRetry, consumersPastPending: knownPastPending = [] }: EarlierAttempts,
 ): Promise<StreamBackup> {
   const { set, server, api, withConsumers } = context;
   const { name } = backup.info.config;
@@ -46,8 +55,8 @@ export async function acceptSnapshot(
   // Check both copies for the placeholder subject of a replace or deletion in progress.
   if (hasPlaceholderSubject(snapshot.config) || hasPlaceholderSubject(snapshot.summary.config ?? snapshot.config))
     throw createPlaceholderSubjectError(name);
-  const comparison = await compareWithServer(server, api, backup, withConsumers, snapshot);
-  const { compared, live, missingConsumers, offlineConsumers } = comparison;
+  const comparison = await compareWithServer(server, api, backup, withConsumers, snapshot, isRetry);
+  const { compared, live, missingConsumers, offlineConsumers, vanished } = comparison;
   const tail = await completeSnapshot(context, backup.info, snapshot, live?.state);
   const { summary, files } = tail.rewritten ?? snapshot;
   if (isListingOutdated(backup, snapshot, live)) {
@@ -74,7 +83,7 @@ export async function acceptSnapshot(
     chunks: snapshot.chunks,
     verified: true,
     takenAt: snapshot.takenAt.toISOString(),
-    ...(tail.rewritten === undefined ? compared : updateComparisonAfterTail(compared, snapshot, summary)),
+    ...(tail.rewritten === undefined ? compared : updateComparisonAfterTail(comparison, snapshot, summary)),
     ...buildNotRestorableField(name, summary),
     ...(compared.compared !== 'notCompared' && buildNotCheckedField(backup)),
     missingConsumers: missingConsumers.map((consumer) => consumer.name),
@@ -82,6 +91,8 @@ export async function acceptSnapshot(
       offlineConsumersError(name, offlineConsumers),
       invalidAckFloorError(name, [...pastPending]),
       findSkippedBlockError(snapshot),
+      truncatedBlockError(snapshot.summary),
+      vanishedMessagesError(name, vanished),
       tail.error,
     ]),
   };
@@ -114,7 +125,7 @@ function isListingOutdated(
 }
 
 function updateComparisonAfterTail(
-  compared: ComparedArchive,
+  { compared, vanished }: SnapshotComparison,
   snapshot: Snapshot,
   summary: ArchiveSummary,
 ): ComparedArchive {
@@ -122,7 +133,7 @@ function updateComparisonAfterTail(
   const missingCount = compared.announced - summary.messages;
   const differsBecause =
     missingCount > 0
-      ? explainMissingMessages(snapshot.config, missingCount)
+      ? explainMissingMessages(snapshot.config, missingCount, vanished !== undefined)
       : `messages were overwritten during the snapshot, so it was extended to sequence ${summary.lastSeq}`;
   return { ...compared, differsBecause };
 }

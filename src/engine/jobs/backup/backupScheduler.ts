@@ -112,13 +112,16 @@ export class BackupScheduler {
         ? await this.transfer(backup, estimateNewBytes(plan) <= maxSmallStreamBytes, () => this.increments.take(plan))
         : plan;
     if (typeof increment === 'object') return increment;
-    const full = await this.transfer<never>(backup, isSmallStream(backup.info), () => this.takeFullBackup(backup));
+    const full = await this.transfer<never>(backup, isSmallStream(backup.info), () =>
+      this.takeFullBackup(backup, typeof plan === 'object'),
+    );
     if (increment === undefined || full.result.outcome !== 'backedUp') return full;
     this.run.emit({ kind: 'message', level: 'info', text: `Full backup of ${full.result.name}: ${increment}` });
     return { ...full, result: { ...full.result, fullBecause: increment } };
   }
 
-  private async takeFullBackup(backup: ListedStream): Promise<StreamBackup> {
+  /** @param isRetry Whether an increment was attempted. */
+  private async takeFullBackup(backup: ListedStream, isRetry: boolean): Promise<StreamBackup> {
     const { api, request } = this.run;
     if (mayRejectSnapshot(api, backup.info) && request.memoryStreams === true) {
       const read = await this.increments.readMemoryStream(backup);
@@ -126,7 +129,7 @@ export class BackupScheduler {
     }
     if (mayRejectSnapshot(api, backup.info) && !api.clustered) return this.skipMemoryStreamData(backup);
     if (this.lacksExports) throw missingExportsError(backup.info.config.name, request.settings);
-    const { saved, isFlushed } = await this.snapshots.take(backup);
+    const { saved, isFlushed } = await this.snapshots.take(backup, { isRetry });
     if (isFlushed) this.flushedStreams.add(saved.result.name);
     return saved;
   }

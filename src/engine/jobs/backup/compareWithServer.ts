@@ -9,19 +9,22 @@ import type { ServerWatch } from '../run/serverWatch';
 import type { ListedStream } from './common/buildBackupManifest';
 import { checkCompleteness, explainMissingMessages } from './completeness';
 import { findOmittedConsumers, type OmittedConsumers } from './omittedConsumers';
+import { findVanishedMessages, type VanishedMessages } from './vanishedMessages';
 import { countOf } from '../../util/countOf';
 
 /** Result of comparing a snapshot with the live stream. */
-interface SnapshotComparison extends OmittedConsumers {
+export interface SnapshotComparison extends OmittedConsumers {
   compared: ComparedArchive;
   /** The live stream. Absent if it was deleted or the server did not respond. */
   live?: StreamInfo;
+  vanished?: VanishedMessages;
 }
 
 /**
  * Compares a verified archive with the live stream. If the server does not respond, the archive is kept as "not
  * compared".
  *
+ * @param isRetry Whether an earlier attempt failed. The server may have lost messages during that attempt.
  * @throws BackupError `archiveMismatch`
  */
 export async function compareWithServer(
@@ -30,6 +33,7 @@ export async function compareWithServer(
   backup: ListedStream,
   withConsumers: boolean,
   { summary, config, state }: BackupTaskResult,
+  isRetry = false,
 ): Promise<SnapshotComparison> {
   const { name } = backup.info.config;
   const announced = toStreamState(state);
@@ -47,12 +51,20 @@ export async function compareWithServer(
     isStreamDeleted || !withConsumers || listingDenial !== undefined
       ? { missingConsumers: [], offlineConsumers: [] }
       : await findOmittedConsumers(backup, summary, live, () => query(() => api.readConsumerListing(name)));
-  const found = { ...omitted, ...(live && { live }) };
+  const before = isRetry ? backup.info.state : announced;
+  const vanished =
+    live?.created === backup.info.created ? findVanishedMessages(config, summary, before, live.state) : undefined;
+  const found = { ...omitted, ...(live && { live }), ...(vanished && { vanished }) };
 
   const [notComparedBecause = explainUnlistedConsumers(api, backup, summary, live)] = requestErrors;
   const statistics = { announced: announced.messages };
   if (notComparedBecause !== undefined) {
     return { ...found, compared: { ...statistics, compared: 'notCompared', notComparedBecause } };
+  }
+  if (vanished !== undefined) {
+    const missingCount = Math.max(vanished.count, announced.messages - summary.messages);
+    const differsBecause = explainMissingMessages(config, missingCount, true);
+    return { ...found, compared: { announced: summary.messages + missingCount, compared: 'differs', differsBecause } };
   }
   const differsBecause = explainDifference(config, summary, announced);
   if (differsBecause === undefined) return { ...found, compared: { ...statistics, compared: 'equal' } };
@@ -83,6 +95,7 @@ function explainUnlistedConsumers(
  */
 function explainDifference(config: StreamConfig, summary: ArchiveSummary, announced: StreamState): string | undefined {
   const extraCount = summary.messages + (summary.uncounted ?? 0) - announced.messages;
+  if (extraCount < 0 && summary.truncated !== undefined) return 'the server still counts messages that it has lost';
   if (extraCount < 0) return explainMissingMessages(config, -extraCount);
   if (hasLostLastSequence(summary, announced)) {
     return `the server saved ${summary.lastSeq} as the last sequence, but the stream was at ${announced.lastSeq}`;

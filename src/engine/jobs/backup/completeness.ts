@@ -19,7 +19,8 @@ export function checkCompleteness(
   after: StreamState | undefined,
 ): void {
   const bounds = computeMessageCountBounds(summary.format, announced, after);
-  if (summary.messages < bounds.least) {
+  // After a restart, a server counts the lost messages of a truncated block until it loads that block.
+  if (summary.messages + (summary.truncated?.messages ?? 0) < bounds.least) {
     throw archiveMismatchError(
       stream,
       `it contains ${countOf(summary.messages, 'message')} instead of at least ${bounds.least}`,
@@ -57,8 +58,12 @@ function computeMessageCountBounds(
 /** Stream configuration fields that make the server remove messages if their value is above 0. */
 const removalLimitFields = ['max_age', 'max_msgs', 'max_bytes', 'max_msgs_per_subject'] as const;
 
-/** Lists the possible causes of messages being removed during a snapshot, based on the stream's configuration. */
-export function explainMissingMessages(config: StreamConfig, missingCount: number): string {
+/**
+ * Lists the possible causes of messages being removed during a snapshot, based on the stream's configuration.
+ *
+ * @param mayBeDamage Whether the messages may have been in a damaged block; see `findVanishedMessages`.
+ */
+export function explainMissingMessages(config: StreamConfig, missingCount: number, mayBeDamage = false): string {
   const activeLimits = removalLimitFields.filter((field) => Number(config[field] ?? 0) > 0);
   const causes = [
     ...(config.retention === 'workqueue' || config.retention === 'interest' ? ['acknowledgments'] : []),
@@ -68,7 +73,8 @@ export function explainMissingMessages(config: StreamConfig, missingCount: numbe
   ];
   return (
     `${groupDigits(missingCount)} ${missingCount === 1 ? 'was' : 'were'} removed during the snapshot by ` +
-    causes.join(', ').replace(/, ([^,]*)$/, ' or $1')
+    causes.join(', ').replace(/, ([^,]*)$/, ' or $1') +
+    (mayBeDamage ? ", or lost when the server cut off a damaged block. Check the server's log" : '')
   );
 }
 
@@ -103,6 +109,7 @@ function hasLostNoMessages(announced: StreamState, after: StreamState | undefine
 function archiveMismatchError(stream: string, detail: string): BackupError {
   return new BackupError(
     'archiveMismatch',
-    `Stream ${stream}: the snapshot does not match the state that the server reported: ${detail}. Back it up again.`,
+    `Stream ${stream}: the snapshot does not match the state that the server reported: ${detail}. Back it up again. ` +
+      "If this happens again, the stream's files on the server may be damaged. Check the server's log, and keep the earlier backups.",
   );
 }

@@ -3,7 +3,7 @@ import type { StreamConfig } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { toStreamState } from '../../nats/api/replies';
 import { poll } from '../../util/retry';
-import { describeOmittedBlock } from '../run/describeOmittedBlock';
+import { describeSkippedBlocks } from '../run/describeOmittedBlock';
 import type { Snapshot } from './completeSnapshot';
 
 const maxAttempts = 4;
@@ -51,7 +51,7 @@ export async function retakeUntilNoBlockIsSkipped(
 export function findSkippedBlockError(snapshot: Snapshot): PlainError | undefined {
   if (!mayHaveSkippedBlock(snapshot)) return undefined;
   const { name } = snapshot.config;
-  const [text = `The backup of stream ${name} may be missing messages.`] = describeOmittedBlock(snapshot.summary);
+  const [text = `The backup of stream ${name} may be missing messages.`] = describeSkippedBlocks(snapshot.summary);
   return { code: 'changedMeanwhile', message: `${text} ${advice}` };
 }
 

@@ -6,7 +6,7 @@ import { maxSmallTransfersPerWorker } from '../../transfer/threads/workerPool';
 import { retry } from '../../util/retry';
 import { Semaphore } from '../../util/semaphore';
 import { InFlightLimiter, maxSmallStreamBytes } from '../run/inFlightLimiter';
-import { acceptSnapshot, type AcceptSnapshotContext } from './acceptSnapshot';
+import { acceptSnapshot, type AcceptSnapshotContext, type EarlierAttempts } from './acceptSnapshot';
 import type { ListedStream, StreamBackup } from './common/buildBackupManifest';
 import type { Snapshot } from './completeSnapshot';
 import type { DataBackupRun } from './common/dataBackupRun';
@@ -67,11 +67,11 @@ export class SnapshotTaker {
    * Takes a snapshot and retries once after a transient failure, which is common for an active stream. If the retry
    * fails because of a single consumer, takes a snapshot without consumers.
    */
-  async take(backup: ListedStream): Promise<TakenSnapshot> {
+  async take(backup: ListedStream, earlier: EarlierAttempts): Promise<TakenSnapshot> {
     const name = backup.info.config.name;
     const { consumers } = this.run.request;
     try {
-      return await this.attemptSnapshot(backup, consumers);
+      return await this.attemptSnapshot(backup, consumers, earlier);
     } catch (thrown) {
       const error = await diagnoseSnapshotError(this.run.api, backup.info, toBackupError(thrown));
       if (mayRejectSnapshot(this.run.api, backup.info) || !isRetryableSnapshotError(error)) throw error;
@@ -82,7 +82,7 @@ export class SnapshotTaker {
     }
     await this.run.set.discardStream(name);
     try {
-      return await this.attemptSnapshot(backup, consumers);
+      return await this.attemptSnapshot(backup, consumers, { isRetry: true });
     } catch (thrown) {
       const error = toBackupError(thrown);
       const pastPending = findConsumerPastPending(error);
@@ -93,7 +93,8 @@ export class SnapshotTaker {
         `A consumer of stream ${name} ${problem}. Taking a snapshot without consumers instead.`,
       );
       await this.run.set.discardStream(name);
-      return await this.attemptSnapshot(backup, false, pastPending === undefined ? [] : [pastPending]);
+      const consumersPastPending = pastPending === undefined ? [] : [pastPending];
+      return await this.attemptSnapshot(backup, false, { isRetry: true, consumersPastPending });
     }
   }
 
@@ -106,7 +107,7 @@ export class SnapshotTaker {
   private async attemptSnapshot(
     backup: ListedStream,
     consumers: boolean,
-    pastPending: readonly string[] = [],
+    earlier: EarlierAttempts,
   ): Promise<TakenSnapshot> {
     const name = backup.info.config.name;
     const transfer = (attempt: SnapshotAttempt) =>
@@ -119,7 +120,7 @@ export class SnapshotTaker {
         await this.run.server.waitUntilReachable(`The backup of stream ${name}`);
       });
     const snapshot = await retakeUntilNoBlockIsSkipped(takeSnapshot, { ...this.context, discard });
-    return { saved: await acceptSnapshot(this.context, backup, snapshot, pastPending), isFlushed: snapshot.isFlushed };
+    return { saved: await acceptSnapshot(this.context, backup, snapshot, earlier), isFlushed: snapshot.isFlushed };
   }
 
   /**
@@ -141,7 +142,7 @@ export class SnapshotTaker {
   }
 
   private async transferSnapshot(info: StreamInfo, consumers: boolean, attempt: SnapshotAttempt): Promise<Snapshot> {
-    const { settings, encryption, checkMessages, idleTimeoutMs } = this.run.request;
+    const { settings, encryption, idleTimeoutMs } = this.run.request;
     const stream = info.config.name;
     const folder = await this.run.set.createStreamFolder(stream);
     // The first chunk immediately follows the snapshot response, so the first progress event marks the snapshot time.
@@ -154,7 +155,6 @@ export class SnapshotTaker {
       folder,
       expectedBytes: info.state.bytes,
       noConsumers: !consumers,
-      checkMessages,
       idleTimeoutMs: idleTimeoutMs ?? defaultIdleTimeoutMs,
       imported: this.run.isApiImported,
       isSmall: isSmallStream(info),

@@ -1,12 +1,25 @@
-import type { ArchiveSummary } from '../../model';
+import type { ArchiveSummary, MissingMessages } from '../../model';
 import { countOf } from '../../util/countOf';
 
-/** Returns a warning about the messages that the server skipped in a V1 snapshot, if any are known. */
-export function describeOmittedBlock({ stream, blockGap }: ArchiveSummary): string[] {
-  if (blockGap?.omitted === undefined) return [];
-  const { messages, firstSeq, lastSeq } = blockGap.omitted;
+/** Returns one warning about all messages that the index of a V1 archive lists but its blocks lack, if there are any. */
+export function describeOmittedBlock(summary: ArchiveSummary): string[] {
+  const sentences = [...describeSkippedBlocks(summary), ...describeTruncatedBlocks(summary)];
+  return sentences.length === 0 ? [] : [sentences.join(' ')];
+}
+
+export function describeSkippedBlocks({ stream, blockGap }: ArchiveSummary): string[] {
+  return describeMissing(stream, blockGap?.omitted, 'skipped in its snapshot');
+}
+
+export function describeTruncatedBlocks({ stream, truncated }: ArchiveSummary): string[] {
+  return describeMissing(stream, truncated, 'had lost by cutting off a damaged block');
+}
+
+function describeMissing(stream: string | undefined, missing: MissingMessages | undefined, cause: string): string[] {
+  if (missing === undefined) return [];
+  const { messages, firstSeq, lastSeq } = missing;
   return [
     `The backup of stream ${stream} is missing ${countOf(messages, 'message')} with sequences from ${firstSeq} to ` +
-      `${lastSeq}, which the server skipped in its snapshot.`,
+      `${lastSeq}, which the server ${cause}.`,
   ];
 }

@@ -18,8 +18,6 @@ export interface SnapshotRequest {
   stream: string;
   /** Whether to exclude consumers. */
   noConsumers: boolean;
-  /** Whether the server verifies every record first. This is slow, and the server sends nothing until it is done. */
-  checkMessages: boolean;
   /** Chunk size in bytes. It is clamped to the range that every server supports. */
   chunkSize: number;
   /** Window size in bytes. It is sent only to servers that support it. */
@@ -50,12 +48,8 @@ export interface SnapshotSink extends ChunkReceiverState {
   readonly failed: Promise<BackupError>;
 }
 
-/**
- * Timeout in milliseconds for the reply to the snapshot request. It allows for a busy server.
- * {@link checkMessagesTimeoutMs} applies instead if the server verifies the records first.
- */
-const firstReplyTimeoutMs = 60_000;
-const checkMessagesTimeoutMs = 15 * 60_000;
+/** Timeout in milliseconds for the reply to the snapshot request. It allows for a busy server. */
+const replyTimeoutMs = 60_000;
 /** Inactivity timeout for an imported API, where missing exports may keep the data from ever arriving. */
 const importedTimeoutMs = 10_000;
 
@@ -177,13 +171,16 @@ class SnapshotReceiver {
     this.unsubscribers.push(unsubscribe);
   }
 
+  /**
+   * Builds the request, never with `jsck`. That option makes a server before 2.15 cut each block off at its first
+   * damaged record, which destroys the intact messages after it. Later servers ignore it.
+   */
   private buildRequestBody(deliver: string): string {
-    const { noConsumers, checkMessages, windowSize } = this.request;
+    const { noConsumers, windowSize } = this.request;
     return stringifyJson({
       deliver_subject: deliver,
       no_consumers: noConsumers,
       chunk_size: computeSendingWindow(this.rules, this.request).chunk,
-      jsck: checkMessages,
       ...(this.rules.hasWindowSize && windowSize !== undefined ? { window_size: clampWindowSize(windowSize) } : {}),
     });
   }
@@ -308,8 +305,7 @@ class SnapshotReceiver {
   private checkIdle(): void {
     // Data that arrived while this thread was suspended has not been processed yet.
     if (this.suspendDetector.check()) this.lastActivity = performance.now();
-    const { checkMessages, idleTimeoutMs } = this.request;
-    const replyTimeoutMs = checkMessages ? checkMessagesTimeoutMs : firstReplyTimeoutMs;
+    const { idleTimeoutMs } = this.request;
     const lacksExports = this.hasReceivedReply && this.areExportsMissing();
     const allowedIdleMs = lacksExports
       ? Math.min(idleTimeoutMs, importedTimeoutMs)

@@ -45,6 +45,7 @@ describe('messageBlock', () => {
       index: 1,
       size: 38,
       lastChecksum: Uint8Array.from(realRecord.subarray(30)),
+      live: { firstSeq: 1n, lastSeq: 1n },
       messages: 1,
       bytes: 38,
       lastSeq: 1n,

@@ -166,8 +166,40 @@ describe('tarArchive', () => {
     assert.equal((await readCounts([firstBlock!, secondBlock!], { max_msgs: -1, max_age: 0 })).exact, true);
   });
 
+  it('rejects blocks whose sequences overlap or are out of order', async () => {
+    const [one, two, three] = createMessages(1, 3);
+    for (const blocks of [
+      [createMessages(1, 3), createMessages(3, 3)],
+      [createMessages(1, 3), [], createMessages(1, 3)],
+      [[one!, three!], [two!]],
+      [createMessages(4, 3), createMessages(1, 3)],
+    ]) {
+      await assert.rejects(verify(await buildArchive(await buildBlockFiles(...blocks))), {
+        code: 'archiveDamaged',
+        message: /block \d begins at sequence \d, but block 1 ends at \d/,
+      });
+    }
+    const [first, second] = await buildBlockFiles(createMessages(1, 3), createMessages(4, 3));
+    assert.equal((await readCounts([second!, first!])).messages, 6);
+  });
+
+  it('rejects a sequence that is in two blocks, even if index.db lists it once', async () => {
+    const files = await buildBlockFiles(createMessages(1, 4), createMessages(4, 3));
+    const index = (await buildTwoBlocksWithIndex())[2]!;
+    assert.equal(await getVerificationErrorCode(await buildArchive([...files, index])), 'archiveDamaged');
+  });
+
+  it('reports the messages that index.db lists beyond the end of a block', async () => {
+    const files = await buildBlockFiles(createMessages(1, 1), createMessages(4, 3));
+    const summary = await verify(await buildArchive([...files, (await buildTwoBlocksWithIndex())[2]!]));
+    assert.deepEqual(
+      [summary.messages, summary.truncated, summary.index?.isMisleading],
+      [4, { messages: 2, firstSeq: 2n, lastSeq: 3n }, true],
+    );
+  });
+
   it('rejects an up-to-date index.db that lists messages that are not in the blocks', async () => {
-    const missing = await buildBlockFiles(createMessages(1, 2), createMessages(4, 3));
+    const missing = await buildBlockFiles(createMessages(2, 2), createMessages(4, 3));
     const index = (await buildTwoBlocksWithIndex({ lastContent: missing[1]!.content as Uint8Array }))[2]!;
     assert.equal(await getVerificationErrorCode(await buildArchive([...missing, index])), 'archiveDamaged');
     const huge = { index: 2, bytes: 252, first: 1, last: 2 ** 52 };

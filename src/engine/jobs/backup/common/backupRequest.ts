@@ -16,7 +16,7 @@ export interface BackupRequest {
   /** Whether to back up messages in addition to the configuration. */
   data: boolean;
   consumers: boolean;
-  /** Whether the server verifies every record before it starts sending. */
+  /** Whether file streams get a full backup, whose verification covers every stored record. */
   checkMessages: boolean;
   /** Whether to save only the changes since a stream's last backup with this option, if possible. Default: false. */
   incremental?: boolean;

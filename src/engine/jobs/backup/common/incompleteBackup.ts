@@ -1,7 +1,8 @@
 import type { PlainError } from '../../../errors';
-import type { ConsumerSnapshot } from '../../../model';
+import type { ArchiveSummary, ConsumerSnapshot } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { joinNames } from '../../../util/joinNames';
+import { describeTruncatedBlocks } from '../../run/describeOmittedBlock';
 
 /**
  * Returns the error for a backup that lacks consumers because they did not respond, or undefined if the list is empty.
@@ -26,6 +27,15 @@ export function invalidAckFloorError(stream: string, consumers: readonly string[
     `A restore of stream ${stream} may not redeliver all unacknowledged messages to ${noun} ${joinNames(consumers)}, ` +
     `because the server has moved the ack floor past them. Acknowledge these messages or delete the ${noun}, then back up again.`;
   return { code: 'serverError', message };
+}
+
+/** Returns the error for a snapshot whose index lists messages that the server has lost. */
+export function truncatedBlockError(summary: ArchiveSummary): PlainError | undefined {
+  const [text] = describeTruncatedBlocks(summary);
+  if (text === undefined) return undefined;
+  const advice =
+    "Check the server's log, and keep the earlier backups. The server lists these messages until the stream next changes.";
+  return { code: 'serverError', message: `${text} ${advice}` };
 }
 
 /**

@@ -19,6 +19,7 @@ import { createEmptyStreamResult, getDurableConsumerConfigs } from '../common/ba
 import type { ListedStream, StreamBackup } from '../common/buildBackupManifest';
 import type { DataBackupRun } from '../common/dataBackupRun';
 import { findConsumersPastPending, invalidAckFloorError, mergeIntoErrorField } from '../common/incompleteBackup';
+import { mayHaveLostMessages } from '../vanishedMessages';
 import { unlistedConsumersReason } from './planIncrement';
 import { toArchivedConsumer } from './toArchivedConsumer';
 
@@ -85,6 +86,7 @@ async function readAndAccept(read: StreamRead, run: DataBackupRun): ReturnType<t
   const result = await pool.run(task, onProgress, signal);
   if ('declinedBecause' in result) return result.declinedBecause;
   if (result.created !== backup.info.created) return 'The stream was recreated during the backup.';
+  if (mayHaveLostMessages(backup.info, toStreamState(result.state))) return 'Messages vanished during the backup.';
   if (hasPlaceholderSubject(result.config)) throw createPlaceholderSubjectError(stream);
   const [written, current] = [getDurableConsumerConfigs(backup.consumers ?? []), getDurableConsumerConfigs(consumers)];
   if (!isDeepStrictEqual([backup.info.config, written], [result.config, current]))

@@ -26,7 +26,7 @@ export async function findReaderObstacle(
   if (retention !== 'limits') return `A consumer would affect a stream with ${retention} retention.`;
   if (settings.readOnly === true && settings.allowsBackupConsumer !== true) return 'The context is read-only.';
   if (isApiImported) return 'The JetStream API is imported from another account.';
-  if (checkMessages && info.config.storage !== 'memory') return 'The server checks messages only during a snapshot.';
+  if (checkMessages && info.config.storage !== 'memory') return 'A check reads every message.';
   if (listingDenial !== undefined || offlineConsumers.length > 0) return unlistedConsumersReason;
   // A server adds a header to each sourced message, which can push it above `max_payload`.
   if (sources !== undefined && (await safeReplyBytes(api, info).catch(() => 0)) !== Infinity)
