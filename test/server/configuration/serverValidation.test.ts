@@ -111,6 +111,29 @@ eachServer(
       assert.deepEqual(names, ['NEW']);
     });
 
+    it('reports the values that the server overrides in a new stream or consumer', async () => {
+      const mirror = { name: 'COPY', mirror: { name: 'ORDERS' }, mirror_direct: true };
+      const delayed = { ...consumer, durable_name: 'DELAYED', ack_wait: minute, backoff: [1e9], max_deliver: 5 };
+      const planned = await plan({
+        'stream_COPY.json': mirror,
+        'stream_ORDERS.json': orders,
+        'stream_ORDERS_consumer_DELAYED.json': delayed,
+        'stream_ORDERS_consumer_IMPLIED.json': { ...delayed, durable_name: 'IMPLIED', ack_wait: undefined },
+      });
+      assert.deepEqual(fieldVerdictsOf(planned).sort(), ['ack_wait ignored', 'mirror_direct ignored']);
+      const { action, changes } = planned.items.find(({ change }) => change.consumer === 'DELAYED')!.change;
+      assert.deepEqual(
+        [action, changes[0]?.reason],
+        ['create', 'The server sets ack_wait to the first backoff delay.'],
+      );
+      const stored = await withManager(async (manager) => {
+        const { config } = await manager.consumers.add('ORDERS', { ...delayed, ack_policy: AckPolicy.Explicit });
+        await manager.consumers.delete('ORDERS', 'DELAYED');
+        return config;
+      });
+      assert.equal(stored.ack_wait, 1e9);
+    });
+
     it('sends no validation request if nothing changes or askServer is false', async () => {
       const readApiErrorCount = () => withManager(async (manager) => (await manager.getAccountInfo()).api.errors);
       const before = await readApiErrorCount();

@@ -229,14 +229,17 @@ function computeFieldChanges(
     const overridden =
       Object.hasOwn(sent, field) &&
       diffConfigurations({ [field]: stored.config[field] }, { [field]: requested[field] });
-    if (!overridden || overridden.length === 0 || changes.some((change) => change.field === field)) continue;
-    changes.push({
+    if (!overridden || overridden.length === 0) continue;
+    const index = changes.findIndex((change) => change.field === field);
+    // An update lists the value that the server stores, with the reason. A creation lists no accepted values.
+    if (index !== -1 && !isCreate) continue;
+    changes[index === -1 ? changes.length : index] = {
       field,
       from: toPlainValue(before[field]),
       to: toPlainValue(requested[field]),
       verdict: 'ignored',
       reason,
-    });
+    };
   }
   return changes;
 }
