@@ -45,9 +45,11 @@ export async function readEntry(
 /** Lists the revisions of an entry, oldest first. */
 export async function listRevisions(source: BucketSource, name: string): Promise<BucketEntry[]> {
   const entries: BucketEntry[] = [];
-  for (const id of source.subjects.idsOfName(name)) {
-    for await (const message of source.readSubject(source.subjects.subjectOf(id)))
-      entries.push(toRevision(source, message).entry);
+  for (const [index, id] of source.subjects.idsOfName(name).entries()) {
+    for await (const message of source.readSubject(source.subjects.subjectOf(id))) {
+      const { entry } = toRevision(source, message);
+      if (index === 0 || entry.name === name) entries.push(entry);
+    }
   }
   return entries.sort((a, b) => Number(a.revision - b.revision));
 }

@@ -32,7 +32,9 @@ const statesByMarkerReason = new Map<string, EntryState>([
 /** Interprets the message of a key, or the metadata message of an object. */
 export function toRevision({ bucket, subjects }: BucketSource, message: RawMessage): Revision {
   const id = subjects.idOfSubject(message.subject);
-  const name = subjects.nameOf(id);
+  const metadata = bucket.kind === 'kv' ? undefined : parseObjectMetadata(message.body);
+  const hasRecordedName = typeof metadata === 'object' && subjects.idsOfName(metadata.name).includes(id);
+  const name = hasRecordedName ? metadata.name : subjects.nameOf(id);
   const headers = readMessageHeaders(message.headers);
   const state = stateOf(headers);
   // Servers omit trailing zeros, so equal times need the same format to be equal strings.
@@ -40,10 +42,9 @@ export function toRevision({ bucket, subjects }: BucketSource, message: RawMessa
   const entry = { name, revision: message.seq, time, state, size: 0 };
   const revision = { id, entry, headers, bodySha256: sha256Of(message.body) };
   if (state !== 'present') return revision;
-  if (bucket.kind === 'kv') return { ...revision, entry: { ...entry, size: message.body.length } };
-  const object = subjects.idsOfName(name).includes(id)
-    ? parseObjectMetadata(message.body)
-    : 'its subject is not an encoded name';
+  if (metadata === undefined) return { ...revision, entry: { ...entry, size: message.body.length } };
+  const isNamed = hasRecordedName || name !== id;
+  const object = isNamed || typeof metadata === 'string' ? metadata : 'its subject is not an encoded name';
   if (typeof object === 'string') return { ...revision, entry: { ...entry, problem: object } };
   if (object.isDeleted) return { ...revision, object, entry: { ...entry, state: 'deleted' } };
   const { size, digest } = object;
@@ -67,7 +68,7 @@ export async function readRevisions(
 
 /**
  * Returns a function that gives the ID under which a source has each selected entry. If an object has metadata under
- * both of its IDs, a present revision takes precedence, and then the later one.
+ * several IDs, a present revision takes precedence, and then the later one.
  */
 export async function findIds(
   source: BucketSource,

@@ -1,10 +1,10 @@
-import { toPlainError } from '../../../errors';
+import { BackupError, toPlainError } from '../../../errors';
 import { measureMessage } from '../../../nats/api/publishToStream';
 import type { EntrySelector, PlannedEntry } from '../../../results/bucketResults';
 import { countOf } from '../../../util/countOf';
 import { joinNames } from '../../../util/joinNames';
 import type { BucketResultsByKind } from '../../threads/bucketTasks';
-import type { BucketSource } from '../bucketSource';
+import { describeEntry, type BucketSource } from '../bucketSource';
 import { findUnusableRevisionError } from '../readEntry';
 import { findObjectProblem, ObjectDamagedError } from '../readObject';
 import { findIds, haveSameContent, readRevisions, type Revision } from '../revisions';
@@ -45,6 +45,8 @@ export async function planEntries(
     if (saved === undefined || unusable !== undefined) return reject(unusable);
     const current = live?.entry.revision ?? 0n;
     if ((request.expectedRevision ?? current) !== current) return reject(entryChangedError(server, name));
+    if (live?.object !== undefined && live.entry.state === 'present' && live.entry.name !== saved.entry.name)
+      return reject(sharedSubjectError(server, name, live.entry.name));
     if (live !== undefined && haveSameContent(saved, live)) {
       // Equal metadata does not prove that the server still has the chunks.
       const problem = live.object && (await findObjectProblem(server, live.object, advance));
@@ -73,6 +75,13 @@ export async function planEntries(
     ...listUndoWarnings(target, writtenIn(liveById), written.length),
   ];
   return { entries, warnings };
+}
+
+function sharedSubjectError(server: ServerBucket, name: string, otherName: string): BackupError {
+  const text =
+    `Cannot restore the ${describeEntry(server, name)}: the object ${JSON.stringify(otherName)} has the same subject, ` +
+    'and would be overwritten. Save the object to a file, and upload it with a client.';
+  return new BackupError('notSupported', text);
 }
 
 /** Warns about overwritten values that are too large to be written again with the header of a conditional write. */
