@@ -7,6 +7,8 @@ import { IndexDowngrader } from './v1/indexDowngrader';
 export interface ArchiveAdjustments extends Pick<ArchiveSummary, 'index' | 'ahead'> {
   /** Whether push consumers are redirected to their inactive deliver subject; see `inactiveDeliverSubjectOf`. */
   redirectsConsumers?: true;
+  /** Whether consumers are kept from expiring; see `suspendExpiry`. */
+  suspendsExpiry?: true;
   /** Whether a consumer must be changed so that the server accepts it; see `adaptConsumer`. */
   adaptsConsumers?: boolean;
 }

@@ -4,6 +4,7 @@ import type { ArchiveBytes } from '../archive/messages/readSections';
 import { renameArchive, rewriteArchiveConsumers } from '../archive/renameArchive';
 import { gzipToS2 } from '../archive/s2/gzipToS2';
 import { adaptConsumer } from '../config/fields/adaptConsumer';
+import { suspendExpiry } from '../config/fields/consumerSettings';
 import { readChunks, type FileIdentity, type ReadOptions } from '../disk/archiveFile';
 import { withFileErrors } from '../disk/fileError';
 import { readCompressionFormat, detectCompressionFormat } from '../disk/compressionFormat';
@@ -124,11 +125,15 @@ export async function openArchiveForRestore(
   const archive = await openArchiveStream(archivePath, identity, signal, { allocate: memory.allocate, hash });
   const chunks = adaptArchiveForServer(archive.chunks, stream, changes, streamIndexVersion);
   const changeConsumer = (consumer: ConsumerConfig) => {
-    const adapted = adaptConsumer(consumer, config, version);
     const subject = changes.redirectsConsumers && inactiveDeliverSubjectOf(stream, consumer);
-    return subject === undefined ? adapted : { ...adapted, deliver_subject: subject };
+    const changed = {
+      ...adaptConsumer(consumer, config, version),
+      ...(changes.suspendsExpiry && suspendExpiry(consumer)),
+      ...(subject !== undefined && { deliver_subject: subject }),
+    };
+    return Object.keys(changed).length === 0 ? undefined : changed;
   };
-  if (changes.redirectsConsumers === true || changes.adaptsConsumers === true)
+  if (changes.redirectsConsumers === true || changes.suspendsExpiry === true || changes.adaptsConsumers === true)
     return memory.track(rewriteArchiveConsumers(chunks, stream, format, changeConsumer));
   return memory.track(isRenamed === true ? renameArchive(chunks, stream) : chunks);
 }

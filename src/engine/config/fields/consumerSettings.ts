@@ -10,6 +10,11 @@ export function inactiveThresholdMsOf(config: ConsumerConfig): number {
   return config.durable_name === undefined ? defaultThresholdMs : Infinity;
 }
 
+/** Returns the fields that keep a server from deleting a consumer for a year, or undefined if it never would. */
+export function suspendExpiry(config: ConsumerConfig): ConsumerConfig | undefined {
+  return inactiveThresholdMsOf(config) === Infinity ? undefined : { inactive_threshold: 365n * 86_400_000_000_000n };
+}
+
 /** Returns the start sequence of a consumer configuration, or 1 if it has none. */
 export function configuredStartSequence({ deliver_policy: policy, opt_start_seq: start }: ConsumerConfig): bigint {
   const hasStartSequence = policy === 'by_start_sequence' && (typeof start === 'number' || typeof start === 'bigint');

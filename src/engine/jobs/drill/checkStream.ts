@@ -58,7 +58,6 @@ function buildDrillTask(server: DrillServer, { source, summary, rewritten }: Pla
     kind: 'drill',
     stream: source.name,
     settings: server.settings,
-    serverStartTime: server.startTime,
     archive: buildVerifyTask(source),
     lastSeq: summary.lastSeq,
     hasOddMessages: summary.oddMessages !== undefined,
@@ -77,7 +76,8 @@ function buildDrillTask(server: DrillServer, { source, summary, rewritten }: Pla
 function describeRequirements({ source, summary, config }: PlannedUpload): string[] {
   const size = summary.largest?.size ?? 0;
   return [
-    ...(size > defaultMaxPayload
+    // A stream with file storage would be restored from a V1 copy, whatever the limit.
+    ...(size > defaultMaxPayload && source.config.storage === 'memory'
       ? [`A real restore needs a max_payload of at least ${size} bytes (${formatBytes(size)}).`]
       : []),
     ...(source.config.storage === 'memory' && config.storage !== 'memory'

@@ -1,8 +1,10 @@
 import { totalmem } from 'node:os';
+import { suspendExpiry } from '../../config/fields/consumerSettings';
 import { subjectsOverlap } from '../../config/names/subjects';
-import type { JsonObject, StreamConfig } from '../../model';
+import type { ConsumerSnapshot, JsonObject, StreamConfig } from '../../model';
+import { objectOf } from '../../nats/api/replies';
 import type { RestoreOverrides } from '../configuration/plan/overrides';
-import type { PlannedStream, RestorePlan } from '../restore/plan/restorePlan';
+import type { PlannedStream, PlannedUpload, RestorePlan } from '../restore/plan/restorePlan';
 
 /** Overrides that fit a stream onto a standalone server and keep its messages from expiring during the comparison. */
 export const drillOverrides: RestoreOverrides = {
@@ -35,21 +37,40 @@ export function isolatePlan(plan: RestorePlan): RestorePlan {
   const isolate = (planned: PlannedStream): PlannedStream => {
     const { upload } = planned;
     if (upload === undefined) return planned;
+    const isolated = { ...keepConsumers(upload), config: isolateConfig(upload.config, fitsMemory) };
     // Deleting a consumer could remove messages from an interest stream.
-    return { ...planned, staleConsumers: [], upload: { ...upload, config: isolateConfig(upload.config, fitsMemory) } };
+    return { ...planned, staleConsumers: [], upload: isolated };
   };
   return { ...plan, streams: plan.streams.map(isolate) };
 }
 
+/** Keeps the server from deleting consumers for inactivity, and with them the messages of an interest stream. */
+function keepConsumers(upload: PlannedUpload): PlannedUpload {
+  const { summary, source } = upload;
+  const keep = (consumer: ConsumerSnapshot): ConsumerSnapshot => ({
+    ...consumer,
+    config: { ...consumer.config, ...suspendExpiry(consumer.config) },
+  });
+  return {
+    ...upload,
+    summary: { ...summary, consumers: summary.consumers.map(keep) },
+    source: { ...source, missingConsumers: source.missingConsumers.map(keep) },
+    ...(summary.consumers.some(({ config }) => suspendExpiry(config) !== undefined) && { suspendsExpiry: true }),
+  };
+}
+
 /** Keeps a mirror or sourcing stream as such, because the server restores these differently, but hides its origins. */
 function isolateConfig(config: StreamConfig, fitsMemory: boolean): StreamConfig {
-  const { mirror, sources, subjects = [], storage } = config;
+  const { mirror, sources, subjects = [], storage, consumer_limits: consumerLimits } = config;
   // No other account or domain exists on the drill's server, so an external origin is already unreachable.
   const hide = (origin: JsonObject) => ({ ...origin, external: origin['external'] ?? { api: unreachableApi } });
   return {
     ...config,
     ...(mirror && { mirror: hide(mirror) }),
     ...(sources && { sources: sources.map(hide) }),
+    ...(consumerLimits !== undefined && {
+      consumer_limits: { ...objectOf(consumerLimits), inactive_threshold: undefined },
+    }),
     // Such a stream receives messages during the drill, which must not displace the restored ones.
     ...(subjects.some(isBusySubject) && {
       max_msgs: -1,

@@ -1,7 +1,7 @@
 import type { ArchivedConsumer, ConsumerState } from '../../archive/bytes/consumerState';
 import type { MessageRecord } from '../../archive/messages/messageRecord';
 import { createArchiveVerifier } from '../../archive/open';
-import { inactiveThresholdMsOf, filterSubjectsOf } from '../../config/fields/consumerSettings';
+import { filterSubjectsOf } from '../../config/fields/consumerSettings';
 import type { ConsumerConfig } from '../../model';
 import { createSubjectMatcher } from '../../util/subjectFilter';
 import type { OpenArchive } from '../buckets/archivedBucket';
@@ -12,7 +12,6 @@ interface ConsumerInterest {
   matches: (subject: string) => boolean;
   /** Returns whether a matching message is undelivered or unacknowledged. */
   needs: (seq: bigint) => boolean;
-  inactiveThresholdMs: number;
 }
 
 /**
@@ -24,7 +23,7 @@ interface ConsumerInterest {
  * @throws BackupError of the archive
  */
 export async function createRetentionTest(
-  { retention, recreatedConsumers, serverStartTime }: DrillTask<unknown>,
+  { retention, recreatedConsumers }: DrillTask<unknown>,
   archive: OpenArchive,
 ): Promise<(message: MessageRecord) => boolean> {
   if (retention !== 'workqueue' && retention !== 'interest') return () => false;
@@ -40,9 +39,7 @@ export async function createRetentionTest(
     const subjectText = String(subject);
     const matching = interests.filter(({ matches }) => matches(subjectText));
     const needing = matching.filter(({ needs }) => needs(seq));
-    if (retention === 'workqueue') return matching.length > 0 && needing.length === 0;
-    // An interest stream also removes the messages of a consumer that the server deletes for inactivity.
-    return needing.every(({ inactiveThresholdMs }) => inactiveThresholdMs <= Date.now() - serverStartTime);
+    return needing.length === 0 && (retention === 'interest' || matching.length > 0);
   };
 }
 
@@ -55,7 +52,6 @@ function buildInterest(
   return {
     matches: (subject) => matchers.length === 0 || matchers.some((matches) => matches(subject)),
     needs: (seq) => seq > delivered.stream || unacknowledged.has(seq),
-    inactiveThresholdMs: inactiveThresholdMsOf(config),
   };
 }
 

@@ -28,8 +28,6 @@ export interface DrillTask<Verification> {
   /** Whether the archive has subjects or headers that could break the protocol if a consumer delivered them. */
   hasOddMessages: boolean;
   retention: string;
-  /** Time before which no restored consumer existed, in milliseconds since the Unix epoch. */
-  serverStartTime: number;
   /** The consumers that the restore created because the archive lacks them. */
   recreatedConsumers: readonly ConsumerSnapshot[];
   expiry: ExpiryRules;

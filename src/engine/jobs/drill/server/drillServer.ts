@@ -25,8 +25,6 @@ export interface DrillServer {
   settings: ConnectionSettings;
   /** Absolute path of the private folder with the server's store. */
   folder: string;
-  /** Time at which the server became ready, in milliseconds since the Unix epoch. */
-  startTime: number;
   /** Returns the reason why the server's behavior no longer reveals anything about a backup, if there is one. */
   findFailure(): BackupError | undefined;
 }
@@ -59,7 +57,6 @@ export async function withDrillServer<T>(
         apiPrefix: '$JS.API',
       },
       folder: folder.path,
-      startTime: Date.now(),
       findFailure: () => started.failure,
     });
   } finally {

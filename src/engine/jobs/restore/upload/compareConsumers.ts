@@ -22,19 +22,19 @@ export function compareConsumers(
   const recreated = source.missingConsumers;
   const live = new Map(consumers.map((consumer) => [consumer.name, consumer]));
   const hasExpired = ({ name, config }: ConsumerSnapshot) => !live.has(name) && inactiveThresholdMsOf(config) <= ageMs;
-  const expiredCount = summary.consumers.filter(hasExpired).length;
-  const positions = summary.consumers.map((saved) => {
-    const found = live.get(saved.name);
-    const because = hasExpired(saved)
-      ? 'the server deletes a consumer that has no client after its inactive_threshold'
-      : found && explainPositionChange(saved, found.position, state.firstSeq, summary.lastSeq);
-    return { because, differences: compareConsumerPosition(saved, found, state.firstSeq) };
-  });
+  const expired = [...summary.consumers, ...recreated].filter(hasExpired);
+  const positions = summary.consumers
+    .filter((saved) => !hasExpired(saved))
+    .map((saved) => {
+      const found = live.get(saved.name);
+      const because = found && explainPositionChange(saved, found.position, state.firstSeq, summary.lastSeq);
+      return { because, differences: compareConsumerPosition(saved, found, state.firstSeq) };
+    });
   const compareStart = (saved: ConsumerSnapshot) =>
     compareConsumerStart(saved, live.get(saved.name), state.firstSeq, isWorkQueue(config));
   const unsettled = [
     ...positions.flatMap(({ because, differences }) => (because === undefined ? differences : [])),
-    ...recreated.flatMap(compareStart),
+    ...recreated.filter((saved) => !hasExpired(saved)).flatMap(compareStart),
   ];
   const known = new Set([...summary.consumers, ...recreated].map(({ name }) => name));
   const added = consumers.filter(({ name }) => !known.has(name));
@@ -46,11 +46,15 @@ export function compareConsumers(
     because === undefined ? [] : differences.map((each) => ({ ...each, because }));
   return {
     differences: [
-      ...diffValues('consumers', expected.consumers - expiredCount, consumers.length - automatic.length),
+      ...diffValues('consumers', expected.consumers - expired.length, consumers.length - automatic.length),
       ...unsettled,
       ...added.filter((consumer) => !isAutomatic(consumer)).flatMap(describeAdded),
     ],
     explained: [
+      ...explain(
+        expired.flatMap(({ name }) => diffValues(`consumer ${name}`, 'present', 'missing')),
+        'the server deletes a consumer that has no client after its inactive_threshold',
+      ),
       ...positions.flatMap(({ differences, because }) => explain(differences, because)),
       ...explain(automatic.flatMap(describeAdded), 'a client or the server has created a consumer since the restore'),
     ],

@@ -77,7 +77,9 @@ function chooseStrategy(
 
 /** Returns the configuration to create a consumer with, and a description of where it resumes. */
 function buildConsumerConfig(consumer: ConsumerSnapshot, strategy: RecreationStrategy): [ConsumerConfig, string] {
-  const config = withoutServerMetadata(consumer.config);
+  // The configuration of an ephemeral consumer may lack its name, and the server would then choose a new one.
+  const naming = consumer.config.durable_name === undefined && { name: consumer.name };
+  const config = { ...withoutServerMetadata(consumer.config), ...naming };
   const start = resumeSequenceOf(consumer);
   if (strategy === 'asItWas') return [config, 'at its original start position, because it had not been used'];
   if (strategy === 'move') return [config, `at sequence ${start}`];

@@ -99,7 +99,7 @@ export class StreamRestorer {
     lock: ServerLockHandle,
   ): Promise<RestoreTaskResult> {
     const { name: stream } = planned;
-    const { source, config, sha256, identity, summary, redirectsConsumers } = upload;
+    const { source, config, sha256, identity, summary, redirectsConsumers, suspendsExpiry } = upload;
     const { archiveBytes, format, index, ahead } = summary;
     const { state } = source;
     const archivePath = upload.rewritten?.path ?? upload.download?.path ?? source.archivePath;
@@ -112,6 +112,7 @@ export class StreamRestorer {
       ...(index && { index }),
       ...(ahead && { ahead }),
       ...(redirectsConsumers && { redirectsConsumers }),
+      ...(suspendsExpiry && { suspendsExpiry }),
       adaptsConsumers: summary.consumers.some(
         (each) => adaptConsumer(each.config, config, rules.version) !== undefined,
       ),
