@@ -52,8 +52,8 @@ describe('a drill in VS Code', () => {
 
   it('shows a failure on its restore point in the Backups view, and a pass in the tooltip of its set', async () => {
     const good = await backUp();
-    await makeUnrestorable(sample.url(), 'ORDERS');
     const bad = (await runCommand<BackupResult>('backupStream', { context, streams: ['EVENTS', 'ORDERS'] })).directory;
+    await makeUnrestorable(bad ?? '', 'ORDERS');
     for (const source of [good, bad]) await runCommand('runDrill', { source });
     const disposables = cleanUp(new Disposables(), (each) => Promise.resolve(each.dispose()));
     const { tree } = await createTestBackupsTree(disposables, sample.path());

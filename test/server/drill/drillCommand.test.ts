@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import type { DrillResult } from '../../../src/engine/results/drillResults';
+import type { BackupResult } from '../../../src/engine/results/runResults';
 import { testKey } from '../../support/encryption/testKeys';
 import { makeUnrestorable } from '../../support/engine/drillRun';
 import { useTool } from '../../support/engine/useTool';
@@ -64,8 +65,8 @@ describe('a drill with the command-line tool', () => {
     assert.match((await status(0)).out, /Last drill, at .*: The drill passed/);
     const success = readGauge('last_drill_success_timestamp_seconds');
     assert.equal(readGauge('last_drill_timestamp_seconds'), success);
-    await makeUnrestorable(server.url, 'ORDERS');
-    await backUp();
+    const { result } = await runWithJson<BackupResult>(0, 'backup', '--server', server.url, '--name', 'prod');
+    await makeUnrestorable(result.directory ?? '', 'ORDERS');
     await run(4, ...drill());
     await status(4);
     assert.deepEqual(

@@ -44,8 +44,9 @@ describe('the outcome of a drill', () => {
   /** Returns a set that restores, and a newer one that verifies but in which ORDERS does not restore. */
   async function createGoodAndBadSet(location = folder()): Promise<[string, string]> {
     const good = await backUpAll(server.url, location);
-    await makeUnrestorable(server.url, 'ORDERS');
-    return [good, await backUpAll(server.url, location)];
+    const bad = await backUpAll(server.url, location);
+    await makeUnrestorable(bad, 'ORDERS');
+    return [good, bad];
   }
 
   it('marks only the restore point that verifies but does not restore, and prune keeps the older set @quick', async () => {
@@ -61,7 +62,7 @@ describe('the outcome of a drill', () => {
     assert.deepEqual([await findLatestSet('ORDERS'), await findLatestSet('OTHER')], [good, bad]);
     const { status, details } = await checkStatus(latestOf());
     assert.equal(status, 'damaged');
-    assert.match(details.join('\n'), /Last drill, .*The drill failed[^]*ORDERS: .* failed a drill\. .*max_msg_size/);
+    assert.match(details.join('\n'), /Last drill, .*The drill failed[^]*ORDERS: .* failed a drill\. .*transform/);
     assert.deepEqual(
       (await runPrune(folder(), { keepLast: 1 })).map(({ action }) => action),
       ['keep', 'keep'],
@@ -75,7 +76,7 @@ describe('the outcome of a drill', () => {
     renameSync(bad, renamed);
     await finishRun(verifyBackup({ source: renamed, parallel: 1, workerFile }, signal));
     assert.equal(await findLatestSet('ORDERS'), good);
-    // An older server receives the archive as V1, whose messages it does not check against max_msg_size.
+    // The oldest server does not receive the invalid field.
     assert.equal(reportDrill(await runDrill(renamed, oldest)).status, 'ok');
     assert.equal(await findLatestSet('ORDERS'), good);
     const set = (await readCatalog(folder(), 'test')).input.sets.find(({ directory }) => directory === renamed);
@@ -168,7 +169,7 @@ describe('the outcome of a drill', () => {
     const report = formatDrillReport(await runDrill((await createGoodAndBadSet())[1], newest));
     assert.match(report, /^\| \\<b\\\|\\\[x\\\]\(y\) \| passed \|/m);
     assert.match(report, /^\| OTHER \| passed \| [^|]+ \| 20 of 20 \| 1 to 20 \| 0 of 0 \| {2}\| accepted \|$/m);
-    assert.match(report, /## Problems\n\n- ORDERS: .*max_msg_size/);
+    assert.match(report, /## Problems\n\n- ORDERS: .*transform/);
     assert.doesNotMatch(report, /secret content/);
   });
 

@@ -15,7 +15,7 @@ import { writeStreamFolder } from '../../support/streams/streamFolder';
 
 const maxAgeMs = 5000;
 
-function useExpiredBackups(url: () => string, replicas = 1) {
+function useExpiredBackups(url: () => string, version: string, replicas = 1) {
   const tool = useTool();
   const readInfo = (name: string) => withClient(url(), (_, jsm) => jsm.streams.info(name));
   // A server can fail to create a stream right after the account's last stream was deleted.
@@ -61,12 +61,39 @@ function useExpiredBackups(url: () => string, replicas = 1) {
     });
   }
 
+  it('keeps a message that never expires', async function () {
+    if (!isServerVersionAtLeast(version, 11)) this.skip();
+    const allowsTtl: object = { allow_msg_ttl: true };
+    await create('LASTING', allowsTtl);
+    await withClient(url(), async (nc) => {
+      const never = headers();
+      never.set('Nats-TTL', 'never');
+      await nc.jetstream().publish('LASTING.d', '', { headers: never });
+      await nc.jetstream().publish('LASTING.e');
+    });
+    const set = await backUpStream(url(), 'LASTING', tool.folder('sets'));
+    await eventually(async () => assert.equal((await readInfo('LASTING')).state.messages, 1));
+    const { config } = await readInfo('LASTING');
+    await deleteStream(url(), 'LASTING');
+    const [stream] = (await runRestore(restoreRequest(plainSettings(url()), set))).result.streams;
+    assert.deepEqual(
+      [stream?.compared, stream?.expired?.messages, stream?.actual?.messages, stream?.nextSteps],
+      ['equal', 4, 1, undefined],
+    );
+    const restored = await readInfo('LASTING');
+    // A restore omits the server's own metadata.
+    assert.deepEqual(
+      [restored.state.first_seq, { ...restored.config, metadata: config.metadata }],
+      [4, { metadata: undefined, ...config }],
+    );
+  });
+
   return { tool, create, backUpAndExpire, readInfo };
 }
 
 eachServerTiered('a stream whose messages have all expired', (server, version) => {
   const url = () => server().url;
-  const { tool, create, backUpAndExpire, readInfo } = useExpiredBackups(url);
+  const { tool, create, backUpAndExpire, readInfo } = useExpiredBackups(url, version);
 
   it('is a success of the tool, whose advice keeps the messages', async () => {
     const set = await backUpAndExpire('LEADER', { max_msgs_per_subject: 1 });
@@ -129,35 +156,6 @@ eachServerTiered('a stream whose messages have all expired', (server, version) =
     });
   }
 
-  it('keeps a message that never expires, or gives advice that keeps it', async function () {
-    if (!isServerVersionAtLeast(version, 11)) this.skip();
-    const allowsTtl: object = { allow_msg_ttl: true };
-    await create('LASTING', allowsTtl);
-    await withClient(url(), async (nc) => {
-      const never = headers();
-      never.set('Nats-TTL', 'never');
-      await nc.jetstream().publish('LASTING.d', '', { headers: never });
-    });
-    const set = await backUpStream(url(), 'LASTING', tool.folder('sets'));
-    await eventually(async () => assert.equal((await readInfo('LASTING')).state.messages, 1));
-    await deleteStream(url(), 'LASTING');
-    const [stream] = (await runRestore(restoreRequest(plainSettings(url()), set))).result.streams;
-    const counts = [stream?.expired?.messages, stream?.actual?.messages];
-    if (hasArchiveV2(version)) return assert.deepEqual([counts, stream?.nextSteps], [[3, 1], undefined]);
-    // The server ignores the header while it loads the files of a V1 archive (`expireMsgsOnRecover`).
-    assert.deepEqual(counts, [4, 0]);
-    assert.match(stream?.nextSteps?.join() ?? '', /"Nats-TTL: never".*max_age 0, then set max_age again/);
-    await deleteStream(url(), 'LASTING');
-    await runRestore(restoreRequest(plainSettings(url()), set, { overrides: { config: { max_age: 0 } } }));
-    await withClient(url(), (_, jsm) =>
-      jsm.streams.update('LASTING', { max_age: nanos(maxAgeMs), duplicate_window: 0 }),
-    );
-    await eventually(async () => {
-      const { messages, first_seq: first } = (await readInfo('LASTING')).state;
-      assert.deepEqual([messages, first], [1, 4]);
-    });
-  });
-
   it('is rolled back from its safety backup', async () => {
     const set = await backUpAndExpire('UNDONE');
     await rollBackStream(restoreRequest(plainSettings(url()), set), set, 'UNDONE', () => undefined);
@@ -165,6 +163,6 @@ eachServerTiered('a stream whose messages have all expired', (server, version) =
   });
 });
 
-eachCluster('a replicated stream whose messages have all expired', (cluster) => {
-  useExpiredBackups(() => cluster().url, 3);
+eachCluster('a replicated stream whose messages have all expired', (cluster, version) => {
+  useExpiredBackups(() => cluster().url, version, 3);
 });

@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
+import type { Manifest } from '../../../src/engine/backupSet/manifest/manifest';
 import { drill } from '../../../src/engine/jobs/drill/drill';
 import type { DrillRequest } from '../../../src/engine/jobs/drill/drillRequest';
 import type { DrillResult, StreamDrillResult } from '../../../src/engine/results/drillResults';
+import { joinPath } from '../../../src/engine/storage/address';
+import { storageOf } from '../../../src/engine/storage/storageOf';
 import { natsServerPath } from '../servers/tools';
-import { sendRawApiRequest } from '../streams/richStreams';
-import { withClient } from '../streams/sampleStreams';
 import { backupRequest, finishRun, plainSettings, runBackup, workerFile } from './engineRun';
 
 /** Runs a drill on a pinned server version. It cannot download, because the request approves no download. */
@@ -29,13 +31,18 @@ export async function backUpAll(url: string, location: string): Promise<string> 
 }
 
 /**
- * Lowers a stream's `max_msg_size` below the size of a stored message. Its V2 backups are then intact, but no server
- * restores them with their own configuration.
+ * Gives a stream of a set a configuration that servers reject, except 2.9, to which the field is not sent. The set still
+ * passes verification.
  */
-export async function makeUnrestorable(url: string, stream: string): Promise<void> {
-  await withClient(url, async (nc, jsm) => {
-    const { config } = await jsm.streams.info(stream);
-    const reply = await sendRawApiRequest(nc, `STREAM.UPDATE.${stream}`, { ...config, max_msg_size: 2 });
-    assert.equal(reply.error, undefined);
-  });
+export async function makeUnrestorable(set: string, stream: string): Promise<void> {
+  const storage = storageOf(set);
+  const readJson = async <T>(path: string) => JSON.parse(String(await storage.read(joinPath(set, path), 1e6))) as T;
+  const path = `data/${stream}/backup.json`;
+  const saved = await readJson<{ config: object }>(path);
+  const text = JSON.stringify({ ...saved, config: { ...saved.config, subject_transform: { dest: 'a..b' } } });
+  await storage.write(joinPath(set, path), text);
+  const manifest = await readJson<Pick<Manifest, 'files'>>('manifest.json');
+  const changed = { path, size: Buffer.byteLength(text), sha256: createHash('sha256').update(text).digest('hex') };
+  const files = manifest.files.map((file) => (file.path === path ? changed : file));
+  await storage.write(joinPath(set, 'manifest.json'), JSON.stringify({ ...manifest, files }));
 }

@@ -84,7 +84,7 @@ export async function acceptSnapshot(
     verified: true,
     takenAt: snapshot.takenAt.toISOString(),
     ...(tail.rewritten === undefined ? compared : updateComparisonAfterTail(comparison, snapshot, summary)),
-    ...buildNotRestorableField(name, summary),
+    ...buildNotRestorableField(name, summary, { config: snapshot.config, maxPayload: api.maxPayload }),
     ...(compared.compared !== 'notCompared' && buildNotCheckedField(backup)),
     missingConsumers: missingConsumers.map((consumer) => consumer.name),
     ...mergeIntoErrorField([

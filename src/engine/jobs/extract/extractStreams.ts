@@ -94,8 +94,8 @@ export async function extractStreams(
   );
 }
 
-const findConversion: Rewriting['findChanges'] = ({ manifestEntry }, format = manifestEntry?.format) =>
-  format === 'v2' ? { format: 'v1' } : undefined;
+const findConversion: Rewriting['findChanges'] = ({ manifestEntry }, summary) =>
+  (summary ?? manifestEntry)?.format === 'v2' ? { format: 'v1' } : undefined;
 
 async function verifyAndExtract(
   request: ExtractRequest,

@@ -71,6 +71,11 @@ export class JetStreamApi {
     return this.apiServer.isConnected;
   }
 
+  /** The `max_payload` of the server that handles the API, in bytes. Undefined if that server is not the connected one. */
+  get maxPayload(): number | undefined {
+    return this.isHandledLocally ? this.server.maxPayload : undefined;
+  }
+
   /**
    * Detects exact server versions from a stream listing. Call this if exact versions matter. See
    * {@link ApiServer.detectLeaderVersions}.

@@ -67,6 +67,8 @@ export interface ServerRules {
   supportsConsumerActions: boolean;
   /** Whether a consumer can be moved to a sequence without changing its configuration (2.14+). */
   supportsConsumerReset: boolean;
+  /** Whether an update can change a stream's `max_consumers` (2.12.5+). */
+  canUpdateMaxConsumers: boolean;
   /** Whether the server reports the last sequence read from each source of a stream (2.15+). */
   reportsSourcePositions: boolean;
   /**
@@ -173,6 +175,7 @@ function buildRules(version: string): ServerRules {
     tierLimitsArePerReplica: isVersionAtLeast(10),
     supportsConsumerActions: isVersionAtLeast(10),
     supportsConsumerReset: isVersionAtLeast(14),
+    canUpdateMaxConsumers: isVersionAtLeast(12, 5),
     reportsSourcePositions: isVersionAtLeast(15),
     identifiesSourcesByCreationTime: isVersionAtLeast(15),
     identifiesSourcesByFilter: isVersionAtLeast(10),

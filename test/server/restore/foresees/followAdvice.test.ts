@@ -62,18 +62,20 @@ eachServer('a restore plan', (server, version) => {
     it('for too many replicas', () =>
       assertAdvice('REPLICAS', { num_replicas: 3 }, /replicas set to 1/, { num_replicas: 1 }));
 
-    it('for too many consumers', () =>
-      assertAdvice('COUNT', { max_consumers: 1 }, /Increase max_consumers\. Use the restore option "config"/, {
+    it('for too many consumers, if the limit cannot be relaxed for the upload', async function () {
+      if (isServerVersionAtLeast(version, 12, 5)) this.skip();
+      await assertAdvice('COUNT', { max_consumers: 1 }, /Increase max_consumers\. Use the restore option "config"/, {
         max_consumers: 2,
-      }));
+      });
+    });
 
     it('for consumers that the new retention does not allow', () =>
       assertAdvice('QUEUE', { retention: 'workqueue' }, /with another stream configuration/, { retention: 'limits' }));
 
-    it('for a storage type or message size that the archive does not allow', () =>
-      hasArchiveV2(version)
-        ? assertAdvice('SIZE', { max_msg_size: 10 }, /max_msg_size of 100 or more/, { max_msg_size: 100 })
-        : assertAdvice('MEMORY', { storage: 'memory' }, /with storage "file"/, { storage: 'file' }));
+    it('for a storage type that the archive does not allow', async function () {
+      if (hasArchiveV2(version)) this.skip();
+      await assertAdvice('MEMORY', { storage: 'memory' }, /with storage "file"/, { storage: 'file' });
+    });
   });
 
   it('warns that an unused consumer will be deleted', async () => {

@@ -93,25 +93,17 @@ describe(`a single message that nats-server ${version} does not restore`, () => 
     assert.match(stream.error?.message ?? '', /is unchanged, because its safety backup would fail to restore/);
   }
 
-  it('makes the plan reject the restore if it exceeds max_msg_size or max_payload', async () => {
+  it('makes the plan reject a restore into memory if it exceeds max_payload', async () => {
     await createThreeMessageStream(server.url, 'BIG', 40_000);
     const set = await backUpAndDelete(server.url, 'BIG');
-    const limited = { overrides: { config: { max_msg_size: 30_000 } } };
-    const sameServerRequest = restoreRequest(plainSettings(server.url), set);
-    await assertRejected(
-      { ...sameServerRequest, ...limited },
-      /message 2 is .*max_msg_size is 30000/,
-      /exceeds maximum message size/,
-    );
-    await withNatsServer({ version, config: 'max_payload: 30000' }, async (smallPayloadServer) => {
-      const smallServerRequest = { ...sameServerRequest, settings: plainSettings(smallPayloadServer.url) };
+    await withNatsServer({ version, config: 'max_payload: 30000' }, async ({ url }) => {
       await assertRejected(
-        smallServerRequest,
+        restoreRequest(plainSettings(url), set, { overrides: { config: { storage: 'memory' } } }),
         /message 2 is .*accepts at most 30000 bytes \(max_payload\)/,
         /exceeds maximum payload size/,
       );
+      await assertRestored(restoreRequest(plainSettings(url), set));
     });
-    await assertRestored({ ...sameServerRequest, overrides: { config: { max_msg_size: 40_100 } } });
   });
 
   it('is reported by backup, verify and plan if its TTL cannot be parsed', async () => {

@@ -97,7 +97,7 @@ export function checkConsumerCount({ desired, server }: RuleInput): RuleViolatio
 }
 
 /** Default maximum number of consumers per stream since 2.15. The stream, the account or the server can override it. */
-const defaultMaxConsumers = 1000;
+export const defaultMaxConsumers = 1000;
 
 /**
  * Returns a warning if one more consumer would exceed the default limit. This is a warning and not a violation, because

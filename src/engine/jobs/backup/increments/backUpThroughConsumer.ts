@@ -112,7 +112,7 @@ function acceptArchive(
     ...{ announced: messages, compared: 'equal' },
     ...(parent && { increment: { messages: summary.messages } }),
     ...(rolledBack.length > 0 && { rolledBackConsumers: rolledBack.map((consumer) => consumer.name) }),
-    ...buildNotRestorableField(name, { ...summary, format }),
+    ...buildNotRestorableField(name, { ...summary, format }, { config, maxPayload: api.maxPayload }),
     missingConsumers: missingConsumers.map((consumer) => consumer.name),
     ...mergeIntoErrorField([
       invalidAckFloorError(name, findConsumersPastPending(api, backup.consumers ?? [], firstSeq)),

@@ -16,8 +16,9 @@ import { checkPlacement } from './checkPlacement';
 import { checkQuota } from './checkQuota';
 import { checkSubjects } from './checkSubjects';
 import { checkConsumerStarts } from './checkConsumerStarts';
+import { describeRelaxedLimit, findRelaxedLimits } from './findRelaxedLimits';
 import { describeLaterEffects } from './laterEffects';
-import { predictLimitRemovals, describeIgnoredTtls, describeLimitRemovals } from './limitRemovals';
+import { predictLimitRemovals, describeLimitRemovals } from './limitRemovals';
 import { checkMessages } from './messageChecks';
 import type { StreamToRestore, TargetServer } from './targetServer';
 import { countOf } from '../../../util/countOf';
@@ -27,12 +28,12 @@ import { countOf } from '../../../util/countOf';
  * then lose.
  *
  * @throws BackupError if the stream cannot be restored.
- * @returns Warnings for the user, those of them that the result repeats, and whether the stream's limits will remove messages of the backup.
+ * @returns Warnings for the user, and whether the stream's limits will remove messages of the backup.
  */
 export async function checkAgainstServer(
   stream: StreamToRestore,
   server: TargetServer,
-): Promise<{ warnings: string[]; trimmed: boolean; nextSteps?: string[] }> {
+): Promise<{ warnings: string[]; trimmed: boolean }> {
   const { config, summary, state, missingConsumers } = stream;
   const consumers = [...summary.consumers, ...missingConsumers];
   checkArchive(config, summary, server.rules);
@@ -46,7 +47,6 @@ export async function checkAgainstServer(
   const configWarnings = await checkConfiguration(stream, server);
   const limitedArchive = { summary, sent: config, now: server.now.getTime(), rules: server.rules };
   const limitWarnings = describeLimitRemovals(limitedArchive);
-  const nextSteps = describeIgnoredTtls(limitedArchive);
   const warnings = [
     ...configWarnings,
     ...checkPlacement(config, server),
@@ -57,10 +57,10 @@ export async function checkAgainstServer(
     ...buildStateMismatchWarnings(summary, state, predictLimitRemovals(limitedArchive)),
     ...(summary.oddMessages === undefined ? [] : [`The archive ${describeMalformedMessages(summary.oddMessages)}`]),
     ...limitWarnings,
-    ...nextSteps,
+    ...findRelaxedLimits(stream, server.rules).map(describeRelaxedLimit),
     ...describeLaterEffects(stream, server),
   ];
-  return { warnings, trimmed: limitWarnings.length > 0, ...(nextSteps.length > 0 && { nextSteps }) };
+  return { warnings, trimmed: limitWarnings.length > 0 };
 }
 
 function checkReplicas(config: StreamConfig, server: TargetServer): void {

@@ -8,6 +8,7 @@ import { BackupError } from '../../../errors';
 import type { ConsumerConfig, StreamConfig } from '../../../model';
 import { countOf } from '../../../util/countOf';
 import { EventLoopYielder } from '../../../util/eventLoopYielder';
+import { findRelaxedLimits, withRelaxedLimits } from './findRelaxedLimits';
 import type { StreamToRestore, TargetServer } from './targetServer';
 
 /**
@@ -23,12 +24,13 @@ export async function checkConfiguration(stream: StreamToRestore, server: Target
   const yielder = new EventLoopYielder();
   const consumers: ConsumerConfig[] = [];
   const { version } = validationContext;
+  const uploaded = withRelaxedLimits(stream.config, findRelaxedLimits(stream, server.rules));
   const namesByChange = new Map<string, string[]>();
   for (const { name, config: saved } of stream.summary.consumers) {
     await yielder.yieldIfDue();
     // The server restores an ephemeral consumer as a durable one, and converts it back afterward.
     const config = { durable_name: name, ...saved, ...adaptConsumer(saved, stream.config, version) };
-    const findings = evaluateRestore('consumer', config, { ...validationContext, stream: stream.config, consumers });
+    const findings = evaluateRestore('consumer', config, { ...validationContext, stream: uploaded, consumers });
     const label = `Consumer ${name} of stream ${stream.config.name}`;
     const rejected = findings.find(({ verdict }) => verdict === 'refused');
     if (rejected !== undefined) throw consumerRejectedError(label, rejected);

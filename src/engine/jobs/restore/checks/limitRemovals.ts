@@ -82,16 +82,21 @@ export function describeLimitRemovals(archive: ArchiveWithLimits): string[] {
 }
 
 /**
- * Returns a warning if the restore may remove messages with `Nats-TTL: never`. A server that loads the files of a V1
- * archive applies `max_age` by timestamp alone, unless the stream has delete markers (`expireMsgsOnRecover`, 2.14.9 and
- * 2.15.2). An archive's summary does not distinguish `never` from other TTLs.
+ * Returns whether `max_age` may remove messages with `Nats-TTL: never`. A server that loads the files of a V1 archive
+ * applies `max_age` by timestamp alone, unless the stream has delete markers (`expireMsgsOnRecover`, 2.14.9 and 2.15.2).
+ * An archive's summary does not distinguish `never` from other TTLs.
  */
+export function mayIgnoreTtls(summary: Pick<ArchiveSummary, 'format' | 'expiring'>, sent: StreamConfig): boolean {
+  const hasTtls = sent['allow_msg_ttl'] === true && summary.expiring !== undefined;
+  return summary.format === 'v1' && hasTtls && Number(sent['subject_delete_marker_ttl'] ?? 0) <= 0;
+}
+
+/** Returns a warning if a server that loads the archive's files may remove messages with `Nats-TTL: never`. */
 export function describeIgnoredTtls(
   archive: ArchiveWithLimits & { summary: Pick<ArchiveSummary, 'format'> },
 ): string[] {
   const { summary, sent } = archive;
-  const hasTtls = sent['allow_msg_ttl'] === true && summary.expiring !== undefined;
-  if (summary.format !== 'v1' || !hasTtls || Number(sent['subject_delete_marker_ttl'] ?? 0) > 0) return [];
+  if (!mayIgnoreTtls(summary, sent)) return [];
   if (!predictLimitRemovals(archive).some(({ field, messages }) => field === 'max_age' && messages > 0)) return [];
   return [
     `If ${sent.name} has messages with "Nats-TTL: never" that are older than max_age, the server removes them too when it loads this ` +

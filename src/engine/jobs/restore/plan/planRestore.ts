@@ -127,17 +127,17 @@ async function planWithWorkers(
     const verified = await verifySources(toVerify, request, pool, emit, signal, {
       archives,
       // A stream that exists and stays is skipped or rejected, so a copy of its archive would not be used.
-      findChanges: (source, format) =>
+      findChanges: (source, summary) =>
         listed.has(restoredNameOf(source))
           ? undefined
-          : findArchiveChanges(request, api.rules, source, restoredNameOf(source), format),
+          : findArchiveChanges(request, api, source, restoredNameOf(source), summary),
     });
     const before = uploadsOf(request.before ?? []);
     const server: TargetServer = {
       rules: api.rules,
       apiPrefix: request.settings.apiPrefix,
       clustered: api.clustered,
-      ...(api.isHandledLocally ? { maxPayload: api.server.maxPayload } : {}),
+      ...(api.maxPayload !== undefined && { maxPayload: api.maxPayload }),
       account: subtractStreamUsage(account, going),
       // Includes the streams to be replaced, because each one exists until its own replacement starts.
       streams: new AccountStreams([...assignedStreamsOf(listing), ...before].map(({ config }) => config)),

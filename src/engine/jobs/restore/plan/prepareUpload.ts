@@ -71,7 +71,11 @@ export function prepareUpload(
       ...buildRenameWarnings(source.config, config, names, rename !== undefined),
       ...(rewritten === undefined
         ? []
-        : [...describeOriginalArchive(rewritten), ...describeConsumerStorage(rewritten)]),
+        : [
+            ...describeOriginalArchive(rewritten),
+            ...describeLargeMessage(rewritten, server),
+            ...describeConsumerStorage(rewritten),
+          ]),
       ...warnings,
     ],
   };
@@ -95,11 +99,20 @@ function describeOriginalArchive({ original, originalState, copy }: RewrittenUpl
   ];
 }
 
+/** Explains a conversion to V1 for a server that reads V2, which only a message above `max_payload` causes. */
+function describeLargeMessage({ original, copy }: RewrittenUpload, { rules }: TargetServer): string[] {
+  if (!rules.readsArchiveV2 || original.format === copy.summary.format) return [];
+  return [
+    "The backup has a message that exceeds the server's max_payload, so it is uploaded as a V1 archive, whose messages " +
+      'the server does not check. Delivering such a message closes a leaf node connection.',
+  ];
+}
+
 /** Warns about memory consumers in a conversion to V1, which holds only consumers with file storage. */
 function describeConsumerStorage({ original, copy }: RewrittenUpload): string[] {
   const names = original.consumers.filter(({ config }) => config.mem_storage === true).map(({ name }) => name);
   if (copy.summary.format === 'v2' || names.length === 0) return [];
   return [
-    `These consumers get file storage, because this server cannot restore a position into memory: ${names.join(', ')}.`,
+    `These consumers get file storage, because a V1 archive cannot restore a position into memory: ${names.join(', ')}.`,
   ];
 }

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { SourceStream } from '../../../backupSet/read/source';
 import type { DownloadedArchive } from '../../../backupSet/remote/downloadArchive';
 import { BackupError, isCancelled, isDamageCode, toBackupError } from '../../../errors';
-import type { ArchiveFormat, ArchiveSummary, StreamConfig } from '../../../model';
+import type { ArchiveSummary, StreamConfig } from '../../../model';
 import type { RunProgress, TransferProgress } from '../../../progress';
 import type { ArchiveChanges } from '../../../transfer/threads/rewriteTask';
 import type { VerifyTaskResult } from '../../../transfer/threads/transferTasks';
@@ -21,7 +21,7 @@ import {
   type RestoreRequest,
   type RewrittenUpload,
 } from './restorePlan';
-import type { RewrittenArchive, RewrittenArchives } from '../rewrite/rewrittenArchives';
+import { discardRewrittenArchive, type RewrittenArchive, type RewrittenArchives } from '../rewrite/rewrittenArchives';
 import { VerificationLog } from '../../../catalog/verificationLog';
 import { recordDamage, recordDecryptedStreams, recordGap } from '../../verify/recordVerification';
 import { withDownloads, type Downloads } from '../../run/downloads';
@@ -43,9 +43,9 @@ export interface Rewriting {
   /**
    * Returns the changes that a stream's archive needs, or undefined if it can be uploaded as it is.
    *
-   * @param format The archive's format, if it is already known.
+   * @param summary The archive's summary, if it is already known.
    */
-  findChanges(source: SourceStream, format?: ArchiveFormat): ArchiveChanges | undefined;
+  findChanges(source: SourceStream, summary?: ArchiveSummary): ArchiveChanges | undefined;
 }
 
 interface VerificationRun {
@@ -101,7 +101,7 @@ async function verifyLocalCopies(
       // A rewrite verifies the archive itself.
       const isRewritten = rewriting?.findChanges(source) !== undefined;
       const found = isRewritten ? undefined : (findMergeVerification(copy, sent) ?? (await verify()));
-      const changes = rewriting?.findChanges(source, found?.summary.format);
+      const changes = rewriting?.findChanges(source, found?.summary);
       if (rewriting === undefined || changes === undefined) {
         const verified = found ?? (await verify());
         await recordGap(source, verified.summary, verifications);
@@ -111,9 +111,17 @@ async function verifyLocalCopies(
           ...(copy && { download: { path: copy.path, sha256: copy.sha256 } }),
         };
       }
-      const archive = await rewriting.archives
-        .write(downloads.toLocal(source), changes, sent, onProgress)
-        .catch(async (error: unknown) => await rethrowRewriteError(source, error, verify));
+      const write = (applied: ArchiveChanges) =>
+        rewriting.archives
+          .write(downloads.toLocal(source), applied, sent, onProgress)
+          .catch(async (error: unknown) => await rethrowRewriteError(source, error, verify));
+      let archive = await write(changes);
+      // Only the copy shows whether the messages that a filter keeps need another format.
+      const { format = archive.copy.summary.format } = rewriting.findChanges(source, archive.copy.summary) ?? {};
+      if (format !== archive.copy.summary.format) {
+        await discardRewrittenArchive(archive);
+        archive = await write({ ...changes, format });
+      }
       await recordGap(source, archive.original, verifications);
       return toRewrittenSource(described, archive);
     } catch (error) {

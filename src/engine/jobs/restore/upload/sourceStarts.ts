@@ -44,7 +44,11 @@ export async function restoreWithSourceStarts(
   const result = await restoreStream({ ...planned, upload: { ...upload, config: { ...upload.config, sources } } });
   if (result.outcome !== 'restored') return result;
   const explained = [...starts].map(([index, start]) => explainSourceStart(originalSources[index] ?? {}, start));
-  return { ...result, explained: [...result.explained, ...explained], ...(nextSteps.length > 0 && { nextSteps }) };
+  return {
+    ...result,
+    explained: [...result.explained, ...explained],
+    ...(nextSteps.length > 0 && { nextSteps: [...(result.nextSteps ?? []), ...nextSteps] }),
+  };
 }
 
 async function findSourceStarts(api: JetStreamApi, { config, summary }: PlannedUpload): Promise<SourceStarts> {

@@ -3,10 +3,18 @@ import { BackupError, fromPlainError, toBackupError, toPlainError, type PlainErr
 import type { StreamState } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import type { RunEvent } from '../../../progress';
-import type { Compared, RestoreResult, StreamFigures, StreamRestoreResult } from '../../../results/runResults';
+import type {
+  Compared,
+  Difference,
+  RestoreResult,
+  StreamFigures,
+  StreamRestoreResult,
+} from '../../../results/runResults';
 import { onAbort, throwIfAborted } from '../../../util/abort';
 import { formatBytes } from '../../../util/formatBytes';
+import { findRelaxedLimits, withRelaxedLimits, type RelaxedLimit } from '../checks/findRelaxedLimits';
 import { awaitExpiry } from './awaitExpiry';
+import { diffValues } from './diffValues';
 import { retryRequest } from './retryRequest';
 import { FinalStateDetector } from './finalStateDetector';
 import { describeLeftBehind, cleanUpFailedRestore } from './cleanUpFailedRestore';
@@ -33,7 +41,7 @@ import { withAddress } from '../../run/remoteArchive';
 const maxConsumerAttempts = 5;
 /** Grace period after cancellation for querying the stream's state on the server. */
 const queryGraceMs = 1500;
-/** Grace period after cancellation for a cleanup that the user confirmed. */
+/** Grace period after cancellation for a cleanup that the user confirmed, and for setting limits back. */
 const cleanupGraceMs = 10_000;
 const cleanupAbortReplyTimeoutMs = 3000;
 
@@ -107,7 +115,8 @@ export class StreamRestorer {
     const idleTimeoutOption = idleTimeoutMs === undefined ? {} : { idleTimeoutMs };
     const abortOptions = cleanUp.includes(stream) ? { abortReplyTimeoutMs: cleanupAbortReplyTimeoutMs } : {};
     const { rules, clustered } = this.api;
-    const baseFields = { settings, serverVersion: rules.version, clustered, stream, config, state };
+    const uploadedConfig = withRelaxedLimits(config, this.findRelaxedLimits(upload));
+    const baseFields = { settings, serverVersion: rules.version, clustered, stream, config: uploadedConfig, state };
     const changes = {
       ...(index && { index }),
       ...(ahead && { ahead }),
@@ -183,8 +192,34 @@ export class StreamRestorer {
     }
   }
 
+  private findRelaxedLimits({ config, summary, source }: PlannedUpload): RelaxedLimit[] {
+    return findRelaxedLimits({ config, summary, missingConsumers: source.missingConsumers }, this.api.rules);
+  }
+
+  /** Sets back the limits that were relaxed for the upload. Returns those that still differ, with advice. Never throws. */
+  private async resetLimits(upload: PlannedUpload): Promise<{ differences: Difference[]; nextSteps?: string[] }> {
+    const { config } = upload;
+    const limits = this.findRelaxedLimits(upload);
+    if (limits.length === 0) return { differences: [] };
+    try {
+      await retryRequest(this.api.connection, `Updating stream ${config.name}`, this.cleanupSignal, () =>
+        this.api.updateStream(config),
+      );
+      return { differences: [] };
+    } catch (error) {
+      const values = limits.map(({ field, planned }) => `${field} to ${planned}`).join(' and ');
+      const advice = `Set ${values} in stream ${config.name}, because the restore could not undo its temporary change.`;
+      return {
+        differences: limits.flatMap(({ field, planned, relaxed }) =>
+          diffValues(field, String(planned), String(relaxed)),
+        ),
+        nextSteps: [`${advice} ${toBackupError(error).message}`],
+      };
+    }
+  }
+
   /**
-   * Recreates missing consumers and compares the restored stream with its backup. The server has already confirmed the
+   * Recreates missing consumers, sets limits back and compares the restored stream with its backup. The server has already confirmed the
    * restore, so an error during these steps is reported as `notCompared` instead of a failure.
    */
   private async compareWithBackup(
@@ -203,10 +238,14 @@ export class StreamRestorer {
     };
     const withRetries = <T>(description: string, sendRequest: () => Promise<T>) =>
       retryRequest(this.api.connection, description, this.signal.aborted ? this.querySignal : this.signal, sendRequest);
+    const recreating = withRetries(`Creating the consumers of stream ${name}`, () =>
+      recreateConsumers(this.api, upload.config, upload.source.missingConsumers),
+    );
+    // The consumers may need a relaxed `max_consumers`, and the limits are set back even if creating them fails.
+    await recreating.catch(() => undefined);
+    const unreset = await this.resetLimits(upload);
     try {
-      const notes = await withRetries(`Creating the consumers of stream ${name}`, () =>
-        recreateConsumers(this.api, upload.config, upload.source.missingConsumers),
-      );
+      const notes = await recreating;
       for (const text of notes) this.emit({ kind: 'message', level: 'warning', text });
       const expired = await withRetries(`Reading stream ${name}`, () =>
         awaitExpiry(this.api, upload, Date.now() + reply.clockAhead),
@@ -214,9 +253,18 @@ export class StreamRestorer {
       const found = await withRetries(`Comparing stream ${name}`, () =>
         this.compareAndFixConsumers(planned, upload, reply),
       );
-      const { actual, differences, explained, lost, notComparedBecause } = found;
+      const { actual, explained, lost, notComparedBecause } = found;
+      const differences = [...unreset.differences, ...found.differences];
       const compared: Compared = differences.length === 0 ? 'equal' : 'differs';
-      const result = { ...baseFields, ...(expired && { expired }), actual, compared, differences, explained };
+      const result = {
+        ...baseFields,
+        ...unreset,
+        ...(expired && { expired }),
+        actual,
+        compared,
+        differences,
+        explained,
+      };
       if (!lost && compared === 'equal' && notComparedBecause !== undefined) {
         this.warnNotCompared(name, notComparedBecause);
         return { ...result, compared: 'notCompared', notComparedBecause };
@@ -232,7 +280,7 @@ export class StreamRestorer {
       const notComparedBecause = toBackupError(thrown).message + advice;
       this.warnNotCompared(name, notComparedBecause);
       const actual = statisticsOfState(reply.state);
-      return { ...baseFields, actual, compared: 'notCompared', notComparedBecause, differences: [], explained: [] };
+      return { ...baseFields, ...unreset, actual, compared: 'notCompared', notComparedBecause, explained: [] };
     }
   }
 
