@@ -49,6 +49,27 @@ eachServerTiered('a stream that exceeds a limit', (server, version) => {
     assert.deepEqual(await readStream('REPLACED'), before);
   });
 
+  it('is restored with the max_msg_size of its origin if that was raised above its own', async () => {
+    const readers = { MIRROR: { mirror: { name: 'RAISED' } }, SOURCING: { sources: [{ name: 'MIRROR' }] } };
+    await create('RAISED', 10, { max_msg_size: 1000 });
+    await withClient(server().url, async (_, jsm) => {
+      for (const [name, config] of Object.entries(readers)) {
+        await jsm.streams.add({ name, max_msg_size: 1000, ...config });
+        await eventually(async () => assert.equal((await jsm.streams.info(name)).state.messages, 3));
+      }
+    });
+    await update('RAISED', { max_msg_size: 2000 });
+    const set = await backUp('RAISED', 'MIRROR', 'SOURCING');
+    for (const streams of [
+      ['SOURCING', 'MIRROR', 'RAISED'],
+      ['SOURCING', 'MIRROR'],
+    ]) {
+      for (const name of streams) await deleteStream(server().url, name);
+      assert.match(await assertRestored(set, { streams }), /max_msg_size 2000 instead of 1000.* RAISED/);
+      for (const name of streams) assert.equal((await readStream(name)).config.max_msg_size, 2000);
+    }
+  });
+
   it('is reported as different if the limit cannot be set back', async function () {
     if (!hasArchiveV2(version)) this.skip();
     await create('DENIED', 5000);

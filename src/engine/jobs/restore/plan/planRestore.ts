@@ -28,6 +28,7 @@ import { describeSkippedEmptyStream, isUnusedStream } from '../../run/emptyStrea
 import { buildInterestRetentionWarnings } from './interest';
 import { resolveNewNames } from './newNames';
 import { subtractStreamUsage, planReplacement, partitionReplacedStreams } from './replacement';
+import { raiseToOriginLimits } from './raiseToOriginLimits';
 import { readTarget } from './readTarget';
 import { planServerOwnedObjects } from './serverOwnedObjects';
 import { planRestoreOverMissingStream } from './lostStreams';
@@ -149,8 +150,9 @@ async function planWithWorkers(
       now: new Date(),
     };
     const isOwnBackup = context === request.settings.context;
-    const preparedStreams = await mapYielding(verified, (each) =>
-      prepareUpload(each, names, request, server, isOwnBackup),
+    const preparedStreams = raiseToOriginLimits(
+      await mapYielding(verified, (each) => prepareUpload(each, names, request, server, isOwnBackup)),
+      server,
     );
     const validations =
       request.askServer === false
