@@ -134,7 +134,7 @@ function defineTests(url: () => string, version: string, replicas: number) {
       const { config, state } = await jsm.streams.info(name);
       const { data, header, timestamp } = await jsm.streams.getMessage(name, { seq: 2 });
       const { messages, last_seq: lastSeq, consumer_count: consumers } = state;
-      const message = { size: data.length, header: header.toString(), timestamp };
+      const message = { size: data.length, header: [...header], timestamp };
       // A restore omits the server's own metadata, and may set where a source starts.
       const compared = { ...config, metadata: undefined, sources: config.sources?.length };
       return { config: compared, messages, lastSeq, consumers, message };
