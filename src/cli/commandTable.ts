@@ -64,7 +64,16 @@ export const commandTable = {
         'parallel',
         ...approval,
       ] as const),
-      ...(['confirm', 'assume-lost', 'safety-directory', 'from-mirror', 'resolve', 'identity', ...recipients] as const),
+      ...([
+        'confirm',
+        'assume-lost',
+        'accept-damaged',
+        'safety-directory',
+        'from-mirror',
+        'resolve',
+        'identity',
+        ...recipients,
+      ] as const),
     ],
     examples: [
       'restore --context new-cluster --name prod --directory /mnt/backups --yes',

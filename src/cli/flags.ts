@@ -81,6 +81,7 @@ export const flags = {
   yes: { ...toggle('Do not prompt; required without a terminal'), short: 'y' },
   confirm: list('stream', 'Allow the deletion of messages of this stream'),
   existing: text('mode', 'For an existing stream: fail (default), skip, update, replace or replace-empty'),
+  'accept-damaged': list('stream', 'Replace this stream even if its safety backup is damaged'),
   'assume-lost': list('stream', 'Replace this unresponsive stream without a safety backup'),
   before: text('time', "Use each stream's last good restore point before this time"),
   'from-mirror': text('mirror', "Replace this mirror's lost origin with a copy of the mirror"),

@@ -19,6 +19,7 @@ const levelColors: Partial<Record<LogLevel, number>> = { warning: 33, error: 31 
 
 /** The flags that correspond to the API options that engine messages name. */
 const flagsByOption: Record<string, string> = {
+  acceptDamaged: '--accept-damaged',
   assumeLost: '--assume-lost',
   confirm: '--confirm',
   renameTo: '--rename-to',

@@ -221,6 +221,12 @@ export interface RestoreStreamOptions extends Cancellable, Writing {
    */
   assumeLost?: string | string[];
   /**
+   * Names of streams that `replace` may delete even if their safety backup fails because they are damaged. What the server
+   * sends is then kept in `replaced.unverifiedCopy`, and a failed restore cannot be rolled back. Requires `confirm` too.
+   * Without this option, such a stream is unchanged and its error has the `option` `acceptDamaged`.
+   */
+  acceptDamaged?: string | string[];
+  /**
    * Whether to disable the outputs of the restored streams. If true, push consumers deliver to
    * `_INACTIVE.<stream>.<subject>`, and `republish` and `allow_msg_schedules` are removed, as is a mirror or source
    * that reads a work queue or uses a named consumer. If false, the result's `warnings` list each active output of a
@@ -280,6 +286,8 @@ export interface CopyStreamOptions extends Cancellable, Writing {
    * Names of target streams that may be replaced without a safety backup. See {@link RestoreStreamOptions.assumeLost}.
    */
   assumeLost?: string | string[];
+  /** Names of target streams that may be replaced even if damaged. See {@link RestoreStreamOptions.acceptDamaged}. */
+  acceptDamaged?: string | string[];
   /** Whether to disable the outputs of the copied streams. See {@link RestoreStreamOptions.inactive}. */
   inactive?: boolean;
   /** New name for the copy, or a map from source names to new names. See {@link RestoreStreamOptions.renameTo}. */

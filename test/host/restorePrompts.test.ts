@@ -1,12 +1,15 @@
 import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { AckPolicy } from 'nats';
 import { commands, window, workspace } from 'vscode';
+import type { RestoreResult } from '../../src/engine';
 import { useCleanUp } from '../support/disk/cleanUp';
 import { eventually } from '../support/eventually';
-import { startNatsServer } from '../support/servers/natsServer';
+import { startNatsServer, type NatsServer } from '../support/servers/natsServer';
 import { natsServerVersions } from '../support/servers/tools';
+import { damageMessage } from '../support/streams/damageMessage';
 import { deleteStream, readStream, withClient } from '../support/streams/sampleStreams';
 import { createTwoDaysOfBackups } from '../support/streams/twoDaysOfBackups';
 import { writeContext } from '../support/vscode/hostContext';
@@ -81,6 +84,41 @@ describe('the prompts of a restore', () => {
     await prompts.notification(/The original stream CACHE was backed up/);
     await command;
     assert.deepEqual(await readStream(origin, 'CACHE'), backedUp);
+  });
+
+  it('replace a damaged stream only after a second warning, or with the option acceptDamaged', async () => {
+    const server = cleanUp(await startNatsServer({ version: olderVersion }), (each) => each.stop());
+    writeContext('damaged', { url: server.url });
+    await commands.executeCommand('jetstream.refresh', {});
+    const publish = (body: string) => withClient(server.url, (nc) => nc.jetstream().publish('jobs', body));
+    await withClient(server.url, (_, jsm) => jsm.streams.add({ name: 'JOBS', subjects: ['jobs'] }));
+    await publish('in the backup');
+    cleanUp(join(backups, 'damaged'), (folder) => rm(folder, { recursive: true, force: true }));
+    cleanUp(join(backups, '.unverified'), (folder) => rm(folder, { recursive: true, force: true }));
+    const { directory: source } = await commands.executeCommand<{ directory: string }>('jetstream.backupStream', {
+      context: 'damaged',
+      streams: 'JOBS',
+    });
+    const publishAndDamage = async (running: NatsServer) => {
+      for (const body of ['to be damaged', 'last']) await publish(body);
+      return cleanUp(await damageMessage(running, 'JOBS', 'to be damaged'), (each) => each.stop());
+    };
+
+    const restarted = await publishAndDamage(server);
+    const options = { context: 'damaged', source, existing: 'replace', confirm: 'JOBS', acceptDamaged: 'JOBS' };
+    const { streams } = await commands.executeCommand<RestoreResult>('jetstream.restoreStream', options);
+    assert.ok(streams[0]?.replaced?.unverifiedCopy);
+    assert.equal((await streamInfo(server.url, 'JOBS')).state.messages, 1);
+
+    await publishAndDamage(restarted);
+    const { command, review } = await openReview('damaged', streamRow(source, 'JOBS'));
+    review.choose('JOBS', 'Replace');
+    await review.press('Delete and Replace');
+    await prompts.type(/JOBS will be deleted and replaced/, 'JOBS');
+    await prompts.answerDialog(/The safety backup of JOBS failed/, 'Replace Without Safety Backup');
+    await prompts.notification(/The damaged original stream JOBS was deleted\. Its unverified copy is/);
+    await command;
+    assert.equal((await streamInfo(server.url, 'JOBS')).state.messages, 1);
   });
 
   it('replace nothing if the screen is closed while the name is typed', async () => {

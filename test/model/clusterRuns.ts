@@ -2,6 +2,8 @@ import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { planRestore } from '../../src/engine/jobs/restore/plan/planRestore';
 import { restore } from '../../src/engine/jobs/restore/restore';
+import { forwardRunEvents } from '../../src/engine/jobs/run/forwardRunEvents';
+import type { RunEvent } from '../../src/engine/progress';
 import { minorVersionOf } from '../../src/engine/util/serverVersion';
 import { addR1Consumer, findLeader, killStreamLeader, r1ConsumerName } from '../soak/outages';
 import { Deployment } from '../soak/deployment';
@@ -80,13 +82,21 @@ export async function runReplaceDuringElection(run: ClusterRunOptions): Promise<
       ...{ safetyFolder: join(run.folder, 'safety'), toolVersion: '0.0.0' },
     };
     const { signal } = new AbortController();
+    let recovery: Promise<void> | undefined;
+    // The replace would otherwise wait for minutes, until the cluster reports the server offline.
+    const recoverIfWaiting = (event: RunEvent<never>) => {
+      if (event.kind === 'message' && event.text.startsWith('Waiting for n')) recovery ??= deployment.recover();
+    };
     const result = await finishRun(planRestore(request, signal))
-      .then(async ({ result: plan }) => (await finishRun(restore(request, plan, signal))).result.streams[0])
+      .then(
+        async ({ result: plan }) =>
+          (await forwardRunEvents(restore(request, plan, signal), recoverIfWaiting)).streams[0],
+      )
       // A replace may fail during an election, provided that it loses nothing.
       .catch((error: unknown) => void history.push(String(error)));
     history.push(`${result?.outcome}: ${result?.error?.message ?? 'no error'}`);
 
-    await deployment.recover();
+    await (recovery ?? deployment.recover());
     if (result?.replaced?.now !== 'onlyInBackup') await findLeader(deployment.url, stream);
     const live = await readObservedStream(client, stream);
     const saved = await restoreAndRead(run.target, result?.replaced?.savedIn, stream);

@@ -8,8 +8,11 @@ import type { Scenario } from './scenario';
 /** Name of the NATS context that all soak test backups use. */
 export const context = 'soak';
 
-/** Timeout in milliseconds after which a run counts as hung. It far exceeds every timeout in the engine. */
-const hangTimeoutMs = 5 * 60_000;
+/**
+ * Timeout in milliseconds after which a run counts as hung. A replace may wait for a crashed server twice, for minutes:
+ * before its deletion and during its rollback.
+ */
+const hangTimeoutMs = 15 * 60_000;
 
 /** Returns the backup options for a scenario's increments, which are as large as their base. */
 export function getChainOptions({ incremental }: Scenario) {

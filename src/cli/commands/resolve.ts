@@ -31,6 +31,7 @@ const restoreOnlyFlags = [
   'tag',
   'config',
   'assume-lost',
+  'accept-damaged',
   'from-mirror',
 ] as const;
 

@@ -32,6 +32,7 @@ export async function runRestore(invocation: Invocation, signal: AbortSignal): P
   const request = {
     ...{ settings, existing, overrides, parallel, workerFile, safetyFolder },
     ...{ cleanUp: flags.confirm ?? [], assumeLost: flags['assume-lost'] ?? [] },
+    acceptDamaged: flags['accept-damaged'] ?? [],
     otherLocations: [findBackupLocation(invocation, source)],
     inactive: flags['keep-outputs'] ? false : ('copiesInSameAccount' as const),
     renameBuckets: true,

@@ -167,10 +167,15 @@ export interface ReplacedStream {
   /** True if the stream had never held a message and was deleted without a safety backup. */
   wasEmpty?: true;
   /**
-   * Absolute path of the safety backup taken before the deletion. If no server responded for the stream, no safety
-   * backup was possible, and this is either the set being restored or absent.
+   * Absolute path of the safety backup taken before the deletion. If the stream was damaged or no server responded for
+   * it, no safety backup was possible, and this is either the set being restored or absent.
    */
   savedIn?: string;
+  /**
+   * Absolute path of the folder with what the server sent of a damaged stream, whose safety backup failed. The copy is not
+   * verified, and is not used for a rollback.
+   */
+  unverifiedCopy?: string;
   steps: ReplacementStep[];
   /**
    * Reasons why a message that arrived just before the deletion may be lost. Absent if the stream was first stopped

@@ -1,5 +1,6 @@
 import { RateLimiter, type TransferProgress } from '../progress';
 import type { BackupReceiver } from './backup/backupReceiver';
+import { receiveUnverifiedSnapshot } from './backup/receiveUnverifiedSnapshot';
 import type { TaskContext } from './buckets/taskContext';
 import { runDrillTask } from './drill/runDrillTask';
 import { transferReadStream } from './increment/transferReadStream';
@@ -51,6 +52,8 @@ export async function runTransfer(
     switch (task.kind) {
       case 'backup':
         return await thread.backups.receive(task, progress, signal);
+      case 'unverifiedSnapshot':
+        return await receiveUnverifiedSnapshot(task, thread.connections, signal);
       case 'tail':
         return await appendTail(task, thread.connections, signal);
       case 'readStream':

@@ -25,9 +25,11 @@ describe('recovery assessment of a server that has lost streams', () => {
     const assess = async () => {
       const { result } = await finishRun(assessRecovery({ settings, catalog }, new AbortController().signal));
       const { steps } = await buildRunbook(result);
+      const step = steps.find(({ kind }) => kind === 'restoreAnew');
+      if (step !== undefined) assert.match(step.why ?? '', /Copy the server's data directory before you restore/);
       return {
         saved: result.onlyInBackups?.map(({ name, lastVerifiedBackup }) => [name, lastVerifiedBackup.directory]),
-        advised: steps.find(({ kind }) => kind === 'restoreAnew')?.commands?.[0]?.targets,
+        advised: step?.commands?.[0]?.targets,
       };
     };
     assert.deepEqual(await assess(), { saved: undefined, advised: undefined });

@@ -158,7 +158,13 @@ eachServerTiered('a stream whose messages have all expired', (server, version) =
 
   it('is rolled back from its safety backup', async () => {
     const set = await backUpAndExpire('UNDONE');
-    await rollBackStream(restoreRequest(plainSettings(url()), set), set, 'UNDONE', () => undefined);
+    await rollBackStream(
+      restoreRequest(plainSettings(url()), set),
+      set,
+      'UNDONE',
+      { upload: undefined, removeLeftover: () => assert.fail('nothing was left') },
+      () => undefined,
+    );
     assert.equal((await readInfo('UNDONE')).state.consumer_count, 1);
   });
 });

@@ -121,6 +121,13 @@ describe('the notification after a restore', () => {
     );
   });
 
+  it('names the unverified copy of a damaged stream that was replaced or kept', () => {
+    const format = (now: 'replaced' | 'asItWas') =>
+      formatNotification([stream('BAD', { replaced: { now, unverifiedCopy: 'copy', steps: [] } })]);
+    assert.match(format('replaced'), /The damaged original stream BAD was deleted\. Its unverified copy is copy\./);
+    assert.match(format('asItWas'), /BAD is unchanged\. Its unverified copy is copy\./);
+  });
+
   it('shows problems that need user action, regardless of how many other streams failed', () => {
     const text = formatNotification([
       ...restored,

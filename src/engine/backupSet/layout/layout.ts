@@ -33,6 +33,9 @@ export const catalogFolderName = '.catalog';
  */
 export const operationsFolderName = '.operations';
 
+/** Name of the folder in a backup location that contains the snapshots of damaged streams from before a replace. */
+export const unverifiedFolderName = '.unverified';
+
 /** Files that configure Git for a set, with their contents. The manifest does not list them. */
 export const gitFiles: Readonly<Record<string, string>> = {
   // Keep sets out of Git. The context's configuration folder is meant for Git, because each change there is one line of

@@ -12,6 +12,7 @@ import {
   isReadLockName,
   manifestName,
   undoFolderName,
+  unverifiedFolderName,
 } from '../layout/layout';
 import {
   isEmptyFolder,
@@ -89,7 +90,12 @@ const maxConcurrentManifests = 4;
 const maxSmallManifestBytes = 256 * 1024;
 
 /** Folders that the search skips, because they are large or hold no backups. */
-export const skippedFolderNames: ReadonlySet<string> = new Set(['.git', 'node_modules', catalogFolderName]);
+export const skippedFolderNames: ReadonlySet<string> = new Set([
+  '.git',
+  'node_modules',
+  catalogFolderName,
+  unverifiedFolderName,
+]);
 
 /**
  * Searches a folder recursively for backups without opening any archive. All disk access is asynchronous. A missing

@@ -22,7 +22,7 @@ import {
 import { SnapshotWindow, type SnapshotAttempt } from './snapshotWindow';
 
 /** Default timeout between two chunks. A server with a slow disk may need more than 5 s. */
-const defaultIdleTimeoutMs = 30_000;
+export const defaultIdleTimeoutMs = 30_000;
 
 /**
  * Maximum message bytes and consumers (whose state can be large) of a small stream. Many small streams are backed up

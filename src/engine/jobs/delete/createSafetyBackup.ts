@@ -4,14 +4,16 @@ import { readManifest } from '../../backupSet/manifest/manifestFile';
 import { removeSet } from '../../backupSet/write/removeSet';
 import type { StreamObservation } from '../../catalog/judgement/records';
 import { recordObservations } from '../../catalog/recordObservations';
-import { BackupError } from '../../errors';
+import { BackupError, fromPlainError, isDamageCode } from '../../errors';
 import type { RunEvent } from '../../progress';
 import type { SafetyReason } from '../../results/recoveryResults';
 import { backup } from '../backup/backup';
+import { isRetryableSnapshotError } from '../backup/snapshotErrors';
 import type { RestoreRequest } from '../restore/plan/restorePlan';
 import { forwardRunEvents } from '../run/forwardRunEvents';
 import { deploymentOf, type KnownServer } from '../run/knownServer';
 import { assertKeyAvailable } from './assertKeyAvailable';
+import { DamagedStreamError } from './deletionErrors';
 import { unusableSafetyBackupError } from './rollback';
 import type { ServerTarget } from './withApi';
 
@@ -57,7 +59,7 @@ type Emit = (event: RunEvent<never>) => void;
  * Creates and verifies a safety backup of a stream, and returns its folder.
  *
  * @throws BackupError if the backup is incomplete or its completeness cannot be confirmed; `keyRequired` if the user
- * could not decrypt it.
+ * could not decrypt it; {@link DamagedStreamError}.
  */
 export async function createSafetyBackup(
   request: SafetyBackupRequest,
@@ -82,12 +84,17 @@ export async function createSafetyBackup(
   };
   const { directory, streams } = await forwardRunEvents(backup(backupRequest, signal), emit);
   const [saved] = streams;
-  if (directory !== undefined && saved?.error !== undefined && isPartial(saved)) {
-    await removeSet(directory).catch(() => undefined);
+  if (saved?.error !== undefined) {
     const { code, message } = saved.error;
-    throw new BackupError(code, `The safety backup of stream ${stream} is incomplete. ${message}`, saved.error);
+    const isIncomplete = directory !== undefined && isPartial(saved);
+    if (isIncomplete) await removeSet(directory).catch(() => undefined);
+    // The code of a damaged archive would blame the backup that the user wants to restore.
+    if (isIncomplete ? isDamageCode(code) : isRetryableSnapshotError(fromPlainError(saved.error)))
+      throw new DamagedStreamError(stream, saved.error);
+    if (code === 'cancelled' || code === 'notSupported') throw fromPlainError(saved.error);
+    const problem = isIncomplete ? 'is incomplete' : 'failed';
+    throw new BackupError(code, `The safety backup of stream ${stream} ${problem}. ${message}`, saved.error);
   }
-  if (saved?.error !== undefined) throw new BackupError(saved.error.code, saved.error.message, saved.error);
   if (saved?.compared === 'notCompared')
     throw unusableSafetyBackupError(stream, 'was not compared with the server', saved.notComparedBecause);
   if (directory !== undefined && saved?.outcome === 'backedUp' && saved.verified) return directory;

@@ -1,9 +1,11 @@
 import { withoutServerMetadata } from '../../config/text/canonicalJson';
-import { BackupError } from '../../errors';
+import { BackupError, toBackupError } from '../../errors';
+import { offlineDetectionTimeoutMs } from '../../nats/api/replicaActivity';
 import type { RunEvent } from '../../progress';
+import { retry } from '../../util/retry';
 import { planRestore } from '../restore/plan/planRestore';
 import { uploadStreams } from '../restore/upload/uploadStreams';
-import type { EmptyOriginal, RestoreRequest } from '../restore/plan/restorePlan';
+import type { EmptyOriginal, PlannedUpload, RestoreRequest } from '../restore/plan/restorePlan';
 import { forwardRunEvents } from '../run/forwardRunEvents';
 import { undecryptableSafetyBackupError } from './assertKeyAvailable';
 import { retryWhileUnavailable } from './retryWhileUnavailable';
@@ -40,19 +42,30 @@ export function unusableSafetyBackupError(stream: string, reason: string, detail
   return new BackupError('notSupported', text.trimEnd());
 }
 
+/** An upload that may have left a half-created stream, and the function that removes it. */
+export interface FailedUpload {
+  /** Undefined if the upload left nothing. */
+  upload: PlannedUpload | undefined;
+  removeLeftover: (upload: PlannedUpload) => Promise<void>;
+}
+
 /**
- * Restores a deleted stream from its safety backup. Ignores cancellation, so that the user is not left without the
- * stream, and waits for an unreachable server to return.
+ * Restores a deleted stream from its safety backup, after removing what a failed upload left. Ignores cancellation, so
+ * that the user is not left without the stream, and waits for an unreachable server to return.
  */
 export async function rollBackStream(
   request: RollbackRequest,
   source: string,
   stream: string,
+  { upload, removeLeftover }: FailedUpload,
   emit: Emit,
 ): Promise<void> {
   const neverAborted = new AbortController().signal;
   const restoreRequest = buildRollbackRequest(request, source, stream);
-  await retryWhileUnavailable(request, `Stream ${stream} will be rolled back`, emit, async () => {
+  let unfinishedUpload = upload;
+  const attempt = async () => {
+    if (unfinishedUpload !== undefined) await removeLeftover(unfinishedUpload);
+    unfinishedUpload = undefined;
     const plan = await forwardRunEvents(planRestore(restoreRequest, neverAborted), emit);
     const [result] = (
       await forwardRunEvents(
@@ -61,8 +74,16 @@ export async function rollBackStream(
       )
     ).streams;
     if (result?.outcome === 'restored') return;
+    if (result?.leftBehind !== 'nothing') unfinishedUpload = plan.streams[0]?.upload;
     const { code = 'internal', message = `Stream ${stream} was not restored.` } = result?.error ?? {};
     throw new BackupError(code, message, result?.error);
+  };
+  // A cluster can assign each attempt to a crashed server until it reports that server offline.
+  const deadline = performance.now() + (request.serverAwayMs ?? offlineDetectionTimeoutMs);
+  await retry(() => retryWhileUnavailable(request, `Stream ${stream} will be rolled back`, emit, attempt), {
+    delayMs: 0,
+    shouldRetry: (error) =>
+      unfinishedUpload !== undefined && toBackupError(error).code === 'timeout' && performance.now() < deadline,
   });
 }
 

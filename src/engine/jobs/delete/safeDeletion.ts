@@ -8,7 +8,7 @@ import { throwIfAborted } from '../../util/abort';
 import { isUnusedStream, stopCreatorAdvice } from '../run/emptyStreams';
 import { assertSameServer, assertSameStream, type KnownServer } from '../run/knownServer';
 import { withoutStreamIdentity, deleteStreamIfUnchanged, withDeleteLock } from './deleteStreamIfUnchanged';
-import { DeletionPendingError, DeletionUnknownError } from './deletionErrors';
+import { DamagedStreamError, DeletionPendingError, DeletionUnknownError } from './deletionErrors';
 import { deleteLostStream, type LossJustification } from './deleteLostStream';
 import { IntakePause, restoreOriginalSubjects } from './intake/intakePause';
 import { storesAdvisories, storesApiTraffic } from './intake/ownAdvisories';
@@ -18,6 +18,7 @@ import { createSafetyBackup, type SafetyBackupRequest } from './createSafetyBack
 import { readFingerprint, type StreamFingerprint } from './intake/streamFingerprint';
 import { retryWhileUnavailable } from './retryWhileUnavailable';
 import { assertRollbackPossible } from './rollback';
+import { removeUnverifiedCopy, saveUnverifiedCopy } from './saveUnverifiedCopy';
 import { withApi } from './withApi';
 
 /** Maximum number of safety backups of a stream that keeps changing. */
@@ -31,7 +32,7 @@ const maxAttempts = 3;
 export class SafeDeletion {
   readonly steps: ReplacementStep[] = [];
   /** The fields that the deletion contributes to the operation's result. */
-  readonly report: Pick<ReplacedStream, 'savedIn' | 'wasEmpty' | 'warnings' | 'unfinished'> = {};
+  readonly report: Pick<ReplacedStream, 'savedIn' | 'unverifiedCopy' | 'wasEmpty' | 'warnings' | 'unfinished'> = {};
   /** The stream as it was last read. Undefined for a lost stream. */
   original: StreamInfo | undefined;
   private operation: RecordedOperation | undefined;
@@ -39,8 +40,8 @@ export class SafeDeletion {
   /**
    * Prepares the deletion of one stream. Sends no request.
    *
-   * @param planReplacement Returns the backup that is restored afterward, if any. Receives each safety backup, and
-   * throws to prevent the deletion.
+   * @param planReplacement Returns the backup that is restored afterward, if any. Receives each safety backup or
+   * unverified copy, and throws to prevent the deletion.
    */
   constructor(
     private readonly request: SafetyBackupRequest & { server: KnownServer },
@@ -52,8 +53,11 @@ export class SafeDeletion {
 
   /**
    * Creates a safety backup, blocks publishers and deletes the stream. Retries if the stream changed after the backup.
+   *
+   * @param acceptDamage If present, a damaged stream is saved as an unverified copy, and deleted if this function returns
+   * true for the copy's folder.
    */
-  async backUpAndDelete(): Promise<void> {
+  async backUpAndDelete(acceptDamage?: (copy: string) => Promise<boolean>): Promise<void> {
     const { request, stream, emit, signal } = this;
     for (let attempt = 1; ; attempt += 1) {
       throwIfAborted(signal, `Deleting stream ${stream}`);
@@ -62,24 +66,18 @@ export class SafeDeletion {
       // and the safety backup protects against deleting the wrong stream.
       if ((before.info.config.num_replicas ?? 1) === 1) assertSameStream(request.server, before.info);
       if (hasPlaceholderSubject(before.info.config)) throw createPlaceholderSubjectError(stream);
-      const [savedIn, replacement] = await this.step('backUp', async () => {
-        const set = await createSafetyBackup(
-          request,
-          stream,
-          this.planReplacement === undefined ? 'delete' : 'replace',
-          emit,
-          signal,
-        );
-        this.report.savedIn = set;
-        await assertRollbackPossible(request, set, stream, emit, signal);
-        return [set, await this.planReplacement?.(set)] as const;
+      const [folder, replacement] = await this.step('backUp', async () => {
+        const saved = await this.backUp(acceptDamage);
+        return [saved, await this.planReplacement?.(saved)] as const;
       });
       this.original = before.info;
       const pause = new IntakePause(before.info.config);
       if (await this.step('delete', () => this.pauseAndDelete(before, pause, replacement))) return;
       // Remove the outdated backup, because a busy stream would otherwise leave several behind.
-      await removeSet(savedIn).catch(() => undefined);
+      if (this.report.savedIn === undefined) await removeUnverifiedCopy(folder);
+      else await removeSet(folder).catch(() => undefined);
       delete this.report.savedIn;
+      delete this.report.unverifiedCopy;
       if (attempt === maxAttempts) throw keepsChangingError(before.info.config);
       emit({ kind: 'message', level: 'info', text: `Stream ${stream} changed during its safety backup. Retrying.` });
     }
@@ -140,6 +138,25 @@ export class SafeDeletion {
   async interrupt(): Promise<void> {
     this.report.unfinished = true;
     await this.operation?.interrupt();
+  }
+
+  /** Saves the stream, and returns the folder of its safety backup or of an unverified copy that the user accepted. */
+  private async backUp(acceptDamage: ((copy: string) => Promise<boolean>) | undefined): Promise<string> {
+    const { request, stream, emit, signal } = this;
+    try {
+      const reason = this.planReplacement === undefined ? 'delete' : 'replace';
+      this.report.savedIn = await createSafetyBackup(request, stream, reason, emit, signal);
+    } catch (thrown) {
+      if (!(thrown instanceof DamagedStreamError) || acceptDamage === undefined) throw thrown;
+      const copy = await saveUnverifiedCopy(request, stream, emit, signal);
+      this.report.unverifiedCopy = copy;
+      if (!(await acceptDamage(copy))) throw damageNotAcceptedError(thrown);
+      const text = `Stream ${stream} has no safety backup, so its replacement cannot be rolled back. Its unverified copy is ${copy}`;
+      emit({ kind: 'message', level: 'warning', text });
+      return copy;
+    }
+    await assertRollbackPossible(request, this.report.savedIn, stream, emit, signal);
+    return this.report.savedIn;
   }
 
   private async beginRecord(replacement: Replacement | undefined, original?: OriginalStream): Promise<void> {
@@ -228,6 +245,13 @@ export class SafeDeletion {
       throw new BackupError(code, text.join(' '), { cause: thrown });
     }
   }
+}
+
+function damageNotAcceptedError({ message }: DamagedStreamError): BackupError {
+  const text =
+    `${message} The backup that you are restoring is intact. To replace the stream with only an unverified copy and no ` +
+    `rollback, specify it in the option "acceptDamaged".`;
+  return new BackupError('confirmationRequired', text, { option: 'acceptDamaged' });
 }
 
 function emptyStreamChangedError(planned: StreamInfo, current: StreamInfo): BackupError {

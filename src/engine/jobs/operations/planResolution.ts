@@ -117,7 +117,7 @@ async function findOriginalStream(
 }
 
 function noSafetyBackupError({ stream, original }: UnfinishedOperation): BackupError {
-  const text = `Cannot roll back: stream ${stream} was ${original === undefined ? 'lost' : 'empty'} and has no safety backup. Finish replacing it instead.`;
+  const text = `Cannot roll back: stream ${stream} was ${original === undefined ? 'lost' : 'empty or damaged'} and has no safety backup. Finish replacing it instead.`;
   return new BackupError('notSupported', text);
 }
 

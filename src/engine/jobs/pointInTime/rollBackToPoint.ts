@@ -6,6 +6,7 @@ import type { RestoreResult, StreamRestoreResult } from '../../results/runResult
 import { countOf } from '../../util/countOf';
 import { SafeDeletion } from '../delete/safeDeletion';
 import { withApi } from '../delete/withApi';
+import { createStabilityCheck } from '../replace/createStabilityCheck';
 import {
   buildReplacement,
   notConfirmedError,
@@ -54,11 +55,13 @@ export function rollBackToPoint(
     const target = { ...request, server: await checkLiveStream(request, signal) };
     let cut: PlannedCut | undefined;
     const discardCut = () => discardRestorePlan({ streams: cut === undefined ? [] : [cut.planned] });
+    const awaitStableCluster = createStabilityCheck(target, emit, signal);
     const planReplacement = async (savedIn: string) => {
       await discardCut();
       cut = await planCut(target, savedIn, emit, signal);
       const { plan, planned, summary } = cut;
       if (summary.dropped > maxDropped) throw moreMessagesError(stream, summary.dropped - maxDropped);
+      await awaitStableCluster(planned);
       if (planned.needsPlacementProbe === true) await withApi(target, signal, (api) => probePlacement(api, planned));
       return buildReplacement(plan, planned);
     };

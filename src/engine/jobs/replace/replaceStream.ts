@@ -20,11 +20,13 @@ import { withoutStreamIdentity } from '../delete/deleteStreamIfUnchanged';
 import type { Replacement } from '../operations/record/operationRecord';
 import { SafeDeletion } from '../delete/safeDeletion';
 import { recordStreamChanges, type SafetyBackupRequest } from '../delete/createSafetyBackup';
-import { recreateEmptyStream, rollBackStream } from '../delete/rollback';
+import { recreateEmptyStream, rollBackStream, type FailedUpload } from '../delete/rollback';
 import { withApi, type ServerTarget } from '../delete/withApi';
 import type { StreamObservation } from '../../catalog/judgement/records';
 import { createChangeObservations } from '../../catalog/recordObservations';
 import { encodeArchiveSample } from '../../catalog/streamSample';
+import { createStabilityCheck } from './createStabilityCheck';
+import { removeHalfCreatedStream } from './removeHalfCreatedStream';
 
 export type ReplaceRequest = RestoreRequest & Omit<SafetyBackupRequest, 'server'>;
 
@@ -44,18 +46,30 @@ export async function replaceStream(
   const { name } = planned;
   const target = { ...request, server: plan.server };
   const replacement = buildReplacement(plan, planned);
-  const deletion = new SafeDeletion(target, name, () => Promise.resolve(replacement), emit, signal);
+  const awaitStableCluster = createStabilityCheck(target, emit, signal);
+  const planReplacement = async () => {
+    // A server can crash during the safety backup too.
+    await awaitStableCluster(planned);
+    return replacement;
+  };
+  const deletion = new SafeDeletion(target, name, planReplacement, emit, signal);
   try {
     const isConfirmed = request.cleanUp.includes(name);
     if (needsConfirmation(planned) && !isConfirmed) throw notConfirmedError(name);
+    await awaitStableCluster(planned);
     if (planned.needsPlacementProbe === true) await withApi(target, signal, (api) => probePlacement(api, planned));
     if (planned.unanswered === true) await deletion.deleteWithoutBackup(planned, replacement);
-    else if (planned.emptyOriginal === undefined) await deletion.backUpAndDelete();
+    else if (planned.emptyOriginal === undefined)
+      await deletion.backUpAndDelete((copy) => isDamageAccepted(request, name, copy));
     else await deletion.deleteEmptyStream(planned.emptyOriginal.fingerprint, replacement, isConfirmed);
   } catch (thrown) {
     return reportFailedDeletion(deletion, planned, thrown, emit);
   }
   return await restoreDeletedStream(request, plan, planned, deletion, emit, signal);
+}
+
+async function isDamageAccepted(request: ReplaceRequest, stream: string, copy: string): Promise<boolean> {
+  return request.acceptDamaged?.includes(stream) === true || (await request.confirmDamaged?.(stream, copy)) === true;
 }
 
 /** Logs why a stream was not deleted for its replacement, and returns its result. */
@@ -111,22 +125,35 @@ export async function restoreDeletedStream(
     ]);
     return { ...result, replaced: buildReplacedReport(deletion, 'replaced') };
   }
+  const nextSteps: string[] = [];
+  const failed: FailedUpload = {
+    upload: result.leftBehind === 'nothing' ? undefined : planned.upload,
+    removeLeftover: async (upload) => {
+      const folder = await removeHalfCreatedStream(targetAfterDelete, upload, emit);
+      if (folder === undefined) return;
+      const text = `Stream ${name} accepted messages after its restore failed, and the rollback does not include them. They are only in ${folder}`;
+      emit({ kind: 'message', level: 'warning', text });
+      nextSteps.push(text);
+    },
+  };
+  const nextStepsField = () => nextSteps.length > 0 && { nextSteps };
   if (planned.emptyOriginal !== undefined) {
-    const now = await rollBackEmptyStream(targetAfterDelete, planned.emptyOriginal, result, deletion, emit);
-    return { ...result, replaced: buildReplacedReport(deletion, now) };
+    const now = await rollBackEmptyStream(targetAfterDelete, planned.emptyOriginal, result, failed, deletion, emit);
+    const leftBehind = now === 'putBack' ? 'nothing' : result.leftBehind;
+    return { ...result, leftBehind, replaced: buildReplacedReport(deletion, now), ...nextStepsField() };
   }
   const { savedIn } = deletion.report;
   if (savedIn !== undefined) {
     try {
-      await deletion.step('putBack', () => rollBackStream(targetAfterDelete, savedIn, name, emit));
+      await deletion.step('putBack', () => rollBackStream(targetAfterDelete, savedIn, name, failed, emit));
       await deletion.end();
       emit({ kind: 'message', level: 'warning', text: `Stream ${name} was rolled back to its safety backup.` });
-      const nextSteps = describeMqttRestart(name);
+      nextSteps.push(...describeMqttRestart(name));
       return {
         ...result,
         leftBehind: 'nothing',
         replaced: buildReplacedReport(deletion, 'putBack'),
-        ...(nextSteps.length > 0 && { nextSteps }),
+        ...nextStepsField(),
       };
     } catch (thrown) {
       const text = `The original stream ${name} was deleted and could not be rolled back. Restore it from ${savedIn}.`;
@@ -134,28 +161,36 @@ export async function restoreDeletedStream(
     }
   }
   await deletion.interrupt();
-  // A lost stream has no safety backup, so its only copy is the backup that was to be restored.
-  return { ...result, replaced: { savedIn: plan.source, ...buildReplacedReport(deletion, 'onlyInBackup') } };
+  // A lost or damaged stream has no safety backup, so its only copy is the backup that was to be restored.
+  return {
+    ...result,
+    replaced: { savedIn: plan.source, ...buildReplacedReport(deletion, 'onlyInBackup') },
+    ...nextStepsField(),
+  };
 }
 
 /** Creates an empty stream again after its replacement failed, unless its name is in use. Ends or interrupts `deletion`. */
 async function rollBackEmptyStream(
   target: ServerTarget,
   original: EmptyOriginal,
-  { restoredAs: name, error, leftBehind }: StreamRestoreResult,
+  { restoredAs: name, error }: StreamRestoreResult,
+  { upload, removeLeftover }: FailedUpload,
   deletion: SafeDeletion,
   emit: Emit,
 ): Promise<ReplacedStream['now']> {
   let isNameTaken = error?.code === 'streamExists';
-  if (!isNameTaken && leftBehind === 'nothing') {
+  if (!isNameTaken) {
     try {
-      await deletion.step('putBack', () => recreateEmptyStream(target, original, emit));
+      await deletion.step('putBack', async () => {
+        if (upload !== undefined) await removeLeftover(upload);
+        await recreateEmptyStream(target, original, emit);
+      });
       await deletion.end();
       emit({ kind: 'message', level: 'warning', text: `The empty stream ${name} was created again.` });
       return 'putBack';
     } catch (thrown) {
       const { code, message } = toPlainError(thrown);
-      isNameTaken = code === 'streamExists';
+      isNameTaken = code === 'streamExists' && upload === undefined;
       emit({ kind: 'message', level: 'error', text: `The empty stream ${name} could not be rolled back. ${message}` });
     }
   }

@@ -135,6 +135,9 @@ function describeStreamResult(stream: StreamRestoreResult): string[] {
       ? [`${name} was not compared with its backup. ${stream.notComparedBecause ?? ''}`]
       : []),
     ...(replaced === undefined ? [] : [describeOriginal(name, replaced), ...(replaced.warnings ?? [])]),
+    ...(replaced?.unverifiedCopy === undefined
+      ? []
+      : [`What the server sent of the damaged stream ${name} is kept, unverified, in ${replaced.unverifiedCopy}`]),
     ...(leftBehind !== 'nothing' && actual === undefined ? [describeLeftBehind(name, leftBehind)] : []),
     ...(stream.nextSteps ?? []),
   ];

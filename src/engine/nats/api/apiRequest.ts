@@ -37,6 +37,11 @@ export function isNameTaken(serverCode: number | undefined): boolean {
   return serverCode === serverCodes.streamExists || serverCode === serverCodes.streamNameInUse;
 }
 
+/** Returns whether the server failed a V2 restore before it stored a message of the archive. */
+export function isRestoreFailureBeforeMessages({ message }: { message: string }): boolean {
+  return /expected sequence does not match store|failed to (add|decode|set) consumer/.test(message);
+}
+
 /**
  * Sends a JetStream API request and parses the reply without losing integer precision. Parsing a long reply, such as a
  * page of a listing, does not block the event loop.

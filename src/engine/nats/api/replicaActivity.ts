@@ -15,6 +15,9 @@ export function isUnresponsiveReplica({ active, current }: ReplicaInfo): boolean
   return active > unresponsiveAfterNs || (active === 0 && !current);
 }
 
+/** Time after a crash by which a cluster has reported the server offline. It takes up to 4 minutes. */
+export const offlineDetectionTimeoutMs = 270_000;
+
 /** Maximum inactivity of a recently active replica. Allows for two late heartbeats in a row. */
 const recentActivityNs = 3e9;
 

@@ -10,6 +10,10 @@ export class AnnouncementSink {
 
   constructor(protected readonly stream: string) {}
 
+  get isAnnounced(): boolean {
+    return this.announcement !== undefined;
+  }
+
   announce(announcement: SnapshotAnnouncement): void {
     this.announcement = announcement;
   }

@@ -60,6 +60,12 @@ export interface BackupTaskResult {
   key: FileKey | undefined;
 }
 
+/** A task that writes one stream's snapshot to a folder without verifying it. */
+export interface UnverifiedSnapshotTask
+  extends SnapshotRequest, Pick<BackupTask, 'settings' | 'serverVersion' | 'folder' | 'encryption'> {
+  kind: 'unverifiedSnapshot';
+}
+
 /** A task that adds the messages that follow a V2 snapshot to its archive. */
 export interface TailTask {
   kind: 'tail';
@@ -255,6 +261,7 @@ export type HashTaskResult = { path: string; error: PlainError }[];
 export type TransferTask =
   | HashTask
   | BackupTask
+  | UnverifiedSnapshotTask
   | TailTask
   | ReadStreamTask
   | MergeTask
@@ -282,6 +289,7 @@ interface ResultsByKind extends BucketResultsByKind, KeyResultsByKind {
   restore: RestoreTaskResult;
   rewrite: RewriteTaskResult;
   tail: TailTaskResult;
+  unverifiedSnapshot: undefined;
   verify: VerifyTaskResult;
 }
 

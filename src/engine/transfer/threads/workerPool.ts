@@ -299,6 +299,7 @@ const taskDescriptions = {
   tail: 'backup of stream',
   readStream: 'backup of stream',
   merge: 'merge of the increments of stream',
+  unverifiedSnapshot: 'unverified copy of stream',
   verify: 'verification of stream',
   restore: 'restore of stream',
   rewrite: 'rewriting of stream',

@@ -24,6 +24,7 @@ import type { ConfigurationPrompts } from '../plan/configurationPrompts';
 import { chooseBeforeOrAfterReset } from './chooseRestorePoint';
 import { chooseRestoreSources } from './chooseSources';
 import { confirmAssumedLost } from './confirmAssumedLost';
+import { confirmDamagedReplacement } from './confirmDamagedReplacement';
 import type { RestoreSource } from './restoreSource';
 import type { RestorePreset } from './review/reviewRow';
 import type { ReviewScreen } from './review/reviewScreen';
@@ -137,7 +138,11 @@ export class RestorePrompts {
     const cleanUp = listStreamsToConfirm(plan.streams);
     // The plan already contains the effects of each stream's options.
     const request = { context, source: plan.source, existing: 'fail' as const, overrides: {}, cleanUp };
-    const result = await this.transfers.restore(permit, { ...request, assumeLost: cleanUp }, plan);
+    const result = await this.transfers.restore(
+      permit,
+      { ...request, assumeLost: cleanUp, confirmDamaged: confirmDamagedReplacement },
+      plan,
+    );
     await this.reportResult(context, joinNames(sources.map(({ name }) => name)), result);
     return result;
   }

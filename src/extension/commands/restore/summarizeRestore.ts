@@ -137,7 +137,13 @@ function describeBackupComparison(stream: StreamRestoreResult): string[] {
 }
 
 function describeReplacedStream(stream: string, replaced: ReplacedStream, formatPath: PathFormatter): string {
-  const { now } = replaced;
+  const { now, unverifiedCopy } = replaced;
+  if (unverifiedCopy !== undefined && (now === 'replaced' || now === 'asItWas')) {
+    const copy = formatPath(unverifiedCopy);
+    return now === 'replaced'
+      ? t('The damaged original stream {0} was deleted. Its unverified copy is {1}.', stream, copy)
+      : t('{0} is unchanged. Its unverified copy is {1}.', stream, copy);
+  }
   const savedIn = replaced.savedIn === undefined ? '' : formatPath(replaced.savedIn);
   switch (now) {
     case 'asItWas':

@@ -16,7 +16,15 @@ import type { BackupDestinations } from './undoFolders';
 /** The streams to copy from one context to another, and the options for the copy. */
 export interface CopyRequest extends Pick<
   CopyStreamsRequest,
-  'streams' | 'existing' | 'overrides' | 'cleanUp' | 'renameTo' | 'renameBuckets' | 'assumeLost' | 'inactive'
+  | 'streams'
+  | 'existing'
+  | 'overrides'
+  | 'cleanUp'
+  | 'renameTo'
+  | 'renameBuckets'
+  | 'assumeLost'
+  | 'acceptDamaged'
+  | 'inactive'
 > {
   from: string;
 }

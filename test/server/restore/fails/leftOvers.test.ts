@@ -37,6 +37,10 @@ describe('a stream that exists after a failed restore', () => {
       const { upload } = (await finishRun(planRestore(request, neverAborted))).result.streams[0] ?? {};
       assert.ok(upload);
 
+      const restoreAndPublish = async () => {
+        await runRestore(request);
+        await withClient(url, (nc) => nc.jetstream().publish('orders', 'new'));
+      };
       const cases: [
         owner: string,
         make: () => Promise<unknown>,
@@ -50,13 +54,15 @@ describe('a stream that exists after a failed restore', () => {
         ["another client's", createOrdersStream, 'unproved', 'unknown', true],
         ['ours', () => runRestore(request), 'all', 'unknown', true],
         ['ours', () => runRestore(request), 'unproved', 'unknown', true],
+        ['ours with a new message', restoreAndPublish, 'part', 'unknown', true],
         ['ours', () => runRestore(request), 'part', 'nothing', false],
       ];
+      const failure = { error: { code: 'cancelled' as const, message: 'The restore was canceled.' } };
       const api = await JetStreamApi.open(await connectForRun(settings, neverAborted));
       try {
         for (const [owner, createStream, possibleLeftover, expectedLeftover, isKept] of cases) {
           await createStream();
-          const leftBehind = await cleanUpFailedRestore(api, upload, possibleLeftover, true, neverAborted);
+          const leftBehind = await cleanUpFailedRestore(api, upload, failure, possibleLeftover, true, neverAborted);
           const exists = (await api.streamNames()).includes('ORDERS');
           assert.deepEqual([leftBehind, exists], [expectedLeftover, isKept], `${owner}, ${possibleLeftover}`);
           if (exists) await deleteStream(url, 'ORDERS');

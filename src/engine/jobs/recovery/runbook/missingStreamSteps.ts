@@ -3,6 +3,10 @@ import type { SavedStream } from '../../../results/recoveryResults';
 import { formatNamesOrCount, singularOrPlural, type RunbookState, type StepRule } from './step';
 import { describeAvailable, describeBackupTimes, describeResetCaveats } from './streamStepParts';
 
+const copyStoreAdvice =
+  "Copy the server's data directory before you restore: if the server skipped a stream at startup, its files may hold " +
+  'newer messages, and a restore can overwrite them.';
+
 /** Step that restores the streams that are lost: they no longer exist, and nothing shows that they were deleted. */
 export const restoreMissingStreamsRule: StepRule = {
   kind: 'restoreAnew',
@@ -25,7 +29,7 @@ export const restoreMissingStreamsRule: StepRule = {
           : `Restore ${formatNamesOrCount(names)}, or ${alternative}.`,
       why:
         `${singularOrPlural(names, 'The stream exists', 'The streams exist')} only in backups.` +
-        (targets.length === 0 ? '' : ` Backed up ${times}.`) +
+        (targets.length === 0 ? '' : ` Backed up ${times}. ${copyStoreAdvice}`) +
         describeResetCaveats(lost),
       commands: [
         ...(targets.length === 0 ? [] : [{ id: 'restoreStream' as const, targets }]),

@@ -76,6 +76,7 @@ export async function planReplacement(
     action: 'replace',
     exists: true,
     ...(isPlacementVerified ? {} : { needsPlacementProbe: true }),
+    ...((live.cluster?.replicas.length ?? 0) > 0 && { isReplicated: true }),
   };
   if (isEmpty) {
     const empty = await planEmptyReplacement(api, live, consumers, upload);

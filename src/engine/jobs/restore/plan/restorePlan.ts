@@ -55,6 +55,10 @@ export interface RestoreRequest {
   cleanUp: string[];
   /** Streams that `replace` may delete without a safety backup although the cluster does not report them as lost. */
   assumeLost?: string[];
+  /** Streams that `replace` may delete after an unverified copy, if their safety backup fails its verification. */
+  acceptDamaged?: string[];
+  /** Prompts the user whether to continue for a stream that is not in `acceptDamaged`. `copy` is the copy's folder. */
+  confirmDamaged?: (stream: string, copy: string) => Promise<boolean>;
   /**
    * Whether streams are restored with their push consumers, `republish` and message schedules disabled.
    * `copiesInSameAccount` applies this only to streams that are restored under a new name in their original account.
@@ -103,6 +107,8 @@ export interface PlannedStream {
    * Set if it is unknown whether the cluster can place the stream. `probePlacement` must then run before the deletion.
    */
   needsPlacementProbe?: true;
+  /** Set if the existing stream has several replicas. Its deletion must then wait for a stable cluster. */
+  isReplicated?: true;
   /** The existing stream, and the effect of replacing it. Present if `action` is `replace` and the stream responds. */
   replaces?: ReplacementEffect;
   /** Present if the existing stream has never held a message, and is replaced without a safety backup. */

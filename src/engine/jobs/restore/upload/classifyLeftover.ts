@@ -1,14 +1,15 @@
-import type { ArchiveFormat, StreamState } from '../../../model';
-import { isNameTaken } from '../../../nats/api/apiRequest';
+import type { ArchiveFormat, StreamInfo, StreamState } from '../../../model';
+import { isNameTaken, isRestoreFailureBeforeMessages } from '../../../nats/api/apiRequest';
 import { toStreamState } from '../../../nats/api/replies';
 import type { RestoreTaskFailure } from '../../../transfer/threads/transferTasks';
+import { isUnusedStream } from '../../run/emptyStreams';
 import type { PlannedUpload } from '../plan/restorePlan';
 
 /**
  * The leftover that a failed restore can have caused, determined without querying the server:
  * - `nothing`: any stream of that name belongs to another client.
- * - `part`: the server assigned the name to this restore or created the stream for it, so any existing stream is from
- *   this restore.
+ * - `part`: the server assigned the name to this restore or created the stream for it. The stream can still hold other
+ *   data: messages that were published since, or files that the server found under that name.
  * - `all`: the server received all the data and did not reject it, so the stream may be complete or may still complete.
  * - `unproved`: an existing stream may be from this restore or from another client.
  */
@@ -47,12 +48,49 @@ export function classifyLeftover(
 }
 
 /**
- * Returns whether all messages of a stream could be from the archive. Another client's messages would be newer than the
+ * Returns whether a stream's first message can be from the archive. Another client's messages would be newer than the
  * backup. Returns true for an empty stream.
  */
-export function couldBeFromArchive({ messages, firstTime }: StreamState, { source, summary }: PlannedUpload): boolean {
-  const newest = Math.max(parseTimeMs(toStreamState(source.state).lastTime), parseTimeMs(summary.lastTime));
-  return messages === 0 || parseTimeMs(firstTime) <= newest;
+export function startsWithArchiveData({ messages, firstTime }: StreamState, upload: PlannedUpload): boolean {
+  return messages === 0 || parseTimeMs(firstTime) <= newestTimeOf(upload);
+}
+
+/** Returns whether a stream has no message and no sequence beyond those of the archive, so that deleting it loses nothing. */
+export function holdsOnlyArchiveData(state: StreamState, upload: PlannedUpload): boolean {
+  const { summary, source, config } = upload;
+  if (isUnusedStream({ config, state })) return true;
+  if (state.lastSeq > summary.lastSeq && state.lastSeq > toStreamState(source.state).lastSeq) return false;
+  if (state.messages === 0) return true;
+  const hasSameStart =
+    state.firstSeq === summary.firstSeq
+      ? summary.firstTime === undefined || parseTimeMs(state.firstTime) === parseTimeMs(summary.firstTime)
+      : state.firstSeq > summary.firstSeq;
+  return (
+    hasSameStart &&
+    state.messages <= summary.messages + (summary.uncounted ?? 0) &&
+    parseTimeMs(state.lastTime) <= newestTimeOf(upload)
+  );
+}
+
+/**
+ * Returns whether the server has loaded a stream from files that it had before the restore, for example because it
+ * skipped them at startup. A V2 restore opens the stream's folder as it is, and fails at its first message.
+ */
+export function isLoadedFromExistingFiles(
+  { state, created }: StreamInfo,
+  upload: PlannedUpload,
+  { error, refusal }: RestoreTaskFailure,
+): boolean {
+  const { format, firstSeq } = upload.summary;
+  if (format !== 'v2' || state.lastSeq === 0n) return false;
+  // The stream is created for the restore, so a publisher's message is newer than the stream.
+  if (parseTimeMs(state.lastTime) >= parseTimeMs(created)) return false;
+  if (isRestoreFailureBeforeMessages(refusal ?? error) && state.lastSeq >= firstSeq) return true;
+  return !holdsOnlyArchiveData(state, upload);
+}
+
+function newestTimeOf({ source, summary }: PlannedUpload): number {
+  return Math.max(parseTimeMs(toStreamState(source.state).lastTime), parseTimeMs(summary.lastTime));
 }
 
 function parseTimeMs(text = ''): number {

@@ -2,31 +2,36 @@ import { toBackupError } from '../../../errors';
 import type { StreamInfo } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import type { LeftBehind } from '../../../results/runResults';
+import type { RestoreTaskFailure } from '../../../transfer/threads/transferTasks';
 import { retryRequest } from './retryRequest';
 import type { PlannedUpload } from '../plan/restorePlan';
-import { couldBeFromArchive, type PossibleLeftover } from './classifyLeftover';
+import { holdsOnlyArchiveData, isLoadedFromExistingFiles, type PossibleLeftover } from './classifyLeftover';
 
 /**
  * Checks what a failed restore left on the server, and deletes it if the user confirmed the cleanup. A V2 archive
  * leaves a partial stream that goes live, and a cluster may keep the name assigned although no server responds for it.
- * Deleting the stream removes either leftover. A stream that cannot be attributed to this restore is never deleted.
+ * Deleting the stream removes either leftover. A stream that cannot be attributed to this restore, or that holds anything
+ * that the archive lacks, is never deleted.
  *
  * @param leftover The leftover that the failure can have caused.
  * @param signal Aborts the requests. The result is then `unknown`.
+ * @returns The leftover, or the stream if the server has loaded it from existing files.
  */
 export async function cleanUpFailedRestore(
   api: JetStreamApi,
   upload: PlannedUpload,
+  failure: RestoreTaskFailure,
   leftover: PossibleLeftover,
   confirmed: boolean,
   signal: AbortSignal,
-): Promise<LeftBehind> {
+): Promise<LeftBehind | StreamInfo> {
   if (leftover === 'nothing') return leftover;
   const stream = upload.config.name;
-  const checkAndCleanUp = async (): Promise<LeftBehind> => {
+  const checkAndCleanUp = async (): Promise<LeftBehind | StreamInfo> => {
     const found = await findLeftover(api, stream);
     if (found === undefined) return leftover === 'all' ? 'unknown' : 'nothing';
-    const isFromThisRestore = leftover === 'part' && (found === 'name' || couldBeFromArchive(found.state, upload));
+    if (found !== 'name' && isLoadedFromExistingFiles(found, upload, failure)) return found;
+    const isFromThisRestore = leftover === 'part' && (found === 'name' || holdsOnlyArchiveData(found.state, upload));
     if (!isFromThisRestore) return 'unknown';
     if (!confirmed) return found === 'name' ? 'name' : 'partial';
     await deleteIfExists(api, stream);
@@ -77,7 +82,7 @@ export function describeLeftBehind(stream: string, leftover: LeftBehind): string
     case 'unknown':
       return (
         `It is unknown whether this restore left all or part of stream ${stream} on the server. Check the stream. If its ` +
-        `messages match the backup, it came from this restore. Otherwise, it belongs to another client and is never deleted automatically.`
+        `messages match the backup, it came from this restore. Otherwise, it belongs to another client or has received other messages, and is never deleted automatically.`
       );
   }
 }

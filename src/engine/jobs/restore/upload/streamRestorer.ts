@@ -1,6 +1,6 @@
 import { adaptConsumer } from '../../../config/fields/adaptConsumer';
 import { BackupError, fromPlainError, toBackupError, toPlainError, type PlainError } from '../../../errors';
-import type { StreamState } from '../../../model';
+import type { StreamInfo, StreamState } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import type { RunEvent } from '../../../progress';
 import type {
@@ -30,10 +30,14 @@ import { isSmallUpload } from './restoreScheduler';
 import { stopCreatorAdvice } from '../../run/emptyStreams';
 import type { RunMeter } from '../../run/runMeter';
 import type { ServerLockHandle } from '../../run/serverLock';
-import type { RestoreTaskResult, RestoreTaskSuccess } from '../../../transfer/threads/transferTasks';
+import type {
+  RestoreTaskFailure,
+  RestoreTaskResult,
+  RestoreTaskSuccess,
+} from '../../../transfer/threads/transferTasks';
 import type { WorkerPool } from '../../../transfer/threads/workerPool';
 import { statisticsOfState } from '../../verify/archiveStatistics';
-import { couldBeFromArchive, classifyLeftover } from './classifyLeftover';
+import { classifyLeftover, isLoadedFromExistingFiles, startsWithArchiveData } from './classifyLeftover';
 import { countOf } from '../../../util/countOf';
 import { withAddress } from '../../run/remoteArchive';
 
@@ -83,7 +87,8 @@ export class StreamRestorer {
     }
     const recoveryStartTime = performance.now();
     const possibleLeftover = classifyLeftover(uploadResult, upload.summary.format, this.api.clustered);
-    const completedState = possibleLeftover === 'all' ? await this.awaitCompletedRestore(planned, upload) : undefined;
+    const completedState =
+      possibleLeftover === 'all' ? await this.awaitCompletedRestore(planned, upload, uploadResult) : undefined;
     if (completedState !== undefined) {
       const text = `${uploadResult.error.message} However, the server had already received all of stream ${name} and restored it.`;
       this.emit({ kind: 'message', level: 'warning', text });
@@ -92,7 +97,19 @@ export class StreamRestorer {
     }
     const confirmed = this.request.cleanUp.includes(name);
     const abortSignal = confirmed ? this.cleanupSignal : this.querySignal;
-    const leftBehind = await cleanUpFailedRestore(this.api, upload, possibleLeftover, confirmed, abortSignal);
+    const leftBehind = await cleanUpFailedRestore(
+      this.api,
+      upload,
+      uploadResult,
+      possibleLeftover,
+      confirmed,
+      abortSignal,
+    );
+    if (typeof leftBehind !== 'string') {
+      const error = loadedFromFilesError(leftBehind, planned.expected);
+      this.emit({ kind: 'message', level: 'error', text: error.message });
+      return { ...createNotRestoredResult(planned), error };
+    }
     const error = this.signal.aborted ? canceledError(name) : explainTakenName(name, uploadResult.error);
     // Error messages from the server do not end with a period.
     const reason = /[.!?]$/.test(error.message) ? error.message : `${error.message}.`;
@@ -176,13 +193,16 @@ export class StreamRestorer {
   private async awaitCompletedRestore(
     { name, expected }: PlannedStream,
     upload: PlannedUpload,
+    failure: RestoreTaskFailure,
   ): Promise<StreamState | undefined> {
     const isComplete = (state: StreamState) =>
-      state.lastSeq >= BigInt(expected.lastSeq) && couldBeFromArchive(state, upload);
+      state.lastSeq >= BigInt(expected.lastSeq) && startsWithArchiveData(state, upload);
     const detector = new FinalStateDetector(upload.summary);
     try {
       return await retryRequest(this.api.connection, `Checking stream ${name}`, this.querySignal, async () => {
-        const state = (await this.api.findStream(name))?.state;
+        const info = await this.api.findStream(name);
+        if (info !== undefined && isLoadedFromExistingFiles(info, upload, failure)) return undefined;
+        const state = info?.state;
         if (state !== undefined && isComplete(state)) return state;
         if (detector.recordAndCheckFinal(state)) return undefined;
         throw new BackupError('timeout', `Stream ${name} is not complete yet.`);
@@ -333,6 +353,16 @@ function explainTakenName(stream: string, error: PlainError): PlainError {
   if (error.code !== 'streamExists') return error;
   const message = `Stream ${stream} already exists, because another client created it after the restore was planned. ${stopCreatorAdvice}`;
   return { ...error, message };
+}
+
+function loadedFromFilesError({ config, state }: StreamInfo, expected: StreamFigures): PlainError {
+  const message =
+    `Stream ${config.name} was not restored, because the server still had files of a stream with that name and has now ` +
+    `loaded them. It may have skipped them at startup; check its log. The stream has ${countOf(state.messages, 'message')} ` +
+    `up to sequence ${state.lastSeq}, and the backup has ${expected.messages} up to ${expected.lastSeq}. The stream was kept, ` +
+    `but the restore has set its configuration and may have reset its consumers. To restore the backup anyway, replace ` +
+    `the stream, which takes a safety backup of it first.`;
+  return { code: 'streamExists', message };
 }
 
 function canceledError(stream: string): PlainError {

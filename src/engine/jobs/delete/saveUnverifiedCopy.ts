@@ -1,0 +1,74 @@
+import { dirname, join } from 'node:path';
+import { createUndoFolder } from '../../backupSet/configuration/saveConfigurations';
+import { formatSetFolderName, unverifiedFolderName } from '../../backupSet/layout/layout';
+import { assignStreamFileNameParts } from '../../backupSet/layout/names';
+import { flush } from '../../disk/privateFile';
+import { removeWithRetry } from '../../disk/retryWhileFileBusy';
+import { requestKeys } from '../../encryption/keyRequests';
+import { BackupError, toBackupError } from '../../errors';
+import type { RunEvent } from '../../progress';
+import { withWorkers } from '../../transfer/threads/workerPool';
+import { defaultIdleTimeoutMs } from '../backup/snapshotTaker';
+import { SnapshotWindow } from '../backup/snapshotWindow';
+import type { SafetyBackupRequest } from './createSafetyBackup';
+import { withApi } from './withApi';
+
+/**
+ * Saves a snapshot of a stream whose safety backup fails its verification, exactly as the server sends it. The copy is no
+ * backup set, so it is never listed as a restore point or pruned.
+ *
+ * @returns The absolute path of the copy's folder.
+ * @throws BackupError if the transfer fails for a reason other than the server's own abort. Nothing is kept then.
+ */
+export async function saveUnverifiedCopy(
+  request: SafetyBackupRequest,
+  stream: string,
+  emit: (event: RunEvent<never>) => void,
+  signal: AbortSignal,
+): Promise<string> {
+  const { settings, safetyFolder, workerFile } = request;
+  const recipients = await requestKeys('safetyRecipients');
+  const encryption = recipients.length === 0 ? undefined : { recipients, isTemporary: false };
+  const name = `${formatSetFolderName(new Date())}-${assignStreamFileNameParts([stream]).get(stream) ?? ''}`;
+  const folder = await createUndoFolder(join(safetyFolder, unverifiedFolderName), name);
+  try {
+    await withWorkers(workerFile, 'unverifiedSnapshot', (pool) =>
+      withApi(request, signal, async (api) =>
+        new SnapshotWindow(api, request).run(
+          await api.streamInfo(stream),
+          ({ sizes }) =>
+            pool.run(
+              {
+                kind: 'unverifiedSnapshot',
+                settings,
+                serverVersion: api.rules.version,
+                stream,
+                folder,
+                encryption,
+                noConsumers: false,
+                checkMessages: false,
+                idleTimeoutMs: defaultIdleTimeoutMs,
+                ...sizes,
+              },
+              () => undefined,
+              signal,
+            ),
+          (text) => Promise.resolve(emit({ kind: 'message', level: 'info', text })),
+        ),
+      ),
+    );
+    for (const each of [folder, dirname(folder), safetyFolder]) await flush(each, 'folder');
+    return folder;
+  } catch (thrown) {
+    await removeUnverifiedCopy(folder);
+    const error = toBackupError(thrown);
+    if (error.code === 'cancelled') throw error;
+    const text = `The safety backup of stream ${stream} failed, and so did an unverified copy. ${error.message}`;
+    throw new BackupError(error.code === 'archiveTruncated' ? 'stalled' : error.code, text, error);
+  }
+}
+
+/** Removes a copy that is incomplete or outdated. Never throws. */
+export async function removeUnverifiedCopy(folder: string): Promise<void> {
+  await removeWithRetry(folder, { recursive: true, force: true }).catch(() => undefined);
+}

@@ -1,0 +1,115 @@
+import assert from 'node:assert/strict';
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { findBackups } from '../../../../src/engine/backupSet/read/findBackups';
+import { removeFromStreams } from '../../../../src/engine/jobs/delete/removeFromStreams';
+import type { RestoreResult } from '../../../../src/engine/results/runResults';
+import { useCleanUp } from '../../../support/disk/cleanUp';
+import { readDecompressedTar } from '../../../support/disk/readDecompressedTar';
+import { setKeys, testKey, useKeys } from '../../../support/encryption/testKeys';
+import { finishRun } from '../../../support/engine/engineRun';
+import {
+  backUpStream,
+  buildDeleteStreamRequest,
+  planReplace,
+  readPayloads,
+  runReplace,
+} from '../../../support/engine/replaceRun';
+import { useTool } from '../../../support/engine/useTool';
+import { startNatsServer } from '../../../support/servers/natsServer';
+import { natsServerVersions } from '../../../support/servers/tools';
+import { damageMessage } from '../../../support/streams/damageMessage';
+import { withClient } from '../../../support/streams/sampleStreams';
+import { tierSuffixFor } from '../../../support/tiers';
+
+describe('replacing a stream that has a damaged record', () => {
+  const cleanUp = useCleanUp();
+  const { folder, run, runWithJson } = useTool();
+  useKeys([], []);
+  const newestVersion = natsServerVersions.at(-1) ?? '';
+  const countMessages = (url: string) =>
+    withClient(url, async (_, jsm) => (await jsm.streams.info('ORDERS')).state.messages);
+
+  /** Starts a server whose stream ORDERS has 150 messages, one of them with a wrong bit, and a good backup of the first 100. */
+  async function startWithDamagedOrders(version: string): Promise<{ url: string; source: string }> {
+    const server = cleanUp(await startNatsServer({ version }), (each) => each.stop());
+    const { url } = server;
+    const publish = (from: number, to: number) =>
+      withClient(url, async (nc) => {
+        for (let id = from; id <= to; id += 1) await nc.jetstream().publish('orders', `order ${id}.`);
+      });
+    await withClient(url, (_, jsm) => jsm.streams.add({ name: 'ORDERS', subjects: ['orders'] }));
+    await publish(1, 100);
+    const source = await backUpStream(url, 'ORDERS', folder('backups'));
+    await publish(101, 150);
+    cleanUp(await damageMessage(server, 'ORDERS', 'order 50.'), (each) => each.stop());
+    return { url, source };
+  }
+
+  const findArchive = (copy = '') => join(copy, readdirSync(copy).find((name) => name.includes('.s2')) ?? '');
+
+  for (const version of natsServerVersions) {
+    it(`names the failed step, keeps the snapshot, and continues only with --accept-damaged on nats-server ${version}${tierSuffixFor(version) || ' @quick'}`, async () => {
+      const { url, source } = await startWithDamagedOrders(version);
+      const args = ['restore', source, '--server', url, '--existing', 'replace', '--confirm', 'ORDERS', '--yes'];
+
+      const refused = await runWithJson<RestoreResult>(1, ...args);
+      const [kept] = refused.result.streams;
+      assert.deepEqual(
+        [kept?.error?.code, kept?.error?.option, kept?.replaced?.now, kept?.replaced?.steps.map(({ step }) => step)],
+        ['confirmationRequired', 'acceptDamaged', 'asItWas', ['backUp']],
+      );
+      assert.match((await run(1, ...args)).out, /its safety backup failed.*--accept-damaged/);
+      assert.equal(await countMessages(url), 150);
+
+      const accepted = await runWithJson<RestoreResult>(0, ...args, '--accept-damaged', 'ORDERS');
+      const replaced = accepted.result.streams[0]?.replaced;
+      assert.deepEqual([replaced?.now, replaced?.savedIn], ['replaced', undefined]);
+      assert.ok(accepted.details.some((line) => line.endsWith(replaced?.unverifiedCopy ?? '?')));
+      assert.deepEqual((await readPayloads(url, 'ORDERS')).slice(49, 50), ['order 50.']);
+      assert.equal(await countMessages(url), 100);
+      for (const copy of [kept?.replaced?.unverifiedCopy, replaced?.unverifiedCopy])
+        assert.ok(readDecompressedTar(findArchive(copy)).includes('order 150.'));
+      const found: string[] = [];
+      for await (const { path } of findBackups(folder('backups'))) found.push(path);
+      assert.deepEqual(found, [source]);
+    });
+  }
+
+  it('takes a verified safety backup of an intact stream even if damage is accepted', async () => {
+    const { url, source } = await startWithDamagedOrders(newestVersion);
+    const replace = async () =>
+      await runReplace(
+        await planReplace(url, 'ORDERS', { source, safetyFolder: folder('safe') }, { acceptDamaged: ['ORDERS'] }),
+      );
+    await replace();
+    const { replaced } = await replace();
+    assert.deepEqual([replaced?.savedIn !== undefined, replaced?.unverifiedCopy], [true, undefined]);
+  });
+
+  it('prompts with the folder of the copy, which is encrypted like a safety backup', async () => {
+    const { url, source } = await startWithDamagedOrders(newestVersion);
+    setKeys([testKey], [testKey]);
+    for (const isConfirmed of [false, true]) {
+      const prompts: string[] = [];
+      const confirmDamaged = (stream: string, copy: string) => {
+        prompts.push(stream, copy);
+        return Promise.resolve(isConfirmed);
+      };
+      const { replaced } = await runReplace(
+        await planReplace(url, 'ORDERS', { source, safetyFolder: folder('safe') }, { confirmDamaged }),
+      );
+      assert.deepEqual(prompts, ['ORDERS', replaced?.unverifiedCopy]);
+      assert.equal(await countMessages(url), isConfirmed ? 100 : 150);
+      assert.match(readFileSync(findArchive(replaced?.unverifiedCopy), 'latin1'), /^age-encryption/);
+    }
+  });
+
+  it('names the failed safety backup if the stream is to be deleted', async () => {
+    const { url } = await startWithDamagedOrders(newestVersion);
+    const request = buildDeleteStreamRequest(url, 'ORDERS', folder('safe'));
+    const { result } = await finishRun(removeFromStreams(request, new AbortController().signal));
+    assert.match(result.streams[0]?.error?.message ?? '', /its safety backup failed.*delete it without a backup/);
+    assert.equal(await countMessages(url), 150);
+  });
+});

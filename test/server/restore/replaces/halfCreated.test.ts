@@ -1,0 +1,106 @@
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { findOperations } from '../../../../src/engine/jobs/operations/record/findOperations';
+import { useCleanUp } from '../../../support/disk/cleanUp';
+import { useTempDir } from '../../../support/disk/tempDir';
+import {
+  backUpStream,
+  planReplace,
+  readBackupPayloads,
+  readPayloads,
+  runReplace,
+} from '../../../support/engine/replaceRun';
+import { eventually } from '../../../support/eventually';
+import { eachCluster } from '../../../support/servers/cluster';
+import { startNatsServer } from '../../../support/servers/natsServer';
+import { startRelay, type Relay } from '../../../support/servers/relay';
+import { natsServerVersions } from '../../../support/servers/tools';
+import { withClient } from '../../../support/streams/sampleStreams';
+
+const publish = (url: string, subject: string, body: string) =>
+  withClient(url, (nc) => nc.jetstream().publish(subject, body));
+
+eachCluster('the rollback of a replace whose restore request gets no reply', (cluster) => {
+  const cleanUp = useCleanUp();
+  const temp = useTempDir();
+
+  /** Replaces a stream over a connection that breaks after the server has accepted the restore and `meanwhile` has run. */
+  async function replaceWithoutReply(name: string, replicas: number, meanwhile?: () => Promise<unknown>) {
+    const { url } = cluster();
+    await withClient(url, (_, jsm) => jsm.streams.add({ name, subjects: [name], num_replicas: replicas }));
+    await publish(url, name, 'in the backup');
+    const source = await backUpStream(url, name, temp('sets'));
+    await publish(url, name, 'only on the server');
+    let isBroken = false;
+    const hold = (bytes: Buffer) => {
+      if (isBroken || !bytes.includes(`$JS.SNAPSHOT.RESTORE.${name}`)) return undefined;
+      isBroken = true;
+      return Promise.resolve(meanwhile?.()).finally(() => relay.dropConnections());
+    };
+    const relay: Relay = cleanUp(await startRelay({ target: new URL(url).host, hold }), (each) => each.cut());
+    return await runReplace(await planReplace(relay.url, name, { source, safetyFolder: temp('safe') }));
+  }
+
+  for (const replicas of [1, 3]) {
+    it(`removes the half-created stream with ${replicas} replicas first`, async () => {
+      const name = `HALF_${replicas}`;
+      const result = await replaceWithoutReply(name, replicas);
+      assert.equal(result.replaced?.now, 'putBack', JSON.stringify(result));
+      assert.deepEqual(await eventually(() => readPayloads(cluster().url, name)), [
+        'in the backup',
+        'only on the server',
+      ]);
+      assert.deepEqual((await findOperations(temp('safe'))).operations, []);
+    });
+  }
+
+  it('keeps a half-created stream that has accepted a message', async () => {
+    const { url } = cluster();
+    const result = await replaceWithoutReply('USED', 3, () =>
+      eventually(() => withClient(url, (nc) => nc.jetstream().publish('USED', 'new', { msgID: 'new' }))),
+    );
+    assert.deepEqual([result.replaced?.now, result.replaced?.unfinished], ['onlyInBackup', true]);
+    assert.deepEqual(await readPayloads(url, 'USED'), ['new']);
+  });
+});
+
+describe('the rollback of a replace that left a partial stream on a standalone server', () => {
+  const cleanUp = useCleanUp();
+  const temp = useTempDir();
+
+  /** Replaces ORDERS over a connection that breaks in the middle of the upload, after `meanwhile` has run. */
+  async function replaceWithBrokenUpload(meanwhile?: (url: string) => Promise<unknown>) {
+    const { url } = cleanUp(await startNatsServer({ version: natsServerVersions.at(-1) ?? '' }), (each) => each.stop());
+    await withClient(url, (_, jsm) => jsm.streams.add({ name: 'ORDERS', subjects: ['orders'] }));
+    for (let count = 0; count < 40; count += 1) await publish(url, 'orders', randomBytes(150_000).toString('base64'));
+    const source = await backUpStream(url, 'ORDERS', temp('sets'));
+    await withClient(url, (_, jsm) => jsm.streams.purge('ORDERS'));
+    await publish(url, 'orders', 'only on the server');
+    let isBroken = false;
+    const hold = () => {
+      if (isBroken || relay.sent < 3_000_000) return undefined;
+      isBroken = true;
+      return Promise.resolve(meanwhile?.(url)).finally(() => relay.dropConnections());
+    };
+    const relay: Relay = cleanUp(await startRelay({ target: new URL(url).host, hold, bytesPerSecond: 8e6 }), (each) =>
+      each.cut(),
+    );
+    const result = await runReplace(await planReplace(relay.url, 'ORDERS', { source, safetyFolder: temp('safe') }));
+    assert.equal(result.replaced?.now, 'putBack', JSON.stringify(result));
+    assert.deepEqual(await readPayloads(url, 'ORDERS'), ['only on the server']);
+    return { url, result };
+  }
+
+  it('removes the partial stream first', async () => {
+    assert.equal((await replaceWithBrokenUpload()).result.nextSteps, undefined);
+  });
+
+  it('takes a safety backup of the partial stream if it has accepted a message', async () => {
+    const { url, result } = await replaceWithBrokenUpload((server) =>
+      eventually(() => withClient(server, (nc) => nc.jetstream().publish('orders', 'new', { msgID: 'new' }))),
+    );
+    const savedIn = /They are only in (.*)$/.exec(result.nextSteps?.[0] ?? '')?.[1];
+    assert.ok(savedIn, JSON.stringify(result));
+    assert.equal((await readBackupPayloads(url, savedIn)).at(-1), 'new');
+  });
+});

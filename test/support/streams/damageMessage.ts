@@ -1,0 +1,16 @@
+import assert from 'node:assert/strict';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { NatsServer } from '../servers/natsServer';
+
+/** Stops a standalone server, flips one bit of `text` in the first block of a stream, and starts the server again. */
+export async function damageMessage(server: NatsServer, stream: string, text: string): Promise<NatsServer> {
+  await server.end();
+  const block = join(server.storeDirectory, 'jetstream', '$G', 'streams', stream, 'msgs', '1.blk');
+  const bytes = readFileSync(block);
+  const offset = bytes.indexOf(text);
+  assert.ok(offset >= 0);
+  bytes.writeUInt8(bytes.readUInt8(offset) ^ 1, offset);
+  writeFileSync(block, bytes);
+  return await server.restart();
+}
