@@ -391,11 +391,13 @@ export interface StreamListing {
   unsure?: true;
 }
 
-/** The consumers of a stream. */
+/** The consumers of a stream, without the temporary consumers of backups. */
 export interface ConsumerListing {
   consumers: ConsumerInfo[];
   /** Names of existing consumers for which no server responded. */
   missing: string[];
+  /** Names of the temporary consumers of backups for which no server responded. Absent if there are none. */
+  unresponsiveReaders?: string[];
   /** True if the listing may omit a consumer. See `unsure` in {@link StreamListing}. */
   unsure?: true;
 }

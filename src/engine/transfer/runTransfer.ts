@@ -10,6 +10,7 @@ import { runBucketTask } from './runBucketTask';
 import { runKeyTask } from './runKeyTask';
 import { transferRewrite } from './transferRewrite';
 import { appendTail } from './tail/appendTail';
+import { omitReaders } from './tail/omitReaders';
 import type { TransferConnectionPool } from './threads/transferConnectionPool';
 import { transferCopy } from './transferCopy';
 import { transferExport } from './transferExport';
@@ -56,6 +57,8 @@ export async function runTransfer(
         return await receiveUnverifiedSnapshot(task, thread.connections, signal);
       case 'tail':
         return await appendTail(task, thread.connections, signal);
+      case 'omitReaders':
+        return await omitReaders(task, signal);
       case 'readStream':
         return await transferReadStream(task, thread.connections, progress, signal);
       case 'merge':

@@ -5,6 +5,10 @@ import { runBackup, type CompletedRun } from './engineRun';
 
 /** Strings in a backup's network traffic that identify points at which it can be paused. */
 export const pausePoints = {
+  /** Pause point after a standalone server has listed all streams and before an increment reads the stream's state. */
+  beforeIncrement: 'STREAM.INFO.',
+  /** Pause point after the server has created a temporary consumer and before the backup receives the reply. */
+  afterConsumerCreation: 'consumer_create_response',
   /** Pause point after the stream is listed and before the server receives the snapshot request. */
   beforeSnapshot: 'STREAM.SNAPSHOT.',
   /**

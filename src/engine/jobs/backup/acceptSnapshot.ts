@@ -10,7 +10,7 @@ import type { ServerWatch } from '../run/serverWatch';
 import type { ListedStream, StreamBackup } from './common/buildBackupManifest';
 import { getDurableConsumerConfigs, createEmptyStreamResult } from './common/backupStreams';
 import { compareWithServer, type SnapshotComparison } from './compareWithServer';
-import { completeSnapshot, type Snapshot, type TailContext } from './completeSnapshot';
+import { completeSnapshot, removeReadersFromSnapshot, type Snapshot, type TailContext } from './completeSnapshot';
 import { describeLaggingConsumers, explainMissingMessages } from './completeness';
 import { describeComparison } from './describeComparison';
 import {
@@ -58,7 +58,7 @@ export async function acceptSnapshot(
   const comparison = await compareWithServer(server, api, backup, withConsumers, snapshot, isRetry);
   const { compared, live, missingConsumers, offlineConsumers, vanished } = comparison;
   const tail = await completeSnapshot(context, backup.info, snapshot, live?.state);
-  const { summary, files } = tail.rewritten ?? snapshot;
+  const { summary, files } = tail.rewritten ?? (await removeReadersFromSnapshot(context, snapshot)) ?? snapshot;
   if (isListingOutdated(backup, snapshot, live)) {
     await set.writeConfiguration(
       name,

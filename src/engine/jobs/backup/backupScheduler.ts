@@ -16,6 +16,7 @@ import { mergeIntoErrorField } from './common/incompleteBackup';
 import { estimateNewBytes } from './increments/backUpThroughConsumer';
 import type { FindPredecessor } from './increments/findPredecessors';
 import { IncrementTaker } from './increments/incrementTaker';
+import { removeDeadReaders } from './increments/removeDeadReaders';
 import { runInReplicationOrder } from './runInReplicationOrder';
 import { diagnoseSnapshotError, mayRejectSnapshot } from './snapshotErrors';
 import { isSmallStream, SnapshotTaker } from './snapshotTaker';
@@ -73,6 +74,7 @@ export class BackupScheduler {
       { ...run, meter, isApiImported: await isApiImported(run.api.connection) },
       findPredecessor,
     );
+    await removeDeadReaders(scheduler.run, readable);
     const finishedBackups = await scheduler.schedule(readable);
     return backups.map((backup) => finishedBackups.get(backup.result.name) ?? backup);
   }

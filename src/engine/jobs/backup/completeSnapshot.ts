@@ -5,7 +5,13 @@ import type { PlainError } from '../../errors';
 import type { ConnectionSettings, StreamConfig, StreamInfo, StreamState } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { describeMessageRisk, maxMessageBytesOf, safeMessageBytes } from '../../nats/api/leafNodeLimits';
-import type { BackupTaskResult, TailTask, TailTaskResult } from '../../transfer/threads/transferTasks';
+import { isBackupConsumerName } from '../../nats/connection/readOnly';
+import type {
+  BackupTaskResult,
+  SnapshotRewriteResult,
+  SnapshotToRewrite,
+  TailTask,
+} from '../../transfer/threads/transferTasks';
 import type { WorkerPool } from '../../transfer/threads/workerPool';
 import type { Semaphore } from '../../util/semaphore';
 import { countOf } from '../../util/countOf';
@@ -57,7 +63,7 @@ export async function completeSnapshot(
   info: StreamInfo,
   snapshot: Snapshot,
   after: StreamState | undefined,
-): Promise<TailTaskResult> {
+): Promise<SnapshotRewriteResult> {
   const subjectsAtRisk = countSubjectsAtRisk(snapshot, after, context.api.rules);
   if (subjectsAtRisk === 0) return {};
   const { config, summary } = snapshot;
@@ -73,16 +79,34 @@ export async function completeSnapshot(
   return { error: { ...result.error, message } };
 }
 
-async function runTailTask(
-  { pool, settings, encryption, recordsSequences, tailReadSemaphore, log, signal }: TailContext,
-  { created }: StreamInfo,
-  { config, state, summary, folder, seconds, key }: Snapshot,
-): Promise<TailTaskResult> {
-  const task: TailTask = {
-    kind: 'tail',
-    settings,
+/**
+ * Removes the temporary consumers of other backups from a snapshot. Only a V2 snapshot includes them, because they have
+ * memory storage. Returns undefined if the snapshot is unchanged.
+ *
+ * @throws BackupError in the same cases as `omitReaders`.
+ */
+export async function removeReadersFromSnapshot(
+  context: TailContext,
+  snapshot: Snapshot,
+): Promise<SnapshotRewriteResult['rewritten']> {
+  const task = { kind: 'omitReaders' as const, ...toSnapshotToRewrite(context, snapshot) };
+  if (task.readerCount === 0 || snapshot.summary.format === 'v1') return undefined;
+  const { rewritten, error } = await context.pool.run(task, () => undefined, context.signal);
+  if (error !== undefined) {
+    const text =
+      `The backup of stream ${task.stream} includes the temporary consumer of another backup, which expires after ` +
+      `a restore. It could not be removed: ${error.message}`;
+    context.log('warning', text);
+  }
+  return rewritten;
+}
+
+function toSnapshotToRewrite(
+  { encryption, recordsSequences }: TailContext,
+  { config, state, summary, folder, key }: Snapshot,
+): SnapshotToRewrite {
+  return {
     stream: config.name,
-    created,
     config,
     state,
     folder,
@@ -90,6 +114,22 @@ async function runTailTask(
     key,
     encryption,
     recordsSequences,
+    readerCount: summary.consumers.filter(({ name }) => isBackupConsumerName(name)).length,
+  };
+}
+
+async function runTailTask(
+  context: TailContext,
+  { created }: StreamInfo,
+  snapshot: Snapshot,
+): Promise<SnapshotRewriteResult> {
+  const { pool, settings, tailReadSemaphore, log, signal } = context;
+  const { config, summary, seconds } = snapshot;
+  const task: TailTask = {
+    kind: 'tail',
+    ...toSnapshotToRewrite(context, snapshot),
+    settings,
+    created,
     after: summary.lastSeq,
     timeLimitMs: Math.max(minTimeLimitMs, 2000 * seconds),
   };

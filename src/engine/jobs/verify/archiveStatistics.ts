@@ -2,6 +2,7 @@ import type { ManifestStream } from '../../backupSet/manifest/manifest';
 import type { SourceStream } from '../../backupSet/read/source';
 import { BackupError } from '../../errors';
 import type { ArchiveSummary, StreamState } from '../../model';
+import { withoutBackupConsumers } from '../../nats/connection/readOnly';
 import type { StreamFigures, VerifiedArchive } from '../../results/runResults';
 import type { VerifyTask } from '../../transfer/threads/transferTasks';
 
@@ -35,7 +36,7 @@ export function statisticsOfArchive(summary: ArchiveSummary, missingConsumers = 
     bytes: summary.bytes,
     firstSeq: String(summary.firstSeq),
     lastSeq: String(summary.lastSeq),
-    consumers: summary.consumers.length + missingConsumers,
+    consumers: withoutBackupConsumers(summary.consumers).length + missingConsumers,
   };
 }
 

@@ -96,9 +96,8 @@ class ArchivesVerifier {
       );
       const { summary: archive } = await verifyFile(stream, total - stream.archiveBytes);
       const summary = describeEntireStream(stream, archive);
-      const { messages, bytes, firstSeq, lastSeq } = statisticsOfArchive(summary);
+      const { messages, bytes, firstSeq, lastSeq, consumers } = statisticsOfArchive(summary);
       const problems = [...inherited, ...this.compareWithMetadata(stream, summary)];
-      const consumers = summary.consumers.length;
       if (problems.length === 0) {
         this.reportIntact(stream, summary);
         warnIfDiskFull(await recordGap(stream, summary, this.log), this.emit);

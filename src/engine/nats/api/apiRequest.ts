@@ -28,6 +28,8 @@ export const serverCodes = {
   /** The subject and the body of a request name different streams. Servers validate the body first. */
   streamMismatch: 10056,
   allPeersOffline: 10118,
+  /** All servers of a consumer are offline. */
+  consumerOffline: 10119,
   /** The server has the stream but does not load it, for example after a downgrade (2.12+). */
   keptOffline: 10194,
 } as const;

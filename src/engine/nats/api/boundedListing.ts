@@ -16,14 +16,12 @@ const assumedEntryBytes = 2048;
 const maxConcurrentRequests = 64;
 /** Timeout in milliseconds for measuring an entry. It is short because an entry without a leader gets no reply. */
 const measureTimeoutMs = 2000;
-/** The server's `err_code` for a consumer whose servers are all offline. */
-const consumerOfflineCode = 10119;
 const unresponsiveCodes: readonly (number | undefined)[] = [
   serverCodes.noMetaLeader,
   serverCodes.allPeersOffline,
   serverCodes.keptOffline,
   serverCodes.consumerNotFound,
-  consumerOfflineCode,
+  serverCodes.consumerOffline,
 ];
 
 /**

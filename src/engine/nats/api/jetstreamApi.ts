@@ -14,6 +14,7 @@ import { EventLoopYielder } from '../../util/eventLoopYielder';
 import { ApiServer, isClusterExtension } from './apiServer';
 import { readBoundedPages } from './boundedListing';
 import { apiRequest, sendChangeRequest, serverCodes } from './apiRequest';
+import { isBackupConsumerName, withoutBackupConsumers } from '../connection/readOnly';
 import type { ServerConnection, ServerFacts } from '../connection/serverConnection';
 import { listOf, numberOf, objectOf, textOf, toAccountInfo, toConsumerInfo, toStreamInfo } from './replies';
 import { readNames, readPages, type PagedListing } from './pages';
@@ -133,12 +134,15 @@ export class JetStreamApi {
     }
   }
 
-  /** Lists all consumers of a stream, sorted by name. */
+  /** Lists a stream's consumers, sorted by name, without the temporary consumers of backups. */
   async listConsumers(stream: string): Promise<ConsumerInfo[]> {
     return (await this.readConsumerListing(stream)).consumers;
   }
 
-  /** Lists a stream's consumers and the names of those that did not respond, except those known to be ephemeral. */
+  /**
+   * Lists a stream's consumers and the names of those that did not respond, except those known to be ephemeral. The
+   * temporary consumers of backups are in neither list.
+   */
   async readConsumerListing(stream: string): Promise<ConsumerListing> {
     const listing = { list: 'consumers', what: `Listing the consumers of stream ${stream}` } as const;
     const pages = await this.readListingPages({ tokens: ['CONSUMER', 'LIST', stream], ...listing });
@@ -149,11 +153,20 @@ export class JetStreamApi {
     const responded = listed.filter(({ name }) => name !== '');
     const offline = listed.filter(({ name }) => name === '').map(({ config }) => config);
     const { entries, missing, unsure } = await this.completeListing(pages, responded, ({ name }) => name, names, find);
-    const unresponsive = withoutEphemeral(missing, offline);
+    const unresponsiveReaders = missing.filter(isBackupConsumerName);
+    const unresponsive = withoutEphemeral(
+      missing.filter((name) => !isBackupConsumerName(name)),
+      offline.filter(({ name = '' }) => !isBackupConsumerName(name)),
+    );
     // A consumer that is deleted during the listing does not respond either.
     const assignedConsumerNames = unresponsive.length === 0 ? undefined : await names().catch(() => undefined);
     const stillMissing = unresponsive.filter((name) => assignedConsumerNames?.names.has(name) ?? true);
-    return { consumers: entries, missing: stillMissing, ...(unsure && { unsure }) };
+    return {
+      consumers: withoutBackupConsumers(entries),
+      missing: stillMissing,
+      ...(unresponsiveReaders.length > 0 && { unresponsiveReaders }),
+      ...(unsure && { unsure }),
+    };
   }
 
   /**

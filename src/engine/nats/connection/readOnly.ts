@@ -37,6 +37,11 @@ export function isBackupConsumerName(name: string): boolean {
   return name.startsWith(backupConsumerPrefix) && name.length === backupConsumerPrefix.length + 36;
 }
 
+/** Returns the consumers that are not the temporary consumer of a backup. */
+export function withoutBackupConsumers<T extends { name: string }>(consumers: readonly T[]): T[] {
+  return consumers.filter(({ name }) => !isBackupConsumerName(name));
+}
+
 /**
  * Rejects a request that could change something in a read-only context. Only requests known to be read-only are
  * allowed.

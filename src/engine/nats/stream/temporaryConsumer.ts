@@ -44,7 +44,14 @@ export class TemporaryConsumer {
       inactive_threshold: Math.min(inactiveThreshold, streamLimit || Infinity),
     };
     const [tokens, body] = [['CONSUMER', 'CREATE', stream.name, name], { stream_name: stream.name, config }];
-    const reply = await apiRequest(connection, tokens, 'Creating a temporary consumer', body, 20_000);
+    const reply = await apiRequest(connection, tokens, 'Creating a temporary consumer', body, 20_000).catch(
+      async (error: unknown) => {
+        // A cluster keeps a consumer that it has assigned to a server that does not respond.
+        if (isBackupError(error) && error.code === 'timeout')
+          await deleteTemporaryConsumer(connection, stream.name, name);
+        throw error;
+      },
+    );
     const serverLimit = numberOf(objectOf(reply['config'])['max_batch']);
     return new TemporaryConsumer(connection, stream.name, name, Math.min(maxPullMessages, serverLimit || Infinity));
   }
@@ -75,23 +82,29 @@ export class TemporaryConsumer {
     }
   }
 
-  /**
-   * Deletes the consumer. If that fails, the server removes it after 30 seconds.
-   *
-   * @returns False if the consumer no longer existed, for example because its stream was replaced.
-   */
+  /** Deletes the consumer. See {@link deleteTemporaryConsumer}. */
   async delete(): Promise<boolean> {
-    try {
-      await apiRequest(
-        this.connection,
-        ['CONSUMER', 'DELETE', this.stream, this.name],
-        'Deleting a temporary consumer',
-      );
-      return true;
-    } catch (error) {
-      return (
-        !isBackupError(error) || (error.code !== 'streamNotFound' && error.serverCode !== serverCodes.consumerNotFound)
-      );
-    }
+    return await deleteTemporaryConsumer(this.connection, this.stream, this.name);
+  }
+}
+
+/**
+ * Deletes a backup's temporary consumer. If that fails, the server that hosts it removes it after 30 seconds. Never
+ * throws.
+ *
+ * @returns False if the consumer no longer existed, for example because its stream was replaced.
+ */
+export async function deleteTemporaryConsumer(
+  connection: ServerConnection,
+  stream: string,
+  name: string,
+): Promise<boolean> {
+  try {
+    await apiRequest(connection, ['CONSUMER', 'DELETE', stream, name], 'Deleting a temporary consumer');
+    return true;
+  } catch (error) {
+    return (
+      !isBackupError(error) || (error.code !== 'streamNotFound' && error.serverCode !== serverCodes.consumerNotFound)
+    );
   }
 }

@@ -6,7 +6,9 @@ import { openArchiveFile } from '../../backupSet/write/openArchiveFile';
 import { readOwnFile } from '../../encryption/encryptedFile';
 import { createKeyForFile } from '../../encryption/fileKeys';
 import type { Checkpoint } from '../../model';
+import { readNames } from '../../nats/api/pages';
 import { estimateBytesAfter, readLiveSequences, type LiveSequences } from '../../nats/api/readLiveSequences';
+import { isBackupConsumerName } from '../../nats/connection/readOnly';
 import type { ServerConnection } from '../../nats/connection/serverConnection';
 import type { TransferProgress } from '../../progress';
 import { clipRanges } from '../../util/sequenceRanges';
@@ -48,7 +50,7 @@ async function readStream(
   // The stream may have been replaced since it was listed.
   if ((initial.config.retention ?? 'limits') !== 'limits')
     throw new Declined('The stream does not have limits retention.');
-  if (task.expectsNoConsumers && initial.state.consumerCount > 0)
+  if (task.expectsNoConsumers && initial.state.consumerCount > 0 && (await hasConsumers(connection, stream)))
     throw new Declined('A consumer was created during the backup.');
   const anchor = parent && findAnchor(parent, initial);
   const after = anchor?.[0] ?? 0;
@@ -68,6 +70,13 @@ async function readStream(
   } finally {
     file.abort();
   }
+}
+
+/** Returns whether a stream has a consumer other than the temporary consumers of backups. */
+async function hasConsumers(connection: ServerConnection, stream: string): Promise<boolean> {
+  const what = `Listing the consumers of stream ${stream}`;
+  const { names } = await readNames(connection, { tokens: ['CONSUMER', 'NAMES', stream], list: 'consumers', what });
+  return ![...names].every(isBackupConsumerName);
 }
 
 /** Returns whether the anchor is the stream's last message, so that no consumer is needed to check it. */

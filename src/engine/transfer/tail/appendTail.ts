@@ -3,53 +3,33 @@ import { filterMessages, type MessageSource } from '../../archive/messages/messa
 import { reconcileObjects } from '../../archive/merge/reconcileObjects';
 import { readEntries } from '../../archive/messages/readEntries';
 import { ContentTally } from '../../archive/write/contentTally';
-import { writeBackupJson } from '../../backupSet/read/backupJson';
 import { openArchiveFile } from '../../backupSet/write/openArchiveFile';
-import { removeSnapshot } from '../../backupSet/write/removeSnapshot';
 import { readOwnFile } from '../../encryption/encryptedFile';
 import { createKeyForFile } from '../../encryption/fileKeys';
-import { BackupError, toPlainError } from '../../errors';
+import { BackupError } from '../../errors';
 import type { JsonObject, StreamConfig } from '../../model';
 import { hasSubject } from '../../nats/api/streamDetails';
 import type { ServerConnection } from '../../nats/connection/serverConnection';
-import { throwIfAborted } from '../../util/abort';
 import { countOf } from '../../util/countOf';
 import type { TransferConnectionPool } from '../threads/transferConnectionPool';
-import type { TailTask, TailTaskResult } from '../threads/transferTasks';
+import type { TailTask, SnapshotRewriteResult } from '../threads/transferTasks';
+import { replaceSnapshot } from './replaceSnapshot';
 import { rewriteArchive, type RewrittenArchive } from './rewriteArchive';
 import { assertSameStream, spoolTail } from './spoolTail';
 
 /**
- * Adds the messages that were published after a V2 snapshot to its archive. A failure before the new archive has been
- * written and verified leaves the snapshot unchanged and is returned as `error`.
+ * Adds the messages that were published after a V2 snapshot to its archive.
  *
- * @throws BackupError `cancelled`; `diskFull` or `fileAccess` if the snapshot's files could not be replaced, which
- * leaves the folder unusable
+ * @throws BackupError as {@link replaceSnapshot}
  */
 export async function appendTail(
   task: TailTask,
   connections: TransferConnectionPool,
   signal: AbortSignal,
-): Promise<TailTaskResult> {
-  let archive: RewrittenArchive | undefined;
-  try {
-    archive = await connections.use(task.settings, signal, (connection) =>
-      buildMergedArchive(task, connection, signal),
-    );
-  } catch (error) {
-    throwIfAborted(signal, `The backup of stream ${task.stream}`);
-    return { error: toPlainError(error) };
-  }
-  if (archive === undefined) return {};
-  try {
-    await removeSnapshot(task.archivePath);
-    const backupJson = { config: task.config, state: archive.state };
-    const { sequences } = archive.summary;
-    const files = [await archive.file.finish('v2'), writeBackupJson(task.folder, backupJson, { sequences })];
-    return { rewritten: { summary: archive.summary, files } };
-  } finally {
-    archive.file.abort();
-  }
+): Promise<SnapshotRewriteResult> {
+  return await replaceSnapshot(task, signal, () =>
+    connections.use(task.settings, signal, (connection) => buildMergedArchive(task, connection, signal)),
+  );
 }
 
 /**

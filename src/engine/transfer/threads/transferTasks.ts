@@ -66,13 +66,9 @@ export interface UnverifiedSnapshotTask
   kind: 'unverifiedSnapshot';
 }
 
-/** A task that adds the messages that follow a V2 snapshot to its archive. */
-export interface TailTask {
-  kind: 'tail';
-  settings: ConnectionSettings;
+/** A verified V2 snapshot in an unfinished set, whose files a task replaces. */
+export interface SnapshotToRewrite {
   stream: string;
-  /** The creation time of the stream, which distinguishes it from a later stream with the same name. */
-  created: string;
   /** Stream configuration from `backup.json`. `state` is the stream state from the same file. */
   config: StreamConfig;
   state: JsonObject;
@@ -83,13 +79,28 @@ export interface TailTask {
   key: FileKey | undefined;
   encryption: Encryption | undefined;
   recordsSequences?: boolean;
+  /** Number of temporary consumers of other backups in the archive. The new archive omits them. */
+  readerCount: number;
+}
+
+/** A task that removes the temporary consumers of other backups from a V2 snapshot. */
+export interface OmitReadersTask extends SnapshotToRewrite {
+  kind: 'omitReaders';
+}
+
+/** A task that adds the messages that follow a V2 snapshot to its archive. */
+export interface TailTask extends SnapshotToRewrite {
+  kind: 'tail';
+  settings: ConnectionSettings;
+  /** The creation time of the stream, which distinguishes it from a later stream with the same name. */
+  created: string;
   /** The last sequence of the snapshot. */
   after: bigint;
   timeLimitMs: number;
 }
 
-/** The result of a tail task. Both fields are undefined if no message follows the snapshot. */
-export interface TailTaskResult {
+/** The result of a task that rewrites a snapshot. Both fields are undefined if there was nothing to change. */
+export interface SnapshotRewriteResult {
   /** The new archive. Its files are flushed. */
   rewritten?: Pick<BackupTaskResult, 'summary' | 'files'>;
   /** The error that caused the snapshot to be left unchanged. */
@@ -263,6 +274,7 @@ export type TransferTask =
   | BackupTask
   | UnverifiedSnapshotTask
   | TailTask
+  | OmitReadersTask
   | ReadStreamTask
   | MergeTask
   | VerifyTask
@@ -288,7 +300,8 @@ interface ResultsByKind extends BucketResultsByKind, KeyResultsByKind {
   readStream: ReadStreamTaskResult;
   restore: RestoreTaskResult;
   rewrite: RewriteTaskResult;
-  tail: TailTaskResult;
+  tail: SnapshotRewriteResult;
+  omitReaders: SnapshotRewriteResult;
   unverifiedSnapshot: undefined;
   verify: VerifyTaskResult;
 }

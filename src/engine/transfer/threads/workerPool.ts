@@ -297,6 +297,7 @@ function abortGraceMsOf(task: TransferTask): number {
 const taskDescriptions = {
   backup: 'backup of stream',
   tail: 'backup of stream',
+  omitReaders: 'backup of stream',
   readStream: 'backup of stream',
   merge: 'merge of the increments of stream',
   unverifiedSnapshot: 'unverified copy of stream',

@@ -5,7 +5,6 @@ import { isBackupError, toBackupError, toPlainError, type BackupError } from '..
 import type { ConsumerConfig, ConsumerListing, ConsumerSnapshot, StreamInfo } from '../../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { orDenial } from '../../../nats/api/orDenial';
-import { isBackupConsumerName } from '../../../nats/connection/readOnly';
 import type { StreamBackupResult } from '../../../results/runResults';
 import { throwIfAborted } from '../../../util/abort';
 import { inParallel } from '../../../util/inParallel';
@@ -67,15 +66,18 @@ export async function writeConfigurations(
       const listing =
         request.consumers && !hasNoConsumers(api, info) ? await orDenial(api.readConsumerListing(name)) : noConsumers;
       if (isBackupError(listing) && !isListingOptional(api, info, request)) throw listing;
-      const { consumers: listed, missing: offlineConsumers } = isBackupError(listing) ? noConsumers : listing;
-      const consumers = listed.filter((consumer) => !isBackupConsumerName(consumer.name));
+      const {
+        consumers,
+        missing: offlineConsumers,
+        unresponsiveReaders = [],
+      } = isBackupError(listing) ? noConsumers : listing;
       await set.writeConfiguration(name, info.config, getDurableConsumerConfigs(consumers));
       const result = {
         ...createEmptyStreamResult(name),
         ...mergeIntoErrorField([offlineConsumersError(name, offlineConsumers)]),
       };
       const denial = isBackupError(listing) && { listingDenial: listing.message };
-      return { result, info, consumers, offlineConsumers, missingConsumers: [], ...denial };
+      return { result, info, consumers, offlineConsumers, unresponsiveReaders, missingConsumers: [], ...denial };
     } catch (thrown) {
       const error = toBackupError(thrown);
       if (error.code === 'diskFull' || error.code === 'fileAccess') throw error;

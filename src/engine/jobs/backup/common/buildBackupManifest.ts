@@ -17,6 +17,8 @@ export interface StreamBackup {
   consumers?: ConsumerInfo[];
   /** Names of the consumers that did not respond before the snapshot. */
   offlineConsumers?: string[];
+  /** Names of the temporary consumers of other backups that did not respond when the consumers were listed. */
+  unresponsiveReaders?: string[];
   /** Error message if the user may not list the consumers. They are then known only from the snapshot. */
   listingDenial?: string;
   /** The restore point. For an increment, the sequences are those of the entire stream. */

@@ -5,7 +5,6 @@ import { toBackupError, type ErrorCode } from '../../../errors';
 import type { ArchiveFormat, ConsumerInfo, JsonObject } from '../../../model';
 import { estimateBytesAfter } from '../../../nats/api/readLiveSequences';
 import { toStreamState } from '../../../nats/api/replies';
-import { isBackupConsumerName } from '../../../nats/connection/readOnly';
 import type { TransferProgress } from '../../../progress';
 import type { StreamBackupResult } from '../../../results/runResults';
 import type { IncrementParent, ReadStreamTask, StreamArchiveWritten } from '../../../transfer/threads/incrementTasks';
@@ -68,7 +67,7 @@ async function readAndAccept(read: StreamRead, run: DataBackupRun): ReturnType<t
   const isListed = request.consumers && !hasNoConsumers(api, backup.info);
   const listing = isListed ? await api.readConsumerListing(stream) : { consumers: [], missing: [] };
   if (listing.missing.length > 0) return unlistedConsumersReason;
-  const consumers = listing.consumers.filter(({ name }) => !isBackupConsumerName(name));
+  const { consumers } = listing;
   // A V1 archive has only consumers with file storage. The others are recreated from the manifest.
   const isOmitted = ({ config }: ConsumerInfo) => format === 'v1' && config['mem_storage'] === true;
   const task: ReadStreamTask = {

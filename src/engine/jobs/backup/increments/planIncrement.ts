@@ -17,16 +17,23 @@ interface ReaderConditions {
   request: BackupRequest;
 }
 
+/** Returns why a run cannot create temporary consumers on any stream, as a sentence, or undefined if it can. */
+export function findAccessObstacle({ isApiImported, request: { settings } }: ReaderConditions): string | undefined {
+  if (settings.readOnly === true && settings.allowsBackupConsumer !== true) return 'The context is read-only.';
+  return isApiImported ? 'The JetStream API is imported from another account.' : undefined;
+}
+
 /** Returns why a stream cannot be backed up through a temporary consumer, as a sentence, or undefined if it can. */
 export async function findReaderObstacle(
   { info, offlineConsumers = [], listingDenial }: ListedStream,
-  { api, isApiImported, request: { settings, checkMessages } }: ReaderConditions,
+  conditions: ReaderConditions,
 ): Promise<string | undefined> {
+  const { api, request } = conditions;
   const { retention = 'limits', sources } = info.config;
   if (retention !== 'limits') return `A consumer would affect a stream with ${retention} retention.`;
-  if (settings.readOnly === true && settings.allowsBackupConsumer !== true) return 'The context is read-only.';
-  if (isApiImported) return 'The JetStream API is imported from another account.';
-  if (checkMessages && info.config.storage !== 'memory') return 'A check reads every message.';
+  const accessObstacle = findAccessObstacle(conditions);
+  if (accessObstacle !== undefined) return accessObstacle;
+  if (request.checkMessages && info.config.storage !== 'memory') return 'A check reads every message.';
   if (listingDenial !== undefined || offlineConsumers.length > 0) return unlistedConsumersReason;
   // A server adds a header to each sourced message, which can push it above `max_payload`.
   if (sources !== undefined && (await safeReplyBytes(api, info).catch(() => 0)) !== Infinity)

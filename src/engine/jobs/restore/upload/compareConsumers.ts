@@ -1,6 +1,7 @@
 import { configuredStartSequence, inactiveThresholdMsOf } from '../../../config/fields/consumerSettings';
 import { isServerOwnedConsumer, isSourcingConsumer } from '../../../config/names/serverOwned';
 import type { ConsumerInfo, ConsumerPosition, ConsumerSnapshot, SequencePair, StreamInfo } from '../../../model';
+import { withoutBackupConsumers } from '../../../nats/connection/readOnly';
 import type { Difference, Explained, StreamFigures } from '../../../results/runResults';
 import type { PlannedUpload } from '../plan/restorePlan';
 import { diffValues } from './diffValues';
@@ -22,8 +23,9 @@ export function compareConsumers(
   const recreated = source.missingConsumers;
   const live = new Map(consumers.map((consumer) => [consumer.name, consumer]));
   const hasExpired = ({ name, config }: ConsumerSnapshot) => !live.has(name) && inactiveThresholdMsOf(config) <= ageMs;
-  const expired = [...summary.consumers, ...recreated].filter(hasExpired);
-  const positions = summary.consumers
+  const archived = withoutBackupConsumers(summary.consumers);
+  const expired = [...archived, ...recreated].filter(hasExpired);
+  const positions = archived
     .filter((saved) => !hasExpired(saved))
     .map((saved) => {
       const found = live.get(saved.name);
