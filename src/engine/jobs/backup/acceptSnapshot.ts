@@ -21,7 +21,7 @@ import {
   truncatedBlockError,
 } from './common/incompleteBackup';
 import { findSkippedBlockError } from './skippedBlock';
-import { vanishedMessagesError } from './vanishedMessages';
+import { vanishedMessagesError } from './common/vanishedMessages';
 
 export interface AcceptSnapshotContext extends TailContext {
   set: BackupSetWriter;

@@ -9,7 +9,7 @@ import type { ServerWatch } from '../run/serverWatch';
 import type { ListedStream } from './common/buildBackupManifest';
 import { checkCompleteness, explainMissingMessages } from './completeness';
 import { findOmittedConsumers, type OmittedConsumers } from './omittedConsumers';
-import { findVanishedMessages, type VanishedMessages } from './vanishedMessages';
+import { findVanishedMessages, type VanishedMessages } from './common/vanishedMessages';
 import { countOf } from '../../util/countOf';
 
 /** Result of comparing a snapshot with the live stream. */

@@ -18,7 +18,7 @@ import { createEmptyStreamResult, getDurableConsumerConfigs } from '../common/ba
 import type { ListedStream, StreamBackup } from '../common/buildBackupManifest';
 import type { DataBackupRun } from '../common/dataBackupRun';
 import { findConsumersPastPending, invalidAckFloorError, mergeIntoErrorField } from '../common/incompleteBackup';
-import { mayHaveLostMessages } from '../vanishedMessages';
+import { mayHaveLostMessages } from '../common/vanishedMessages';
 import { unlistedConsumersReason } from './planIncrement';
 import { toArchivedConsumer } from './toArchivedConsumer';
 
