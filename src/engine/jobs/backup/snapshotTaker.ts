@@ -112,7 +112,11 @@ export class SnapshotTaker {
     const name = backup.info.config.name;
     const transfer = (attempt: SnapshotAttempt) =>
       this.retryWhileBusy(name, () => this.transferSnapshot(backup.info, consumers, attempt));
-    const discard = () => this.run.set.discardStream(name);
+    let { isRetry } = earlier;
+    const discard = () => {
+      isRetry = true;
+      return this.run.set.discardStream(name);
+    };
     const takeSnapshot = () =>
       this.window.run(backup.info, transfer, async (text) => {
         this.run.emit({ kind: 'message', level: 'info', text });
@@ -120,7 +124,8 @@ export class SnapshotTaker {
         await this.run.server.waitUntilReachable(`The backup of stream ${name}`);
       });
     const snapshot = await retakeUntilNoBlockIsSkipped(takeSnapshot, { ...this.context, discard });
-    return { saved: await acceptSnapshot(this.context, backup, snapshot, earlier), isFlushed: snapshot.isFlushed };
+    const saved = await acceptSnapshot(this.context, backup, snapshot, { ...earlier, isRetry });
+    return { saved, isFlushed: snapshot.isFlushed };
   }
 
   /**

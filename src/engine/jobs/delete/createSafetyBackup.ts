@@ -89,7 +89,11 @@ export async function createSafetyBackup(
     const isIncomplete = directory !== undefined && isPartial(saved);
     if (isIncomplete) await removeSet(directory).catch(() => undefined);
     // The code of a damaged archive would blame the backup that the user wants to restore.
-    if (isIncomplete ? isDamageCode(code) : isRetryableSnapshotError(fromPlainError(saved.error)))
+    if (
+      isIncomplete
+        ? isDamageCode(code) || code === 'serverError'
+        : isRetryableSnapshotError(fromPlainError(saved.error))
+    )
       throw new DamagedStreamError(stream, saved.error);
     if (code === 'cancelled' || code === 'notSupported') throw fromPlainError(saved.error);
     const problem = isIncomplete ? 'is incomplete' : 'failed';

@@ -46,7 +46,6 @@ export async function saveUnverifiedCopy(
                 folder,
                 encryption,
                 noConsumers: false,
-                checkMessages: false,
                 idleTimeoutMs: defaultIdleTimeoutMs,
                 ...sizes,
               },

@@ -5,8 +5,11 @@ import type { RunEvent } from '../../progress';
 import { poll } from '../../util/retry';
 import type { SafetyBackupRequest } from '../delete/createSafetyBackup';
 import { deleteLostStream } from '../delete/deleteLostStream';
-import { deleteStream, withDeleteLock } from '../delete/deleteStreamIfUnchanged';
+import { deleteStream, deleteStreamIfUnchanged, withDeleteLock } from '../delete/deleteStreamIfUnchanged';
+import { IntakePause, restoreOriginalSubjects } from '../delete/intake/intakePause';
+import { readFingerprint, type StreamFingerprint } from '../delete/intake/streamFingerprint';
 import { SafeDeletion } from '../delete/safeDeletion';
+import { withApi } from '../delete/withApi';
 import type { PlannedUpload } from '../restore/plan/restorePlan';
 import { awaitStreamLeader } from '../restore/plan/streamAvailability';
 import { holdsOnlyArchiveData, startsWithArchiveData } from '../restore/upload/classifyLeftover';
@@ -38,10 +41,12 @@ export async function removeHalfCreatedStream(
 ): Promise<string | undefined> {
   const { name } = upload.config;
   const neverAborted = new AbortController().signal;
-  const kept = await withDeleteLock(target, name, emit, neverAborted, (api) =>
-    deleteIfNothingIsLost(api, target, upload, emit),
+  const found = await withDeleteLock(target, name, emit, neverAborted, (api) =>
+    deleteIfUnavailable(api, target, upload, emit),
   );
-  if (kept === undefined) return undefined;
+  if (found === undefined) return undefined;
+  if (isDisposable(found.info, upload) && (await pauseAndDelete(target, found, emit))) return undefined;
+  const kept = await withApi(target, neverAborted, (api) => api.streamInfo(name));
   if (kept.state.messages === 0 || !startsWithArchiveData(kept.state, upload)) {
     const text = `Stream ${name} exists, and was kept because it has messages, consumers or subjects that are not from the backup.`;
     throw new BackupError('streamExists', text);
@@ -52,19 +57,34 @@ export async function removeHalfCreatedStream(
   return deletion.report.savedIn;
 }
 
-/** Returns the stream if it is kept. */
-async function deleteIfNothingIsLost(
+/** Deletes a stream that can receive messages. Returns false if it has changed, and then leaves it with its own subjects. */
+async function pauseAndDelete(target: Target, before: StreamFingerprint, emit: Emit): Promise<boolean> {
+  const neverAborted = new AbortController().signal;
+  const pause = new IntakePause(before.info.config);
+  let isDeleted = false;
+  try {
+    isDeleted = await deleteStreamIfUnchanged(target, before, pause, emit, neverAborted);
+    return isDeleted;
+  } finally {
+    if (!isDeleted && pause.state !== 'open')
+      await withApi(target, neverAborted, (api) => restoreOriginalSubjects(api, pause.original, pause.subject));
+  }
+}
+
+/** Deletes a stream that can neither receive messages nor lose any. Returns any other stream. */
+async function deleteIfUnavailable(
   api: JetStreamApi,
   target: Target,
   upload: PlannedUpload,
   emit: Emit,
-): Promise<StreamInfo | undefined> {
+): Promise<StreamFingerprint | undefined> {
   const { name } = upload.config;
   const neverAborted = new AbortController().signal;
   if (!api.clustered) await awaitEndOfRestore(api, upload);
   const found = await awaitStreamLeader(api, name, neverAborted);
   if (found.kind === 'deleted' || found.kind === 'keptOffline') return undefined;
-  if ('info' in found && !isDisposable(found.info, upload)) return found.info;
+  if (found.kind === 'available') return await readFingerprint(api, name);
+  if ('info' in found && !isDisposable(found.info, upload)) throw unavailableStreamError(name);
   if (found.kind === 'peersOffline' || found.kind === 'noQuorum') {
     await deleteLostStream(api, name, neverAborted, { lossEvidence: found.kind });
     return undefined;

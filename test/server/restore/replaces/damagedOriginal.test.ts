@@ -18,6 +18,7 @@ import {
 import { useTool } from '../../../support/engine/useTool';
 import { startNatsServer } from '../../../support/servers/natsServer';
 import { natsServerVersions } from '../../../support/servers/tools';
+import { withDamagedStream } from '../../../support/streams/damagedStream';
 import { damageMessage } from '../../../support/streams/damageMessage';
 import { withClient } from '../../../support/streams/sampleStreams';
 import { tierSuffixFor } from '../../../support/tiers';
@@ -75,6 +76,19 @@ describe('replacing a stream that has a damaged record', () => {
       assert.deepEqual(found, [source]);
     });
   }
+
+  it('continues with --accept-damaged if 2.14.9 still lists the messages of a truncated block', async () => {
+    const options = { version: '2.14.9', messages: 10_000, config: { duplicate_window: 100_000_000 } };
+    await withDamagedStream(options, async ({ url, damage }) => {
+      const source = await backUpStream(url, 'S', folder('backups'));
+      await damage(2001, 'length');
+      await withClient(url, (_, jsm) => jsm.streams.getMessage('S', { seq: 1 }));
+      const args = ['restore', source, '--server', url, '--existing', 'replace', '--confirm', 'S', '--yes'];
+      assert.match((await run(1, ...args)).out, /--accept-damaged/);
+      await run(0, ...args, '--accept-damaged', 'S');
+      assert.equal(await withClient(url, async (_, jsm) => (await jsm.streams.info('S')).state.messages), 10_000);
+    });
+  });
 
   it('takes a verified safety backup of an intact stream even if damage is accepted', async () => {
     const { url, source } = await startWithDamagedOrders(newestVersion);

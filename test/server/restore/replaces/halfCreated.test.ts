@@ -69,7 +69,10 @@ describe('the rollback of a replace that left a partial stream on a standalone s
   const temp = useTempDir();
 
   /** Replaces ORDERS over a connection that breaks in the middle of the upload, after `meanwhile` has run. */
-  async function replaceWithBrokenUpload(meanwhile?: (url: string) => Promise<unknown>) {
+  async function replaceWithBrokenUpload(
+    meanwhile?: (url: string) => Promise<unknown>,
+    beforeDeletion?: (url: string) => Promise<unknown>,
+  ) {
     const { url } = cleanUp(await startNatsServer({ version: natsServerVersions.at(-1) ?? '' }), (each) => each.stop());
     await withClient(url, (_, jsm) => jsm.streams.add({ name: 'ORDERS', subjects: ['orders'] }));
     for (let count = 0; count < 40; count += 1) await publish(url, 'orders', randomBytes(150_000).toString('base64'));
@@ -77,7 +80,12 @@ describe('the rollback of a replace that left a partial stream on a standalone s
     await withClient(url, (_, jsm) => jsm.streams.purge('ORDERS'));
     await publish(url, 'orders', 'only on the server');
     let isBroken = false;
-    const hold = () => {
+    let isDeleting = false;
+    const hold = (bytes: Buffer) => {
+      if (isBroken && !isDeleting && bytes.includes('$JS.API.STREAM.DELETE')) {
+        isDeleting = true;
+        return beforeDeletion?.(url);
+      }
       if (isBroken || relay.sent < 3_000_000) return undefined;
       isBroken = true;
       return Promise.resolve(meanwhile?.(url)).finally(() => relay.dropConnections());
@@ -93,6 +101,17 @@ describe('the rollback of a replace that left a partial stream on a standalone s
 
   it('removes the partial stream first', async () => {
     assert.equal((await replaceWithBrokenUpload()).result.nextSteps, undefined);
+  });
+
+  it('stops the partial stream from accepting messages before it is removed', async () => {
+    let outcome = 'not sent';
+    await replaceWithBrokenUpload(undefined, async (url) => {
+      outcome = await publish(url, 'orders', 'late').then(
+        () => 'accepted',
+        () => 'rejected',
+      );
+    });
+    assert.equal(outcome, 'rejected');
   });
 
   it('takes a safety backup of the partial stream if it has accepted a message', async () => {

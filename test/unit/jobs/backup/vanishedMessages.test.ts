@@ -49,6 +49,18 @@ describe('findVanishedMessages', () => {
     assert.equal(evaluate(1000, 0, buildState(1, 1000, 500)), 'normal');
   });
 
+  it('ignores the sequences that a mirror has skipped, but not the loss of its earlier messages', () => {
+    const config = { name: 'S', mirror: { name: 'ORIGIN' } };
+    const countVanished = (messages: number) =>
+      findVanishedMessages(
+        config,
+        { messages, lastSeq: 2000n, longestGap: 999 },
+        buildState(1, 1000, 1000),
+        buildState(1, 2000, messages),
+      )?.count;
+    assert.deepEqual([1001, 501].map(countVanished), [undefined, 499]);
+  });
+
   for (const config of [{ retention: 'interest' }, { max_msgs_per_subject: 1 }, { allow_msg_ttl: true }]) {
     it(`only warns about a long run in a stream with ${JSON.stringify(config)}`, () => {
       assert.equal(evaluate(500, 500, buildState(1, 1000, 500), config), 'warning');

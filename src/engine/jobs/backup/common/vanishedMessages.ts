@@ -29,7 +29,9 @@ export function findVanishedMessages(
 ): VanishedMessages | undefined {
   const missingCount = before.messages + Math.max(0, Number(summary.lastSeq - before.lastSeq)) - summary.messages;
   const lostAtEnd = Math.max(0, Number(before.lastSeq - after.lastSeq));
-  const lostInMiddle = Math.max(0, countUnusedSequences(after) - countUnusedSequences(before));
+  // A mirror skips the sequences that its filter excludes or its origin lacks, so new gaps are no evidence of a loss.
+  const skippable = config.mirror === undefined ? 0 : Math.max(0, Number(after.lastSeq - before.lastSeq));
+  const lostInMiddle = Math.max(0, countUnusedSequences(after) - countUnusedSequences(before) - skippable);
   const count = Math.min(missingCount, lostInMiddle + lostAtEnd, before.messages);
   if (count <= 0) return undefined;
   const run = Math.min(count, Math.max(summary.longestGap ?? 0, lostAtEnd));

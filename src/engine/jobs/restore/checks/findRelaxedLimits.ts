@@ -57,3 +57,8 @@ export function describeRelaxedLimit({ field, relaxed, planned, reason }: Relaxe
     `${planned}. If it is interrupted, check that value.`
   );
 }
+
+/** Returns the next step after a failed upload that may have left a stream with a relaxed limit. */
+export function describeLimitToReset(stream: string, { field, relaxed, planned }: RelaxedLimit): string {
+  return `If you keep stream ${stream}, set its ${field} to ${planned}. It was ${relaxed} for the upload.`;
+}

@@ -12,7 +12,12 @@ import type {
 } from '../../../results/runResults';
 import { onAbort, throwIfAborted } from '../../../util/abort';
 import { formatBytes } from '../../../util/formatBytes';
-import { findRelaxedLimits, withRelaxedLimits, type RelaxedLimit } from '../checks/findRelaxedLimits';
+import {
+  describeLimitToReset,
+  findRelaxedLimits,
+  withRelaxedLimits,
+  type RelaxedLimit,
+} from '../checks/findRelaxedLimits';
 import { awaitExpiry } from './awaitExpiry';
 import { diffValues } from './diffValues';
 import { retryRequest } from './retryRequest';
@@ -105,17 +110,20 @@ export class StreamRestorer {
       confirmed,
       abortSignal,
     );
+    const nextSteps =
+      leftBehind === 'nothing' ? [] : this.findRelaxedLimits(upload).map((limit) => describeLimitToReset(name, limit));
+    const notRestored = { ...createNotRestoredResult(planned), ...(nextSteps.length > 0 && { nextSteps }) };
     if (typeof leftBehind !== 'string') {
       const error = loadedFromFilesError(leftBehind, planned.expected);
       this.emit({ kind: 'message', level: 'error', text: error.message });
-      return { ...createNotRestoredResult(planned), error };
+      return { ...notRestored, error };
     }
     const error = this.signal.aborted ? canceledError(name) : explainTakenName(name, uploadResult.error);
     // Error messages from the server do not end with a period.
     const reason = /[.!?]$/.test(error.message) ? error.message : `${error.message}.`;
     this.emit({ kind: 'message', level: 'error', text: `${reason} ${describeLeftBehind(name, leftBehind)}` });
     const outcome = error.code === 'cancelled' ? 'cancelled' : 'failed';
-    return { ...createNotRestoredResult(planned), outcome, leftBehind, error };
+    return { ...notRestored, outcome, leftBehind, error };
   }
 
   private async uploadArchive(
