@@ -60,6 +60,7 @@ export async function runWindowsNode(
       }),
       ...options.env,
     };
+    await keepWineServerRunning(env);
     const node = readVariable(`WINDOWS_NODE_${version.replaceAll('.', '_')}`);
     const preload = toWindowsPath(join(__dirname, 'applyEnvironment.js'));
     const child = spawn(readVariable('WINE'), [node, '--require', preload, ...args], {
@@ -74,6 +75,14 @@ export async function runWindowsNode(
     for (const output of outputs) closeSync(output);
     rmSync(folder, { recursive: true, force: true });
   }
+}
+
+/**
+ * Starts a Wine server that outlives its last program by a minute, unless one is running. Debian's default is to exit
+ * immediately, and a program that starts during that exit fails with "recvmsg: Connection reset by peer".
+ */
+async function keepWineServerRunning(env: NodeJS.ProcessEnv): Promise<void> {
+  await once(spawn(join(readVariable('WINE'), '..', 'wineserver'), ['-p60'], { env, stdio: 'ignore' }), 'exit');
 }
 
 function readVariable(name: string): string {
