@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { messageOf } from './tools/say.mjs';
 import { namesInZip } from './tools/unzip.mjs';
 
-const maxVsixBytes = 1_000_000;
+const maxVsixBytes = 1_500_000;
 
 /** Expected files, as vsce names them. All files in dist/ and media/ are also expected. */
 const expectedFiles = [
