@@ -3,13 +3,7 @@ import { BackupError, fromPlainError, toBackupError, toPlainError, type PlainErr
 import type { StreamInfo, StreamState } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import type { RunEvent } from '../../../progress';
-import type {
-  Compared,
-  Difference,
-  RestoreResult,
-  StreamFigures,
-  StreamRestoreResult,
-} from '../../../results/runResults';
+import type { Compared, RestoreResult, StreamFigures, StreamRestoreResult } from '../../../results/runResults';
 import { onAbort, throwIfAborted } from '../../../util/abort';
 import { formatBytes } from '../../../util/formatBytes';
 import {
@@ -19,7 +13,7 @@ import {
   type RelaxedLimit,
 } from '../checks/findRelaxedLimits';
 import { awaitExpiry } from './awaitExpiry';
-import { diffValues } from './diffValues';
+import { resetLimits } from './resetLimits';
 import { retryRequest } from './retryRequest';
 import { FinalStateDetector } from './finalStateDetector';
 import { describeLeftBehind, cleanUpFailedRestore } from './cleanUpFailedRestore';
@@ -224,28 +218,6 @@ export class StreamRestorer {
     return findRelaxedLimits({ config, summary, missingConsumers: source.missingConsumers }, this.api.rules);
   }
 
-  /** Sets back the limits that were relaxed for the upload. Returns those that still differ, with advice. Never throws. */
-  private async resetLimits(upload: PlannedUpload): Promise<{ differences: Difference[]; nextSteps?: string[] }> {
-    const { config } = upload;
-    const limits = this.findRelaxedLimits(upload);
-    if (limits.length === 0) return { differences: [] };
-    try {
-      await retryRequest(this.api.connection, `Updating stream ${config.name}`, this.cleanupSignal, () =>
-        this.api.updateStream(config),
-      );
-      return { differences: [] };
-    } catch (error) {
-      const values = limits.map(({ field, planned }) => `${field} to ${planned}`).join(' and ');
-      const advice = `Set ${values} in stream ${config.name}, because the restore could not undo its temporary change.`;
-      return {
-        differences: limits.flatMap(({ field, planned, relaxed }) =>
-          diffValues(field, String(planned), String(relaxed)),
-        ),
-        nextSteps: [`${advice} ${toBackupError(error).message}`],
-      };
-    }
-  }
-
   /**
    * Recreates missing consumers, sets limits back and compares the restored stream with its backup. The server has already confirmed the
    * restore, so an error during these steps is reported as `notCompared` instead of a failure.
@@ -271,7 +243,7 @@ export class StreamRestorer {
     );
     // The consumers may need a relaxed `max_consumers`, and the limits are set back even if creating them fails.
     await recreating.catch(() => undefined);
-    const unreset = await this.resetLimits(upload);
+    const unreset = await resetLimits(this.api, upload.config, this.findRelaxedLimits(upload), this.cleanupSignal);
     try {
       const notes = await recreating;
       for (const text of notes) this.emit({ kind: 'message', level: 'warning', text });
