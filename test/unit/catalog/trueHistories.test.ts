@@ -5,21 +5,24 @@ import { SeededRandom } from '../../support/mutation/seededRandom';
 
 const seedCount = Number(process.env['JETSTREAM_TEST_TRUE_HISTORIES'] ?? 1000);
 
-describe('the catalog, compared with what really happened', () => {
+describe('the catalog, compared with what really happened', () => defineTests(1, 200));
+describe('the catalog, compared with what really happened in more histories @full', () => defineTests(201, seedCount));
+
+function defineTests(firstSeed: number, lastSeed: number): void {
   async function playSeeds(
     play: (history: TrueHistory) => Promise<void>,
     expectedEvents: string[],
     cancelsBackups = false,
   ): Promise<void> {
     const events: HistoryEvents = new Map();
-    for (let seed = 1; seed <= seedCount; seed += 1) {
+    for (let seed = firstSeed; seed <= lastSeed; seed += 1) {
       const driver = new MemoryDriver(seed % 2 === 0);
       const cancellations = new SeededRandom(-seed);
       if (cancelsBackups && seed % 3 === 0) driver.skipsComparison = () => cancellations.oneIn(4);
       const history = new TrueHistory(driver, new SeededRandom(seed), events);
       await play(history).catch((error: Error) => assert.fail(`Seed ${seed}: ${error.message}`));
     }
-    const rareEvents = expectedEvents.filter((event) => (events.get(event) ?? 0) < seedCount / 20);
+    const rareEvents = expectedEvents.filter((event) => (events.get(event) ?? 0) < (lastSeed - firstSeed + 1) / 20);
     assert.deepEqual(rareEvents, [], 'The histories hardly contain these events.');
   }
 
@@ -36,4 +39,4 @@ describe('the catalog, compared with what really happened', () => {
     this.timeout(0);
     await playSeeds((history) => history.checkQuiet(8), ['acceptance', 'rehearsal']);
   });
-});
+}
