@@ -3,6 +3,10 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { BackupError } from '../errors';
 import { settledWithin } from './withTimeout';
 
+/** The signal for work that must finish even after a cancellation, such as a rollback. */
+export const neverAborted: AbortSignal = new AbortController().signal;
+setMaxListeners(0, neverAborted);
+
 /**
  * Throws if the signal is aborted. `operation` names the canceled operation in the error message.
  *

@@ -1,6 +1,6 @@
 import { BackupError, toBackupError } from '../../errors';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
-import { throwIfAborted } from '../../util/abort';
+import { neverAborted, throwIfAborted } from '../../util/abort';
 import { retryRequest } from '../restore/upload/retryRequest';
 import { keptOfflineError, notKnownLostError } from '../restore/plan/lostStreams';
 import {
@@ -43,7 +43,7 @@ export async function deleteLostStream(
   assertLost(stream, availability, justification);
   throwIfAborted(signal, `Deleting stream ${stream}`);
   void api.deleteStream(stream).catch(() => undefined);
-  await retryRequest(api.connection, `Deleting stream ${stream}`, new AbortController().signal, async () => {
+  await retryRequest(api.connection, `Deleting stream ${stream}`, neverAborted, async () => {
     if (!(await api.streamNames()).includes(stream)) return;
     throw new BackupError('timeout', `The cluster still lists stream ${stream} after the request to delete it.`);
   }).catch((thrown: unknown) => {

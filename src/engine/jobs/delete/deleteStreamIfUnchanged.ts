@@ -2,7 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { BackupError, toBackupError } from '../../errors';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import type { RunEvent } from '../../progress';
-import { throwIfAborted } from '../../util/abort';
+import { neverAborted, throwIfAborted } from '../../util/abort';
 import { findAssignedStream } from '../run/findAssignedStream';
 import { omitStreamFromIdentity } from '../run/knownServer';
 import { ServerLock } from '../run/serverLock';
@@ -100,7 +100,6 @@ export function withoutStreamIdentity<T extends ServerTarget>(target: T, stream:
 }
 
 async function checkStreamExists(target: ServerTarget, stream: string, emit: Emit): Promise<boolean> {
-  const neverAborted = new AbortController().signal;
   const checkExists = () =>
     withApi(target, neverAborted, async (api) => (await findAssignedStream(api, stream)) !== undefined);
   try {

@@ -2,6 +2,7 @@ import { withoutServerMetadata } from '../../config/text/canonicalJson';
 import { BackupError, toBackupError } from '../../errors';
 import { offlineDetectionTimeoutMs } from '../../nats/api/replicaActivity';
 import type { RunEvent } from '../../progress';
+import { neverAborted } from '../../util/abort';
 import { retry } from '../../util/retry';
 import { planRestore } from '../restore/plan/planRestore';
 import { uploadStreams } from '../restore/upload/uploadStreams';
@@ -52,6 +53,8 @@ export interface FailedUpload {
 /**
  * Restores a deleted stream from its safety backup, after removing what a failed upload left. Ignores cancellation, so
  * that the user is not left without the stream, and waits for an unreachable server to return.
+ *
+ * @returns The next steps of the restore, such as setting a limit back.
  */
 export async function rollBackStream(
   request: RollbackRequest,
@@ -59,8 +62,7 @@ export async function rollBackStream(
   stream: string,
   { upload, removeLeftover }: FailedUpload,
   emit: Emit,
-): Promise<void> {
-  const neverAborted = new AbortController().signal;
+): Promise<string[]> {
   const restoreRequest = buildRollbackRequest(request, source, stream);
   let unfinishedUpload = upload;
   const attempt = async () => {
@@ -73,14 +75,14 @@ export async function rollBackStream(
         emit,
       )
     ).streams;
-    if (result?.outcome === 'restored') return;
+    if (result?.outcome === 'restored') return result.nextSteps ?? [];
     if (result?.leftBehind !== 'nothing') unfinishedUpload = plan.streams[0]?.upload;
     const { code = 'internal', message = `Stream ${stream} was not restored.` } = result?.error ?? {};
     throw new BackupError(code, message, result?.error);
   };
   // A cluster can assign each attempt to a crashed server until it reports that server offline.
   const deadline = performance.now() + (request.serverAwayMs ?? offlineDetectionTimeoutMs);
-  await retry(() => retryWhileUnavailable(request, `Stream ${stream} will be rolled back`, emit, attempt), {
+  return await retry(() => retryWhileUnavailable(request, `Stream ${stream} will be rolled back`, emit, attempt), {
     delayMs: 0,
     shouldRetry: (error) =>
       unfinishedUpload !== undefined && toBackupError(error).code === 'timeout' && performance.now() < deadline,
@@ -96,7 +98,7 @@ export async function recreateEmptyStream(
   const { config } = fingerprint.info;
   await retryWhileUnavailable(target, `Stream ${config.name} will be rolled back`, emit, () =>
     // Creating a stream during a restore endangers a standalone server as much as deleting one.
-    withDeleteLock(target, config.name, emit, new AbortController().signal, async (api) => {
+    withDeleteLock(target, config.name, emit, neverAborted, async (api) => {
       await api.createStream(withoutServerMetadata(config));
       for (const consumer of consumers) await api.createConsumer(config.name, withoutServerMetadata(consumer));
     }),

@@ -4,7 +4,7 @@ import { BackupError, toBackupError, toPlainError } from '../../errors';
 import type { StreamConfig, StreamInfo } from '../../model';
 import type { RunEvent } from '../../progress';
 import type { ReplacedStream, ReplacementStep } from '../../results/runResults';
-import { throwIfAborted } from '../../util/abort';
+import { neverAborted, throwIfAborted } from '../../util/abort';
 import { isUnusedStream, stopCreatorAdvice } from '../run/emptyStreams';
 import { assertSameServer, assertSameStream, type KnownServer } from '../run/knownServer';
 import { withoutStreamIdentity, deleteStreamIfUnchanged, withDeleteLock } from './deleteStreamIfUnchanged';
@@ -213,7 +213,6 @@ export class SafeDeletion {
     if (pause.state === 'open') return await (isDeletePending ? this.interrupt() : this.end());
     const { stream } = this;
     const target = withoutStreamIdentity(this.request, stream);
-    const neverAborted = new AbortController().signal;
     const { server, ...uncheckedTarget } = target;
     const resume = () =>
       withApi(uncheckedTarget, neverAborted, async (api) => {

@@ -1,5 +1,6 @@
 import { createPlaceholderSubjectError } from '../../config/names/pausedSubject';
 import type { ConnectionSettings } from '../../model';
+import { neverAborted } from '../../util/abort';
 import { readInterruptedOperation } from './record/findOperations';
 import { removeRecord } from './record/recordedOperation';
 import { withApi } from '../delete/withApi';
@@ -15,7 +16,6 @@ import { withApi } from '../delete/withApi';
 export async function dismissOperation(folder: string, settings: ConnectionSettings | undefined): Promise<void> {
   const { stream, original } = await readInterruptedOperation(folder);
   if (settings !== undefined && original !== undefined) {
-    const neverAborted = new AbortController().signal;
     const live = await withApi({ settings }, neverAborted, (api) => api.findStream(stream)).catch(() => undefined);
     if (live?.config.subjects?.includes(original.pausedSubject) === true) throw createPlaceholderSubjectError(stream);
   }

@@ -1,7 +1,8 @@
 import { BackupError } from '../../errors';
-import type { StreamInfo } from '../../model';
+import type { StreamConfig, StreamInfo } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import type { RunEvent } from '../../progress';
+import { neverAborted } from '../../util/abort';
 import { poll } from '../../util/retry';
 import type { SafetyBackupRequest } from '../delete/createSafetyBackup';
 import { deleteLostStream } from '../delete/deleteLostStream';
@@ -29,6 +30,7 @@ const pollIntervalMs = 500;
  *
  * - A name without data, or a stream that holds nothing but data of the archive, is deleted.
  * - A stream that starts with data of the archive and has received more is deleted after a safety backup.
+ * - So is a stream with the archive's subjects that clients have begun to use, unless the original was empty.
  * - Any other stream may belong to another client, and is kept.
  *
  * @returns The folder of the safety backup, if one was taken.
@@ -37,17 +39,18 @@ const pollIntervalMs = 500;
 export async function removeHalfCreatedStream(
   target: Target,
   upload: PlannedUpload,
+  wasOriginalEmpty: boolean,
   emit: Emit,
 ): Promise<string | undefined> {
   const { name } = upload.config;
-  const neverAborted = new AbortController().signal;
   const found = await withDeleteLock(target, name, emit, neverAborted, (api) =>
     deleteIfUnavailable(api, target, upload, emit),
   );
   if (found === undefined) return undefined;
   if (isDisposable(found.info, upload) && (await pauseAndDelete(target, found, emit))) return undefined;
-  const kept = await withApi(target, neverAborted, (api) => api.streamInfo(name));
-  if (kept.state.messages === 0 || !startsWithArchiveData(kept.state, upload)) {
+  const { config, state } = await withApi(target, neverAborted, (api) => api.streamInfo(name));
+  const isPartialCopy = state.messages > 0 && startsWithArchiveData(state, upload);
+  if (!isPartialCopy && (wasOriginalEmpty || !hasSubjectsOf(upload, config))) {
     const text = `Stream ${name} exists, and was kept because it has messages, consumers or subjects that are not from the backup.`;
     throw new BackupError('streamExists', text);
   }
@@ -59,7 +62,6 @@ export async function removeHalfCreatedStream(
 
 /** Deletes a stream that can receive messages. Returns false if it has changed, and then leaves it with its own subjects. */
 async function pauseAndDelete(target: Target, before: StreamFingerprint, emit: Emit): Promise<boolean> {
-  const neverAborted = new AbortController().signal;
   const pause = new IntakePause(before.info.config);
   let isDeleted = false;
   try {
@@ -79,7 +81,6 @@ async function deleteIfUnavailable(
   emit: Emit,
 ): Promise<StreamFingerprint | undefined> {
   const { name } = upload.config;
-  const neverAborted = new AbortController().signal;
   if (!api.clustered) await awaitEndOfRestore(api, upload);
   const found = await awaitStreamLeader(api, name, neverAborted);
   if (found.kind === 'deleted' || found.kind === 'keptOffline') return undefined;
@@ -109,8 +110,13 @@ async function awaitEndOfRestore(api: JetStreamApi, { config, summary }: Planned
 }
 
 function isDisposable({ config, state }: StreamInfo, upload: PlannedUpload): boolean {
-  const isSameSubjects = String(config.subjects ?? []) === String(upload.config.subjects ?? []);
   return (
-    isSameSubjects && state.consumerCount <= upload.summary.consumers.length && holdsOnlyArchiveData(state, upload)
+    hasSubjectsOf(upload, config) &&
+    state.consumerCount <= upload.summary.consumers.length &&
+    holdsOnlyArchiveData(state, upload)
   );
+}
+
+function hasSubjectsOf(upload: PlannedUpload, { subjects = [] }: StreamConfig): boolean {
+  return String(subjects) === String(upload.config.subjects ?? []);
 }

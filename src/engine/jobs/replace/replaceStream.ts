@@ -3,13 +3,11 @@ import type { RunEvent } from '../../progress';
 import type { ReplacedStream, StreamRestoreResult } from '../../results/runResults';
 import { findPackedFile } from '../../disk/packed/sharedCopies';
 import { isInsideFolder } from '../../util/isInsideFolder';
-import { describeMqttRestart } from '../restore/plan/mqttWarnings';
 import { probePlacement } from '../restore/plan/probePlacement';
 import { uploadStreams } from '../restore/upload/uploadStreams';
 import {
   createNotRestoredResult,
   needsConfirmation,
-  type EmptyOriginal,
   type PlannedStream,
   type RestorePlan,
   type RestoreRequest,
@@ -20,13 +18,12 @@ import { withoutStreamIdentity } from '../delete/deleteStreamIfUnchanged';
 import type { Replacement } from '../operations/record/operationRecord';
 import { SafeDeletion } from '../delete/safeDeletion';
 import { recordStreamChanges, type SafetyBackupRequest } from '../delete/createSafetyBackup';
-import { recreateEmptyStream, rollBackStream, type FailedUpload } from '../delete/rollback';
-import { withApi, type ServerTarget } from '../delete/withApi';
+import { withApi } from '../delete/withApi';
 import type { StreamObservation } from '../../catalog/judgement/records';
 import { createChangeObservations } from '../../catalog/recordObservations';
 import { encodeArchiveSample } from '../../catalog/streamSample';
 import { createStabilityCheck } from './createStabilityCheck';
-import { removeHalfCreatedStream } from './removeHalfCreatedStream';
+import { rollBackReplacement } from './rollBackReplacement';
 
 export type ReplaceRequest = RestoreRequest & Omit<SafetyBackupRequest, 'server'>;
 
@@ -125,78 +122,22 @@ export async function restoreDeletedStream(
     ]);
     return { ...result, replaced: buildReplacedReport(deletion, 'replaced') };
   }
-  const nextSteps: string[] = [];
-  const failed: FailedUpload = {
-    upload: result.leftBehind === 'nothing' ? undefined : planned.upload,
-    removeLeftover: async (upload) => {
-      const folder = await removeHalfCreatedStream(targetAfterDelete, upload, emit);
-      if (folder === undefined) return;
-      const text = `Stream ${name} accepted messages after its restore failed, and the rollback does not include them. They are only in ${folder}`;
-      emit({ kind: 'message', level: 'warning', text });
-      nextSteps.push(text);
-    },
-  };
-  const nextStepsField = () => nextSteps.length > 0 && { nextSteps };
-  if (planned.emptyOriginal !== undefined) {
-    const now = await rollBackEmptyStream(targetAfterDelete, planned.emptyOriginal, result, failed, deletion, emit);
-    const leftBehind = now === 'putBack' ? 'nothing' : result.leftBehind;
-    return { ...result, leftBehind, replaced: buildReplacedReport(deletion, now), ...nextStepsField() };
-  }
-  const { savedIn } = deletion.report;
-  if (savedIn !== undefined) {
-    try {
-      await deletion.step('putBack', () => rollBackStream(targetAfterDelete, savedIn, name, failed, emit));
-      await deletion.end();
-      emit({ kind: 'message', level: 'warning', text: `Stream ${name} was rolled back to its safety backup.` });
-      nextSteps.push(...describeMqttRestart(name));
-      return {
-        ...result,
-        leftBehind: 'nothing',
-        replaced: buildReplacedReport(deletion, 'putBack'),
-        ...nextStepsField(),
-      };
-    } catch (thrown) {
-      const text = `The original stream ${name} was deleted and could not be rolled back. Restore it from ${savedIn}.`;
-      emit({ kind: 'message', level: 'error', text: `${text} ${toPlainError(thrown).message}` });
-    }
-  }
-  await deletion.interrupt();
-  // A lost or damaged stream has no safety backup, so its only copy is the backup that was to be restored.
+  const { now, nextSteps: rollbackSteps } = await rollBackReplacement(
+    targetAfterDelete,
+    planned,
+    result,
+    deletion,
+    emit,
+  );
+  const { nextSteps: leftoverSteps = [], ...failure } = result;
+  const nextSteps = now === 'putBack' ? rollbackSteps : [...leftoverSteps, ...rollbackSteps];
   return {
-    ...result,
-    replaced: { savedIn: plan.source, ...buildReplacedReport(deletion, 'onlyInBackup') },
-    ...nextStepsField(),
+    ...failure,
+    ...(now === 'putBack' && { leftBehind: 'nothing' }),
+    ...(nextSteps.length > 0 && { nextSteps }),
+    // A lost or damaged stream has no safety backup, so its only copy is the backup that was to be restored.
+    replaced: { ...(now === 'onlyInBackup' && { savedIn: plan.source }), ...buildReplacedReport(deletion, now) },
   };
-}
-
-/** Creates an empty stream again after its replacement failed, unless its name is in use. Ends or interrupts `deletion`. */
-async function rollBackEmptyStream(
-  target: ServerTarget,
-  original: EmptyOriginal,
-  { restoredAs: name, error }: StreamRestoreResult,
-  { upload, removeLeftover }: FailedUpload,
-  deletion: SafeDeletion,
-  emit: Emit,
-): Promise<ReplacedStream['now']> {
-  let isNameTaken = error?.code === 'streamExists';
-  if (!isNameTaken) {
-    try {
-      await deletion.step('putBack', async () => {
-        if (upload !== undefined) await removeLeftover(upload);
-        await recreateEmptyStream(target, original, emit);
-      });
-      await deletion.end();
-      emit({ kind: 'message', level: 'warning', text: `The empty stream ${name} was created again.` });
-      return 'putBack';
-    } catch (thrown) {
-      const { code, message } = toPlainError(thrown);
-      isNameTaken = code === 'streamExists' && upload === undefined;
-      emit({ kind: 'message', level: 'error', text: `The empty stream ${name} could not be rolled back. ${message}` });
-    }
-  }
-  // If another client has created the stream, the server is in the same situation as before, and nothing is unfinished.
-  await (isNameTaken ? deletion.end() : deletion.interrupt());
-  return 'deleted';
 }
 
 /**

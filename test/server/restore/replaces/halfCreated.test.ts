@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { findOperations } from '../../../../src/engine/jobs/operations/record/findOperations';
+import type { StreamRestoreResult } from '../../../../src/engine/results/runResults';
 import { useCleanUp } from '../../../support/disk/cleanUp';
 import { useTempDir } from '../../../support/disk/tempDir';
 import {
@@ -19,6 +20,14 @@ import { withClient } from '../../../support/streams/sampleStreams';
 
 const publish = (url: string, subject: string, body: string) =>
   withClient(url, (nc) => nc.jetstream().publish(subject, body));
+const publishWhenAccepted = (url: string, subject: string) =>
+  eventually(() => withClient(url, (nc) => nc.jetstream().publish(subject, 'new', { msgID: 'new' })));
+
+function findSavedLeftover(result: StreamRestoreResult): string {
+  const savedIn = /They are only in (.*)$/.exec(result.nextSteps?.[0] ?? '')?.[1];
+  assert.ok(savedIn, JSON.stringify(result));
+  return savedIn;
+}
 
 eachCluster('the rollback of a replace whose restore request gets no reply', (cluster) => {
   const cleanUp = useCleanUp();
@@ -54,13 +63,26 @@ eachCluster('the rollback of a replace whose restore request gets no reply', (cl
     });
   }
 
-  it('keeps a half-created stream that has accepted a message', async () => {
+  it('takes a safety backup of a half-created stream that has accepted a message', async () => {
     const { url } = cluster();
-    const result = await replaceWithoutReply('USED', 3, () =>
-      eventually(() => withClient(url, (nc) => nc.jetstream().publish('USED', 'new', { msgID: 'new' }))),
-    );
+    const result = await replaceWithoutReply('USED', 3, () => publishWhenAccepted(url, 'USED'));
+    assert.equal(result.replaced?.now, 'putBack', JSON.stringify(result));
+    assert.deepEqual(await eventually(() => readPayloads(url, 'USED')), ['in the backup', 'only on the server']);
+    assert.deepEqual(await readBackupPayloads(url, findSavedLeftover(result)), ['new']);
+  });
+
+  it('keeps a stream with other subjects that another client has created in its place', async () => {
+    const { url } = cluster();
+    const result = await replaceWithoutReply('TAKEN', 3, async () => {
+      await publishWhenAccepted(url, 'TAKEN');
+      await withClient(url, async (_, jsm) => {
+        await jsm.streams.delete('TAKEN');
+        await jsm.streams.add({ name: 'TAKEN', subjects: ['other'] });
+      });
+      await publishWhenAccepted(url, 'other');
+    });
     assert.deepEqual([result.replaced?.now, result.replaced?.unfinished], ['onlyInBackup', true]);
-    assert.deepEqual(await readPayloads(url, 'USED'), ['new']);
+    assert.deepEqual(await readPayloads(url, 'TAKEN'), ['new']);
   });
 });
 
@@ -76,6 +98,8 @@ describe('the rollback of a replace that left a partial stream on a standalone s
     const { url } = cleanUp(await startNatsServer({ version: natsServerVersions.at(-1) ?? '' }), (each) => each.stop());
     await withClient(url, (_, jsm) => jsm.streams.add({ name: 'ORDERS', subjects: ['orders'] }));
     for (let count = 0; count < 40; count += 1) await publish(url, 'orders', randomBytes(150_000).toString('base64'));
+    // The upload must relax this limit, so its failure advises setting the limit back.
+    await withClient(url, (_, jsm) => jsm.streams.update('ORDERS', { max_msg_size: 1000 }));
     const source = await backUpStream(url, 'ORDERS', temp('sets'));
     await withClient(url, (_, jsm) => jsm.streams.purge('ORDERS'));
     await publish(url, 'orders', 'only on the server');
@@ -99,7 +123,7 @@ describe('the rollback of a replace that left a partial stream on a standalone s
     return { url, result };
   }
 
-  it('removes the partial stream first', async () => {
+  it('removes the partial stream first, and gives no advice about it', async () => {
     assert.equal((await replaceWithBrokenUpload()).result.nextSteps, undefined);
   });
 
@@ -115,11 +139,7 @@ describe('the rollback of a replace that left a partial stream on a standalone s
   });
 
   it('takes a safety backup of the partial stream if it has accepted a message', async () => {
-    const { url, result } = await replaceWithBrokenUpload((server) =>
-      eventually(() => withClient(server, (nc) => nc.jetstream().publish('orders', 'new', { msgID: 'new' }))),
-    );
-    const savedIn = /They are only in (.*)$/.exec(result.nextSteps?.[0] ?? '')?.[1];
-    assert.ok(savedIn, JSON.stringify(result));
-    assert.equal((await readBackupPayloads(url, savedIn)).at(-1), 'new');
+    const { url, result } = await replaceWithBrokenUpload((server) => publishWhenAccepted(server, 'orders'));
+    assert.equal((await readBackupPayloads(url, findSavedLeftover(result))).at(-1), 'new');
   });
 });

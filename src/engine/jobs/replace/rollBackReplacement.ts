@@ -1,0 +1,84 @@
+import { toPlainError } from '../../errors';
+import type { RunEvent } from '../../progress';
+import type { ReplacedStream, StreamRestoreResult } from '../../results/runResults';
+import type { SafetyBackupRequest } from '../delete/createSafetyBackup';
+import { recreateEmptyStream, rollBackStream, type FailedUpload } from '../delete/rollback';
+import type { SafeDeletion } from '../delete/safeDeletion';
+import type { ServerTarget } from '../delete/withApi';
+import { describeMqttRestart } from '../restore/plan/mqttWarnings';
+import type { EmptyOriginal, PlannedStream } from '../restore/plan/restorePlan';
+import type { KnownServer } from '../run/knownServer';
+import { removeHalfCreatedStream } from './removeHalfCreatedStream';
+
+type Emit = (event: RunEvent<never>) => void;
+
+/**
+ * Puts a deleted stream back after the restore of its replacement failed. Ends or interrupts `deletion`.
+ *
+ * @returns Where the original stream is now, and what the rollback leaves for the user to do.
+ */
+export async function rollBackReplacement(
+  target: SafetyBackupRequest & { server: KnownServer },
+  { name, upload, emptyOriginal }: PlannedStream,
+  result: StreamRestoreResult,
+  deletion: SafeDeletion,
+  emit: Emit,
+): Promise<{ now: ReplacedStream['now']; nextSteps: string[] }> {
+  const nextSteps: string[] = [];
+  const failed: FailedUpload = {
+    upload: result.leftBehind === 'nothing' ? undefined : upload,
+    removeLeftover: async (failedUpload) => {
+      const folder = await removeHalfCreatedStream(target, failedUpload, emptyOriginal !== undefined, emit);
+      if (folder === undefined) return;
+      const text = `Stream ${name} was used after its restore failed, and the rollback does not include those changes. They are only in ${folder}`;
+      emit({ kind: 'message', level: 'warning', text });
+      nextSteps.push(text);
+    },
+  };
+  if (emptyOriginal !== undefined)
+    return { now: await rollBackEmptyStream(target, emptyOriginal, result, failed, deletion, emit), nextSteps };
+  const { savedIn } = deletion.report;
+  if (savedIn !== undefined) {
+    try {
+      const advice = await deletion.step('putBack', () => rollBackStream(target, savedIn, name, failed, emit));
+      await deletion.end();
+      emit({ kind: 'message', level: 'warning', text: `Stream ${name} was rolled back to its safety backup.` });
+      return { now: 'putBack', nextSteps: [...nextSteps, ...advice, ...describeMqttRestart(name)] };
+    } catch (thrown) {
+      const text = `The original stream ${name} was deleted and could not be rolled back. Restore it from ${savedIn}.`;
+      emit({ kind: 'message', level: 'error', text: `${text} ${toPlainError(thrown).message}` });
+    }
+  }
+  await deletion.interrupt();
+  return { now: 'onlyInBackup', nextSteps };
+}
+
+/** Creates an empty stream again after its replacement failed, unless its name is in use. Ends or interrupts `deletion`. */
+async function rollBackEmptyStream(
+  target: ServerTarget,
+  original: EmptyOriginal,
+  { restoredAs: name, error }: StreamRestoreResult,
+  { upload, removeLeftover }: FailedUpload,
+  deletion: SafeDeletion,
+  emit: Emit,
+): Promise<ReplacedStream['now']> {
+  let isNameTaken = error?.code === 'streamExists';
+  if (!isNameTaken) {
+    try {
+      await deletion.step('putBack', async () => {
+        if (upload !== undefined) await removeLeftover(upload);
+        await recreateEmptyStream(target, original, emit);
+      });
+      await deletion.end();
+      emit({ kind: 'message', level: 'warning', text: `The empty stream ${name} was created again.` });
+      return 'putBack';
+    } catch (thrown) {
+      const { code, message } = toPlainError(thrown);
+      isNameTaken = code === 'streamExists' && upload === undefined;
+      emit({ kind: 'message', level: 'error', text: `The empty stream ${name} could not be rolled back. ${message}` });
+    }
+  }
+  // If another client has created the stream, the server is in the same situation as before, and nothing is unfinished.
+  await (isNameTaken ? deletion.end() : deletion.interrupt());
+  return 'deleted';
+}
