@@ -5,7 +5,7 @@ import type { Invocation } from './readArguments';
 
 /** A report together with the result or error that it describes. */
 export type Outcome = RunReport &
-  ({ result: object } | { error: PlainError }) & {
+  ({ result: object; error?: never } | { error: PlainError; result?: never }) & {
     /** True if the command has written its result to standard output, to which nothing may be added. */
     isPrinted?: true;
     /** Lines that follow the summary of an error, such as the commands to run instead. */
@@ -37,12 +37,13 @@ export function printOutcome(outcome: Outcome, asJson: boolean): void {
   progress.clear();
   if (outcome.isPrinted) return;
   if (asJson) {
+    const { status, details, summary, result, error, nextSteps } = outcome;
+    const json = stringifyRedacted({ exitCode: exitCodes[status], status, details, summary, result, error, nextSteps });
     // JSON allows C1 control characters in strings, but a terminal would act on them.
-    const json = stringifyRedacted({ exitCode: exitCodes[outcome.status], ...outcome });
     process.stdout.write(`${json.replace(/[\u007f-\u009f]/g, escapeInvisible)}\n`);
     return;
   }
-  if ('error' in outcome) {
+  if (outcome.error !== undefined) {
     const { code } = outcome.error;
     const codeNote = code === 'invalidOption' || code === 'cancelled' ? '' : ` [${code}]`;
     printLines(process.stderr, [...outcome.details, outcome.summary + codeNote, ...(outcome.nextSteps ?? [])]);

@@ -85,8 +85,6 @@ export { resolveContext } from './contexts/resolveContext';
 export { formatProxyForDisplay } from './contexts/socksProxy';
 export { formatUrlForDisplay } from './contexts/serverAddresses';
 export type { BackupRequest } from './jobs/backup/common/backupRequest';
-export { describeComparison } from './jobs/backup/describeComparison';
-export { describeLosses } from './jobs/backup/describeLosses';
 export { BucketClient } from './jobs/buckets/bucketClient';
 export type * from './jobs/buckets/bucketRequests';
 export { findBucketByName } from './jobs/buckets/findBucketArchive';
@@ -112,7 +110,7 @@ export { planRemoval, type RemovalPlan } from './jobs/delete/planRemoval';
 export type { Removal, RemoveRequest } from './jobs/delete/removeFromStreams';
 export type { DrillRequest } from './jobs/drill/drillRequest';
 export { formatDrillReport } from './jobs/report/formatDrillReport';
-export { reportDrill } from './jobs/report/reportDrill';
+export { assessDrill } from './jobs/report/assessDrill';
 export type { ExportTgzRequest, ExtractToStoreRequest } from './jobs/extract/extractRequest';
 export type * from './jobs/history/backupHistory';
 export { HistoryReader, type HistoryLocation, type HistoryRequest } from './jobs/history/historyReader';
@@ -149,24 +147,26 @@ export type { RunbookCommand, RunbookPhase, RunbookStep, RunbookTarget } from '.
 export { describeReset } from './jobs/recovery/describeResetBackups';
 export { simulateServerLoss } from './jobs/recovery/simulateServerLoss';
 export { exitCodes, reportError, type RunReport, type RunStatus } from './jobs/report/report';
-export { reportBackup } from './jobs/report/reportBackup';
-export { describePlannedChanges, reportApply, reportExport } from './jobs/report/reportConfiguration';
-export { reportDrift } from './jobs/report/reportDrift';
+export { needsAttention, sortBySeverity, type Assessment, type Finding } from './jobs/report/assessment';
+export { assessBackup, isCompleteBackup } from './jobs/report/assessBackup';
+export { assessRisks, riskOf } from './jobs/report/assessRisks';
+export { describePlannedChanges, assessApply, assessExport } from './jobs/report/assessConfiguration';
+export { assessDrift } from './jobs/report/assessDrift';
 export { reportReadError } from './jobs/report/reportReadError';
 export {
   describePruneExtent,
   describePrunePlan,
-  reportApprovedPrune,
+  assessApprovedPrune,
   reportPrunePlan,
-} from './jobs/report/reportPrune';
+} from './jobs/report/assessPrune';
 export {
   describeExpiredMessages,
   describeRestorePlan,
-  reportRestore,
+  assessRestore,
   statusOfRestorePlan,
-} from './jobs/report/reportRestore';
-export { isInconclusive } from './jobs/verify/isInconclusive';
-export { reportVerification } from './jobs/report/reportVerification';
+} from './jobs/report/assessRestore';
+export { findDamage } from './jobs/verify/isInconclusive';
+export { assessVerification } from './jobs/report/assessVerification';
 export { describeSkippedEmptyStream, isUnusedStream } from './jobs/run/emptyStreams';
 export { needsConfirmation } from './jobs/restore/plan/restorePlan';
 export { mergeRestorePlans } from './jobs/restore/plan/mergeRestorePlans';
@@ -178,7 +178,6 @@ export {
   type RestoreRequest,
 } from './jobs/restore/plan/restorePlan';
 export { describeMessageFilter, parseMessageFilter } from './jobs/restore/rewrite/messageFilter';
-export { describeLeftBehind } from './jobs/restore/upload/cleanUpFailedRestore';
 export { forwardRunEvents } from './jobs/run/forwardRunEvents';
 export { deploymentOf, describeKnownServer, identifyServer } from './jobs/run/knownServer';
 export { minRetryDelayMs, type BackupSchedule } from './jobs/schedule/nextBackup';

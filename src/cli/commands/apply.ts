@@ -6,7 +6,7 @@ import {
   forwardRunEvents,
   identifySource,
   planConfiguration,
-  reportApply,
+  assessApply,
   undoFolderOf,
   type ConfigurationPlan,
 } from '../../engine';
@@ -51,7 +51,7 @@ export async function runApply(invocation: Invocation, signal: AbortSignal): Pro
     signal,
   );
   const result = await forwardRunEvents(run, log);
-  const report = reportApply(result);
+  const report = assessApply(result);
   // Without changes, no plan was printed that shows what differs.
   const differences =
     toApply.length > 0 ? [] : describePlannedChanges(changes.filter(({ action }) => action === 'differs'));

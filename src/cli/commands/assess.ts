@@ -1,17 +1,17 @@
 import {
   assessRecovery,
+  assessRisks,
   buildRunbook,
-  describeReset,
   forwardRunEvents,
   readCatalog,
   restorableBackupOf,
+  riskOf,
   type RecoveryReport,
   type RunbookCommand,
   type RunbookStep,
   type StreamRecovery,
   type VerifiedBackup,
 } from '../../engine';
-import { countOf } from '../../engine/helpers';
 import { formatTable } from '../formatTable';
 import { createEventLogger, type Outcome } from '../output';
 import type { Invocation } from '../readArguments';
@@ -32,32 +32,19 @@ export async function runAssess(invocation: Invocation, signal: AbortSignal): Pr
   const context = invocation.flags.server === undefined ? await findContextName(invocation) : undefined;
   const { steps } = await buildRunbook({ ...report, context: context ?? '' });
 
-  const affected = report.streams.filter(({ verdict }) => verdict !== 'healthy' && verdict !== 'healsByItself');
-  const lost = report.onlyInBackups?.filter(({ lastVerifiedBackup }) => lastVerifiedBackup.reset !== undefined) ?? [];
+  const assessment = assessRisks(report, system.systemSettings !== undefined);
   const details = [
-    ...describeStreams(report),
+    ...formatStreamTable(report),
+    '',
+    ...assessment.details,
     ...describeServers(report),
     ...report.notKnown,
     ...describeSteps(steps, (command) => formatCommandLines(command, { invocation, context, report })),
   ];
-  const problemCount = affected.length + lost.length;
-  const result = { ...report, steps };
-  if (problemCount > 0 || report.quorumOfMeta?.held === false) {
-    const quorumNote = report.quorumOfMeta?.held === false ? 'The cluster has no quorum. ' : '';
-    return {
-      status: 'degraded',
-      details,
-      summary: `${quorumNote}Streams that need attention: ${problemCount}.`,
-      result,
-    };
-  }
-  const summary = `Assessed ${countOf(report.streams.length, 'stream')}: none is lost or waiting for an action.`;
-  return system.systemSettings !== undefined && !report.allServers
-    ? { status: 'incomplete', details, summary: `The system context could not be used. ${summary}`, result }
-    : { status: 'ok', details, summary, result };
+  return { ...assessment, details, result: { ...report, steps } };
 }
 
-function describeStreams({ streams, onlyInBackups = [] }: RecoveryReport): string[] {
+function formatStreamTable({ streams, onlyInBackups = [] }: RecoveryReport): string[] {
   const formatTime = (backup: VerifiedBackup | undefined) =>
     restorableBackupOf(backup)?.takenAt.replace(/\.\d+Z$/, 'Z') ?? 'none';
   const toRow = ({ name, verdict, hasSingleCopy, current, replicas, lastVerifiedBackup }: StreamRecovery) => [
@@ -66,20 +53,13 @@ function describeStreams({ streams, onlyInBackups = [] }: RecoveryReport): strin
     `${current} of ${replicas}`,
     formatTime(lastVerifiedBackup),
   ];
-  const savedRows = onlyInBackups.map(({ name, lastVerifiedBackup }) => [
-    name,
-    lastVerifiedBackup.reset === undefined ? 'only in backups' : 'lost',
+  const savedRows = onlyInBackups.map((stream) => [
+    stream.name,
+    riskOf(stream) === undefined ? 'only in backups' : 'lost',
     '0',
-    formatTime(lastVerifiedBackup),
+    formatTime(stream.lastVerifiedBackup),
   ]);
-  return [
-    ...formatTable([['STREAM', 'STATUS', 'REPLICAS', 'LAST GOOD BACKUP'], ...streams.map(toRow), ...savedRows]),
-    '',
-    ...streams.flatMap(({ name, verdict, why }) => (verdict === 'healthy' ? [] : `${name}: ${why}`)),
-    ...onlyInBackups.flatMap(({ name, lastVerifiedBackup: backup }) =>
-      backup.reset === undefined ? [] : `${name}: ${describeReset(backup)}`,
-    ),
-  ];
+  return formatTable([['STREAM', 'STATUS', 'REPLICAS', 'LAST GOOD BACKUP'], ...streams.map(toRow), ...savedRows]);
 }
 
 function describeServers({ servers }: RecoveryReport): string[] {

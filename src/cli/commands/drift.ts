@@ -1,4 +1,4 @@
-import { compareConfiguration, expandStreamSelection, forwardRunEvents, reportDrift } from '../../engine';
+import { compareConfiguration, expandStreamSelection, forwardRunEvents, assessDrift } from '../../engine';
 import { workerFile } from '../installation';
 import { createEventLogger, type Outcome } from '../output';
 import type { Invocation } from '../readArguments';
@@ -15,5 +15,5 @@ export async function runDrift(invocation: Invocation, signal: AbortSignal): Pro
     createEventLogger(invocation),
   );
   const result = { compared: pairs.map(({ compared }) => compared), problems };
-  return { ...reportDrift(result, streams), result };
+  return { ...assessDrift(result, streams), result };
 }

@@ -1,4 +1,4 @@
-import { drill, formatDrillReport, forwardRunEvents, messageOf, reportDrill, type DrillRequest } from '../../engine';
+import { drill, formatDrillReport, forwardRunEvents, messageOf, assessDrill, type DrillRequest } from '../../engine';
 import { replaceFile } from '../../engine/helpers';
 import { confirmOnTerminal } from '../approvePlan';
 import { workerFile } from '../installation';
@@ -18,7 +18,7 @@ export async function runDrill(invocation: Invocation, signal: AbortSignal): Pro
     approveDownload: (release) => approveDownload(invocation, release, signal),
   };
   const result = await forwardRunEvents(drill(request, signal), createEventLogger(invocation));
-  const outcome = { ...reportDrill(result), result };
+  const outcome = { ...assessDrill(result), result };
   try {
     if (reportFile !== undefined) await replaceFile(reportFile, formatDrillReport(result));
     return outcome;

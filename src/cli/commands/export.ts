@@ -1,4 +1,4 @@
-import { backupConfiguration, expandStreamSelection, forwardRunEvents, reportExport } from '../../engine';
+import { backupConfiguration, expandStreamSelection, forwardRunEvents, assessExport } from '../../engine';
 import { findDefaultConfigurationFolder } from '../locations';
 import { createEventLogger, type Outcome } from '../output';
 import type { Invocation } from '../readArguments';
@@ -10,5 +10,5 @@ export async function runExport(invocation: Invocation, signal: AbortSignal): Pr
   const streams = await expandStreamSelection(invocation, { settings }, signal);
   const run = backupConfiguration({ settings, directory, ...(streams && { streams }) }, signal);
   const result = await forwardRunEvents(run, createEventLogger(invocation));
-  return { ...reportExport(result), result };
+  return { ...assessExport(result), result };
 }

@@ -23,7 +23,7 @@ const repeatedRestoreFlags = [
   'dry-run',
 ] as const;
 
-interface Assessment {
+interface CommandScope {
   invocation: Invocation;
   /** Undefined if flags or variables specified the server. */
   context: string | undefined;
@@ -33,7 +33,7 @@ interface Assessment {
 /** Returns the command lines that perform a runbook step. The tool cannot remove a peer, so that step uses the NATS CLI. */
 export function formatCommandLines(
   { id, targets, elsewhere }: RunbookCommand,
-  { invocation, context, report }: Assessment,
+  { invocation, context, report }: CommandScope,
 ): string[] {
   if (elsewhere) return [];
   const connection = formatConnection(context);

@@ -6,7 +6,7 @@ import {
   planPruning,
   pruneSets,
   removeLeftovers,
-  reportApprovedPrune,
+  assessApprovedPrune,
   reportPrunePlan,
   CatalogReader,
   type RetentionRule,
@@ -56,7 +56,7 @@ export async function runPrune(invocation: Invocation, signal: AbortSignal): Pro
   await removeLeftovers(folder, log, signal);
   const isConfirmed = (set: string) => approved.has(set);
   const result = await forwardRunEvents(pruneSets({ ...request, isConfirmed }, signal), log);
-  return { ...reportApprovedPrune(result, approved), result };
+  return { ...assessApprovedPrune(result, approved), result };
 }
 
 function readRetentionRule({ flags }: Invocation): RetentionRule {

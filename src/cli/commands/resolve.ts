@@ -4,7 +4,7 @@ import {
   findOperations,
   forwardRunEvents,
   planResolution,
-  reportRestore,
+  assessRestore,
   resolveOperation,
   type Resolution,
   type ResolutionPlan,
@@ -71,7 +71,7 @@ export async function runResolve(invocation: Invocation, signal: AbortSignal): P
     results.push({ stream: plan.operation.stream, ...result });
   }
   const reports = results.flatMap(({ restore }) =>
-    restore === undefined ? [] : reportRestore(settings.context, restore),
+    restore === undefined ? [] : assessRestore(settings.context, restore),
   );
   const resolvedCount = results.filter(({ isResolved }) => isResolved).length;
   const isComplete =

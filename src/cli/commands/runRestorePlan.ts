@@ -2,7 +2,7 @@ import {
   describeRestorePlan,
   forwardRunEvents,
   needsConfirmation,
-  reportRestore,
+  assessRestore,
   restore,
   statusOfRestorePlan,
   undoFolderOf,
@@ -81,7 +81,7 @@ export async function runRestorePlan(
     undoFolder: undoFolderOf(request.safetyFolder, plan.context),
   };
   const result = await forwardRunEvents(restore(approved, plan, signal), createEventLogger(invocation));
-  const report = reportRestore(plan.context, result, gaps);
+  const report = assessRestore(plan.context, result, { gaps });
   const hasExistingStreams =
     result.streams.some(({ error }) => error?.code === 'streamExists') && request.existing === 'fail';
   const details = [

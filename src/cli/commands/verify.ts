@@ -1,4 +1,4 @@
-import { findNewestSet, forwardRunEvents, reportVerification, verifyBackup } from '../../engine';
+import { findNewestSet, forwardRunEvents, assessVerification, verifyBackup } from '../../engine';
 import { workerFile } from '../installation';
 import { createEventLogger, type Outcome } from '../output';
 import type { Invocation } from '../readArguments';
@@ -11,5 +11,5 @@ export async function runVerify(invocation: Invocation, signal: AbortSignal): Pr
     verifyBackup({ source, parallel, workerFile }, signal),
     createEventLogger(invocation),
   );
-  return { ...reportVerification(result), result };
+  return { ...assessVerification(result), result };
 }

@@ -65,7 +65,7 @@ export interface StreamBackupResult extends Partial<ComparedArchive> {
 /** Outcome for one account in a backup of several accounts. */
 export interface AccountBackup extends Pick<
   BackupResult,
-  'resets' | 'partialLosses' | 'expectedResets' | 'missingStreams' | 'isNoLongerEncrypted'
+  'mayLackStreams' | 'resets' | 'partialLosses' | 'expectedResets' | 'missingStreams' | 'isNoLongerEncrypted'
 > {
   context: string;
   /** Folder of the backup set. Absent if nothing was kept. */
@@ -93,8 +93,8 @@ export interface BackupResult {
   /** Outcome for each account, which has its own set. Present in a backup of several accounts. */
   accounts?: AccountBackup[];
   /**
-   * Reason why `streams` may omit a stream of the account. Absent if the listing is complete. Single-account backups
-   * only.
+   * Reason why `streams` may omit a stream of the account. Absent if the listing is complete. In a backup of several
+   * accounts, each entry of `accounts` has its own.
    */
   mayLackStreams?: string;
   /**

@@ -1,3 +1,12 @@
+import {
+  assessRisks,
+  assessVerification,
+  riskOf,
+  type RecoveryReport,
+  type RunStatus,
+  type StreamRecovery,
+  type VerifyResult,
+} from '../../engine';
 import { stringifyRedacted } from '../../engine/helpers';
 
 /** Maximum number of items returned per list. An agent can request the others by name. */
@@ -8,6 +17,30 @@ const maxItems = 50;
  */
 export function formatToolResult(result: unknown): string {
   return stringifyRedacted(result, truncateList);
+}
+
+export function presentVerification(result: VerifyResult): VerifyResult & { status: RunStatus } {
+  const archives = sortProblemsFirst(
+    result.archives,
+    (each) => each.problems.length > 0 || 'notRestorable' in each || 'omitted' in each,
+  );
+  return { status: assessVerification(result).status, ...result, archives };
+}
+
+interface PresentedRecovery extends Omit<RecoveryReport, 'streams'> {
+  status: RunStatus;
+  /** Number of streams at risk, including lost streams that exist only in backups. */
+  atRisk: number;
+  healthy: number;
+  notHealthy: StreamRecovery[];
+}
+
+/** Returns a recovery report in which the healthy streams are only counted. */
+export function presentRecovery(report: RecoveryReport, hasSystemContext: boolean): PresentedRecovery {
+  const { status, findings } = assessRisks(report, hasSystemContext);
+  const { streams, ...others } = report;
+  const notHealthy = streams.filter(riskOf);
+  return { status, atRisk: findings.length, ...others, healthy: streams.length - notHealthy.length, notHealthy };
 }
 
 /** Moves the items that have problems to the front of a list, so that truncation drops the other items first. */

@@ -18,7 +18,7 @@ import type { ContextAccess } from '../services/runs/contextAccess';
 import type { Settings } from '../services/settings';
 import { t } from '../ui/l10n';
 import { AgentAccessGuard } from './agentAccessGuard';
-import { sortProblemsFirst } from './formatToolResult';
+import { presentRecovery, presentVerification, sortProblemsFirst } from './formatToolResult';
 
 /** A tool that an agent can call. No tool changes a server or a backup, or opens an editor. */
 export interface Tool {
@@ -104,14 +104,10 @@ function describeBackup(backup: ListedBackup) {
 function createVerifyTool(api: JetStreamVerbs, accessGuard: AgentAccessGuard): Tool {
   return {
     title: ({ source }) => t('Verifying {0}', String(source)),
-    answer: async (input, token) => {
-      const result = await api.verifyBackup({ source: await accessGuard.readAllowedPath(input, 'source'), token });
-      const archives = sortProblemsFirst(
-        result.archives,
-        (each) => each.problems.length > 0 || 'notRestorable' in each || 'omitted' in each,
-      );
-      return { ...result, archives };
-    },
+    answer: async (input, token) =>
+      presentVerification(
+        await api.verifyBackup({ source: await accessGuard.readAllowedPath(input, 'source'), token }),
+      ),
   };
 }
 
@@ -173,9 +169,8 @@ function createRecoveryTool(api: JetStreamVerbs, accessGuard: AgentAccessGuard, 
       const systemContext = settings.systemContextOf(context);
       if (systemContext !== undefined) await accessGuard.assertContextAllowed(systemContext);
       const without = readOptionalStrings(input, 'without');
-      const { streams, ...report } = await api.assessRecovery({ context, ...(without && { without }), token });
-      const notHealthy = streams.filter(({ verdict }) => verdict !== 'healthy');
-      return { ...report, healthy: streams.length - notHealthy.length, notHealthy };
+      const report = await api.assessRecovery({ context, ...(without && { without }), token });
+      return presentRecovery(report, systemContext !== undefined);
     },
   };
 }

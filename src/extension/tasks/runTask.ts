@@ -3,10 +3,10 @@ import {
   BackupError,
   configurationFolderOf,
   findNewestSet,
-  reportBackup,
-  reportDrift,
-  reportDrill,
-  reportVerification,
+  assessBackup,
+  assessDrift,
+  assessDrill,
+  assessVerification,
   type RunReport,
 } from '../../engine';
 import { resolvePath } from '../../engine/helpers';
@@ -71,7 +71,7 @@ async function backUp(definition: RawOptions, run: TaskRun): Promise<RunReport> 
   await confirmConnection(context, run);
   run.print(t('Backing up {0}…', context));
   const options = { context, directory, ...contents, ...(streams && { streams }), token: run.token };
-  return reportBackup(await run.verbs.backupAccount(options));
+  return assessBackup(await run.verbs.backupAccount(options));
 }
 
 async function verify(definition: RawOptions, run: TaskRun): Promise<RunReport> {
@@ -79,7 +79,7 @@ async function verify(definition: RawOptions, run: TaskRun): Promise<RunReport> 
     resolveSourcePath(definition, run) ??
     (await findNewestSet(resolveBackupFolder(definition, run), readRequiredString(definition, 'context')));
   run.print(t('Verifying {0}…', source));
-  return reportVerification(await run.verbs.verifyBackup({ source, token: run.token }));
+  return assessVerification(await run.verbs.verifyBackup({ source, token: run.token }));
 }
 
 /** Prompts before a download, because a workspace must not be able to allow one. */
@@ -93,7 +93,7 @@ async function drill(definition: RawOptions, run: TaskRun): Promise<RunReport> {
     serverVersion: readOptionalString(definition, 'serverVersion'),
   };
   run.print(t('Restoring into a temporary local server…'));
-  return reportDrill(await run.drills.run({ source, ...options, download: 'prompt', token: run.token }));
+  return assessDrill(await run.drills.run({ source, ...options, download: 'prompt', token: run.token }));
 }
 
 async function checkDrift(definition: RawOptions, run: TaskRun): Promise<RunReport> {
@@ -104,7 +104,7 @@ async function checkDrift(definition: RawOptions, run: TaskRun): Promise<RunRepo
   await confirmConnection(context, run);
   run.print(t('Comparing {0} with {1}…', source, context));
   const options = { context, source, ...(streams && { streams }), openDiffs: false, token: run.token };
-  return reportDrift(await run.verbs.compareWithLive(options), streams);
+  return assessDrift(await run.verbs.compareWithLive(options), streams);
 }
 
 function resolveBackupFolder(definition: RawOptions, { transfers, folder }: TaskRun): string {

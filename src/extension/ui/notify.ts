@@ -2,6 +2,7 @@ import { commands, window } from 'vscode';
 import { isBackupError, isCancelled, messageOf, type ErrorCode } from '../../engine';
 import { commandId } from '../ids';
 import { createCommandTarget } from './commandTarget';
+import type { Summary } from './describeFindings';
 import { withLocalTimes } from './format';
 import { t } from './l10n';
 import type { Log } from './log';
@@ -49,6 +50,12 @@ export class Notifier {
   info(message: string, ...actions: NotificationAction[]): void {
     this.log.info(message);
     this.showNotification(window.showInformationMessage, message, actions);
+  }
+
+  /** Shows the summary of a result as a warning or as information. */
+  report({ text, needsAttention }: Summary, ...actions: NotificationAction[]): void {
+    if (needsAttention) this.warn(text, ...actions);
+    else this.info(text, ...actions);
   }
 
   showLogAction(): NotificationAction {

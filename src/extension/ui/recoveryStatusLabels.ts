@@ -1,4 +1,4 @@
-import type { RecoveryVerdict, StreamRecovery } from '../../engine';
+import { riskOf, type RecoveryVerdict, type StreamRecovery } from '../../engine';
 import { t } from './l10n';
 import { newestBackupOf } from './recoveryTexts';
 
@@ -68,10 +68,8 @@ export function formatRecoveryStatusCounts(streams: readonly LabeledStream[]): s
   return [...groupByRecoveryStatus(streams)].map(([label, { length }]) => `${label}: ${length}`).join(' · ');
 }
 
-export type Severity = 'error' | 'warning' | 'ok';
-
-/** Returns `error` if a stream's messages are lost or unreachable, and `warning` if it is degraded or has one copy. */
-export function severityOf({ verdict, hasSingleCopy }: LabeledStream): Severity {
-  if (verdict === 'healthy') return hasSingleCopy ? 'warning' : 'ok';
-  return statusesBySeverity.indexOf(verdict) < statusesBySeverity.indexOf('noFreeServer') ? 'error' : 'warning';
+/** Returns the color class of a stream's status. A stream at risk that needs no action still looks like a warning. */
+export function statusShapeOf(stream: LabeledStream): 'error' | 'warning' | 'ok' {
+  const risk = riskOf(stream);
+  return risk === undefined ? 'ok' : risk === 'error' ? 'error' : 'warning';
 }

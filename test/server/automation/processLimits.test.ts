@@ -5,7 +5,7 @@ import { truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { VerificationLog } from '../../../src/engine/catalog/verificationLog';
-import { reportVerification } from '../../../src/engine/jobs/report/reportVerification';
+import { assessVerification } from '../../../src/engine/jobs/report/assessVerification';
 import { verifyBackup } from '../../../src/engine/jobs/verify/verify';
 import { useTempDir } from '../../support/disk/tempDir';
 import { backupRequest, finishRun, plainSettings, runBackup } from '../../support/engine/engineRun';
@@ -60,7 +60,7 @@ describe('a process that runs out of resources', () => {
     const workerFile = join(folder(), 'worker.js');
     writeFileSync(workerFile, 'process.exit(1);');
     const run = verifyBackup({ source: set, parallel: 1, workerFile }, new AbortController().signal);
-    assert.equal(reportVerification((await finishRun(run)).result).status, 'failed');
+    assert.equal(assessVerification((await finishRun(run)).result).status, 'failed');
     assert.deepEqual(await readFailures(), []);
   });
 

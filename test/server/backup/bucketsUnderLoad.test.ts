@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { NatsConnection } from 'nats';
-import { reportBackup } from '../../../src/engine/jobs/report/reportBackup';
+import { assessBackup } from '../../../src/engine/jobs/report/assessBackup';
 import { isServerVersionAtLeast } from '../../../src/engine/util/serverVersion';
 import { useTempDir } from '../../support/disk/tempDir';
 import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../../support/engine/engineRun';
@@ -38,7 +38,7 @@ eachServer('backups of a bucket that is written all the time', (server, version)
             backupRequest(plainSettings(server().url), folder(), { streams: [stream] }),
           );
           const { directory = '', streams } = result;
-          const { status, details } = reportBackup(result);
+          const { status, details } = assessBackup(result);
           if (status !== 'ok') {
             assert.match(`${status}: ${details.join(' ')}`, /^incomplete: .*requires nats-server 2\.15 or later/);
             continue;

@@ -14,7 +14,7 @@ import {
   type NatsConnection,
 } from 'nats';
 import { wereExpiredOrConsumed } from '../../../src/engine/jobs/backup/omittedSubjects';
-import { reportBackup } from '../../../src/engine/jobs/report/reportBackup';
+import { assessBackup } from '../../../src/engine/jobs/report/assessBackup';
 import { readRestorePoints } from '../../support/engine/catalogRun';
 import type { ConnectionSettings } from '../../../src/engine/model';
 import type { BackupResult } from '../../../src/engine/results/runResults';
@@ -53,7 +53,7 @@ function assertIncomplete(result: BackupResult, cause: RegExp): void {
   assert.deepEqual([stream?.outcome, stream?.messages], ['backedUp', fillerCount], 'the snapshot is kept');
   assert.match(stream?.error?.message ?? '', /^Up to 5 subjects of stream KV_B may be missing/);
   assert.match(stream?.error?.message ?? '', cause);
-  assert.equal(reportBackup(result).status, 'incomplete');
+  assert.equal(assessBackup(result).status, 'incomplete');
   assert.deepEqual(readdirSync(join(result.directory ?? '', 'data', 'KV_B')), ['backup.json', 'stream.arc.s2']);
 }
 
@@ -77,7 +77,7 @@ describe('a V2 snapshot during which messages are overwritten', () => {
 
   /** Asserts that the NATS CLI accepts the backup, and that restoring it gives exactly the live stream. */
   async function assertRestoresLiveStream(result: BackupResult, name = 'KV_B', restoreTool: 'cli' | 'engine' = 'cli') {
-    assert.equal(reportBackup(result).status, 'ok', reportBackup(result).details.join('\n'));
+    assert.equal(assessBackup(result).status, 'ok', assessBackup(result).details.join('\n'));
     assert.match(result.streams[0]?.differsBecause ?? '', /extended to sequence|were removed/);
     const live = await readStream(server.url, name);
     const data = join(result.directory ?? '', 'data', name);
@@ -186,7 +186,7 @@ describe('a V2 snapshot during which messages are overwritten', () => {
     // backup would exceed `max_msgs`, so a restore would drop job 1.
     const actions = { duringSnapshot: () => replaceJob(fillerCount), beforeTail: () => replaceJob(2) };
     const { result } = await backUpWithPauses(request(), actions);
-    assert.equal(reportBackup(result).status, 'ok');
+    assert.equal(assessBackup(result).status, 'ok');
     assert.equal(result.streams[0]?.messages, fillerCount - 1, 'the plain snapshot is kept');
   });
 
@@ -246,7 +246,7 @@ describe('a busy bucket behind a leaf node', () => {
 
   it('is backed up completely if its maximum value size keeps replies below max_payload', async () => {
     const result = await backUpThroughLeaf({ maxValueSize: 761_856 });
-    assert.deepEqual([reportBackup(result).status, result.streams[0]?.messages], ['ok', fillerCount + 5]);
+    assert.deepEqual([assessBackup(result).status, result.streams[0]?.messages], ['ok', fillerCount + 5]);
   });
 });
 
@@ -266,7 +266,7 @@ describe('a V1 snapshot during which objects are replaced', () => {
         const request = backupRequest(plainSettings(url), folder());
         const duringSnapshot = () => put('replaced', 2);
         const { result } = await backUpWithPauses(request, { duringSnapshot });
-        assert.equal(reportBackup(result).status, 'incomplete');
+        assert.equal(assessBackup(result).status, 'incomplete');
         assert.match(result.streams[0]?.error?.message ?? '', /may be missing.*requires nats-server 2\.15/);
       });
     });

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { RetentionPolicy } from 'nats';
 import type { BackupRequest } from '../../../src/engine/jobs/backup/common/backupRequest';
-import { reportBackup } from '../../../src/engine/jobs/report/reportBackup';
-import { reportVerification } from '../../../src/engine/jobs/report/reportVerification';
+import { assessBackup } from '../../../src/engine/jobs/report/assessBackup';
+import { assessVerification } from '../../../src/engine/jobs/report/assessVerification';
 import { verifyBackup } from '../../../src/engine/jobs/verify/verify';
 import { useTempDir } from '../../support/disk/tempDir';
 import {
@@ -26,7 +26,7 @@ describe('a backup of a stream with a damaged record', () => {
 
   async function backUp(url: string, options: Partial<BackupRequest> = {}) {
     const { result } = await runBackup(backupRequest(plainSettings(url), folder(), options));
-    const { status, details } = reportBackup(result);
+    const { status, details } = assessBackup(result);
     return { status, text: details.join(' '), messages: result.streams[0]?.messages, source: result.directory ?? '' };
   }
 
@@ -100,7 +100,7 @@ describe('a backup of a stream with a damaged record', () => {
 
       const { source } = beforeRestart;
       const verification = verifyBackup({ source, parallel: 1, workerFile }, new AbortController().signal);
-      assert.equal(reportVerification((await finishRun(verification)).result).status, 'incomplete');
+      assert.equal(assessVerification((await finishRun(verification)).result).status, 'incomplete');
       for (const version of ['2.14.9', '2.15.2']) {
         await withNatsServer({ version }, async (target) => {
           const { plan, result } = await runRestore(restoreRequest(plainSettings(target.url), source));

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { BackupResult, RestoreRequest } from '../../../src/engine';
-import { reportBackup } from '../../../src/engine/jobs/report/reportBackup';
+import { assessBackup } from '../../../src/engine/jobs/report/assessBackup';
 import { PlainClient } from '../../model/plainClient';
 import { useTempDir } from '../../support/disk/tempDir';
 import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../../support/engine/engineRun';
@@ -50,7 +50,7 @@ eachServer('a consumer whose ack floor has passed a pending message', (server, v
   }
 
   function assertIncomplete(result: BackupResult): void {
-    const { status, details } = reportBackup(result);
+    const { status, details } = assessBackup(result);
     assert.equal(status, 'incomplete');
     assert.match(details.join(' '), /may not redeliver all unacknowledged messages to consumer C/);
   }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { AckPolicy, nanos } from 'nats';
 import { backupConfiguration } from '../../../src/engine/jobs/configuration/backupConfiguration';
-import { reportBackup } from '../../../src/engine/jobs/report/reportBackup';
+import { assessBackup } from '../../../src/engine/jobs/report/assessBackup';
 import { useSuiteTempDir } from '../../support/disk/tempDir';
 import {
   backupRequest,
@@ -63,9 +63,9 @@ eachCluster('the backup of a stream with a consumer whose only server is down', 
 
   it('is incomplete, names the consumer, and restores the messages and the other consumers', async () => {
     const result = await backUp('ORDERS', true);
-    assert.equal(reportBackup(result).status, 'incomplete');
+    assert.equal(assessBackup(result).status, 'incomplete');
     assert.deepEqual([result.streams[0]?.outcome, result.streams[0]?.messages], ['backedUp', 5]);
-    assert.match(reportBackup(result).details.join('\n'), /is missing consumer OFFLINE, because it did not respond/);
+    assert.match(assessBackup(result).details.join('\n'), /is missing consumer OFFLINE, because it did not respond/);
     await withNatsServer({ version }, async ({ url }) => {
       const request = restoreRequest(plainSettings(url), result.directory ?? '', { overrides: { replicas: 1 } });
       const { plan, result: restored } = await runRestore(request);
@@ -80,13 +80,13 @@ eachCluster('the backup of a stream with a consumer whose only server is down', 
 
   it('is incomplete even if only the configuration is backed up', async () => {
     const result = await backUp('ALONE', false);
-    assert.equal(reportBackup(result).status, 'incomplete');
+    assert.equal(assessBackup(result).status, 'incomplete');
     assert.match(result.streams[0]?.error?.message ?? '', /is missing consumer OFFLINE/);
   });
 
   it('is complete if that consumer is ephemeral', async () => {
     const result = await backUp('WATCHED', true);
-    assert.equal(reportBackup(result).status, 'ok', reportBackup(result).details.join('\n'));
+    assert.equal(assessBackup(result).status, 'ok', assessBackup(result).details.join('\n'));
     assert.deepEqual(result.streams[0]?.missingConsumers, []);
   });
 

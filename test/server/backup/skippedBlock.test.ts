@@ -3,8 +3,8 @@ import { randomBytes } from 'node:crypto';
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { RetentionPolicy, type JetStreamManager, type NatsConnection } from 'nats';
-import { reportBackup } from '../../../src/engine/jobs/report/reportBackup';
-import { reportVerification } from '../../../src/engine/jobs/report/reportVerification';
+import { assessBackup } from '../../../src/engine/jobs/report/assessBackup';
+import { assessVerification } from '../../../src/engine/jobs/report/assessVerification';
 import { verifyBackup } from '../../../src/engine/jobs/verify/verify';
 import { useTempDir } from '../../support/disk/tempDir';
 import {
@@ -73,14 +73,14 @@ describe('a snapshot during which the server removes a block', () => {
         await changes.addBlock();
         await changes.removeBlock();
       });
-      assert.deepEqual([reportBackup(result).status, snapshots, restored], ['ok', 2, live]);
+      assert.deepEqual([assessBackup(result).status, snapshots, restored], ['ok', 2, live]);
     });
 
     it(`is taken again on ${version} if the last block appears twice @full`, async () => {
       const { result, snapshots, live, restored } = await backUp(version, async (changes, snapshot) => {
         if (snapshot <= 2) await changes.removeBlock();
       });
-      assert.deepEqual([reportBackup(result).status, snapshots, restored], ['ok', 3, live]);
+      assert.deepEqual([assessBackup(result).status, snapshots, restored], ['ok', 3, live]);
     });
   }
 
@@ -91,7 +91,7 @@ describe('a snapshot during which the server removes a block', () => {
       // This gives the server's list of blocks spare capacity again.
       await changes.addBlock();
     });
-    const { status, details } = reportBackup(result);
+    const { status, details } = assessBackup(result);
     assert.deepEqual([status, snapshots], ['incomplete', 4]);
     const omission = /missing 83 messages with sequences from \d+ to \d+/;
     assert.match(details.join(' '), omission);
@@ -100,7 +100,7 @@ describe('a snapshot during which the server removes a block', () => {
     const source = folder('plain');
     cpSync(join(result.directory ?? '', 'data', 'S'), source, { recursive: true });
     const verification = verifyBackup({ source, parallel: 1, workerFile }, new AbortController().signal);
-    const report = reportVerification((await finishRun(verification)).result);
+    const report = assessVerification((await finishRun(verification)).result);
     assert.equal(report.status, 'incomplete');
     assert.match(report.details.join(' '), omission);
     for (const options of [{}, { filter: { subjects: ['s.9'] } }]) {
@@ -129,7 +129,7 @@ describe('a snapshot during which the server removes a block', () => {
         for (let seq = 2; seq <= 1 + 3 * messagesPerBlock; seq += 1) await jsm.streams.deleteMessage('S', seq, false);
       });
       const { result, messages } = await runBackup(backupRequest(plainSettings(url), folder()));
-      assert.equal(reportBackup(result).status, 'ok');
+      assert.equal(assessBackup(result).status, 'ok');
       assert.doesNotMatch(messages.join('\n'), /Retrying/);
     });
   });

@@ -5,7 +5,7 @@ import { assessSetDeletion, CatalogReader, checkStatus, deleteSet, listBackups }
 import { recordDecryption } from '../../../src/engine/catalog/decryptionLog';
 import { recordJobRun } from '../../../src/engine/catalog/jobs/jobLog';
 import { VerificationLog } from '../../../src/engine/catalog/verificationLog';
-import { reportPrune } from '../../../src/engine/jobs/report/reportPrune';
+import { assessPrune } from '../../../src/engine/jobs/report/assessPrune';
 import { recordFailedRun } from '../../../src/engine/jobs/schedule/failedRuns';
 import type { StatusRequest } from '../../../src/engine/jobs/status/readStatus';
 import { joinPath } from '../../../src/engine/storage/address';
@@ -156,7 +156,7 @@ for (const [kind, useAccess] of [
         const sets = await runPrune(location, { keepLast: 1 });
         assert.deepEqual(deletedSetDirectories(sets), [oldest, first]);
         assert.match(
-          reportPrune({ sets }).details.at(-1) ?? '',
+          assessPrune({ sets }).details.at(-1) ?? '',
           /^Kept .* keys changed.*verify one with the private key/,
         );
         await decrypt(second, 'age1a');

@@ -7,7 +7,7 @@ import { readCatalog } from '../../../src/engine/catalog/catalogReader';
 import { findOpenResets } from '../../../src/engine/catalog/recoveryBackups';
 import { assessRecovery } from '../../../src/engine/jobs/recovery/assessRecovery';
 import { removeFromStreams, type Removal } from '../../../src/engine/jobs/delete/removeFromStreams';
-import { reportBackup } from '../../../src/engine/jobs/report/reportBackup';
+import { assessBackup } from '../../../src/engine/jobs/report/assessBackup';
 import { planRestore } from '../../../src/engine/jobs/restore/plan/planRestore';
 import { verifyBackup } from '../../../src/engine/jobs/verify/verify';
 import { flipBit } from '../../support/disk/flipBit';
@@ -78,7 +78,7 @@ eachServerTiered('the catalog of real backups', (server, version) => {
     const goodBackup = await backUp();
     await recreateStream(0);
     const [first, second, third] = [await backUp(), await backUp(), await backUp()];
-    const { status: backupStatus, details } = reportBackup(first);
+    const { status: backupStatus, details } = assessBackup(first);
     assert.equal(backupStatus, 'ok');
     assert.match(details[0] ?? '', /^Stream ORDERS was reset: it ends at sequence 0, .* has 500 messages/);
     assert.deepEqual([first.resets?.[0]?.directory, second.resets], [goodBackup.directory, undefined]);
@@ -96,7 +96,7 @@ eachServerTiered('the catalog of real backups', (server, version) => {
     appendFileSync(join(directory, 'config', 'stream_ORDERS.json'), '\n');
     await withClient(server().url, (_, jsm) => jsm.streams.purge('ORDERS'));
     const afterPurge = await backUp();
-    assert.match(reportBackup(afterPurge).details[0] ?? '', /^Stream ORDERS was reset: .* is damaged or unverified/);
+    assert.match(assessBackup(afterPurge).details[0] ?? '', /^Stream ORDERS was reset: .* is damaged or unverified/);
     assert.deepEqual([afterPurge.resets?.[0]?.directory, afterPurge.resets?.[0]?.isVerified], [directory, false]);
     assert.deepEqual(deletedSetDirectories(await runPrune(temp(), { keepLast: 1 })), []);
   });

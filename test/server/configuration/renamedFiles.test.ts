@@ -9,7 +9,7 @@ import {
 } from '../../../src/engine/jobs/configuration/backupConfiguration';
 import { compareConfiguration } from '../../../src/engine/jobs/configuration/compare/compareLive';
 import { expandStreamSelection } from '../../../src/engine/jobs/configuration/read/expandStreamSelection';
-import { reportDrift } from '../../../src/engine/jobs/report/reportDrift';
+import { assessDrift } from '../../../src/engine/jobs/report/assessDrift';
 import { eachServer } from '../../support/servers/eachServer';
 import { backupRequest, finishRun, plainSettings, runBackup } from '../../support/engine/engineRun';
 import { withClient } from '../../support/streams/sampleStreams';
@@ -41,7 +41,7 @@ eachServer('renamed and moved configuration files', (server) => {
   const checkDrift = async (streams?: string[]) => {
     const request = { settings: settings(), source: temp('config'), workerFile: '', ...(streams && { streams }) };
     const { pairs, problems } = (await finishRun(compareConfiguration(request, neverAborted))).result;
-    return reportDrift({ compared: pairs.map(({ compared }) => compared), problems }, streams);
+    return assessDrift({ compared: pairs.map(({ compared }) => compared), problems }, streams);
   };
   const assertNoDrift = async (streams?: string[]) => {
     const { status, details } = await checkDrift(streams);

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { AckPolicy } from 'nats';
 import { createSafetyBackup } from '../../../src/engine/jobs/delete/createSafetyBackup';
 import { removeFromStreams } from '../../../src/engine/jobs/delete/removeFromStreams';
-import { reportBackup } from '../../../src/engine/jobs/report/reportBackup';
+import { assessBackup } from '../../../src/engine/jobs/report/assessBackup';
 import { describeKnownServer } from '../../../src/engine/jobs/run/knownServer';
 import { useCleanUp } from '../../support/disk/cleanUp';
 import { useTempDir } from '../../support/disk/tempDir';
@@ -71,7 +71,7 @@ eachServerTiered(
 
     it('gets a complete backup that names the skipped check', async () => {
       const result = await backUp();
-      const { status, details } = reportBackup(result);
+      const { status, details } = assessBackup(result);
       assert.equal(status, 'ok', details.join());
       assert.match(details.join(), /were counted, but .*CONSUMER\.LIST\.ORDERS/);
       assert.ok(existsSync(join(result.directory ?? '', 'config', 'stream_ORDERS_consumer_worker.json')));
@@ -81,7 +81,7 @@ eachServerTiered(
       if (hasArchiveV2(version)) this.skip();
       const inMemory = { durable_name: 'cache', ack_policy: AckPolicy.Explicit, mem_storage: true };
       await withClient(server().url, (_, jsm) => jsm.consumers.add('ORDERS', inMemory));
-      const { status, details } = reportBackup(await backUp());
+      const { status, details } = assessBackup(await backUp());
       assert.equal(status, 'incomplete');
       assert.match(details.join(), /the backup has 1 consumer, and the stream's leader reports 2/);
     });

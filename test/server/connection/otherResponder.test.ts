@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { reportBackup } from '../../../src/engine/jobs/report/reportBackup';
+import { assessBackup } from '../../../src/engine/jobs/report/assessBackup';
 import { apiRequest } from '../../../src/engine/nats/api/apiRequest';
 import { collectReplies } from '../../../src/engine/nats/api/collectReplies';
 import { publishToStream } from '../../../src/engine/nats/api/publishToStream';
@@ -38,7 +38,7 @@ eachServer('an application that replies to every request', (server) => {
     const backUp = async () => {
       const request = backupRequest(plainSettings(url), folder(), { incremental: true });
       const { result } = await withResponder('>', ['+ACK'], () => runBackup(request));
-      assert.equal(reportBackup(result).status, 'ok', reportBackup(result).details.join(' '));
+      assert.equal(assessBackup(result).status, 'ok', assessBackup(result).details.join(' '));
       return result;
     };
     await createBigStream(url, { name: 'BIG', megabytes: 24 });

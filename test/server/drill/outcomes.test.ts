@@ -7,7 +7,7 @@ import { inspectSource } from '../../../src/engine/backupSet/read/inspectSource'
 import { readCatalog } from '../../../src/engine/catalog/catalogReader';
 import { updateDrillFailures } from '../../../src/engine/catalog/drillLog';
 import { formatDrillReport } from '../../../src/engine/jobs/report/formatDrillReport';
-import { reportDrill } from '../../../src/engine/jobs/report/reportDrill';
+import { assessDrill } from '../../../src/engine/jobs/report/assessDrill';
 import { checkStatus } from '../../../src/engine/jobs/status/checkStatus';
 import { verifyBackup } from '../../../src/engine/jobs/verify/verify';
 import { useTempDir } from '../../support/disk/tempDir';
@@ -58,7 +58,7 @@ describe('the outcome of a drill', () => {
       result.streams.map(({ name, outcome }) => `${name} ${outcome}`),
       ['ORDERS failed', 'OTHER passed'],
     );
-    assert.equal(reportDrill(result).status, 'damaged');
+    assert.equal(assessDrill(result).status, 'damaged');
     assert.deepEqual([await findLatestSet('ORDERS'), await findLatestSet('OTHER')], [good, bad]);
     const { status, details } = await checkStatus(latestOf());
     assert.equal(status, 'damaged');
@@ -77,7 +77,7 @@ describe('the outcome of a drill', () => {
     await finishRun(verifyBackup({ source: renamed, parallel: 1, workerFile }, signal));
     assert.equal(await findLatestSet('ORDERS'), good);
     // The oldest server does not receive the invalid field.
-    assert.equal(reportDrill(await runDrill(renamed, oldest)).status, 'ok');
+    assert.equal(assessDrill(await runDrill(renamed, oldest)).status, 'ok');
     assert.equal(await findLatestSet('ORDERS'), good);
     const set = (await readCatalog(folder(), 'test')).input.sets.find(({ directory }) => directory === renamed);
     await updateDrillFailures(set ?? assert.fail(), [], new Map([['OTHER', 'It did not restore.']]));
@@ -98,7 +98,7 @@ describe('the outcome of a drill', () => {
     const set = await backUpAll(server.url, folder());
     const result = await runDrill(set, oldest, { serverVersion: oldest });
     assert.equal(streamOf(result, 'ORDERS').outcome, 'incompatible');
-    assert.equal(reportDrill(result).status, 'incompatible');
+    assert.equal(assessDrill(result).status, 'incompatible');
     assert.equal(await findLatestSet('ORDERS'), set);
     assert.equal((await checkStatus(latestOf())).status, 'ok');
   });
@@ -148,7 +148,7 @@ describe('the outcome of a drill', () => {
       result.streams.map(({ name, outcome }) => `${name} ${outcome}`),
       ['ABSENT skipped', 'ORDERS passed'],
     );
-    assert.equal(reportDrill(result).status, 'incomplete');
+    assert.equal(assessDrill(result).status, 'incomplete');
   });
 
   it('passes for a packed backup of the NATS CLI', async () => {
@@ -187,7 +187,7 @@ describe('the outcome of a drill', () => {
       );
       assert.equal(await findLatestSet('ORDERS', location), good);
       const second = await runDrill(latestOf(location), newest);
-      assert.deepEqual([reportDrill(second).status, second.backups.length], ['ok', 2]);
+      assert.deepEqual([assessDrill(second).status, second.backups.length], ['ok', 2]);
     });
 
     it('is inconclusive without the private key', async () => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { headers, type NatsConnection } from 'nats';
-import { reportDrill } from '../../../src/engine/jobs/report/reportDrill';
+import { assessDrill } from '../../../src/engine/jobs/report/assessDrill';
 import type { DrillResult } from '../../../src/engine/results/drillResults';
 import { minorVersionOf } from '../../../src/engine/util/serverVersion';
 import { useSuiteTempDir } from '../../support/disk/tempDir';
@@ -75,7 +75,7 @@ eachServer(
         result.streams.filter(({ outcome }) => outcome !== 'passed'),
         [],
       );
-      assert.equal(reportDrill(result).status, 'ok');
+      assert.equal(assessDrill(result).status, 'ok');
     });
 
     it('compares every message', () => {

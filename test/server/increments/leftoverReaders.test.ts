@@ -5,7 +5,7 @@ import type { ListedStream } from '../../../src/engine/jobs/backup/common/buildB
 import type { DataBackupRun } from '../../../src/engine/jobs/backup/common/dataBackupRun';
 import { removeDeadReaders } from '../../../src/engine/jobs/backup/increments/removeDeadReaders';
 import { backupConfiguration } from '../../../src/engine/jobs/configuration/backupConfiguration';
-import { reportBackup } from '../../../src/engine/jobs/report/reportBackup';
+import { assessBackup } from '../../../src/engine/jobs/report/assessBackup';
 import { connectForRun } from '../../../src/engine/jobs/run/connectForRun';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import { generateBackupConsumerName } from '../../../src/engine/nats/connection/readOnly';
@@ -48,7 +48,7 @@ eachCluster('a temporary consumer whose server has crashed', (cluster) => {
 
   async function backUp(stream: string, extra: Partial<BackupRequest> = {}) {
     const { result } = await runBackup(backupRequest(settings(), folder(stream), { streams: [stream], ...extra }));
-    assert.equal(reportBackup(result).status, 'ok', reportBackup(result).details.join('\n'));
+    assert.equal(assessBackup(result).status, 'ok', assessBackup(result).details.join('\n'));
     return result.streams[0];
   }
 

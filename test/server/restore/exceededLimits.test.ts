@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { AckPolicy, StorageType, type StreamConfig } from 'nats';
-import { reportBackup } from '../../../src/engine/jobs/report/reportBackup';
+import { assessBackup } from '../../../src/engine/jobs/report/assessBackup';
 import { planRestore } from '../../../src/engine/jobs/restore/plan/planRestore';
 import type { RestoreRequest } from '../../../src/engine/jobs/restore/plan/restorePlan';
 import { restore } from '../../../src/engine/jobs/restore/restore';
@@ -95,7 +95,7 @@ eachServerTiered('a stream that exceeds a limit', (server, version) => {
     });
     const { result } = await runBackup(backupRequest(plainSettings(server().url), folder(), { streams: ['CACHE'] }));
     assert.match(result.streams[0]?.notRestorable ?? '', /message 2 .*max_payload.*storage "file"/);
-    assert.notEqual(reportBackup(result).status, 'ok');
+    assert.notEqual(assessBackup(result).status, 'ok');
     await deleteStream(server().url, 'CACHE');
     const { plan } = await runRestore(restoreRequest(plainSettings(server().url), result.directory ?? ''));
     assert.match(plan.streams[0]?.error?.message ?? '', /message 2 .*max_payload.*storage "file"/);
@@ -125,7 +125,7 @@ function defineTests(url: () => string, version: string, replicas: number) {
 
   async function backUp(...streams: string[]): Promise<string> {
     const { result } = await runBackup(backupRequest(plainSettings(url()), folder('sets'), { streams }));
-    assert.equal(reportBackup(result).status, 'ok');
+    assert.equal(assessBackup(result).status, 'ok');
     return result.directory ?? '';
   }
 

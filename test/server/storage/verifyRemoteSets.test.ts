@@ -8,7 +8,7 @@ import { readUploadMarker, writeUploadMarker } from '../../../src/engine/backupS
 import { readDecryptions } from '../../../src/engine/catalog/decryptionLog';
 import { VerificationLog } from '../../../src/engine/catalog/verificationLog';
 import { exportTgz } from '../../../src/engine/jobs/extract/exportTgz';
-import { reportVerification } from '../../../src/engine/jobs/report/reportVerification';
+import { assessVerification } from '../../../src/engine/jobs/report/assessVerification';
 import type { VerifyResult } from '../../../src/engine/results/runResults';
 import { flipBit as flipLocalBit } from '../../support/disk/flipBit';
 import { canMount, withFullDisk } from '../../support/disk/fullDisk';
@@ -20,7 +20,7 @@ import { isArchiveDownload, useRemoteBackups } from '../../support/storage/useRe
 import { createBigStream } from '../../support/streams/bigStream';
 import { deleteStream } from '../../support/streams/sampleStreams';
 
-const statusOf = (result: VerifyResult) => reportVerification(result).status;
+const statusOf = (result: VerifyResult) => assessVerification(result).status;
 const codesOf = ({ archives, problems }: VerifyResult) =>
   [...archives.flatMap((archive) => archive.problems), ...problems].map(({ code }) => code);
 const readFailures = (set: string) => new VerificationLog().read(set, 'failures');
@@ -166,7 +166,7 @@ describe('verifying a set in object storage', () => {
         const set = await create();
         const { result } = await verify(set);
         assert.match(
-          reportVerification(result).summary,
+          assessVerification(result).summary,
           /is intact \(3 streams, 561 messages\)\. Its contents were not decrypted/,
         );
         assert.deepEqual([statusOf(result), await readDecryptions(dirname(set))], ['ok', []]);
@@ -176,7 +176,7 @@ describe('verifying a set in object storage', () => {
           result.archives,
           decrypted.archives.map((each) => ({ ...each, notDecrypted: true })),
         );
-        assert.doesNotMatch(reportVerification(decrypted).summary, /decrypted/);
+        assert.doesNotMatch(assessVerification(decrypted).summary, /decrypted/);
         assert.equal((await readDecryptions(dirname(set))).length, 1);
       });
 
@@ -185,7 +185,7 @@ describe('verifying a set in object storage', () => {
         setKeys([], [otherTestKey]);
         const { result } = await verify(set);
         assert.deepEqual([result.whole, statusOf(result)], [false, 'failed']);
-        assert.match(reportVerification(result).summary, /no private key matches/);
+        assert.match(assessVerification(result).summary, /no private key matches/);
         assert.deepEqual([await readFailures(set), await readDecryptions(dirname(set))], [[], []]);
       });
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import type { BackupResult, StreamBackupResult, StreamRestoreResult } from '../../../src/engine';
 import { createEmptyStreamResult } from '../../../src/engine/jobs/backup/common/backupStreams';
-import { isBackupProblemFree, summarizeBackup } from '../../../src/extension/commands/backup/summarizeBackup';
+import { summarizeBackup } from '../../../src/extension/commands/backup/summarizeBackup';
 import { summarizeRestore } from '../../../src/extension/commands/restore/summarizeRestore';
 import { shortenNotification } from '../../../src/extension/ui/shortenNotification';
 
@@ -24,14 +24,14 @@ describe('the notification after a backup', () => {
     streams,
   });
   const formatNotification = (streams: StreamBackupResult[]) =>
-    shortenNotification(summarizeBackup(createBackupResult(streams), displayPath));
+    shortenNotification(summarizeBackup(createBackupResult(streams), displayPath).text);
 
   it('shows the statistics of a complete backup', () => {
     assert.equal(
       formatNotification(createMany(3, backedUpStream)),
       'Backed up and verified 3 streams: 3 messages, 0 B, in 2.0 s. Written to set.',
     );
-    assert.ok(isBackupProblemFree(createBackupResult(createMany(3, backedUpStream))));
+    assert.ok(!summarizeBackup(createBackupResult(createMany(3, backedUpStream)), displayPath).needsAttention);
   });
 
   it('reports a cancellation first and counts the canceled streams', () => {
@@ -69,8 +69,8 @@ describe('the notification after a backup', () => {
 
   it('warns if the stream listing may have omitted a stream', () => {
     const result = { ...createBackupResult(createMany(3, backedUpStream)), mayLackStreams: 'A stream may be missing.' };
-    assert.ok(!isBackupProblemFree(result));
-    assert.match(summarizeBackup(result, displayPath), /A stream may be missing\.$/);
+    assert.ok(summarizeBackup(result, displayPath).needsAttention);
+    assert.match(summarizeBackup(result, displayPath).text, /A stream may be missing\.$/);
   });
 });
 
@@ -79,6 +79,7 @@ describe('the notification after a restore', () => {
     ({
       name,
       restoredAs: name,
+      expected: { messages: 0, bytes: 0, firstSeq: '0', lastSeq: '0', consumers: 0 },
       differences: [],
       explained: [],
       leftBehind: 'nothing',
@@ -86,7 +87,7 @@ describe('the notification after a restore', () => {
     }) as StreamRestoreResult;
   const restored = createMany(71, (name) => stream(name, { outcome: 'restored', compared: 'equal' }));
   const formatNotification = (streams: StreamRestoreResult[]) =>
-    shortenNotification(summarizeRestore('prod', { streams, seconds: 2 }, displayPath));
+    shortenNotification(summarizeRestore('prod', { streams, seconds: 2 }, displayPath).text);
 
   it('states how many messages had expired, and does not claim that the stream matches', () => {
     const expired = { messages: 3, exact: true };

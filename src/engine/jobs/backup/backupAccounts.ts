@@ -21,18 +21,13 @@ export function backupAccounts(
     for (const request of requests) {
       const { context } = request.settings;
       try {
-        const result = await forwardRunEvents(backup(request, signal), (event) => emit(labelEvent(context, event)));
-        streams.push(...result.streams.map((stream) => ({ ...stream, context })));
-        const { directory, resets, partialLosses, expectedResets, missingStreams, isNoLongerEncrypted } = result;
-        accounts.push({
-          context,
-          ...(directory && { directory }),
-          ...(resets && { resets }),
-          ...(partialLosses && { partialLosses }),
-          ...(expectedResets && { expectedResets }),
-          ...(missingStreams && { missingStreams }),
-          ...(isNoLongerEncrypted && { isNoLongerEncrypted }),
-        });
+        const {
+          streams: saved,
+          seconds,
+          ...account
+        } = await forwardRunEvents(backup(request, signal), (event) => emit(labelEvent(context, event)));
+        streams.push(...saved.map((stream) => ({ ...stream, context })));
+        accounts.push({ context, ...account });
       } catch (thrown) {
         const error = labelError(context, toPlainError(thrown));
         accounts.push({ context, error });

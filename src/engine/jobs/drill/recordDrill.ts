@@ -5,7 +5,7 @@ import { messageOf } from '../../errors';
 import type { DrillResult } from '../../results/drillResults';
 import { joinPath } from '../../storage/address';
 import { exitCodes } from '../report/report';
-import { describeDrillProblem, reportDrill } from '../report/reportDrill';
+import { describeDrillProblem, assessDrill } from '../report/assessDrill';
 import type { DrillRequest } from './drillRequest';
 import type { SelectedBackup } from './selectBackups';
 
@@ -28,7 +28,7 @@ export async function recordDrill(
     typeof source === 'string'
       ? first && { folder: dirname(first.setFolder), context: first.manifest.context }
       : { folder: joinPath(source.location, contextFolderName(source.context)), context: source.context };
-  const { status, summary } = reportDrill(result);
+  const { status, summary } = assessDrill(result);
   try {
     for (const { source, setFolder, manifest } of sets) {
       const streams = result.streams.filter((stream) => stream.source === source);

@@ -12,7 +12,7 @@ import { mapYielding } from '../../util/eventLoopYielder';
 import { assessRestartedOrigin, assessUnreachable, describeMirrorAhead } from './assessUnreachable';
 import { evaluateRecoveryConditions } from './conditions';
 import { describeDamage, describeReset } from './describeResetBackups';
-import { formatServerNames, isOffline, quorumOf, type Assessment } from './peerStates';
+import { formatServerNames, isOffline, quorumOf, type StreamVerdict } from './peerStates';
 import { describeRestoreLeftover } from './restoreLeftovers';
 import { countOf } from '../../util/countOf';
 
@@ -50,7 +50,7 @@ function classifyStream(
   conditions: RecoveryConditions,
   clusterState: RecoveryPicture,
   streamsByName: ReadonlyMap<string, SeenStream>,
-): Assessment {
+): StreamVerdict {
   const { peers, holds, needsNewerServer } = stream;
   if (needsNewerServer !== undefined) {
     const why = `Its server keeps it offline (${needsNewerServer}). No data is lost. Update the server.`;
@@ -75,7 +75,7 @@ function classifyStream(
 /**
  * Returns the status for the leftover of a failed restore: replace it from a backup, or clean it up if there is none.
  */
-function assessRestoreLeftover({ name, lastVerifiedBackup }: SeenStream, left: LeftByRestore): Assessment {
+function assessRestoreLeftover({ name, lastVerifiedBackup }: SeenStream, left: LeftByRestore): StreamVerdict {
   const backup = restorableBackupOf(lastVerifiedBackup);
   const cause = left.restore === undefined ? ' A failed restore can leave a stream in this state.' : '';
   const seen = describeRestoreLeftover(name, left) + cause + describeDamage(lastVerifiedBackup);
@@ -94,7 +94,7 @@ function assessRestoreLeftover({ name, lastVerifiedBackup }: SeenStream, left: L
  * Returns the status of a stream that was reset since its backup, or undefined if it was not. Servers do not report
  * this loss, because every replica is healthy.
  */
-function assessReset(stream: SeenStream, streamsByName: ReadonlyMap<string, SeenStream>): Assessment | undefined {
+function assessReset(stream: SeenStream, streamsByName: ReadonlyMap<string, SeenStream>): StreamVerdict | undefined {
   const { name, lastVerifiedBackup: backup } = stream;
   if (backup?.reset === undefined) return undefined;
   const why = describeReset(backup) + describeMirrorAhead(stream, streamsByName);
@@ -107,7 +107,7 @@ function assessWithQuorum(
   stream: SeenStream,
   { freeServer }: RecoveryConditions,
   clusterState: RecoveryPicture,
-): Assessment {
+): StreamVerdict {
   const { peers, replicas } = stream;
   const offline = peers.filter(isOffline);
   if (offline.length === 0)
@@ -127,7 +127,7 @@ function adviseOnLostPeers(
   { state, seen, candidate }: RecoveryConditions['freeServer'],
   { quorumOfMeta }: RecoveryPicture,
   startAdvice: string,
-): Assessment {
+): StreamVerdict {
   const offline = peers.filter(isOffline);
   const replacements =
     offline.length === 1 ? 'a replacement under the same name' : 'replacements under the same names, one at a time';
@@ -151,7 +151,7 @@ function adviseOnLostPeers(
 function assessReachable(
   { name, leader, peers, lastVerifiedBackup, mirrors, mirrorOf, differing = [] }: SeenStream,
   { clustered }: RecoveryPicture,
-): Assessment {
+): StreamVerdict {
   const lagging = peers.filter(({ state }) => state === 'lagging');
   if (clustered && leader === undefined) {
     return { verdict: 'healsByItself', why: 'It currently has no leader, but it has enough replicas to elect one.' };
@@ -198,7 +198,7 @@ function assessUnderReplicated(
   { peers, replicas, change }: SeenStream,
   { state, seen, candidate }: RecoveryConditions['freeServer'],
   { serverVersion }: RecoveryPicture,
-): Assessment {
+): StreamVerdict {
   const replicaCountText = `It has ${peers.length} of ${countOf(replicas, 'replica')}`;
   if (change !== undefined && state !== 'notMet') {
     return { verdict: 'healsByItself', why: `${replicaCountText}, and another is being assigned.` };
@@ -219,7 +219,7 @@ function assessWithoutQuorum(
   stream: SeenStream,
   { freeServer }: RecoveryConditions,
   clusterState: RecoveryPicture,
-): Assessment {
+): StreamVerdict {
   const offline = formatServerNames(stream.peers.filter(isOffline));
   const running = formatServerNames(stream.peers.filter((peer) => !isOffline(peer)));
   const startAdvice = `The stream has lost its quorum. Start ${offline} to make it available again.`;

@@ -3,12 +3,12 @@ import type { SeenStream, VerifiedBackup } from '../../results/recoveryResults';
 import { countOf } from '../../util/countOf';
 import { describeDamage, describeOtherResets } from './describeResetBackups';
 import { hasRestartedBehindMirror } from './hasRestartedBehindMirror';
-import { formatServerNames, hasQuorum, isOffline, type Assessment } from './peerStates';
+import { formatServerNames, hasQuorum, isOffline, type StreamVerdict } from './peerStates';
 
 type StreamsByName = ReadonlyMap<string, SeenStream>;
 
 /** Returns the status of a stream that has no reachable replica. */
-export function assessUnreachable(stream: SeenStream, streamsByName: StreamsByName): Assessment {
+export function assessUnreachable(stream: SeenStream, streamsByName: StreamsByName): StreamVerdict {
   const { name, peers, lastVerifiedBackup, mirrorOf } = stream;
   const backup = restorableBackupOf(lastVerifiedBackup);
   const damageNote = lastVerifiedBackup?.isDamaged ? ` The stream was reset.${describeDamage(lastVerifiedBackup)}` : '';
@@ -43,7 +43,7 @@ export function assessRestartedOrigin(
   stream: SeenStream,
   streamsByName: StreamsByName,
   readAt: number,
-): Assessment | undefined {
+): StreamVerdict | undefined {
   const mirror = findMirrorAhead(stream, streamsByName);
   if (mirror === undefined || !hasRestartedBehindMirror(stream, mirror, readAt)) return undefined;
   const backup = restorableBackupOf(stream.lastVerifiedBackup);
@@ -70,7 +70,7 @@ function isBetterThanBackup({ holds }: SeenStream, backup: VerifiedBackup | unde
 }
 
 /** @param opening The text that precedes "its mirror … as …". */
-function recommendMirror({ name, lastVerifiedBackup }: SeenStream, mirror: SeenStream, opening: string): Assessment {
+function recommendMirror({ name, lastVerifiedBackup }: SeenStream, mirror: SeenStream, opening: string): StreamVerdict {
   const quorumNote = hasQuorum(mirror)
     ? ''
     : ` First make ${mirror.name} available again, because it has lost its quorum.`;

@@ -2,7 +2,7 @@ import type { RecoveryPeer, StreamRecovery } from '../../results/recoveryResults
 import { joinNames } from '../../util/joinNames';
 
 /** The status of a stream, with its reason and the recommended command. */
-export type Assessment = Pick<StreamRecovery, 'verdict' | 'why' | 'command' | 'hasSingleCopy'>;
+export type StreamVerdict = Pick<StreamRecovery, 'verdict' | 'why' | 'command' | 'hasSingleCopy'>;
 
 /** Returns the quorum, which is the smallest majority of the replicas. */
 export function quorumOf(replicas: number): number {

@@ -2,7 +2,7 @@ import type { DrillResult, StreamDrillResult, WriteProbe } from '../../results/d
 import { escapeMarkdown } from '../../util/escapeMarkdown';
 import { formatAge } from '../../util/formatDuration';
 import { groupDigits } from '../../util/groupDigits';
-import { describeDifference, describeExpiry, drillOutcomeLabels, reportDrill } from './reportDrill';
+import { describeDifference, describeExpiry, drillOutcomeLabels, assessDrill } from './assessDrill';
 
 const writeLabels: Readonly<Record<WriteProbe, string>> = {
   accepted: 'accepted',
@@ -34,7 +34,7 @@ export function formatDrillReport(result: DrillResult): string {
   ]);
   const blocks = [
     '# Restore drill',
-    `**${escapeMarkdown(reportDrill(result).summary)}**`,
+    `**${escapeMarkdown(assessDrill(result).summary)}**`,
     `The drill started at ${started} and took ${seconds.toFixed(1)} s. ${method}`,
     ...formatList('Problems', [...problems, ...gaps]),
     ...formatTable(

@@ -11,13 +11,13 @@ import type { BackupResult, PruneBackupsResult } from '../../results/runResults'
 import { isRemote } from '../../storage/address';
 import { throwIfAborted } from '../../util/abort';
 import { reportError, type RunReport } from '../report/report';
-import { reportBackup } from '../report/reportBackup';
+import { assessBackup } from '../report/assessBackup';
 import type { PruneRequest } from '../sets/planPruning';
 import { removeLeftovers } from '../sets/removeLeftovers';
 import { recordFailedRun } from './failedRuns';
 import { LocationStateReader, type LocationState } from './locationState';
 import { computeNextBackup, type BackupAttempt, type BackupSchedule, type NextBackup } from './nextBackup';
-import { reportPrune } from '../report/reportPrune';
+import { assessPrune } from '../report/assessPrune';
 
 const maxAttemptFileBytes = 64 * 1024;
 
@@ -79,7 +79,7 @@ export class ScheduledBackup {
       await this.recordIfDiskFull(this.saveAttempt(createStartedAttempt(attempt)));
       const started = Date.now();
       // A location that cannot be read may already have a recent backup, so the attempt fails without creating one.
-      const report = error === undefined ? await backUp().then(reportBackup, reportError) : reportError(error);
+      const report = error === undefined ? await backUp().then(assessBackup, reportError) : reportError(error);
       const { lastBackupTime = 0 } = error === undefined ? (await this.location.read()).state : state;
       // The catalog also accepts an incomplete backup if the server cannot provide more, as with memory streams before 2.15.
       const isAccepted = lastBackupTime >= started;
@@ -126,7 +126,7 @@ export class ScheduledBackup {
     const { context, retention: rule } = this.schedule;
     if (rule === undefined || prune === undefined) return {};
     return {
-      prune: await prune({ folders: [this.location.contextFolder], context, rule }).then(reportPrune, reportError),
+      prune: await prune({ folders: [this.location.contextFolder], context, rule }).then(assessPrune, reportError),
     };
   }
 

@@ -14,7 +14,7 @@ import { settledWithin } from '../../util/withTimeout';
 import { backup } from '../backup/backup';
 import type { BackupRequest } from '../backup/common/backupRequest';
 import { exitCodes, reportError, type RunReport } from '../report/report';
-import { isComplete, reportBackup } from '../report/reportBackup';
+import { isCompleteBackup, assessBackup } from '../report/assessBackup';
 import { forwardRunEvents, type InterimRunEvent } from '../run/forwardRunEvents';
 import { removeLeftovers } from '../sets/removeLeftovers';
 import { addMetricsFailure, writeJobMetrics } from './metrics';
@@ -109,7 +109,7 @@ async function backUpScope(
   const needsListing = hasPatternsOrExclusions(selection);
   const choice = needsListing ? { selection } : selection;
   const result = await forwardRunEvents(backup({ ...request, settings, ...choice }, signal), emit);
-  const report = { ...reportBackup(result), result };
+  const report = { ...assessBackup(result), result };
   if (needsListing && result.streams.length === 0)
     return { ...report, summary: 'No stream matches --stream and --exclude. No backup was created.' };
   const names = result.streams.map(({ name }) => name);
@@ -131,7 +131,7 @@ function toJobRun(outcome: BackupJobOutcome, durationMs: number): JobRun {
   const result = 'result' in outcome ? outcome.result : undefined;
   const streams = result?.streams ?? [];
   const saved = listSavedStreams(outcome);
-  const complete = new Set(saved.filter(isComplete));
+  const complete = new Set(saved.filter(isCompleteBackup));
   const failedStreams = streams.filter((stream) => !complete.has(stream)).map(({ name }) => name);
   const lastDetail = outcome.details.at(-1);
   const summary = lastDetail === undefined ? outcome.summary : `${lastDetail} ${outcome.summary}`;

@@ -13,3 +13,8 @@ export function isInconclusive({ code, file }: VerifyProblem): boolean {
   if (isProcessFailure(code) || accessFailureCodes.includes(code)) return true;
   return code === 'limitExceeded' && posix.basename(file) === manifestName;
 }
+
+/** Returns the problems of the backup itself, without the files that were skipped or that this process failed to check. */
+export function findDamage(problems: readonly VerifyProblem[]): VerifyProblem[] {
+  return problems.filter((problem) => problem.code !== 'cancelled' && !isInconclusive(problem));
+}

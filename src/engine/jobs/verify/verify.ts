@@ -21,7 +21,7 @@ import { readSetWithoutManifest } from './readSetWithoutManifest';
 import { recordDecryptedStreams, recordVerification } from './recordVerification';
 import { isRemote, joinPath, resolvePath } from '../../storage/address';
 import { assertNotDeleted } from '../../backupSet/remote/remoteSetState';
-import { isInconclusive } from './isInconclusive';
+import { findDamage } from './isInconclusive';
 import { isStorageFailure } from '../../storage/storage';
 import { readFileStates } from '../../backupSet/manifest/readFileStates';
 import { recordObjectVersions } from '../../backupSet/manifest/recordObjectVersions';
@@ -76,8 +76,7 @@ async function verify(request: VerifyRequest, emit: Emit, signal: AbortSignal): 
     if (!list.some(({ file }) => file === verifyProblem.file)) list.push(verifyProblem);
   }
   const allProblems = [...archives.flatMap((archive) => archive.problems), ...problems];
-  if (isRemoteSet && allProblems.some((each) => each.code !== 'cancelled' && !isInconclusive(each)))
-    await assertNotDeleted(set);
+  if (isRemoteSet && findDamage(allProblems).length > 0) await assertNotDeleted(set);
   for (const { message } of allProblems) emit({ kind: 'message', level: 'error', text: message });
   const notBackedUp = source.kind === 'set' ? findStreamsNotBackedUp(source) : [];
   if (notBackedUp.length > 0)

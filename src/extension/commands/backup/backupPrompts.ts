@@ -11,7 +11,7 @@ import type { SelectedContext, Selection } from '../options/selection';
 import type { ContextRequest } from '../../services/runs/contextRequest';
 import { joinWithAnd, formatStreamNameOrCount } from '../../ui/format';
 import { chooseLocation } from '../storage/chooseLocation';
-import { isBackupProblemFree, summarizeBackup } from './summarizeBackup';
+import { summarizeBackup } from './summarizeBackup';
 
 /** The parts of a backup request that the user chooses. */
 type BackupChoice = Pick<ContextRequest<BackupRequest>, 'context' | 'streams' | 'data'>;
@@ -160,9 +160,10 @@ export class BackupPrompts {
     const remedies = createRemedyActions([...result.streams, ...(result.accounts ?? [])]);
     const actions = [...remedies, ...openActions, this.notifier.showLogAction()];
     const isEncrypted = await this.areArchivesEncrypted(result);
-    const summary = summarizeBackup(result, (path) => workspace.asRelativePath(path), isEncrypted);
-    if (isBackupProblemFree(result)) this.notifier.info(summary, ...actions);
-    else this.notifier.warn(summary, ...actions);
+    this.notifier.report(
+      summarizeBackup(result, (path) => workspace.asRelativePath(path), isEncrypted),
+      ...actions,
+    );
   }
 
   /** Checks the manifests of the new sets that have archives, because the recipients can change during a run. */

@@ -1,11 +1,12 @@
 import { join } from 'node:path';
 import { commands, extensions, Uri, window, workspace, type CancellationToken } from 'vscode';
-import type { BackupConfigurationResult, GoneFile } from '../../../engine';
+import { assessExport, needsAttention, type BackupConfigurationResult, type GoneFile } from '../../../engine';
 import { groupDigits, escapeInvisible } from '../../../engine/helpers';
 import type { Configurations } from '../../services/configuration/configurations';
 import { runSequentially } from '../../services/runs/cancellation';
 import { confirm } from '../../ui/questions/ask';
 import { countOf, formatFirstNames } from '../../ui/format';
+import { describeFindings, joinSentences, type Summary } from '../../ui/describeFindings';
 import { t } from '../../ui/l10n';
 import type { NotificationAction, Notifier } from '../../ui/notify';
 import type { BackupPrompts } from './backupPrompts';
@@ -72,15 +73,14 @@ export class ConfigurationBackupPrompts {
       ...(staleFiles.length === 0 ? [] : [{ title: t('Remove Obsolete Files…'), run: removeGone }]),
       ...(failed.length === 0 ? [] : [this.notifier.showLogAction()]),
     ];
-    const summary = summarizeConfigurationBackup(context, result);
-    if (failed.length === 0) this.notifier.info(summary, ...actions);
-    else this.notifier.warn(summary, ...actions);
+    this.notifier.report(summarizeConfigurationBackup(context, result), ...actions);
   }
 }
 
 /** Summarizes the written files, the files of deleted streams and consumers, and the causes of failures. */
-function summarizeConfigurationBackup(context: string, result: BackupConfigurationResult): string {
-  const { directory, written, unchanged, removed, gone: staleFiles, failed } = result;
+function summarizeConfigurationBackup(context: string, result: BackupConfigurationResult): Summary {
+  const assessment = assessExport(result);
+  const { directory, written, unchanged, removed, gone: staleFiles } = result;
   const folder = workspace.asRelativePath(directory);
   const parts = [
     written.length === 0
@@ -100,10 +100,9 @@ function summarizeConfigurationBackup(context: string, result: BackupConfigurati
           countOf(staleFiles.length, 'file'),
           formatFirstFileNames(staleFiles),
         ),
-    ...failed.slice(0, 3).map(({ error }) => error.message),
-    failed.length > 3 ? t('Not shown: {0}.', countOf(failed.length - 3, 'more failure')) : '',
+    ...describeFindings(assessment.findings.filter(({ severity }) => severity !== 'note')),
   ];
-  return parts.filter((part) => part !== '').join(' ');
+  return { text: joinSentences(parts), needsAttention: needsAttention(assessment) };
 }
 
 function formatFirstFileNames(files: readonly GoneFile[]): string {

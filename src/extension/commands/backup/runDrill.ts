@@ -1,4 +1,4 @@
-import { BackupError, formatDrillReport, reportDrill, type DrillResult } from '../../../engine';
+import { BackupError, formatDrillReport, assessDrill, type DrillResult } from '../../../engine';
 import { isPlainVersion } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { DrillOptions, Drills } from '../../services/backups/drills';
@@ -105,7 +105,7 @@ async function promptForServerVersion(): Promise<Pick<DrillOptions, 'serverVersi
 async function drillAndReport(services: DrillServices, options: DrillOptions): Promise<void> {
   const { drills, keys, notifier, reports } = services;
   const result = await drills.run(options);
-  const { status, summary } = reportDrill(result);
+  const { status, summary } = assessDrill(result);
   if (status === 'cancelled') return;
   await reports.show(t('Restore Drill'), formatDrillReport(result));
   const addKey = {

@@ -114,16 +114,15 @@ export class OperationPrompts {
     { isResolved, restore, removal }: ResolutionResult,
   ): void {
     const { context, stream } = operation;
-    const text = restore
-      ? summarizeRestore(context, restore, (path) => workspace.asRelativePath(path))
+    const restored = restore && summarizeRestore(context, restore, (path) => workspace.asRelativePath(path));
+    const text = restored
+      ? restored.text
       : removal
         ? summarizeRemoval({ kind: 'stream' }, removal)
         : original
           ? t('Stream {0} has its original subjects and messages.', stream)
           : t('The deletion of stream {0} is complete.', stream);
-    const hasWarnings =
-      restore?.streams.some(({ compared, replaced }) => compared !== 'equal' || replaced?.warnings !== undefined) ??
-      removal?.streams.some(({ warnings }) => warnings !== undefined);
+    const hasWarnings = restored?.needsAttention ?? removal?.streams.some(({ warnings }) => warnings !== undefined);
     if (isResolved && hasWarnings !== true) this.notifier.info(text);
     else this.notifier.warn(text, this.notifier.showLogAction());
   }

@@ -1,6 +1,8 @@
 import { workspace } from 'vscode';
 import {
+  assessApply,
   BackupError,
+  needsAttention,
   withUpdateStreams,
   type ConfigurationPlan,
   type RestoreConfigurationResult,
@@ -14,6 +16,7 @@ import type { PlanPage, PlanPages } from '../../services/documents/planPages';
 import { showOpenDialog } from '../../ui/questions/dialogs';
 import { describeSources } from '../../ui/describeSource';
 import { countOf } from '../../ui/format';
+import { describeFindings, joinSentences, type Summary } from '../../ui/describeFindings';
 import { t } from '../../ui/l10n';
 import type { NotificationAction, Notifier } from '../../ui/notify';
 import type { ConfigurationSources } from './configurationSources';
@@ -183,10 +186,7 @@ export class ConfigurationPrompts {
       { title: t('Show Plan'), run: () => this.pages.show(page) },
       ...(result.failed.length === 0 ? [] : [this.notifier.showLogAction()]),
     ];
-    const summary = summarizeAppliedPlan(context, result);
-    const storedDifferently = result.applied.some(({ differences }) => differences.length > 0);
-    if (result.failed.length === 0 && !storedDifferently) this.notifier.info(summary, ...actions);
-    else this.notifier.warn(summary, ...actions);
+    this.notifier.report(summarizeAppliedPlan(context, result), ...actions);
   }
 }
 
@@ -220,21 +220,17 @@ function filterPlanToCreations(plan: ConfigurationPlan): ConfigurationPlan {
 }
 
 /** Summarizes what was created and updated, which fields the server stored differently, and the causes of failures. */
-function summarizeAppliedPlan(context: string, { applied, failed }: RestoreConfigurationResult): string {
+function summarizeAppliedPlan(context: string, result: RestoreConfigurationResult): Summary {
+  const assessment = assessApply(result);
+  const { applied } = result;
   const created = applied.filter(({ action }) => action === 'create').length;
   const updated = applied.length - created;
-  const storedDifferently = applied.filter(({ differences }) => differences.length > 0);
   const countTexts = [created > 0 ? t('{0} created', created) : '', updated > 0 ? t('{0} updated', updated) : ''];
-  const parts = [
+  const text = joinSentences([
     applied.length === 0
       ? t('Nothing was changed in {0}.', context)
       : t('Configuration of {0}: {1}.', context, countTexts.filter((part) => part !== '').join(', ')),
-    ...storedDifferently.map(({ stream, consumer, differences }) => {
-      const fields = differences.map(({ field }) => field).join(', ');
-      return t('The server stored different values than were sent for {1}: {0}.', fields, consumer ?? stream);
-    }),
-    ...failed.slice(0, 3).map(({ error }) => error.message),
-    failed.length > 3 ? t('Not shown: {0}.', countOf(failed.length - 3, 'more failure')) : '',
-  ];
-  return parts.filter((part) => part !== '').join(' ');
+    ...describeFindings(assessment.findings.filter(({ severity }) => severity !== 'note')),
+  ]);
+  return { text, needsAttention: needsAttention(assessment) };
 }

@@ -28,7 +28,7 @@ import { confirmDamagedReplacement } from './confirmDamagedReplacement';
 import type { RestoreSource } from './restoreSource';
 import type { RestorePreset } from './review/reviewRow';
 import type { ReviewScreen } from './review/reviewScreen';
-import { needsAttention, summarizeRestore } from './summarizeRestore';
+import { summarizeRestore } from './summarizeRestore';
 
 /** Prompts the user before a restore, shows the review screen, and reports the result. */
 export class RestorePrompts {
@@ -153,14 +153,12 @@ export class RestorePrompts {
     const showResultActions =
       page === undefined ? [] : [{ title: t('Show Result'), run: async () => this.pages.show(await page) }];
     const summary = summarizeRestore(context, result, (path) => workspace.asRelativePath(path));
-    if (!needsAttention(result)) this.notifier.info(summary, ...showResultActions, this.notifier.showLogAction());
-    else
-      this.notifier.warn(
-        summary,
-        ...createRemedyActions(result.streams),
-        ...showResultActions,
-        this.notifier.showLogAction(),
-      );
+    this.notifier.report(
+      summary,
+      ...createRemedyActions(result.streams),
+      ...showResultActions,
+      this.notifier.showLogAction(),
+    );
     // The outcome of the restore has already been reported, even if the result document fails to open.
     await page?.catch((error: unknown) => this.notifier.error(t('showing the result of a restore'), error));
   }

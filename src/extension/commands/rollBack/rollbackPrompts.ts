@@ -22,7 +22,7 @@ import { createTypedConfirmationStep } from '../../ui/questions/typedName';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { WritePrompts } from '../contexts/writePrompts';
 import { getSingleContext, type Selection } from '../options/selection';
-import { needsAttention, summarizeRestore } from '../restore/summarizeRestore';
+import { summarizeRestore } from '../restore/summarizeRestore';
 import { choosePointFromMessages, promptForPoint, titleOf } from './choosePoint';
 
 interface RollbackServices {
@@ -139,12 +139,9 @@ export class RollbackPrompts {
     const { notifier } = this.services;
     const formatPath = (path: string) => workspace.asRelativePath(path);
     const [{ name = '', filtered, replaced, explained = [] } = {}] = result.streams;
-    if (needsAttention(result) || explained.length > 0 || filtered === undefined || replaced?.savedIn === undefined)
-      return notifier.warn(
-        summarizeRestore(context, result, formatPath),
-        ...createRemedyActions(result.streams),
-        notifier.showLogAction(),
-      );
+    const summary = summarizeRestore(context, result, formatPath);
+    if (summary.needsAttention || explained.length > 0 || filtered === undefined || replaced?.savedIn === undefined)
+      return notifier.warn(summary.text, ...createRemedyActions(result.streams), notifier.showLogAction());
     const [kept, dropped] = [countOf(filtered.kept, 'message'), countOf(filtered.dropped, 'message')];
     const text = t(
       'Rolled back {0}: kept {1} and dropped {2}. The safety backup in {3} has all of them.',

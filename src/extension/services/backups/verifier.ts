@@ -1,8 +1,8 @@
 import { basename, dirname, join } from 'node:path';
 import type { CancellationToken } from 'vscode';
 import {
+  findDamage,
   identifySource,
-  isInconclusive,
   verifyBackup,
   type VerifiedArchive,
   type VerifyProblem,
@@ -69,11 +69,6 @@ export class BackupVerifier {
     };
     await this.sets.verifications.store(source, condition, files);
   }
-}
-
-/** Returns the problems of the backup itself, without the files that were skipped or that this process failed to check. */
-export function findDamage(problems: readonly VerifyProblem[]): VerifyProblem[] {
-  return problems.filter((problem) => problem.code !== 'cancelled' && !isInconclusive(problem));
 }
 
 function conditionOf(actualProblems: readonly VerifyProblem[]): Condition {

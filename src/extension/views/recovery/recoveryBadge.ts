@@ -1,4 +1,5 @@
 import type { ViewBadge } from 'vscode';
+import { assessRisks } from '../../../engine';
 import type { ShownRecovery } from '../../services/recovery/contextRecovery';
 import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
@@ -15,13 +16,9 @@ export function createRecoveryBadge(
   unfinishedOperations = 0,
 ): ViewBadge | undefined {
   const { report, supposed: simulatedLostServers = [], context: assessed = '' } = shown ?? {};
-  const streams = simulatedLostServers.length > 0 ? [] : (report?.streams ?? []);
-  const backupOnlyStreams = simulatedLostServers.length > 0 ? [] : (report?.onlyInBackups ?? []);
-  const needingAttention = [
-    ...streams.filter(({ verdict }) => verdict !== 'healthy' && verdict !== 'healsByItself'),
-    ...backupOnlyStreams.filter(({ lastVerifiedBackup }) => lastVerifiedBackup.reset !== undefined),
-  ];
-  const counted = new Set(needingAttention.map(({ name }) => name));
+  const needingAttention =
+    report === undefined || simulatedLostServers.length > 0 ? [] : assessRisks(report).needingAction;
+  const counted = new Set(needingAttention);
   const counts = [
     { count: unfinishedOperations, text: countOf(unfinishedOperations, 'unfinished operation') },
     {

@@ -1,16 +1,11 @@
 import { ThemeColor, ThemeIcon, TreeItem, TreeItemCollapsibleState, type MarkdownString } from 'vscode';
-import { fromPlainError, type RecoveryReport, type RecoveryServer } from '../../../engine';
+import { assessRisks, fromPlainError, riskOf, type RecoveryReport, type RecoveryServer } from '../../../engine';
 import { groupDigits } from '../../../engine/helpers';
 import type { ShownRecovery } from '../../services/recovery/contextRecovery';
 import { createCommandTarget } from '../../ui/commandTarget';
 import { countOf, joinNames, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import {
-  formatRecoveryStatusCounts,
-  severityOf,
-  streamComparators,
-  type StreamOrder,
-} from '../../ui/recoveryStatusLabels';
+import { formatRecoveryStatusCounts, streamComparators, type StreamOrder } from '../../ui/recoveryStatusLabels';
 import { describeMetaGroup, describeOffline } from '../../ui/recoveryTexts';
 import { buildTooltip } from '../buildTooltip';
 import { ErrorRow, InfoRow } from '../noteRows';
@@ -59,9 +54,9 @@ class AccountRow extends Row {
     const { streams, onlyInBackups = [], quorumOfMeta } = this.report;
     // Without a quorum, the streams cannot be listed, so those in the report may not be all.
     const lacksQuorum = quorumOfMeta?.held === false;
-    const lostCount = onlyInBackups.filter(({ lastVerifiedBackup }) => lastVerifiedBackup.reset !== undefined).length;
-    const healthyCount = streams.filter((stream) => severityOf(stream) === 'ok').length;
-    const atRiskCount = streams.length - healthyCount + lostCount;
+    const lostCount = onlyInBackups.filter(riskOf).length;
+    const atRiskCount = assessRisks(this.report).findings.length;
+    const healthyCount = streams.length + lostCount - atRiskCount;
     const item = new TreeItem(
       this.context,
       lostCount > 0 ? TreeItemCollapsibleState.Expanded : TreeItemCollapsibleState.Collapsed,

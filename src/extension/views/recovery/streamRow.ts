@@ -1,10 +1,10 @@
 import { ThemeIcon, TreeItem, TreeItemCollapsibleState, type MarkdownString } from 'vscode';
-import type { RecoveryPeer, RecoveryReport, StreamRecovery } from '../../../engine';
+import { riskOf, type RecoveryPeer, type RecoveryReport, type StreamRecovery } from '../../../engine';
 import { createCommandTarget } from '../../ui/commandTarget';
 import { countOf, joinWithDots } from '../../ui/format';
 import { formatBackupAge } from '../../ui/formatBackupAge';
 import { t } from '../../ui/l10n';
-import { formatRecoveryStatus, severityOf } from '../../ui/recoveryStatusLabels';
+import { formatRecoveryStatus } from '../../ui/recoveryStatusLabels';
 import {
   conditionStateLabels,
   conditionTitles,
@@ -47,7 +47,7 @@ export class StreamRow extends Row {
       (this.report.unreadLocations === undefined ? t('no backup') : t('backups unknown'));
     item.description = joinWithDots(
       formatRecoveryStatus(this.recovery),
-      severityOf(this.recovery) === 'ok' ? backupText : '',
+      riskOf(this.recovery) === undefined ? backupText : '',
     );
     item.iconPath = recoveryStatusIconOf(this.recovery);
     const repairs = [command?.id, lastVerifiedBackup?.reset && 'reset', verdict === 'leftByRestore' && 'left'];

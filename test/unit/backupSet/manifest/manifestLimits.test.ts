@@ -3,7 +3,7 @@ import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { readManifest, writeManifest } from '../../../../src/engine/backupSet/manifest/manifestFile';
 import { assertFilesFitManifest } from '../../../../src/engine/backupSet/manifest/manifestLimits';
-import { reportVerification } from '../../../../src/engine/jobs/report/reportVerification';
+import { assessVerification } from '../../../../src/engine/jobs/report/assessVerification';
 import { readLocation } from '../../../../src/engine/catalog/readLocation';
 import { planPruning } from '../../../../src/engine/jobs/sets/planPruning';
 import { readStatus } from '../../../../src/engine/jobs/status/readStatus';
@@ -51,7 +51,7 @@ describe('the limits of a manifest', () => {
   it('make a verification fail without calling the set damaged', async () => {
     await writeManifestWith(listOf(750_001));
     const run = verifyBackup({ source: temp(), parallel: 1, workerFile }, new AbortController().signal);
-    const { status, details } = reportVerification((await finishRun(run)).result);
+    const { status, details } = assessVerification((await finishRun(run)).result);
     assert.equal(status, 'failed');
     assert.match(details.join(), /exceeds a limit/);
   });

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { reportBackup, reportDrift, reportVerification, type StreamBackupResult } from '../../../../src/engine';
+import { assessBackup, assessDrift, assessVerification, type StreamBackupResult } from '../../../../src/engine';
 import { createEmptyStreamResult } from '../../../../src/engine/jobs/backup/common/backupStreams';
 
 describe('run reports', () => {
@@ -10,20 +10,20 @@ describe('run reports', () => {
   });
 
   it('mark a backup as incomplete if a stream was not compared, cannot be restored or may be missing', () => {
-    assert.equal(reportBackup(createBackupResult()).status, 'ok');
-    assert.equal(reportBackup(createBackupResult({ compared: 'notCompared' })).status, 'incomplete');
-    assert.equal(reportBackup(createBackupResult({ notRestorable: 'Why.' })).status, 'incomplete');
-    assert.equal(reportBackup({ ...createBackupResult(), mayLackStreams: 'Why.' }).status, 'incomplete');
+    assert.equal(assessBackup(createBackupResult()).status, 'ok');
+    assert.equal(assessBackup(createBackupResult({ compared: 'notCompared' })).status, 'incomplete');
+    assert.equal(assessBackup(createBackupResult({ notRestorable: 'Why.' })).status, 'incomplete');
+    assert.equal(assessBackup({ ...createBackupResult(), mayLackStreams: 'Why.' }).status, 'incomplete');
   });
 
   it('mark a run as failed if it had nothing to process', () => {
-    assert.equal(reportBackup({ streams: [], seconds: 1 }).status, 'failed');
-    assert.equal(reportDrift({ compared: [], problems: [] }).status, 'failed');
+    assert.equal(assessBackup({ streams: [], seconds: 1 }).status, 'failed');
+    assert.equal(assessDrift({ compared: [], problems: [] }).status, 'failed');
   });
 
   it('do not mark a backup as damaged if its verification was canceled', () => {
     const problems = [{ file: '.', code: 'cancelled' as const, message: '' }];
     const result = { whole: false, source: '/set', archives: [], problems, notBackedUp: [] };
-    assert.equal(reportVerification(result).status, 'cancelled');
+    assert.equal(assessVerification(result).status, 'cancelled');
   });
 });

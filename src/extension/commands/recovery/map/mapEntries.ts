@@ -1,7 +1,7 @@
-import type { RecoveryReport, SavedStream, StreamRecovery } from '../../../../engine';
+import { riskOf, type RecoveryReport, type SavedStream, type StreamRecovery } from '../../../../engine';
 import type { Mark } from '../../../../webview/protocol/recoveryMap';
 import { t } from '../../../ui/l10n';
-import { groupByRecoveryStatus, severityOf } from '../../../ui/recoveryStatusLabels';
+import { groupByRecoveryStatus, statusShapeOf } from '../../../ui/recoveryStatusLabels';
 
 /** A row of the map: a stream of the account, or one that exists only in backups. */
 export type MapEntry = StreamRecovery | SavedStream;
@@ -32,11 +32,11 @@ export function findEntry({ streams, onlyInBackups = [] }: RecoveryReport, name:
 
 function buildGroups({ streams, onlyInBackups = [] }: RecoveryReport): StatusGroup[] {
   const live = [...groupByRecoveryStatus(streams)].map(([text, entries]): StatusGroup => {
-    const shape = entries[0] === undefined ? 'ok' : severityOf(entries[0]);
+    const shape = entries[0] === undefined ? 'ok' : statusShapeOf(entries[0]);
     return { status: { shape, text }, isAtRisk: shape !== 'ok', entries };
   });
-  const lost = onlyInBackups.filter(({ lastVerifiedBackup }) => lastVerifiedBackup.reset !== undefined);
-  const deleted = onlyInBackups.filter(({ lastVerifiedBackup }) => lastVerifiedBackup.reset === undefined);
+  const lost = onlyInBackups.filter(riskOf);
+  const deleted = onlyInBackups.filter((stream) => riskOf(stream) === undefined);
   const groups: StatusGroup[] = [
     { status: { shape: 'error', text: t('lost') }, isAtRisk: true, entries: lost },
     ...live,

@@ -1,4 +1,4 @@
-import type { RecoveryReport } from '../../../../engine';
+import { riskOf, type RecoveryReport } from '../../../../engine';
 import { groupDigits } from '../../../../engine/helpers';
 import type { Note } from '../../../../webview/protocol/note';
 import type { MapView, Mark } from '../../../../webview/protocol/recoveryMap';
@@ -41,7 +41,7 @@ export function summarizeMap(shown: ShownRecovery): Pick<MapView, 'subtitle' | '
 function buildHeadline(report: RecoveryReport, isSimulated: boolean): Mark {
   const atRisk = groupEntries(report).filter(({ isAtRisk }) => isAtRisk);
   const count = atRisk.reduce((sum, { entries }) => sum + entries.length, 0);
-  const lostCount = report.onlyInBackups?.filter(({ lastVerifiedBackup }) => lastVerifiedBackup.reset).length ?? 0;
+  const lostCount = report.onlyInBackups?.filter(riskOf).length ?? 0;
   const total = countOf(report.streams.length + lostCount, 'stream');
   const lacksQuorum = report.quorumOfMeta?.held === false;
   if (atRisk[0] !== undefined) {

@@ -3,7 +3,8 @@ import type { Difference } from '../../results/runResults';
 import { countOf } from '../../util/countOf';
 import { formatAge } from '../../util/formatDuration';
 import { joinNames } from '../../util/joinNames';
-import type { RunReport, RunStatus } from './report';
+import { createAssessment, toFindings, type Assessment } from './assessment';
+import type { RunStatus } from './report';
 
 export const drillOutcomeLabels: Readonly<Record<DrillOutcome, string>> = {
   failed: 'failed',
@@ -23,18 +24,19 @@ const openings: Partial<Record<RunStatus, string>> = {
   cancelled: 'The drill was canceled',
 };
 
-export function reportDrill(result: DrillResult): RunReport {
+export function assessDrill(result: DrillResult): Assessment {
   const { streams, gaps, notes } = result;
-  const details = streams.flatMap((stream) =>
-    [
-      ...(stream.outcome === 'passed' || stream.outcome === 'cancelled' ? [] : [describeDrillProblem(stream)]),
-      ...stream.notes,
-      ...(stream.wouldExpire === undefined ? [] : [describeExpiry(stream.wouldExpire)]),
-    ].map((text) => `${stream.name}: ${text}`),
-  );
+  const streamFindings = streams.flatMap((stream) => {
+    const { name, outcome, wouldExpire } = stream;
+    const problems = outcome === 'passed' || outcome === 'cancelled' ? [] : [describeDrillProblem(stream)];
+    return [
+      ...toFindings('error', problems),
+      ...toFindings('note', [...stream.notes, wouldExpire && describeExpiry(wouldExpire)]),
+    ].map((finding) => ({ ...finding, stream: name, text: `${name}: ${finding.text}` }));
+  });
   const status = statusOf(result);
-  const summary = `${openings[status]} (${listFacts(result).join(', ')}).`;
-  return { status, details: [...notes, ...gaps, ...details], summary };
+  const findings = [...toFindings('note', notes), ...toFindings('error', gaps), ...streamFindings];
+  return createAssessment(status, `${openings[status]} (${listFacts(result).join(', ')}).`, findings);
 }
 
 /** Describes why a stream did not pass. */

@@ -5,7 +5,7 @@ import type {
   RestoreConfigurationResult,
 } from '../../results/configurationResults';
 import { countOf } from '../../util/countOf';
-import type { RunReport } from './report';
+import { createAssessment, toFindings, type Assessment } from './assessment';
 
 type NamedItem = Pick<PlannedChange, 'stream' | 'consumer'>;
 
@@ -44,10 +44,10 @@ export function describePlannedChanges(changes: readonly PlannedChange[]): strin
 }
 
 /**
- * Builds the report for an applied configuration plan. The status is `drifted` if everything was applied, but existing
+ * Assesses an applied configuration plan. The status is `drifted` if everything was applied, but existing
  * streams or consumers still differ because updates were not requested.
  */
-export function reportApply({ plan, problems, applied, failed, saved }: RestoreConfigurationResult): RunReport {
+export function assessApply({ plan, problems, applied, failed, saved }: RestoreConfigurationResult): Assessment {
   const altered = applied.flatMap((item) =>
     item.differences.map(
       ({ field, sent, returned }) =>
@@ -55,52 +55,60 @@ export function reportApply({ plan, problems, applied, failed, saved }: RestoreC
     ),
   );
   const gaps = [...problems.map(({ message }) => message), ...failed.map(({ error }) => error.message), ...altered];
-  const details = [...gaps, ...(saved === undefined ? [] : [`To undo the updates, apply ${saved}`])];
+  const findings = [
+    ...toFindings('error', gaps),
+    ...toFindings('note', [saved && `To undo the updates, apply ${saved}`]),
+  ];
   const count = (items: readonly { action: string }[], action: string) =>
     items.filter((each) => each.action === action).length;
   const [unchanged, different] = [count(plan, 'unchanged'), count(plan, 'differs')];
   const totals = `Created ${count(applied, 'create')} and updated ${count(applied, 'update')} of ${countOf(plan.length, 'configuration')}; ${unchanged} unchanged.`;
   if (failed.some(({ error }) => error.code === 'cancelled'))
-    return { status: 'cancelled', details, summary: `The run was canceled. ${totals}` };
-  if (applied.length + unchanged + different === 0)
-    return { status: 'failed', details, summary: 'Nothing was applied.' };
-  if (gaps.length > 0) return { status: 'incomplete', details, summary: `Not everything was applied. ${totals}` };
-  if (different === 0) return { status: 'ok', details, summary: totals };
-  return {
-    status: 'drifted',
-    details,
-    summary: `${totals} To update the ${different} that differ, use the option "updateStreams".`,
-  };
+    return createAssessment('cancelled', `The run was canceled. ${totals}`, findings);
+  if (applied.length + unchanged + different === 0) return createAssessment('failed', 'Nothing was applied.', findings);
+  if (gaps.length > 0) return createAssessment('incomplete', `Not everything was applied. ${totals}`, findings);
+  if (different === 0) return createAssessment('ok', totals, findings);
+  return createAssessment(
+    'drifted',
+    `${totals} To update the ${different} that differ, use the option "updateStreams".`,
+    findings,
+  );
 }
 
-/** Builds the report for writing configuration files. */
-export function reportExport({
+/** Assesses an export of configuration files. */
+export function assessExport({
   directory,
   written,
   unchanged,
   gone,
   replaced,
   failed,
-}: BackupConfigurationResult): RunReport {
-  const details = [
-    ...failed.map(({ error }) => error.message),
+}: BackupConfigurationResult): Assessment {
+  const notes = [
     ...gone.map(
       ({ name }) =>
         `${name} was kept, although its stream or consumer no longer exists. Delete the file if that is intended.`,
     ),
-    ...(replaced === undefined ? [] : [`The previous contents of the changed files are in ${replaced}`]),
+    replaced && `The previous contents of the changed files are in ${replaced}`,
+  ];
+  const findings = [
+    ...toFindings(
+      'error',
+      failed.map(({ error }) => error.message),
+    ),
+    ...toFindings('note', notes),
   ];
   const totals = `Wrote ${countOf(written.length, 'file')}, ${unchanged.length} unchanged: ${directory}`;
   if (failed.some(({ error }) => error.code === 'cancelled'))
-    return { status: 'cancelled', details, summary: `The export was canceled. ${totals}` };
+    return createAssessment('cancelled', `The export was canceled. ${totals}`, findings);
   if (written.length + unchanged.length === 0) {
-    return {
-      status: 'failed',
-      details,
-      summary: `${failed.length === 0 ? 'There are no streams to export.' : 'The export failed.'} No file was written.`,
-    };
+    return createAssessment(
+      'failed',
+      `${failed.length === 0 ? 'There are no streams to export.' : 'The export failed.'} No file was written.`,
+      findings,
+    );
   }
   return failed.length === 0
-    ? { status: 'ok', details, summary: totals }
-    : { status: 'incomplete', details, summary: `The export is incomplete. ${totals}` };
+    ? createAssessment('ok', totals, findings)
+    : createAssessment('incomplete', `The export is incomplete. ${totals}`, findings);
 }

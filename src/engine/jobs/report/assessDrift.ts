@@ -1,22 +1,22 @@
 import { formatChangedValues } from '../../config/fields/describeField';
 import type { ComparedConfiguration, CompareWithLiveResult, LiveState } from '../../results/configurationResults';
 import { countOf } from '../../util/countOf';
-import type { RunReport } from './report';
+import { createAssessment, toFindings, type Assessment } from './assessment';
 
 type LiveComparison = ComparedConfiguration<LiveState>;
 
 /**
- * Builds the report for a comparison with the server. `incomplete` takes precedence over `drifted`, so `drifted` means
+ * Assesses a comparison with the server. `incomplete` takes precedence over `drifted`, so `drifted` means
  * that all drift was found.
  *
  * @param requested Streams that the comparison was limited to. A misspelled name must not be reported as free of drift.
  */
-export function reportDrift(
+export function assessDrift(
   { compared, problems }: CompareWithLiveResult,
   requested: readonly string[] = [],
-): RunReport {
+): Assessment {
   if (problems.some(({ code }) => code === 'cancelled')) {
-    return { status: 'cancelled', details: [], summary: 'The drift check was canceled.' };
+    return createAssessment('cancelled', 'The drift check was canceled.', []);
   }
   const checkedStreams = new Set([...compared, ...problems].map(({ stream }) => stream));
   const gaps = [
@@ -26,14 +26,14 @@ export function reportDrift(
       .map((name) => `${name}: found neither in the files nor on the server.`),
   ];
   const drifted = compared.filter(({ state }) => state !== 'same');
-  const details = [...drifted.flatMap(describeDrift), ...gaps];
-  if (compared.length === 0) return { status: 'failed', details, summary: 'Nothing was compared.' };
+  const findings = [...toFindings('warning', drifted.flatMap(describeDrift)), ...toFindings('error', gaps)];
+  if (compared.length === 0) return createAssessment('failed', 'Nothing was compared.', findings);
   const totalText = countOf(compared.length, 'configuration');
   const driftSummary =
     drifted.length === 0 ? `No drift in ${totalText}.` : `Drift in ${drifted.length} of ${totalText}.`;
   if (gaps.length > 0)
-    return { status: 'incomplete', details, summary: `The drift check is incomplete. ${driftSummary}` };
-  return { status: drifted.length === 0 ? 'ok' : 'drifted', details, summary: driftSummary };
+    return createAssessment('incomplete', `The drift check is incomplete. ${driftSummary}`, findings);
+  return createAssessment(drifted.length === 0 ? 'ok' : 'drifted', driftSummary, findings);
 }
 
 function describeDrift({ kind, stream, consumer, state, changes }: LiveComparison): string[] {

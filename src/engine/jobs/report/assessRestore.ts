@@ -1,5 +1,5 @@
 import { isDamageCode, type PlainError } from '../../errors';
-import type { ReplacedStream, RestoreResult, StreamRestoreResult } from '../../results/runResults';
+import type { Difference, ReplacedStream, RestoreResult, StreamRestoreResult } from '../../results/runResults';
 import { countOf } from '../../util/countOf';
 import { formatBytes } from '../../util/formatBytes';
 import { keepExpiredAdvice } from '../restore/checks/limitRemovals';
@@ -7,8 +7,9 @@ import { describeMessageFilter } from '../restore/rewrite/messageFilter';
 import type { PlannedStream, RestorePlan } from '../restore/plan/restorePlan';
 import { describeLeftBehind } from '../restore/upload/cleanUpFailedRestore';
 import { describeKnownServer } from '../run/knownServer';
-import type { RunReport, RunStatus } from './report';
-import { describePlannedChanges } from './reportConfiguration';
+import { createAssessment, toFindings, type Assessment, type Finding } from './assessment';
+import type { RunStatus } from './report';
+import { describePlannedChanges } from './assessConfiguration';
 
 /** Returns the lines of a restore plan: one for each stream, followed by its warnings. */
 export function describeRestorePlan({ context, server, streams, caution, configuration }: RestorePlan): string[] {
@@ -60,17 +61,28 @@ function statusOfErrors(errors: readonly PlainError[], hasOtherStreams: boolean)
   return !hasOtherStreams ? 'failed' : errors.length > 0 ? 'incomplete' : 'ok';
 }
 
-/**
- * Builds the report for a restore. The status is `ok` only if every restored stream was read back and matches.
- *
- * @param gaps Sentences about requested data that the plan did not include.
- */
-export function reportRestore(
+export interface RestoreAssessment extends Assessment {
+  /** The sentence that opens the summary of a restore that did not succeed. */
+  conclusion: string | undefined;
+}
+
+export interface RestoreAssessmentOptions {
+  /** Sentences about requested data that the plan did not include. */
+  gaps?: readonly string[];
+  /** Formats the paths in the findings. Default: absolute paths. */
+  formatPath?: (path: string) => string;
+}
+
+/** Assesses a restore. The status is `ok` only if every restored stream was read back and matches. */
+export function assessRestore(
   context: string,
   { streams, seconds }: RestoreResult,
-  gaps: readonly string[] = [],
-): RunReport {
-  const details = [...new Set(streams.flatMap(describeStreamResult)), ...gaps];
+  { gaps = [], formatPath = (path) => path }: RestoreAssessmentOptions = {},
+): RestoreAssessment {
+  const streamFindings = streams.flatMap((stream) => findStreamProblems(stream, formatPath));
+  // Several streams can have the same next step.
+  const distinct = new Map(streamFindings.map((each) => [each.kind === undefined ? each.text : each, each]));
+  const findings = [...distinct.values(), ...toFindings('error', gaps)];
   const withOutcome = (outcome: StreamRestoreResult['outcome']) => streams.filter((each) => each.outcome === outcome);
   const [restored, failed] = [withOutcome('restored'), withOutcome('failed')];
   const messages = restored.reduce((sum, { actual, expected }) => sum + (actual ?? expected).messages, 0);
@@ -83,8 +95,11 @@ export function reportRestore(
       ? `No stream was restored into ${context}`
       : `Restored ${countOf(restored.length, 'stream')} (${countOf(messages, 'message')}) into ${context} in ${seconds.toFixed(1)} s`;
   const totals = `${[restoredText, ...otherCounts].join('; ')}.`;
-  if (withOutcome('cancelled').length > 0)
-    return { status: 'cancelled', details, summary: `The restore was canceled. ${totals}` };
+  const conclude = (status: RunStatus, conclusion: string) => ({
+    ...createAssessment(status, `${conclusion} ${totals}`, findings),
+    conclusion,
+  });
+  if (withOutcome('cancelled').length > 0) return conclude('cancelled', 'The restore was canceled.');
   // A failed stream that the server accepted has changed the server, so the run has a result.
   const hasResult = failed.length < streams.length || failed.some(({ actual }) => actual !== undefined);
   const status = statusOfErrors(
@@ -92,17 +107,14 @@ export function reportRestore(
     hasResult,
   );
   if (status !== 'ok' || failed.length + gaps.length > 0) {
-    return {
-      status: status === 'ok' ? 'incomplete' : status,
-      details,
-      summary: `The restore ${hasResult || status === 'incomplete' ? 'is incomplete' : 'failed'}. ${totals}`,
-    };
+    const conclusion = `The restore ${hasResult || status === 'incomplete' ? 'is incomplete' : 'failed'}.`;
+    return conclude(status === 'ok' ? 'incomplete' : status, conclusion);
   }
   if (
     streams.some(({ differences }) => differences.length > 0) ||
     restored.some(({ compared }) => compared !== 'equal')
   ) {
-    return { status: 'incomplete', details, summary: `The result was not confirmed to match the backup. ${totals}` };
+    return conclude('incomplete', 'The result was not confirmed to match the backup.');
   }
   const dropped = restored.reduce((sum, { filtered }) => sum + (filtered?.dropped ?? 0), 0);
   const expired = restored.flatMap((stream) => stream.expired ?? []);
@@ -118,29 +130,39 @@ export function reportRestore(
   ];
   const exception = omissions.length === 0 ? '' : `, without ${omissions.join(' and ')}`;
   const summary = restored.length === 0 ? totals : `${totals} The restored state matches the backup${exception}.`;
-  return { status, details, summary };
+  return { ...createAssessment(status, summary, findings), conclusion: undefined };
 }
 
-function describeStreamResult(stream: StreamRestoreResult): string[] {
-  const { restoredAs: name, outcome, error, differences, explained, replaced, leftBehind, actual } = stream;
-  const describeDifference = (each: (typeof differences)[number]) =>
-    `${name}: ${each.what} is ${each.actual} instead of ${each.expected}`;
-  return [
-    ...(error === undefined ? [] : [error.message.includes(name) ? error.message : `${name}: ${error.message}`]),
-    ...differences.map((each) => `${describeDifference(each)}.`),
-    ...explained.map((each) => `${describeDifference(each)}: ${each.because}.`),
-    ...describeExpiredMessages(stream),
-    ...(outcome === 'skipped' ? (stream.warnings ?? []) : []),
-    ...(outcome === 'restored' && stream.compared === 'notCompared'
-      ? [`${name} was not compared with its backup. ${stream.notComparedBecause ?? ''}`]
-      : []),
-    ...(replaced === undefined ? [] : [describeOriginal(name, replaced), ...(replaced.warnings ?? [])]),
-    ...(replaced?.unverifiedCopy === undefined
-      ? []
-      : [`What the server sent of the damaged stream ${name} is kept, unverified, in ${replaced.unverifiedCopy}`]),
-    ...(leftBehind !== 'nothing' && actual === undefined ? [describeLeftBehind(name, leftBehind)] : []),
-    ...(stream.nextSteps ?? []),
+function findStreamProblems(result: StreamRestoreResult, formatPath: (path: string) => string): Finding[] {
+  const { restoredAs: stream, outcome, error, differences, explained, replaced, leftBehind, actual } = result;
+  const describeDifference = (each: Difference) =>
+    `${stream}: ${each.what} is ${each.actual} instead of ${each.expected}`;
+  const notCompared =
+    outcome === 'restored' && result.compared === 'notCompared'
+      ? `${stream} was not compared with its backup. ${result.notComparedBecause ?? ''}`
+      : undefined;
+  // The server confirmed the restore of a stream that was read back, so that stream is no leftover.
+  const leftover =
+    leftBehind !== 'nothing' && actual === undefined ? describeLeftBehind(stream, leftBehind) : undefined;
+  const findings = [
+    ...toFindings('error', [error?.message], { kind: outcome === 'cancelled' ? 'canceled' : 'failed' }),
+    ...toFindings(
+      'error',
+      differences.map((each) => `${describeDifference(each)}.`),
+    ),
+    ...toFindings(
+      'note',
+      explained.map((each) => `${describeDifference(each)}: ${each.because}.`),
+    ),
+    ...toFindings('note', [
+      ...describeExpiredMessages(result),
+      ...(outcome === 'skipped' ? (result.warnings ?? []) : []),
+    ]),
+    ...toFindings('error', [notCompared]),
+    ...(replaced === undefined ? [] : [findOriginal(stream, replaced, formatPath)]),
+    ...toFindings('urgent', [...(replaced?.warnings ?? []), leftover, ...(result.nextSteps ?? [])]),
   ];
+  return findings.map((finding) => ({ ...finding, stream }));
 }
 
 /** Returns the sentences that state how many messages of a restored stream had expired, and how to keep them. */
@@ -150,19 +172,36 @@ export function describeExpiredMessages({ restoredAs, expired }: StreamRestoreRe
   return [`${restoredAs}: ${count} had expired. ${keepExpiredAdvice}`];
 }
 
-function describeOriginal(name: string, { now, savedIn, wasEmpty }: ReplacedStream): string {
-  const backupNote = savedIn === undefined ? 'It has no safety backup.' : `Its safety backup is ${savedIn}`;
-  switch (now) {
+/** Returns what became of the stream that a restore was to replace. */
+function findOriginal(name: string, replaced: ReplacedStream, formatPath: (path: string) => string): Finding {
+  const savedIn = replaced.savedIn && formatPath(replaced.savedIn);
+  const copy = replaced.unverifiedCopy && ` Its unverified copy is ${formatPath(replaced.unverifiedCopy)}`;
+  const original = `The original stream ${name}`;
+  switch (replaced.now) {
     case 'asItWas':
-      return `The existing stream ${name} is unchanged.`;
-    case 'replaced':
-    case 'deleted':
-      return `The original stream ${name} was deleted. ${wasEmpty ? 'It had never held a message.' : backupNote}`;
+      return { severity: 'note', text: `The existing stream ${name} is unchanged.${copy ?? ''}` };
     case 'putBack':
-      return `Stream ${name} was rolled back to its previous state.`;
-    case 'onlyInBackup':
-      return `The original stream ${name} was deleted and could not be rolled back. Restore it from ${savedIn ?? 'a backup'}`;
-    case 'unknown':
-      return `The replacement of ${name} did not finish, and the stream may be missing or reject publishers. ${backupNote}`;
+      return { severity: 'error', text: `Stream ${name} was rolled back to its previous state.` };
+    case 'deleted':
+      return { severity: 'error', text: `${original}, which had never held a message, was deleted.` };
+    case 'replaced':
+      if (replaced.wasEmpty)
+        return { severity: 'note', kind: 'replacedEmpty', text: `Replaced ${name}, which had never held a message.` };
+      if (savedIn) return { severity: 'note', kind: 'replaced', text: `${original} was backed up to ${savedIn}` };
+      return {
+        severity: 'note',
+        text: copy
+          ? `The damaged original stream ${name} was deleted.${copy}`
+          : `${original}, which did not respond, was deleted without a safety backup.`,
+      };
+    case 'onlyInBackup': {
+      const text = `${original} was deleted and could not be rolled back. Restore it from ${savedIn ?? 'a backup'}`;
+      return { severity: 'urgent', kind: 'loss', text: copy ? `${text}.${copy}` : text };
+    }
+    case 'unknown': {
+      const backup = savedIn ? ` Its safety backup is ${savedIn}` : (copy ?? ' It has no safety backup.');
+      const text = `The replacement of ${name} did not finish, and the stream may be missing or reject publishers.${backup}`;
+      return { severity: 'urgent', kind: 'loss', text };
+    }
   }
 }

@@ -3,24 +3,27 @@ import type { PruneBackupsResult, PrunedSet } from '../../results/runResults';
 import { isRemote } from '../../storage/address';
 import { countOf } from '../../util/countOf';
 import { formatBytes } from '../../util/formatBytes';
+import { createAssessment, toFindings, type Assessment, type Finding } from './assessment';
 import type { RunReport } from './report';
 
-/** Summarizes a prune, with one line for each set that it deleted, failed to delete or held back. */
-export function reportPrune({ sets }: PruneBackupsResult): RunReport {
+/** Assesses a prune, with one finding for each set that it deleted, failed to delete or held back. */
+export function assessPrune({ sets }: PruneBackupsResult): Assessment {
   const attempted = sets.filter(({ outcome }) => outcome !== undefined);
-  const details = attempted.map(
-    ({ directory, error, lastBackupOf, why }) =>
-      error?.message ?? `Deleted ${directory}.${lastBackupOf === undefined ? '' : ` ${why}`}`,
+  const findings = attempted.map(({ directory, error, lastBackupOf, why }): Finding =>
+    error === undefined
+      ? { severity: 'note', text: `Deleted ${directory}.${lastBackupOf === undefined ? '' : ` ${why}`}` }
+      : { severity: 'error', text: error.message },
   );
-  details.push(...sets.filter(({ isHeldBack }) => isHeldBack).map(({ directory, why }) => `Kept ${directory}. ${why}`));
+  for (const { directory, why, isHeldBack } of sets)
+    if (isHeldBack) findings.push({ severity: 'note', text: `Kept ${directory}. ${why}` });
   const failedCount = attempted.filter(({ outcome }) => outcome === 'failed').length;
   const deletedSummary = `Deleted ${attempted.length - failedCount} of ${countOf(sets.length, 'backup set')}.`;
-  if (failedCount === 0) return { status: 'ok', details, summary: deletedSummary };
-  return {
-    status: 'incomplete',
-    details,
-    summary: `Could not delete ${countOf(failedCount, 'backup set')}. ${deletedSummary}`,
-  };
+  if (failedCount === 0) return createAssessment('ok', deletedSummary, findings);
+  return createAssessment(
+    'incomplete',
+    `Could not delete ${countOf(failedCount, 'backup set')}. ${deletedSummary}`,
+    findings,
+  );
 }
 
 /** Returns one line for each set of a prune's plan. */
@@ -57,17 +60,17 @@ export function describePruneExtent(sets: readonly PrunedSet[]): string {
 }
 
 /**
- * Summarizes a prune of approved sets. The prune plans again before it deletes, so it can keep an approved set.
+ * Assesses a prune of approved sets. The prune plans again before it deletes, so it can keep an approved set.
  *
  * @param approved Directories of the sets that the user approved for deletion.
  */
-export function reportApprovedPrune(result: PruneBackupsResult, approved: ReadonlySet<string>): RunReport {
-  const report = reportPrune(result);
+export function assessApprovedPrune(result: PruneBackupsResult, approved: ReadonlySet<string>): Assessment {
+  const { status, summary, findings } = assessPrune(result);
   const skipped = result.sets.filter(({ directory, outcome }) => approved.has(directory) && outcome === undefined);
   if (skipped.some(({ action }) => action === 'remove'))
-    return { ...report, status: 'cancelled', summary: `The prune was canceled. ${report.summary}` };
+    return createAssessment('cancelled', `The prune was canceled. ${summary}`, findings);
   const kept = skipped
     .filter(({ isHeldBack }) => !isHeldBack)
     .map(({ directory, why }) => `Kept ${directory} after checking the newer backups. ${why}`);
-  return { ...report, details: [...report.details, ...kept] };
+  return createAssessment(status, summary, [...findings, ...toFindings('warning', kept)]);
 }

@@ -1,0 +1,62 @@
+import type { RecoveryReport, RecoveryVerdict, SavedStream, StreamRecovery } from '../../results/recoveryResults';
+import { countOf } from '../../util/countOf';
+import { describeReset } from '../recovery/describeResetBackups';
+import { createAssessment, type Assessment, type Finding, type Severity } from './assessment';
+import type { RunStatus } from './report';
+
+const severityByVerdict: Readonly<Record<RecoveryVerdict, Severity | undefined>> = {
+  noWayBack: 'error',
+  behindBackup: 'error',
+  leftByRestore: 'error',
+  restoreFromBackup: 'error',
+  restoreFromMirror: 'error',
+  noFreeServer: 'warning',
+  waitsForPeerRemoval: 'warning',
+  unknown: 'warning',
+  needsNewerServer: 'warning',
+  healsByItself: 'note',
+  healthy: undefined,
+};
+
+/**
+ * Returns how severely a stream is at risk, or undefined if it is not. `error`: its messages are lost or unreachable.
+ * `warning`: it is degraded until the user acts. `note`: it is recovering or has a single copy, and needs no action now.
+ */
+export function riskOf(stream: Pick<StreamRecovery, 'verdict' | 'hasSingleCopy'> | SavedStream): Severity | undefined {
+  // A stream that exists only in backups and has no reset was deleted on purpose.
+  if (!('verdict' in stream)) return stream.lastVerifiedBackup.reset === undefined ? undefined : 'error';
+  return stream.hasSingleCopy ? 'note' : severityByVerdict[stream.verdict];
+}
+
+export interface RiskAssessment extends Assessment {
+  /** The streams at risk that need an action. Only they make the status `degraded`. */
+  needingAction: string[];
+}
+
+/**
+ * Assesses a recovery report. There is one finding for each stream at risk.
+ *
+ * @param hasSystemContext Whether the user specified a system context, so that the report must cover all servers.
+ */
+export function assessRisks(report: RecoveryReport, hasSystemContext = false): RiskAssessment {
+  const findings = [...report.streams, ...(report.onlyInBackups ?? [])].flatMap((stream): Finding[] => {
+    const severity = riskOf(stream);
+    if (severity === undefined) return [];
+    const why = 'verdict' in stream ? stream.why : describeReset(stream.lastVerifiedBackup);
+    return [{ severity, stream: stream.name, text: `${stream.name}: ${why}` }];
+  });
+  const needingAction = findings.flatMap(({ severity, stream = '' }) => (severity === 'note' ? [] : stream));
+  const conclude = (status: RunStatus, summary: string) => ({
+    ...createAssessment(status, summary, findings),
+    needingAction,
+  });
+  const lacksQuorum = report.quorumOfMeta?.held === false;
+  if (needingAction.length > 0 || lacksQuorum) {
+    const quorumNote = lacksQuorum ? 'The cluster has no quorum. ' : '';
+    return conclude('degraded', `${quorumNote}Streams that need attention: ${needingAction.length}.`);
+  }
+  const summary = `Assessed ${countOf(report.streams.length, 'stream')}: none is lost or waiting for an action.`;
+  return hasSystemContext && !report.allServers
+    ? conclude('incomplete', `The system context could not be used. ${summary}`)
+    : conclude('ok', summary);
+}

@@ -1,0 +1,55 @@
+import type { RunReport, RunStatus } from './report';
+
+/**
+ * How much a finding matters, most severe first. `urgent`: data is at stake until the user acts. `error`: part of the
+ * work failed. `warning`: the work is done, with a caveat. `note`: nothing is wrong.
+ */
+export const severities = ['urgent', 'error', 'warning', 'note'] as const;
+export type Severity = (typeof severities)[number];
+
+export interface Finding {
+  severity: Severity;
+  /** One or more sentences. A final path has no period, so that it can be copied from a terminal. */
+  text: string;
+  /** Present if a front end may group the finding with others, or offer an action for it. */
+  kind?: 'loss' | 'failed' | 'canceled' | 'replaced' | 'replacedEmpty' | 'damage' | 'inconclusive' | 'notDecrypted';
+  stream?: string | undefined;
+  /** Context of the finding in a result of several accounts. */
+  context?: string | undefined;
+}
+
+/**
+ * The engine's judgement of a result. Front ends word and arrange it, but never decide what is a problem. `details` has
+ * the findings as lines for a terminal.
+ */
+export interface Assessment extends RunReport {
+  findings: Finding[];
+}
+
+export function createAssessment(status: RunStatus, summary: string, findings: Finding[]): Assessment {
+  // The message of an error does not always name its stream.
+  const toLine = ({ kind, stream, text }: Finding) =>
+    kind === 'failed' || kind === 'canceled' ? `${stream}: ${text}` : text;
+  return { status, details: findings.map(toLine), summary, findings };
+}
+
+/** Returns one finding for each text that is present. */
+export function toFindings(
+  severity: Severity,
+  texts: readonly (string | undefined)[] = [],
+  fields: Omit<Finding, 'severity' | 'text'> = {},
+): Finding[] {
+  return texts.flatMap((text) => (text === undefined ? [] : { severity, text, ...fields }));
+}
+
+/**
+ * Returns whether a result needs the user's attention. A backup that finds a reset does, although its status is `ok`.
+ * Drift that the user chose not to apply does not, although its status is `drifted`.
+ */
+export function needsAttention({ status, findings }: Assessment): boolean {
+  return (status !== 'ok' && status !== 'drifted') || findings.some(({ severity }) => severity !== 'note');
+}
+
+export function sortBySeverity(findings: readonly Finding[]): Finding[] {
+  return findings.toSorted((a, b) => severities.indexOf(a.severity) - severities.indexOf(b.severity));
+}
