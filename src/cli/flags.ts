@@ -85,7 +85,7 @@ export const flags = {
   'assume-lost': list('stream', 'Replace this unresponsive stream without a safety backup'),
   before: text('time', "Use each stream's last good restore point before this time"),
   'from-mirror': text('mirror', "Replace this mirror's lost origin with a copy of the mirror"),
-  resolve: text('action', 'Instead of restoring, finish or roll-back interrupted replaces and deletions'),
+  resolve: text('action', 'Resolve interrupted replaces and deletions: finish or roll-back'),
   'rename-to': text('name', 'Restore one stream under this name'),
   until: text('point', 'Restore messages up to this sequence or time, inclusive'),
   subject: list('subject', 'Restore only messages on this subject; * and > are wildcards'),
@@ -124,3 +124,15 @@ export type FlagValues = {
       ? string
       : boolean;
 };
+
+/** The options of the API whose flag is not simply their name in kebab case. */
+const flagsByOption = new Map<string, FlagName>([
+  ['streams', 'stream'],
+  ['subjects', 'subject'],
+]);
+
+/** Returns the flag that corresponds to an option of the API, if there is one. */
+export function spellOption(option: string): string | undefined {
+  const name = flagsByOption.get(option) ?? option.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
+  return Object.hasOwn(flags, name) ? `--${name}` : undefined;
+}

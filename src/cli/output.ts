@@ -17,17 +17,6 @@ type LogLevel = 'info' | 'warning' | 'error';
 /** ANSI color numbers. */
 const levelColors: Partial<Record<LogLevel, number>> = { warning: 33, error: 31 };
 
-/** The flags that correspond to the API options that engine messages name. */
-const flagsByOption: Record<string, string> = {
-  acceptDamaged: '--accept-damaged',
-  assumeLost: '--assume-lost',
-  confirm: '--confirm',
-  renameTo: '--rename-to',
-  systemContext: '--system-context',
-  updateStreams: '--update-streams',
-  windowSize: '--window-size',
-};
-
 const progress = new ProgressDisplay(process.stderr);
 /** Warnings and errors that the log has shown. */
 const loggedProblems = new Set<string>();
@@ -89,8 +78,5 @@ export function printLines(output: NodeJS.WriteStream, lines: readonly string[])
  * the terminal.
  */
 export function toTerminalText(text: string): string {
-  const withFlags = text.replace(/option "(\w+)"/g, (match, name: string) =>
-    Object.hasOwn(flagsByOption, name) ? `option ${flagsByOption[name]}` : match,
-  );
-  return escapeInvisible(redact(withFlags.replace('Run "Resolve Unfinished Operation"', 'Run restore with --resolve')));
+  return escapeInvisible(redact(text));
 }

@@ -1,4 +1,5 @@
 import { configureStorage, exitCodes, prepareThread, reportError, toPlainError } from '../engine';
+import { setUserTerms } from '../engine/helpers';
 import { runApply } from './commands/apply';
 import { runAssess } from './commands/assess';
 import { runBackup } from './commands/backup';
@@ -12,6 +13,7 @@ import { runPrune } from './commands/prune';
 import { runRestore } from './commands/restore';
 import { runStatus } from './commands/status';
 import { runVerify } from './commands/verify';
+import { spellOption } from './flags';
 import { workerFile } from './installation';
 import { loadKeys } from './loadKeys';
 import { printLog, printOutcome, type Outcome } from './output';
@@ -42,6 +44,7 @@ const runners: Record<CommandName, CommandRunner> = {
 
 /** Runs a command, prints its outcome and returns the exit code. */
 export async function runCommandLine(args: string[]): Promise<number> {
+  setUserTerms({ spellOption, resolveCommand: 'restore with --resolve' });
   let outcome: Outcome;
   try {
     const invocation = readArguments(args);

@@ -82,16 +82,17 @@ export interface ErrorDetails {
   serverCode?: number;
   /** Name of the context that has an invalid address, credentials or other field, or whose server is unreachable. */
   context?: string;
+  /** The server's own description of the failure. Default: that of the cause. */
+  serverText?: string;
+  /** Name of the consumer whose state in an archive cannot be restored. Default: that of the cause. */
+  consumer?: string;
   cause?: unknown;
 }
 
 /** Serializable form of an error, used between threads and in results. */
-export interface PlainError {
+export interface PlainError extends Omit<ErrorDetails, 'cause'> {
   code: ErrorCode;
   message: string;
-  option?: string;
-  serverCode?: number;
-  context?: string;
 }
 
 /**
@@ -103,6 +104,8 @@ export class BackupError extends Error {
   readonly option?: string;
   readonly serverCode?: number;
   readonly context?: string;
+  readonly serverText?: string;
+  readonly consumer?: string;
 
   constructor(code: ErrorCode, message: string, details: ErrorDetails = {}) {
     super(redact(message), details.cause === undefined ? undefined : { cause: withoutSecrets(details.cause) });
@@ -111,7 +114,27 @@ export class BackupError extends Error {
     if (details.option !== undefined) this.option = details.option;
     if (details.serverCode !== undefined) this.serverCode = details.serverCode;
     if (details.context !== undefined) this.context = details.context;
+    const inherited: ErrorDetails = isBackupError(details.cause) ? details.cause : {};
+    const { serverText = inherited.serverText, consumer = inherited.consumer } = details;
+    if (serverText !== undefined) this.serverText = redact(serverText);
+    if (consumer !== undefined) this.consumer = consumer;
   }
+}
+
+/** An error whose message starts with the name of its context. */
+export class ContextError extends BackupError {
+  /** The message without the name of the context, for places that already show that name. */
+  readonly reason: string;
+
+  constructor(code: ErrorCode, context: string, reason: string, details: ErrorDetails = {}) {
+    super(code, `Context "${context}": ${reason}`, details);
+    this.reason = redact(reason);
+  }
+}
+
+/** Returns the message of an error without a leading context name. */
+export function reasonOf(error: Error): string {
+  return error instanceof ContextError ? error.reason : error.message;
 }
 
 export function isBackupError(error: unknown): error is BackupError {
@@ -148,13 +171,15 @@ export function toBackupError(error: unknown): BackupError {
 }
 
 export function toPlainError(error: unknown): PlainError {
-  const { code, message, option, serverCode, context } = toBackupError(error);
+  const { code, message, option, serverCode, context, serverText, consumer } = toBackupError(error);
   return {
     code,
     message,
     ...(option === undefined ? {} : { option }),
     ...(serverCode === undefined ? {} : { serverCode }),
     ...(context === undefined ? {} : { context }),
+    ...(serverText === undefined ? {} : { serverText }),
+    ...(consumer === undefined ? {} : { consumer }),
   };
 }
 

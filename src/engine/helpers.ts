@@ -46,3 +46,4 @@ export {
 } from './util/streamSelection';
 export { bucketOf, bucketSubjectsOf, streamNameOf } from './util/bucketNames';
 export { isRfc3339Timestamp, isSequence, parseMessagePosition } from './util/parseMessagePosition';
+export { setUserTerms } from './util/userTerms';

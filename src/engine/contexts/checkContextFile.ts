@@ -1,4 +1,4 @@
-import { BackupError } from '../errors';
+import { ContextError } from '../errors';
 import { findTokenProblem } from '../util/token';
 import type { ContextFile } from './contextFile';
 import { parseServerAddresses } from './serverAddresses';
@@ -19,7 +19,7 @@ export function checkContextFile(file: ContextFile, context: string): void {
     findTlsProblem(file) ??
     findSubjectFieldProblem(file);
   if (problem === undefined) return;
-  throw new BackupError('invalidContext', `Context "${context}": ${problem}. Edit the context.`, { context });
+  throw new ContextError('invalidContext', context, `${problem}. Edit the context.`, { context });
 }
 
 /**

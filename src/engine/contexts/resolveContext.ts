@@ -1,4 +1,4 @@
-import { BackupError } from '../errors';
+import { BackupError, ContextError } from '../errors';
 import type { ConnectionSettings, Credentials, TlsSettings } from '../model';
 import { throwIfAborted } from '../util/abort';
 import { findMisplacedKeyProblem, findSubjectFieldProblem, findTlsProblem } from './checkContextFile';
@@ -184,5 +184,5 @@ function apiPrefixOf(file: ContextFile): string {
 }
 
 function invalidContextError(context: string, reason: string): BackupError {
-  return new BackupError('invalidContext', `Context "${context}": ${reason}. Edit the context.`, { context });
+  return new ContextError('invalidContext', context, `${reason}. Edit the context.`, { context });
 }

@@ -3,6 +3,7 @@ import { sep } from 'node:path';
 import { withFileErrors } from '../disk/fileError';
 import { BackupError } from '../errors';
 import { inParallel } from '../util/inParallel';
+import { optionName } from '../util/userTerms';
 
 const maxConcurrentProcesses = 16;
 /**
@@ -44,7 +45,7 @@ export async function assertServerStopped(store: string, confirm?: string): Prom
     throw new BackupError('fileAccess', text, { option: 'storeDirectory' });
   }
   if (uncertainty === undefined || confirm === stoppedConfirmationText) return;
-  const text = `${uncertainty} Make sure that no server is using ${store}, then confirm with the option "confirm": "${stoppedConfirmationText}".`;
+  const text = `${uncertainty} Make sure that no server is using ${store}, then confirm with the option ${optionName('confirm')}: "${stoppedConfirmationText}".`;
   throw new BackupError('confirmationRequired', text, { option: 'confirm' });
 }
 

@@ -1,5 +1,6 @@
 import { BackupError } from '../errors';
 import { findTokenProblem } from './token';
+import { optionName } from './userTerms';
 
 /** The server's maximum length for a stream or consumer name, in UTF-8 bytes. */
 const maxNameBytes = 255;
@@ -37,7 +38,7 @@ export function checkStreamNames(names: readonly string[] | undefined, option = 
   for (const name of names ?? []) {
     const nameProblem = describeInvalidName('stream', name);
     if (nameProblem !== undefined)
-      throw new BackupError('invalidOption', `The option "${option}" ${nameProblem}.`, { option });
+      throw new BackupError('invalidOption', `The option ${optionName(option)} ${nameProblem}.`, { option });
   }
 }
 

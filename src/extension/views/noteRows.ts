@@ -1,5 +1,5 @@
 import { ThemeColor, ThemeIcon, TreeItem, type MarkdownString } from 'vscode';
-import type { BackupError, ErrorCode } from '../../engine';
+import { reasonOf, type BackupError, type ErrorCode } from '../../engine';
 import type { CommandTarget } from '../ids';
 import { withLocalTimes } from '../ui/format';
 import { t } from '../ui/l10n';
@@ -52,7 +52,7 @@ export class ErrorRow extends Row {
 
   override item(): TreeItem {
     const item = new TreeItem(this.title);
-    item.description = stripContextPrefix(this.error.message, this.context);
+    item.description = reasonOf(this.error);
     item.iconPath = this.needsConsent
       ? new ThemeIcon('shield')
       : new ThemeIcon('error', new ThemeColor('list.errorForeground'));
@@ -68,13 +68,6 @@ export class ErrorRow extends Row {
   override tooltip(): MarkdownString {
     return new SanitizedMarkdownString().appendText(withLocalTimes(this.error.message));
   }
-}
-
-/** Removes the context prefix from an error message, for places that already show the context. */
-export function stripContextPrefix(message: string, context: string | undefined): string {
-  // Not translated: the engine's error messages start with this prefix.
-  const prefix = `Context "${context}": `;
-  return message.startsWith(prefix) ? message.slice(prefix.length) : message;
 }
 
 /** A row that marks an empty branch or shows a note. */

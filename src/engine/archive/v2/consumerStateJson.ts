@@ -1,3 +1,4 @@
+import { BackupError } from '../../errors';
 import type { ConsumerPosition, JsonObject, JsonValue, SequencePair } from '../../model';
 import { isObject } from '../../util/isObject';
 import { archiveDamagedError } from '../bytes/archiveErrors';
@@ -8,7 +9,8 @@ import type { ConsumerState } from '../bytes/consumerState';
  *
  * @throws BackupError `archiveDamaged` if server 2.15 would reject it.
  */
-export function readPosition(state: JsonObject, description: string): ConsumerPosition {
+export function readPosition(state: JsonObject, consumer: string): ConsumerPosition {
+  const description = `consumers/${consumer}`;
   const delivered = readSequencePair(state.delivered, `"delivered" in ${description}`);
   const ackFloor = readSequencePair(state.ack_floor, `"ack_floor" in ${description}`);
   if (ackFloor.consumer > delivered.consumer || ackFloor.stream > delivered.stream) {
@@ -18,7 +20,9 @@ export function readPosition(state: JsonObject, description: string): ConsumerPo
   for (const key of pending) {
     const seq = /^[1-9]\d{0,19}$/.test(key) ? BigInt(key) : -1n;
     if (seq <= ackFloor.stream || seq > delivered.stream)
-      throw archiveDamagedError(`pending sequence ${key} in ${description} is out of range`);
+      throw new BackupError('archiveDamaged', `pending sequence ${key} in ${description} is out of range`, {
+        consumer,
+      });
     if (hasInt64Overflow((state.pending as JsonObject)[key]))
       throw archiveDamagedError(`pending sequence ${key} in ${description} has an invalid timestamp`);
   }

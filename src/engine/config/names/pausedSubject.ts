@@ -1,4 +1,5 @@
 import { BackupError } from '../../errors';
+import { resolveCommandName } from '../../util/userTerms';
 
 /**
  * Prefix of the placeholder subject that replaces a stream's subjects before the stream is deleted. The placeholder is
@@ -29,7 +30,7 @@ export function hasPlaceholderSubject({ subjects }: { subjects?: string[] }): bo
 export function createPlaceholderSubjectError(stream: string): BackupError {
   const text =
     `Stream ${stream} does not have its real subjects, because a replace or delete is in progress or was interrupted. ` +
-    `Wait for that operation, or run "Resolve Unfinished Operation" in the workspace that started it. ` +
+    `Wait for that operation, or run ${resolveCommandName()} where it was started. ` +
     `If its record is lost, set the stream's subjects manually.`;
   return new BackupError('changedMeanwhile', text);
 }

@@ -1,4 +1,12 @@
-import { isCancelled, toPlainError, type PlainError } from '../../errors';
+import {
+  ContextError,
+  isCancelled,
+  reasonOf,
+  toBackupError,
+  toPlainError,
+  type BackupError,
+  type PlainError,
+} from '../../errors';
 import type { RunEvent } from '../../progress';
 import type { AccountBackup, BackupResult } from '../../results/runResults';
 import { forwardRunEvents, type InterimRunEvent } from '../run/forwardRunEvents';
@@ -29,7 +37,7 @@ export function backupAccounts(
         streams.push(...saved.map((stream) => ({ ...stream, context })));
         accounts.push({ context, ...account });
       } catch (thrown) {
-        const error = labelError(context, toPlainError(thrown));
+        const error = labelError(context, toBackupError(thrown));
         accounts.push({ context, error });
         if (!isCancelled(thrown)) emit({ kind: 'message', level: 'error', text: error.message });
       }
@@ -38,9 +46,8 @@ export function backupAccounts(
   });
 }
 
-/** Prefixes an error message with the context name, unless it already contains the name. */
-function labelError(context: string, error: PlainError): PlainError {
-  return error.message.includes(`"${context}"`) ? error : { ...error, message: `${context}: ${error.message}` };
+function labelError(context: string, error: BackupError): PlainError {
+  return toPlainError(new ContextError(error.code, context, reasonOf(error), error));
 }
 
 /** Adds the context name to a message or progress event. */

@@ -7,6 +7,7 @@ import { maxSmallTransfersPerWorker } from '../../transfer/threads/workerPool';
 import { EventLoopYielder } from '../../util/eventLoopYielder';
 import { inParallel } from '../../util/inParallel';
 import { Semaphore } from '../../util/semaphore';
+import { optionName } from '../../util/userTerms';
 import { maxSmallStreamBytes } from '../run/inFlightLimiter';
 import { RunMeter } from '../run/runMeter';
 import { createEmptyStreamResult, createFailedStreamResult } from './common/backupStreams';
@@ -201,7 +202,7 @@ export class BackupScheduler {
       `Only the configuration of stream ${name} was saved, because nats-server ${this.run.api.rules.version} cannot ` +
       'snapshot memory streams. That requires version 2.15 or later.' +
       (readerProblem === undefined
-        ? ' With limits retention, --memory-streams or the option memoryStreams saves its messages too.'
+        ? ` With limits retention, the option ${optionName('memoryStreams')} saves its messages too.`
         : ` Reading it through a consumer was not possible either. ${readerProblem}`);
     this.run.emit({ kind: 'message', level: 'warning', text });
     const errors = mergeIntoErrorField([backup.result.error, { code: 'notSupported', message: text }]);

@@ -1,6 +1,5 @@
-import { BackupError, isBackupError, isDamageCode } from '../../errors';
+import { BackupError, isDamageCode } from '../../errors';
 import type { StreamInfo } from '../../model';
-import { serverCodes } from '../../nats/api/apiRequest';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 
 /**
@@ -10,31 +9,6 @@ import type { JetStreamApi } from '../../nats/api/jetstreamApi';
  */
 export function isRetryableSnapshotError({ code, serverCode }: BackupError): boolean {
   return isDamageCode(code) || (code === 'serverError' && serverCode === undefined);
-}
-
-/**
- * Returns whether a snapshot failed because a consumer did not respond. From 2.15 on, a clustered server aborts the
- * entire snapshot in that case, with an error that has no code.
- */
-export function isConsumerUnreachable({ message }: BackupError): boolean {
-  return message.includes('failed to get consumer state');
-}
-
-/**
- * Returns the consumer whose ack floor has passed a pending message, if that made a V2 snapshot fail its verification.
- * The server saves such a consumer, but cannot restore it.
- */
-export function findConsumerPastPending({ message }: BackupError): string | undefined {
-  return /pending sequence \d+ in consumers\/(\S+) is out of range/.exec(message)?.[1];
-}
-
-/** Returns whether the server rejected a snapshot because another one of the same stream is in progress. */
-export function isSnapshotInProgress(error: unknown): boolean {
-  return (
-    isBackupError(error) &&
-    error.serverCode === serverCodes.snapshotFailed &&
-    error.message.includes('snapshot in progress')
-  );
 }
 
 /**

@@ -1,5 +1,6 @@
 import { toBackupError } from '../../errors';
 import type { StreamInfo } from '../../model';
+import { isConsumerUnreachable, isSnapshotInProgress } from '../../nats/api/serverTexts';
 import type { TransferProgress } from '../../progress';
 import type { BackupTask, BackupTaskResult } from '../../transfer/threads/transferTasks';
 import { maxSmallTransfersPerWorker } from '../../transfer/threads/workerPool';
@@ -11,14 +12,7 @@ import type { ListedStream, StreamBackup } from './common/buildBackupManifest';
 import type { Snapshot } from './completeSnapshot';
 import type { DataBackupRun } from './common/dataBackupRun';
 import { retakeUntilNoBlockIsSkipped } from './skippedBlock';
-import {
-  diagnoseSnapshotError,
-  findConsumerPastPending,
-  isConsumerUnreachable,
-  isRetryableSnapshotError,
-  isSnapshotInProgress,
-  mayRejectSnapshot,
-} from './snapshotErrors';
+import { diagnoseSnapshotError, isRetryableSnapshotError, mayRejectSnapshot } from './snapshotErrors';
 import { SnapshotWindow, type SnapshotAttempt } from './snapshotWindow';
 
 /** Default timeout between two chunks. A server with a slow disk may need more than 5 s. */
@@ -85,7 +79,8 @@ export class SnapshotTaker {
       return await this.attemptSnapshot(backup, consumers, { isRetry: true });
     } catch (thrown) {
       const error = toBackupError(thrown);
-      const pastPending = findConsumerPastPending(error);
+      // The server saves a consumer whose ack floor has passed a pending message, but cannot restore it.
+      const pastPending = error.consumer;
       if (!consumers || (pastPending === undefined && !isConsumerUnreachable(error))) throw thrown;
       const problem = pastPending === undefined ? 'is not responding' : 'has a state that the server cannot restore';
       this.context.log(
@@ -135,7 +130,8 @@ export class SnapshotTaker {
   private async retryWhileBusy<T>(stream: string, transfer: () => Promise<T>): Promise<T> {
     const waitStartTime = performance.now();
     const shouldRetry = (error: unknown, attempts: number) => {
-      if (!isSnapshotInProgress(error) || performance.now() - waitStartTime > busyTimeoutMs) return false;
+      if (!isSnapshotInProgress(toBackupError(error)) || performance.now() - waitStartTime > busyTimeoutMs)
+        return false;
       const text = `The backup of stream ${stream} is waiting for another snapshot of the stream to finish.`;
       if (attempts === 1) this.run.emit({ kind: 'message', level: 'info', text });
       const emptyProgress = { bytes: 0, total: 0, archiveBytes: 0, chunks: 0 };

@@ -5,6 +5,7 @@ import type { StreamConfig, StreamInfo } from '../../model';
 import type { RunEvent } from '../../progress';
 import type { ReplacedStream, ReplacementStep } from '../../results/runResults';
 import { neverAborted, throwIfAborted } from '../../util/abort';
+import { optionName } from '../../util/userTerms';
 import { isUnusedStream, stopCreatorAdvice } from '../run/emptyStreams';
 import { assertSameServer, assertSameStream, type KnownServer } from '../run/knownServer';
 import { withoutStreamIdentity, deleteStreamIfUnchanged, withDeleteLock } from './deleteStreamIfUnchanged';
@@ -249,7 +250,7 @@ export class SafeDeletion {
 function damageNotAcceptedError({ message }: DamagedStreamError): BackupError {
   const text =
     `${message} The backup that you are restoring is intact. To replace the stream with only an unverified copy and no ` +
-    `rollback, specify it in the option "acceptDamaged".`;
+    `rollback, specify it in the option ${optionName('acceptDamaged')}.`;
   return new BackupError('confirmationRequired', text, { option: 'acceptDamaged' });
 }
 

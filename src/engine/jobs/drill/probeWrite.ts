@@ -3,6 +3,7 @@ import { BackupError, isBackupError } from '../../errors';
 import type { StreamInfo } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { publishToStream, type OutgoingMessage } from '../../nats/api/publishToStream';
+import { isStreamFull } from '../../nats/api/serverTexts';
 import { parseSubject } from '../../nats/connection/subject';
 import type { WriteProbe } from '../../results/drillResults';
 import { poll } from '../../util/retry';
@@ -11,9 +12,6 @@ import { isBusySubject } from './isolatePlan';
 
 /** Time within which a stream with `no_ack` must have stored the message. */
 const storeTimeoutMs = 5000;
-
-/** The server's reasons for rejecting a message because of `max_msgs`, `max_bytes` or `max_msgs_per_subject`. */
-const limitPattern = /maximum (messages|bytes)|message too? large/;
 
 /**
  * Publishes one message to a restored stream, and checks that it is stored after the backup's last sequence.
@@ -35,7 +33,7 @@ export async function probeWrite(api: JetStreamApi, { config, source, summary }:
     const text = `${operation}: the new message got sequence ${seq}, but the backup ends at ${summary.lastSeq}.`;
     throw new BackupError('restoredDiffers', text);
   } catch (error) {
-    if (isBackupError(error) && error.code === 'serverError' && limitPattern.test(error.message)) return 'full';
+    if (isBackupError(error) && isStreamFull(error)) return 'full';
     throw error;
   }
 }

@@ -1,6 +1,6 @@
 import { isDamageCode, toPlainError, type BackupError, type ErrorCode } from '../../errors';
+import { isMachineFailure } from '../../nats/api/serverTexts';
 import type { StreamDrillResult } from '../../results/drillResults';
-import { machineFailurePattern } from './server/drillServer';
 
 /** Codes with which a server, or the prediction of its behavior, rejects a backup or restores it wrongly. */
 const rejectionCodes: readonly ErrorCode[] = ['serverError', 'notSupported', 'restoredDiffers'];
@@ -35,7 +35,6 @@ export function classifyFindings(
   if (error !== undefined && isDamageCode(error.code) && expected === undefined)
     return { ...findings, outcome: 'failed' };
   if (serverFailure !== undefined) return { ...findings, outcome: 'inconclusive', error: toPlainError(serverFailure) };
-  const isRejected =
-    error === undefined || (rejectionCodes.includes(error.code) && !machineFailurePattern.test(error.message));
+  const isRejected = error === undefined || (rejectionCodes.includes(error.code) && !isMachineFailure(error));
   return { ...findings, outcome: !isRejected ? 'inconclusive' : isOtherVersion ? 'incompatible' : 'failed' };
 }

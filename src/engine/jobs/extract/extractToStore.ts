@@ -10,6 +10,7 @@ import { assertServerStopped } from '../../serverStore/assertServerStopped';
 import { findStore, type StoreOwner } from '../../serverStore/findStore';
 import { readAccount } from '../../serverStore/readAccount';
 import { formatBytes } from '../../util/formatBytes';
+import { optionName } from '../../util/userTerms';
 import { checkSubjects } from '../restore/checks/checkSubjects';
 import { runEvents } from '../run/runEvents';
 import type { ExtractToStoreRequest } from './extractRequest';
@@ -46,7 +47,7 @@ async function extract(
   for (const text of [
     ...(request.serverVersion === undefined && detectedVersion !== undefined
       ? [
-          `The data directory indicates nats-server ${detectedVersion} or later. Use the option "serverVersion" to specify the exact version.`,
+          `The data directory indicates nats-server ${detectedVersion} or later. Use the option ${optionName('serverVersion')} to specify the exact version.`,
         ]
       : []),
     ...(encrypted

@@ -3,6 +3,7 @@ import { BackupError } from '../../errors';
 import { serverRules } from '../../nats/api/serverRules';
 import type { ServerRemovalPlan, StreamAtStake } from '../../results/peerResults';
 import type { RecoveryReport, StreamRecovery } from '../../results/recoveryResults';
+import { optionName } from '../../util/userTerms';
 import { isOffline, quorumOf } from '../recovery/peerStates';
 
 export interface ServerRemoval {
@@ -44,7 +45,7 @@ export function buildRemovalPlan(
   }
   const online = !isOffline(removed);
   if (online && !force) {
-    const text = `${peer} is online, and would lose all its data if it were removed. Stop it first, or use the option "force".`;
+    const text = `${peer} is online, and would lose all its data if it were removed. Stop it first, or use the option ${optionName('force')}.`;
     throw new BackupError('notSupported', text, { option: 'force' });
   }
   const onlineCount = peers.filter((each) => !isOffline(each)).length;

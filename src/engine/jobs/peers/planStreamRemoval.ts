@@ -1,6 +1,7 @@
 import { BackupError } from '../../errors';
 import { serverRules } from '../../nats/api/serverRules';
 import type { RecoveryReport, StreamRecovery } from '../../results/recoveryResults';
+import { optionName } from '../../util/userTerms';
 import { isOffline, formatServerNames } from '../recovery/peerStates';
 
 /** The planned removal of a peer from one stream, or the error that prevents it. */
@@ -68,7 +69,7 @@ function findRemovalError(
     );
   }
   if (!isOffline(removed) && !force)
-    return createRejection('the peer is online. Use the option "force" to remove it anyway.', 'force');
+    return createRejection(`the peer is online. Use the option ${optionName('force')} to remove it anyway.`, 'force');
   if (!isOffline(removed) && remainingPeers.every(({ state }) => state !== 'current')) {
     const lagText = `${formatServerNames(remainingPeers)} ${remainingPeers.length === 1 ? 'does' : 'do'} not have all of the stream's messages yet.`;
     return createRejection(`the peer is online, and ${lagText} Wait until another replica is current.`);
@@ -83,7 +84,7 @@ function findRemovalError(
   // Up to 2.14, a removal that fails because no replacement server is available still drops the replica.
   if (force || serverRules(serverVersion).refusedRemovalKeepsPeer) return undefined;
   const lossWarning = 'If none is available, the stream loses this replica permanently.';
-  const advice = 'Specify a system account context, or use the option "force".';
+  const advice = `Specify a system account context, or use the option ${optionName('force')}.`;
   return createRejection(
     `it is unknown whether another server can replace it. ${lossWarning} ${advice}`,
     'systemContext',

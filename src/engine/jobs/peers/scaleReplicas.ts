@@ -2,6 +2,7 @@ import { BackupError } from '../../errors';
 import type { RunEvent } from '../../progress';
 import type { PlannedChange } from '../../results/configurationResults';
 import type { ReplicaOutcome, ScaleReplicasResult } from '../../results/peerResults';
+import { optionName } from '../../util/userTerms';
 import { applyPlan } from '../configuration/apply';
 import type { ApplyRequest } from '../configuration/plan/plan';
 import { planStreamChange, type StreamChangeRequest } from '../configuration/plan/planStreamChange';
@@ -32,7 +33,7 @@ export function scaleReplicas(
     );
     const unconfirmed = plan.items.find(({ change }) => reducesReplicas(change) && !confirmed.includes(change.stream));
     if (unconfirmed !== undefined) {
-      const text = `Reducing the replicas of stream ${unconfirmed.change.stream} requires the option "confirm" with its name.`;
+      const text = `Reducing the replicas of stream ${unconfirmed.change.stream} requires the option ${optionName('confirm')} with its name.`;
       throw new BackupError('confirmationRequired', text, { option: 'confirm' });
     }
     const { failed } = await applyPlan(request, plan, emit, signal);

@@ -8,6 +8,7 @@ import type { ServerReport } from '../../nats/api/serverReports';
 import { assertWritable } from '../../nats/connection/readOnly';
 import type { ServerConnection } from '../../nats/connection/serverConnection';
 import type { StepDownResult } from '../../results/peerResults';
+import { optionName } from '../../util/userTerms';
 import { groupByMetaGroup, formatGroupLabel } from '../recovery/metaGroup';
 import { connectForRun } from '../run/connectForRun';
 import { withSystemConnection } from './withSystemConnection';
@@ -129,6 +130,6 @@ function assertCanStepDown(group: ClusterInfo | undefined, { stream, consumer, p
 
 function assertSupportsPreferredLeader(version: string, preferred: string | undefined): void {
   if (preferred === undefined || serverRules(version).supportsPreferredLeader) return;
-  const text = `Choosing the next leader requires nats-server 2.11 or later, but the server runs ${version}. Omit the option "peer".`;
+  const text = `Choosing the next leader requires nats-server 2.11 or later, but the server runs ${version}. Omit the option ${optionName('peer')}.`;
   throw new BackupError('notSupported', text, { option: 'peer' });
 }

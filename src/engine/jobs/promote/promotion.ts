@@ -3,6 +3,7 @@ import type { JsonObject } from '../../model';
 import { serverRules } from '../../nats/api/serverRules';
 import type { SeenMirror } from '../../results/recoveryResults';
 import type { RestoreResult } from '../../results/runResults';
+import { optionName } from '../../util/userTerms';
 import type { PlannedStream, RestorePlan, RestoreRequest } from '../restore/plan/restorePlan';
 import { groupDigits } from '../../util/groupDigits';
 import { describeUnusableBucket, findUsableBucketName } from './bucketMirror';
@@ -62,7 +63,7 @@ export function decidePromotion(mirrorStatus: SeenMirror, options: MirrorPromoti
   }
   const keepsName = as === name;
   if (!keepsName && as !== origin) {
-    const text = `The option "as" must be ${origin} (to replace the origin with a copy) or ${name} (to promote the mirror itself).`;
+    const text = `The option ${optionName('as')} must be ${origin} (to replace the origin with a copy) or ${name} (to promote the mirror itself).`;
     throw new BackupError('invalidOption', text, { option: 'as' });
   }
   if (!listPossibleNames(mirrorStatus).includes(as)) {
@@ -142,7 +143,7 @@ function notConfirmedError({ name, originIs }: SeenMirror, stream: string): Back
     stream === name
       ? `permanently stops its mirroring`
       : `deletes stream ${stream} ${originIs === 'reset' ? 'after' : 'without'} a safety backup`;
-  const text = `Promoting mirror ${name} ${consequence}. Specify ${stream} in the option "confirm".`;
+  const text = `Promoting mirror ${name} ${consequence}. Specify ${stream} in the option ${optionName('confirm')}.`;
   return new BackupError('confirmationRequired', text, { option: 'confirm' });
 }
 

@@ -3,6 +3,7 @@ import type { RunEvent } from '../../progress';
 import type { ReplacedStream, StreamRestoreResult } from '../../results/runResults';
 import { findPackedFile } from '../../disk/packed/sharedCopies';
 import { isInsideFolder } from '../../util/isInsideFolder';
+import { optionName } from '../../util/userTerms';
 import { probePlacement } from '../restore/plan/probePlacement';
 import { uploadStreams } from '../restore/upload/uploadStreams';
 import {
@@ -211,6 +212,6 @@ function outcomeOf({ code }: PlainError): 'cancelled' | 'failed' {
 }
 
 export function notConfirmedError(stream: string): BackupError {
-  const text = `Replacing stream ${stream} deletes it first. To confirm, specify its name in the option "confirm".`;
+  const text = `Replacing stream ${stream} deletes it first. To confirm, specify its name in the option ${optionName('confirm')}.`;
   return new BackupError('confirmationRequired', text, { option: 'confirm' });
 }

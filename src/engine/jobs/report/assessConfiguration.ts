@@ -5,6 +5,7 @@ import type {
   RestoreConfigurationResult,
 } from '../../results/configurationResults';
 import { countOf } from '../../util/countOf';
+import { optionName } from '../../util/userTerms';
 import { createAssessment, toFindings, type Assessment } from './assessment';
 
 type NamedItem = Pick<PlannedChange, 'stream' | 'consumer'>;
@@ -70,7 +71,7 @@ export function assessApply({ plan, problems, applied, failed, saved }: RestoreC
   if (different === 0) return createAssessment('ok', totals, findings);
   return createAssessment(
     'drifted',
-    `${totals} To update the ${different} that differ, use the option "updateStreams".`,
+    `${totals} To update the ${different} that differ, use the option ${optionName('updateStreams')}.`,
     findings,
   );
 }

@@ -1,4 +1,4 @@
-import { BackupError, isBackupError, type ErrorCode } from '../../errors';
+import { ContextError, isBackupError, type ErrorCode } from '../../errors';
 import type { ConnectionSettings } from '../../model';
 import { toNatsError } from '../../nats/connection/requestErrors';
 import type { ServerConnection } from '../../nats/connection/serverConnection';
@@ -151,7 +151,7 @@ export class ServerWatch {
           'connectionLost',
           `${server} stopped responding. Check the server and the network, then try again.`,
         ] as const);
-    this.connection.closeWithError(new BackupError(code, `Context "${settings.context}": ${why}`));
+    this.connection.closeWithError(new ContextError(code, settings.context, why));
   }
 
   /** Resolves when the server responds or the connection is closed. */

@@ -39,11 +39,6 @@ export function isNameTaken(serverCode: number | undefined): boolean {
   return serverCode === serverCodes.streamExists || serverCode === serverCodes.streamNameInUse;
 }
 
-/** Returns whether the server failed a V2 restore before it stored a message of the archive. */
-export function isRestoreFailureBeforeMessages({ message }: { message: string }): boolean {
-  return /expected sequence does not match store|failed to (add|decode|set) consumer/.test(message);
-}
-
 /**
  * Sends a JetStream API request and parses the reply without losing integer precision. Parsing a long reply, such as a
  * page of a listing, does not block the event loop.
@@ -154,7 +149,7 @@ function toServerError(error: JsonObject, operation: string): BackupError {
   const serverCode = numberOf(error['err_code']);
   const text = textOf(error['description']) || `error ${numberOf(error['code'])}`;
   if (serverCode === serverCodes.restoreFailed) return toRestoreError(text, operation);
-  const details = { serverCode };
+  const details = { serverCode, serverText: text };
   if (isNameTaken(serverCode))
     return new BackupError('streamExists', `${operation}: ${text} (${serverCode}).`, details);
   switch (serverCode) {
@@ -179,5 +174,8 @@ function toServerError(error: JsonObject, operation: string): BackupError {
 function toRestoreError(text: string, operation: string): BackupError {
   const serverCode = Number(/\((\d{5})\)[^()]*$/.exec(text)?.[1] ?? serverCodes.restoreFailed);
   const message = `${operation}: ${text} (${serverCodes.restoreFailed}).`;
-  return new BackupError(isNameTaken(serverCode) ? 'streamExists' : 'serverError', message, { serverCode });
+  return new BackupError(isNameTaken(serverCode) ? 'streamExists' : 'serverError', message, {
+    serverCode,
+    serverText: text,
+  });
 }

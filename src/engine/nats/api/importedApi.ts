@@ -1,4 +1,4 @@
-import { BackupError } from '../../errors';
+import { ContextError } from '../../errors';
 import type { JsonObject } from '../../model';
 import { toNatsError } from '../connection/requestErrors';
 import type { ServerConnection } from '../connection/serverConnection';
@@ -53,9 +53,13 @@ export async function assertOwnAccount(connection: ServerConnection): Promise<vo
   if (!(await isApiImported(connection))) return;
   const { context, apiPrefix } = connection.settings;
   const text =
-    `Context "${context}": cannot restore, because its JetStream API ${apiPrefix} is imported from another ` +
+    `cannot restore, because its JetStream API ${apiPrefix} is imported from another ` +
     'account. Servers do not support restores through an imported API.';
-  throw new BackupError('notSupported', `${text} Use a context with a user of the account that owns the streams.`);
+  throw new ContextError(
+    'notSupported',
+    context,
+    `${text} Use a context with a user of the account that owns the streams.`,
+  );
 }
 
 const accountInfoOperation = 'Reading the JetStream account';

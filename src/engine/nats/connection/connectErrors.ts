@@ -1,5 +1,5 @@
 import { ErrorCode as NatsCode, NatsError } from 'nats/lib/nats-base-client/core';
-import { BackupError, isBackupError, messageOf, type ErrorCode } from '../../errors';
+import { BackupError, ContextError, isBackupError, messageOf, reasonOf, type ErrorCode } from '../../errors';
 import type { ConnectionSettings } from '../../model';
 import { RouteError } from './routeError';
 import { expiryOfJwt } from './userJwt';
@@ -26,8 +26,8 @@ interface Diagnosis {
 export function toConnectError(error: unknown, settings: ConnectionSettings, server: string): BackupError {
   if (isBackupError(error)) return error;
   const { code, cause, advice: diagnosisAdvice } = diagnose(error, settings);
-  const message = `Context "${settings.context}": cannot connect to ${describeRoute(server, settings)}: ${cause}. ${diagnosisAdvice}`;
-  return new BackupError(code, message, { cause: error, context: settings.context });
+  const reason = `cannot connect to ${describeRoute(server, settings)}: ${cause}. ${diagnosisAdvice}`;
+  return new ContextError(code, settings.context, reason, { cause: error, context: settings.context });
 }
 
 /**
@@ -44,8 +44,10 @@ export function toConnectionLostError(error: unknown, settings: ConnectionSettin
     : diagnose(error, settings);
   const errorCode = code === 'unauthorized' || code === 'timeout' ? code : 'connectionLost';
   const advice = errorCode === 'unauthorized' ? diagnosisAdvice : 'Check the server and the network, then try again.';
-  const message = `Context "${settings.context}": the connection to ${describeRoute(server, settings)} was lost: ${cause}. ${advice}`;
-  return new BackupError(errorCode === 'timeout' ? 'connectionLost' : errorCode, message, { cause: error });
+  const reason = `the connection to ${describeRoute(server, settings)} was lost: ${cause}. ${advice}`;
+  return new ContextError(errorCode === 'timeout' ? 'connectionLost' : errorCode, settings.context, reason, {
+    cause: error,
+  });
 }
 
 /** Combines the failures of all servers into one error, with the most informative first. */
@@ -58,10 +60,8 @@ export function toAllServersFailedError(failures: readonly BackupError[], settin
     return new BackupError('invalidContext', `Context "${context}" has no server URL. Set its "url".`, { context });
   }
   if (failures.length === 1) return first;
-  const prefix = `Context "${context}": `;
-  const failureMessages = ranked.map((failure) => failure.message.replace(prefix, ''));
-  const message = `${prefix}could not connect to any of its ${failures.length} servers. ${failureMessages.join(' ')}`;
-  return new BackupError(first.code, message, { cause: first, context });
+  const reason = `could not connect to any of its ${failures.length} servers. ${ranked.map(reasonOf).join(' ')}`;
+  return new ContextError(first.code, context, reason, { cause: first, context });
 }
 
 /** Returns whether a TLS handshake failed because no trusted authority signed the server's certificate. */

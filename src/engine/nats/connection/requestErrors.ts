@@ -1,5 +1,5 @@
 import { ErrorCode as NatsCode, NatsError } from 'nats/lib/nats-base-client/core';
-import { BackupError, isBackupError, messageOf } from '../../errors';
+import { BackupError, isBackupError, messageOf, reasonOf } from '../../errors';
 import { UnansweredRequestError } from './serverReplies';
 
 /**
@@ -12,7 +12,7 @@ export function toNatsError(error: unknown, operationLabel: string, connectionLo
   if (isBackupError(error)) return error;
   if (connectionLostError !== undefined) {
     // `operationLabel` already names the context.
-    const reason = connectionLostError.message.replace(/^Context ".*?": /, '');
+    const reason = reasonOf(connectionLostError);
     return new BackupError(connectionLostError.code, `${operationLabel}: ${reason}`, { cause: error });
   }
   if (error instanceof UnansweredRequestError) {

@@ -2,7 +2,7 @@ import type { Msg, NatsConnection, ServerInfo, Status, Subscription } from 'nats
 import { ErrorCode, NatsError } from 'nats/lib/nats-base-client/core';
 import { MsgHdrsImpl } from 'nats/lib/nats-base-client/headers';
 import type { MsgImpl, NatsConnectionImpl } from 'nats/lib/nats-base-client/internal_mod';
-import { BackupError } from '../../errors';
+import { BackupError, ContextError } from '../../errors';
 import type { ConnectionSettings } from '../../model';
 import { toConnectionLostError } from './connectErrors';
 import { assertReadOnlyRequest } from './readOnly';
@@ -312,10 +312,7 @@ export class ServerConnection {
 
   /** Closes the connection because its operation was canceled. Requests on it then fail with `cancelled`. */
   async cancel(): Promise<void> {
-    this.cancellationError ??= new BackupError(
-      'cancelled',
-      `Context "${this.settings.context}": the operation was canceled.`,
-    );
+    this.cancellationError ??= new ContextError('cancelled', this.settings.context, 'the operation was canceled.');
     await this.close();
   }
 
@@ -392,8 +389,12 @@ export class ServerConnection {
 
   private toPermissionError({ permissionContext }: Status): BackupError {
     const { operation, subject } = permissionContext ?? { operation: 'publish', subject: '' };
-    const message = `Context "${this.settings.context}": no permission to ${operation === 'subscription' ? 'subscribe' : 'publish'} to "${subject}".`;
-    return new BackupError('permissionDenied', `${message} Ask for this permission, or use a context that has it.`);
+    const message = `no permission to ${operation === 'subscription' ? 'subscribe' : 'publish'} to "${subject}".`;
+    return new ContextError(
+      'permissionDenied',
+      this.settings.context,
+      `${message} Ask for this permission, or use a context that has it.`,
+    );
   }
 }
 

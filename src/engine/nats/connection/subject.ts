@@ -1,4 +1,4 @@
-import { BackupError } from '../../errors';
+import { BackupError, ContextError } from '../../errors';
 import type { ConnectionSettings } from '../../model';
 import { findTokenProblem } from '../../util/token';
 
@@ -59,8 +59,8 @@ export function parseSubjectPrefixes({ context, apiPrefix, inboxPrefix }: Connec
     try {
       return parseSubject(text);
     } catch (cause) {
-      const message = `Context "${context}": ${description} ${JSON.stringify(text)} is not a valid subject. Edit the context.`;
-      throw new BackupError('invalidContext', message, { cause, context });
+      const reason = `${description} ${JSON.stringify(text)} is not a valid subject. Edit the context.`;
+      throw new ContextError('invalidContext', context, reason, { cause, context });
     }
   };
   return {

@@ -1,4 +1,4 @@
-import { BackupError } from '../../errors';
+import { ContextError } from '../../errors';
 import type { ServerConnection } from '../connection/serverConnection';
 import { parseSubject, appendSubjectTokens } from '../connection/subject';
 
@@ -37,9 +37,9 @@ export function listenForRestores(connection: ServerConnection, streams: readonl
     assertSubscribed: () => {
       if (permissionError === undefined) return;
       const text =
-        `Context "${connection.settings.context}": cannot detect whether a restore is in progress. ` +
+        'cannot detect whether a restore is in progress. ' +
         'Ask for permission to subscribe to $JS.SNAPSHOT.RESTORE.>';
-      throw new BackupError('permissionDenied', `${text}.`, { cause: permissionError });
+      throw new ContextError('permissionDenied', connection.settings.context, `${text}.`, { cause: permissionError });
     },
     stop: () => {
       removeErrorListener();

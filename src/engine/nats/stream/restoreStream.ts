@@ -4,6 +4,7 @@ import { onAbort } from '../../util/abort';
 import { stringifyJson } from '../../util/json/losslessJson';
 import { withTimeout } from '../../util/withTimeout';
 import { readReply } from '../api/apiRequest';
+import { isUnknownArchiveFormat } from '../api/serverTexts';
 import { toNatsError } from '../connection/requestErrors';
 import type { ServerConnection } from '../connection/serverConnection';
 import { isApiReply } from '../connection/serverReplies';
@@ -359,17 +360,14 @@ class FailureTracker {
 /** Adds advice to the errors about an archive or configuration that a server reports only during a restore. */
 function explainRestoreError(error: BackupError, stream: string): BackupError {
   if (error.code !== 'serverError') return error;
-  const { serverCode, message, cause } = error;
-  const advice = findRestoreAdvice(serverCode, message);
-  if (advice === undefined) return error;
-  const details = { cause, ...(serverCode === undefined ? {} : { serverCode }) };
-  return new BackupError(error.code, `${message} ${advice.replaceAll('{stream}', stream)}`, details);
+  const advice = findRestoreAdvice(error, stream);
+  return advice === undefined ? error : new BackupError(error.code, `${error.message} ${advice}`, error);
 }
 
-function findRestoreAdvice(code: number | undefined, text: string): string | undefined {
-  switch (code) {
+function findRestoreAdvice(error: BackupError, stream: string): string | undefined {
+  switch (error.serverCode) {
     case 10065:
-      return 'Another stream listens on the same subjects. Restore {stream} with different subjects, or remove the overlap.';
+      return `Another stream listens on the same subjects. Restore ${stream} with different subjects, or remove the overlap.`;
     case 10074:
       return 'This is a standalone server. Restore with one replica.';
     case 10047:
@@ -379,7 +377,7 @@ function findRestoreAdvice(code: number | undefined, text: string): string | und
     case 10005:
       return 'No servers match the requested replicas, cluster or tags. Restore with different values.';
     default:
-      return text.includes('archive/tar: invalid tar header')
+      return isUnknownArchiveFormat(error)
         ? 'The archive was created by server 2.15 or later and can be restored only to server 2.15 or later.'
         : undefined;
   }

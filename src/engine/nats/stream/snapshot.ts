@@ -268,7 +268,8 @@ class SnapshotReceiver {
       const message = `Stream ${this.stream}: ${cause}. ${this.explainLateAcks()} Back up the stream again.`;
       return this.diagnoseSlowNetwork(new BackupError('stalled', message));
     }
-    return new BackupError('serverError', `Stream ${this.stream}: the server aborted the snapshot: ${code} ${text}.`);
+    const message = `Stream ${this.stream}: the server aborted the snapshot: ${code} ${text}.`;
+    return new BackupError('serverError', message, { serverText: text });
   }
 
   /**

@@ -210,7 +210,8 @@ export class UploadWindow {
     const text = new TextDecoder().decode(data);
     if (text.startsWith('-ERR')) {
       const cause = text.replace(/^-ERR\s*/, '').replaceAll("'", '');
-      return new BackupError('serverError', `${this.operation}: ${cause}. Check whether the server's disk is full.`);
+      const message = `${this.operation}: ${cause}. Check whether the server's disk is full.`;
+      return new BackupError('serverError', message, { serverText: cause });
     }
     try {
       readReply(data, this.operation);

@@ -1,9 +1,10 @@
 import { ThemeColor, ThemeIcon, TreeItem, TreeItemCollapsibleState, type MarkdownString } from 'vscode';
 import {
-  isBackupError,
   findMissingUrlWarning,
   formatProxyForDisplay,
   formatUrlForDisplay,
+  isBackupError,
+  reasonOf,
   type BackupError,
   type ContextEntry,
   type JetStreamApi,
@@ -20,7 +21,7 @@ import {
   buildScheduleWarning,
 } from '../../ui/scheduleText';
 import { buildTooltip, type TooltipLine } from '../buildTooltip';
-import { ErrorRow, stripContextPrefix } from '../noteRows';
+import { ErrorRow } from '../noteRows';
 import { Row } from '../row';
 import { AccountRows } from './accountRows';
 import { damagedFileAppearance, connectionAppearanceOf } from './connectionAppearance';
@@ -96,8 +97,7 @@ export class ContextRow extends Row {
   override tooltip(): MarkdownString {
     const { file, path, error } = this.entry;
     const state = this.connections.stateOf(this.context);
-    const connection =
-      'error' in state ? stripContextPrefix(state.error.message, this.context) : connectionNames[state.kind];
+    const connection = 'error' in state ? reasonOf(state.error) : connectionNames[state.kind];
     const schedule = this.services.schedules?.stateOf(this.context);
     const lines: TooltipLine[] = [
       [t('Error'), error?.message],
@@ -106,7 +106,7 @@ export class ContextRow extends Row {
       [t('SOCKS5 proxy'), file?.socks_proxy ? formatProxyForDisplay(file.socks_proxy) : undefined],
       [t('Warning'), file && findMissingUrlWarning(file, this.context)],
       [t('Connection'), file && connection],
-      [t('Not up to date'), this.refreshError && stripContextPrefix(this.refreshError.message, this.context)],
+      [t('Not up to date'), this.refreshError && reasonOf(this.refreshError)],
       [t('Protection'), protectionTexts[this.protection]],
       ...buildScheduleTooltipLines(schedule),
       [t('File'), path],

@@ -1,4 +1,5 @@
 import { isServerVersionAtLeast } from '../../../util/serverVersion';
+import { optionName } from '../../../util/userTerms';
 import { countConsumersInTier, limitsOfConsumer } from '../server/accountRules';
 import { createViolation, type RuleInput, type RuleContext, type RuleViolation } from '../server/ruleContext';
 import { integerField, objectField } from '../server/normalForm';
@@ -86,7 +87,7 @@ export function checkConsumerCount({ desired, server }: RuleInput): RuleViolatio
   // Before 2.12.5, an update cannot change max_consumers.
   const advice =
     restores === true
-      ? 'Increase max_consumers. Use the restore option "config" to set it.'
+      ? `Increase max_consumers. Use the restore option ${optionName('config')} to set it.`
       : isServerVersionAtLeast(version, 12, 5)
         ? 'Increase max_consumers.'
         : 'Delete another consumer.';

@@ -3,6 +3,7 @@ import type { ManifestContent } from '../../../backupSet/write/writeSet';
 import type { Judgement } from '../../../catalog/judgement/judgeRun';
 import type { StreamVerdict } from '../../../catalog/judgement/records';
 import { encodeLiveSample } from '../../../catalog/streamSample';
+import type { PlainError } from '../../../errors';
 import type { ArchiveSummary, ConsumerInfo, ConsumerSnapshot, JsonObject, StreamInfo } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import type { StreamBackupResult } from '../../../results/runResults';
@@ -72,18 +73,25 @@ export function buildBackupManifest(
     ...(encryption && hasArchives && { encryption: { format: 'age', recipients: [...encryption.recipients] } }),
     ...(isChain && { chain: { depth: backups.reduce((max, { link }) => Math.max(max, link?.depth ?? 0), 0) } }),
     ...(judgement && { verdict: judgement.verdict }),
-    streams: backups.map(({ result: { increment, ...result }, info, link, summary, sample, missingConsumers }) => ({
-      ...result,
-      ...(isChain && info && { created: info.created }),
-      ...(increment && link && { increment: link.increment }),
-      ...(info && { sample: storedSampleOf(info, sample) }),
-      ...verdictFieldOf(judgement?.streams.get(result.name)),
-      missingConsumers,
-      firstSeq: String(summary?.firstSeq ?? 0n),
-      lastSeq: String(summary?.lastSeq ?? 0n),
-      consumers: summary?.consumers.length ?? 0,
-    })),
+    streams: backups.map(
+      ({ result: { increment, error, ...result }, info, link, summary, sample, missingConsumers }) => ({
+        ...result,
+        ...(error && { error: toStoredError(error) }),
+        ...(isChain && info && { created: info.created }),
+        ...(increment && link && { increment: link.increment }),
+        ...(info && { sample: storedSampleOf(info, sample) }),
+        ...verdictFieldOf(judgement?.streams.get(result.name)),
+        missingConsumers,
+        firstSeq: String(summary?.firstSeq ?? 0n),
+        lastSeq: String(summary?.lastSeq ?? 0n),
+        consumers: summary?.consumers.length ?? 0,
+      }),
+    ),
   };
+}
+
+function toStoredError({ code, message, serverCode }: PlainError): PlainError {
+  return { code, message, ...(serverCode !== undefined && { serverCode }) };
 }
 
 function verdictFieldOf(verdict: StreamVerdict | undefined): { verdict?: StreamVerdict } {

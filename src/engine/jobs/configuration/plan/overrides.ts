@@ -2,6 +2,7 @@ import { findMisspelling } from '../../../config/fields/fieldSpelling';
 import { withoutNullFields } from '../../../config/fields/withoutNullFields';
 import { BackupError } from '../../../errors';
 import type { JsonObject, StreamConfig } from '../../../model';
+import { optionName } from '../../../util/userTerms';
 
 /** Settings that override the backup's stream configuration during a restore. */
 export interface RestoreOverrides {
@@ -20,7 +21,7 @@ export interface RestoreOverrides {
 export function assertFieldSpelling(option: string, fields: JsonObject | undefined): void {
   const misspelled = findMisspelling('stream', fields ?? {});
   if (misspelled === undefined) return;
-  throw new BackupError('invalidOption', `The option "${option}" ${misspelled.message}`, { option });
+  throw new BackupError('invalidOption', `The option ${optionName(option)} ${misspelled.message}`, { option });
 }
 
 /** Applies the overrides to a backup's configuration. */

@@ -5,6 +5,7 @@ import { BackupError } from '../../../errors';
 import type { AccountInfo, StreamInfo } from '../../../model';
 import { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import type { RunProgress } from '../../../progress';
+import { optionName } from '../../../util/userTerms';
 import { ServerWatch } from '../../run/serverWatch';
 import { identifyServer } from '../../run/knownServer';
 import type { ConfigurationPlan, ConfigurationPlanEvent, ConfigurationRequest, PlannedConfiguration } from './plan';
@@ -112,7 +113,7 @@ function selectConfigurations(all: SourceConfiguration[], request: Configuration
   const requested = streams === undefined ? undefined : new Set(streams);
   if (file !== undefined && !all.some((each) => each.file === file)) {
     const text =
-      `The option "file" specifies ${file}, which is not a configuration file in ${request.source}. ` +
+      `The option ${optionName('file')} specifies ${file}, which is not a configuration file in ${request.source}. ` +
       `Correct or remove the option.`;
     throw new BackupError('invalidOption', text, { option: 'file' });
   }

@@ -4,6 +4,7 @@ import { BackupError, toBackupError } from '../../../errors';
 import type { StreamConfig, StreamInfo } from '../../../model';
 import { serverCodes } from '../../../nats/api/apiRequest';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { optionName } from '../../../util/userTerms';
 import { findAssignedStream } from '../../run/findAssignedStream';
 import { leaderlessStreamError } from '../../run/streamAvailability';
 import { acceptsPublishes, buildCopiedMessageWarnings, describeSubjectSwapRejection } from './intakeWarnings';
@@ -50,7 +51,7 @@ export class IntakePause {
   async start(api: JetStreamApi): Promise<void> {
     if (acceptsPublishes(this.original)) await this.swapSubjects(api);
     if (!this.isRequired || this.warnings.length === 0) return;
-    const advice = 'To accept that, specify its name in the option "confirm".';
+    const advice = `To accept that, specify its name in the option ${optionName('confirm')}.`;
     throw new BackupError('confirmationRequired', [...this.warnings, advice].join(' '), { option: 'confirm' });
   }
 

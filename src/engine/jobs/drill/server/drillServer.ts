@@ -6,19 +6,13 @@ import { writePrivateFile } from '../../../disk/privateFile';
 import { createTemporaryFolder, type TemporaryFolder } from '../../../disk/temporaryFolder';
 import { BackupError } from '../../../errors';
 import type { ConnectionSettings } from '../../../model';
+import { isMachineFailure } from '../../../nats/api/serverTexts';
 import { raceWithAbort } from '../../../util/abort';
 import { settledWithin, withTimeout } from '../../../util/withTimeout';
 import { startSupervised, type Supervisor } from './supervisor';
 
 const [startTimeoutMs, stopTimeoutMs] = [60_000, 60_000];
 const user = 'drill';
-
-/**
- * Errors that show a problem of this machine, not of a backup: those of the operating system as Go words them, and the
- * "storage failure" that servers up to 2.12.5 report instead if they cannot save an upload.
- */
-export const machineFailurePattern =
-  /no space left|not enough space|quota exceeded|file too large|too many open files|cannot allocate memory|out of memory|input\/output error|read-only file system|permission denied|access is denied|storage failure|out of resources|insufficient \w+ resources/i;
 
 /** A running nats-server that exists only for one drill. */
 export interface DrillServer {
@@ -132,7 +126,7 @@ class ServerProcess {
 
   private readLogLine(line: string): void {
     const text = line.replace(/^\[\d+\] [\d/]+ [\d:.]+ /, '').slice(0, 500);
-    if (machineFailurePattern.test(text))
+    if (isMachineFailure({ serverText: text }))
       this.failure ??= new BackupError(
         'outOfResources',
         `The drill's server reported a problem of this machine: ${text}`,

@@ -1,3 +1,4 @@
+import { resolveCommandName } from '../../../util/userTerms';
 import { findOperations, type UnfinishedOperation } from './findOperations';
 
 /**
@@ -15,7 +16,7 @@ export async function findOperationWarnings(
     if (operation.context !== context) continue;
     const advice = operation.isRunning
       ? 'Wait for it to finish.'
-      : 'Run "Resolve Unfinished Operation" to finish or roll it back.';
+      : `Run ${resolveCommandName()} to finish or roll it back.`;
     const { stream } = operation;
     warnings.set(stream, [...(warnings.get(stream) ?? []), `${describeOperation(operation)} ${advice}`]);
   }

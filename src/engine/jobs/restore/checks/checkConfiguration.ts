@@ -8,6 +8,7 @@ import { BackupError } from '../../../errors';
 import type { ConsumerConfig, StreamConfig } from '../../../model';
 import { countOf } from '../../../util/countOf';
 import { EventLoopYielder } from '../../../util/eventLoopYielder';
+import { optionName } from '../../../util/userTerms';
 import { findRelaxedLimits, withRelaxedLimits } from './findRelaxedLimits';
 import type { StreamToRestore, TargetServer } from './targetServer';
 
@@ -85,7 +86,7 @@ function checkStream({ config }: StreamToRestore, server: TargetServer & { versi
     ...(validation === undefined ? {} : { answer: validation }),
   });
   const rejected = findings.find(({ verdict }) => verdict === 'refused');
-  const advice = 'Use the restore option "config" to set different values.';
+  const advice = `Use the restore option ${optionName('config')} to set different values.`;
   if (rejected !== undefined) {
     // The limit on the number of streams is reported for `name`, and no configuration avoids it.
     const text = `${label}: ${rejected.reason ?? rejected.field}${rejected.field === 'name' ? '' : ` ${advice}`}`;
@@ -99,7 +100,11 @@ function checkStream({ config }: StreamToRestore, server: TargetServer & { versi
     (name) => server.streams.find(name) !== undefined && !server.present.has(name),
   );
   if (hasPendingOrigin) return [...warnings, rejectionText];
-  throw new BackupError('serverError', `${rejectionText} ${advice}`, { option: 'config', serverCode: validation.code });
+  throw new BackupError('serverError', `${rejectionText} ${advice}`, {
+    option: 'config',
+    serverCode: validation.code,
+    serverText: validation.text,
+  });
 }
 
 /**

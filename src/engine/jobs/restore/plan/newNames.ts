@@ -4,6 +4,7 @@ import { findEntityNameProblem } from '../../../config/names/entityName';
 import { BackupError } from '../../../errors';
 import type { StreamConfig } from '../../../model';
 import { streamNameOf } from '../../../util/bucketNames';
+import { optionName } from '../../../util/userTerms';
 import { findBucketRename, findStoredBucket } from '../rewrite/renameBucket';
 import type { RestoreRequest } from './restorePlan';
 
@@ -47,7 +48,7 @@ function renameSingleStream(to: string, chosen: readonly SourceStream[]): [strin
 }
 
 function invalidRenameError(what: string): BackupError {
-  return new BackupError('invalidOption', `The option "renameTo" ${what}.`, { option: 'renameTo' });
+  return new BackupError('invalidOption', `The option ${optionName('renameTo')} ${what}.`, { option: 'renameTo' });
 }
 
 /**
@@ -91,7 +92,7 @@ function describeUnusableBucket(before: StreamConfig, config: StreamConfig): str
       ? 'To get a usable bucket, remove "mirror" from its configuration.'
       : findBucketRename(before, config) === undefined
         ? `To get a usable bucket, choose a name such as ${streamNameOf({ ...bucket, name: `${bucket.name}_restored` })}.`
-        : 'To get a usable bucket, set the option "renameBuckets".';
+        : `To get a usable bucket, set the option ${optionName('renameBuckets')}.`;
   return [
     `The messages keep the subjects of bucket ${bucket.name}, so clients will find no ${what} in the renamed bucket. ${advice}`,
   ];

@@ -28,16 +28,15 @@ export async function probePlacement(api: JetStreamApi, { name, upload }: Planne
     await api.createStream(probe);
   } catch (thrown) {
     const error = toBackupError(thrown);
-    if (error.serverCode === serverCodes.noPeers) throw placementError(name, replicas, error, probeName);
+    if (error.serverCode === serverCodes.noPeers) throw placementError(name, replicas, error);
     if (error.serverCode !== undefined || error.code === 'permissionDenied') return;
   }
   await api.deleteStream(probeName).catch(() => undefined);
 }
 
-function placementError(stream: string, replicas: number, cause: BackupError, probeName: string): BackupError {
-  const reason = cause.message.replace(`Creating stream ${probeName}: `, '');
+function placementError(stream: string, replicas: number, cause: BackupError): BackupError {
   const text =
-    `The cluster cannot place ${countOf(replicas, 'replica')} of stream ${stream}: ${reason} ` +
+    `The cluster cannot place ${countOf(replicas, 'replica')} of stream ${stream}: ${cause.serverText} (${cause.serverCode}). ` +
     `Restore it with fewer replicas or another placement, or start the missing servers.`;
   return new BackupError('serverError', text, { option: 'replicas', serverCode: serverCodes.noPeers, cause });
 }

@@ -3,6 +3,7 @@ import type { StreamInfo } from '../../../model';
 import { apiRequest, serverCodes } from '../../../nats/api/apiRequest';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { toStreamInfo } from '../../../nats/api/replies';
+import { offlineReasonOf } from '../../../nats/api/serverTexts';
 import { raceWithAbort } from '../../../util/abort';
 import { isMetaLeaderMissing, leaderlessStreamError } from '../../run/streamAvailability';
 import { poll } from '../../../util/retry';
@@ -70,9 +71,10 @@ export async function readAvailability(api: JetStreamApi, stream: string): Promi
     const info = toStreamInfo(reply);
     return { kind: leaderlessStreamError(info) === undefined ? 'available' : 'noQuorum', info };
   } catch (thrown) {
-    const { code, serverCode, message } = toBackupError(thrown);
+    const error = toBackupError(thrown);
+    const { code, serverCode } = error;
     if (serverCode === serverCodes.allPeersOffline) return { kind: 'peersOffline' };
-    if (serverCode === serverCodes.keptOffline) return { kind: 'keptOffline', reason: parseOfflineReason(message) };
+    if (serverCode === serverCodes.keptOffline) return { kind: 'keptOffline', reason: offlineReasonOf(error) };
     if (isMetaLeaderMissing(thrown)) return { kind: 'noReply' };
     if (code !== 'streamNotFound') throw thrown;
     return await classifyNotFoundStream(api, stream);
@@ -94,8 +96,4 @@ async function isUnlisted(api: JetStreamApi, { config, cluster }: StreamInfo): P
  */
 async function classifyNotFoundStream(api: JetStreamApi, stream: string): Promise<StreamAvailability> {
   return { kind: (await api.streamNames()).includes(stream) ? 'noReply' : 'deleted' };
-}
-
-function parseOfflineReason(message: string): string {
-  return /stream is offline: (.*) \(\d+\)\.$/s.exec(message)?.[1] ?? message;
 }

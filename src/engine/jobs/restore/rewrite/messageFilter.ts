@@ -2,6 +2,7 @@ import { BackupError } from '../../../errors';
 import type { MessageFilter } from '../../../model';
 import { parseMessagePosition } from '../../../util/parseMessagePosition';
 import { isSubjectFilter } from '../../../util/subjectFilter';
+import { optionName } from '../../../util/userTerms';
 
 /** Maximum number of subjects in a filter. Every message is tested against each of them. */
 const maxFilterSubjects = 1000;
@@ -37,7 +38,7 @@ export function parseMessageFilter(
 }
 
 function invalidOptionError(option: string, problem: string): BackupError {
-  return new BackupError('invalidOption', `The option "${option}" ${problem}.`, { option });
+  return new BackupError('invalidOption', `The option ${optionName(option)} ${problem}.`, { option });
 }
 
 /** Returns the conditions of a filter as a phrase, such as "up to sequence 10 on orders.eu.>". */

@@ -1,6 +1,7 @@
 import type { ArchiveFormat, StreamInfo, StreamState } from '../../../model';
-import { isNameTaken, isRestoreFailureBeforeMessages } from '../../../nats/api/apiRequest';
+import { isNameTaken } from '../../../nats/api/apiRequest';
 import { toStreamState } from '../../../nats/api/replies';
+import { isRestoreFailureBeforeMessages } from '../../../nats/api/serverTexts';
 import type { RestoreTaskFailure } from '../../../transfer/threads/transferTasks';
 import { isUnusedStream } from '../../run/emptyStreams';
 import type { PlannedUpload } from '../plan/restorePlan';

@@ -1,0 +1,48 @@
+/** Recognizes failures that a server distinguishes only by their description, because they share an `err_code` or have none. */
+import type { PlainError } from '../../errors';
+
+type ServerError = Pick<PlainError, 'serverText'>;
+
+/**
+ * Errors that show a problem of the server's machine: those of the operating system as Go words them, and the
+ * "storage failure" that servers up to 2.12.5 report instead if they cannot save an upload.
+ */
+const machineFailurePattern =
+  /no space left|not enough space|quota exceeded|file too large|too many open files|cannot allocate memory|out of memory|input\/output error|read-only file system|permission denied|access is denied|storage failure|out of resources|insufficient \w+ resources/i;
+
+export function isMachineFailure({ serverText = '' }: ServerError): boolean {
+  return machineFailurePattern.test(serverText);
+}
+
+/** Returns whether a stream rejected a message because of `max_msgs`, `max_bytes` or `max_msgs_per_subject`. */
+export function isStreamFull({ serverText = '' }: ServerError): boolean {
+  return /maximum (messages|bytes)|message too? large/.test(serverText);
+}
+
+/**
+ * Returns whether a snapshot failed because a consumer did not respond. From 2.15 on, a clustered server aborts the
+ * entire snapshot in that case.
+ */
+export function isConsumerUnreachable({ serverText = '' }: ServerError): boolean {
+  return serverText.includes('failed to get consumer state');
+}
+
+/** Returns whether the server rejected a snapshot because another one of the same stream is in progress. */
+export function isSnapshotInProgress({ serverText = '' }: ServerError): boolean {
+  return serverText.includes('snapshot in progress');
+}
+
+/** Returns whether the server failed a V2 restore before it stored a message of the archive. */
+export function isRestoreFailureBeforeMessages({ serverText = '' }: ServerError): boolean {
+  return /expected sequence does not match store|failed to (add|decode|set) consumer/.test(serverText);
+}
+
+/** Returns whether a server before 2.15 rejected an archive because it expected the tar format. */
+export function isUnknownArchiveFormat({ serverText = '' }: ServerError): boolean {
+  return serverText.includes('archive/tar: invalid tar header');
+}
+
+/** Returns the server's reason for keeping a stream offline. */
+export function offlineReasonOf({ serverText = '' }: ServerError): string {
+  return serverText.replace(/^.*?stream is offline: /s, '');
+}
