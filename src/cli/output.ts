@@ -1,4 +1,4 @@
-import { exitCodes, type PlainError, type RunEvent, type RunReport } from '../engine';
+import { exitCodes, type Emit, type PlainError, type RunReport } from '../engine';
 import { escapeInvisible, redact, stringifyRedacted } from '../engine/helpers';
 import { ProgressDisplay } from './progressDisplay';
 import type { Invocation } from './readArguments';
@@ -45,7 +45,7 @@ export function printOutcome(outcome: Outcome, asJson: boolean): void {
 }
 
 /** Creates a listener that prints the messages and progress of a run to standard error. */
-export function createEventLogger(invocation: Invocation): (event: RunEvent<never>) => void {
+export function createEventLogger(invocation: Invocation): Emit {
   const showsProgress = !invocation.quiet && invocation.flags['no-progress'] !== true;
   return (event) => {
     if (event.kind === 'message') printLog(invocation, event.level, event.text);

@@ -1,4 +1,11 @@
-import { configureStorage, exitCodes, prepareThread, reportError, toPlainError } from '../engine';
+import {
+  configureStorage,
+  exitCodes,
+  reportError,
+  toPlainError,
+  WorkerThreads,
+  type OperationContext,
+} from '../engine';
 import { setUserTerms } from '../engine/helpers';
 import { runApply } from './commands/apply';
 import { runAssess } from './commands/assess';
@@ -13,10 +20,10 @@ import { runPrune } from './commands/prune';
 import { runRestore } from './commands/restore';
 import { runStatus } from './commands/status';
 import { runVerify } from './commands/verify';
+import { createKeyring } from './createKeyring';
 import { spellOption } from './flags';
 import { workerFile } from './installation';
-import { loadKeys } from './loadKeys';
-import { printLog, printOutcome, type Outcome } from './output';
+import { createEventLogger, printLog, printOutcome, type Outcome } from './output';
 import { readArguments, type Invocation } from './readArguments';
 import { needsRelaunch, relaunch } from './relaunchForAddressLimit';
 import { resolveSetName } from './resolveSetName';
@@ -24,7 +31,7 @@ import { createStorageAccess } from './storageAccess';
 import type { CommandName } from './commandTable';
 
 /** Runs a command to completion. Throws a BackupError if the command cannot start. */
-type CommandRunner = (invocation: Invocation, signal: AbortSignal) => Promise<Outcome>;
+type CommandRunner = (invocation: Invocation, ctx: OperationContext) => Promise<Outcome>;
 
 const runners: Record<CommandName, CommandRunner> = {
   backup: runBackup,
@@ -51,14 +58,16 @@ export async function runCommandLine(args: string[]): Promise<number> {
     const signal = createTerminationSignal();
     if (needsRelaunch()) return await relaunch(signal);
     const { command } = invocation;
+    const threads = new WorkerThreads(workerFile);
     // Let the first worker start while this thread connects or reads the manifest.
     if (command === 'backup' || command === 'restore' || command === 'verify')
-      prepareThread(workerFile, invocation.flags.incremental === true ? 'readStream' : command);
+      threads.prepare(invocation.flags.incremental === true ? 'readStream' : command);
     if (invocation.directoryWarning !== undefined) printLog(invocation, 'warning', invocation.directoryWarning);
     configureStorage(createStorageAccess(invocation));
-    // A backup loads its keys itself, so that an unreadable key file is recorded as a failed run.
-    if (command !== 'backup') await loadKeys(invocation);
-    outcome = await runners[command](await resolveSetName(invocation), signal);
+    const ctx = { signal, emit: createEventLogger(invocation), threads, keyring: createKeyring(invocation, threads) };
+    // Reject an unreadable key file before any work. A backup does so itself, because it records its failure.
+    if (command !== 'backup') await ctx.keyring.recipients();
+    outcome = await runners[command](await resolveSetName(invocation), ctx);
   } catch (error) {
     outcome = { ...reportError(error), error: toPlainError(error) };
   }

@@ -178,7 +178,7 @@ export {
   type RestoreRequest,
 } from './jobs/restore/plan/restorePlan';
 export { describeMessageFilter, parseMessageFilter } from './jobs/restore/rewrite/messageFilter';
-export { forwardRunEvents } from './jobs/run/forwardRunEvents';
+export { withoutEvents, type OperationContext } from './jobs/run/operationContext';
 export { deploymentOf, describeKnownServer, identifyServer } from './jobs/run/knownServer';
 export { minRetryDelayMs, type BackupSchedule } from './jobs/schedule/nextBackup';
 export { ScheduledBackup, type ScheduledReport } from './jobs/schedule/scheduledBackup';
@@ -213,11 +213,12 @@ export type { ConnectionStatus, ServerConnection } from './nats/connection/serve
 export { type MessagePage, type MessageQuery, type StoredMessage } from './results/messageResults';
 export { stoppedConfirmationText, detectFolderUsage } from './serverStore/assertServerStopped';
 export { findStore, type ServerStore } from './serverStore/findStore';
-export { configureKeyring, type Keyring } from './encryption/keyring';
+export { emptyKeyring, type Keyring } from './encryption/keyring';
 export { parseIdentities, parseRecipients } from './encryption/parseKeys';
 export { readIdentityFile, readRecipientsFile } from './encryption/readKeyFile';
 export { generateKey, proveKey, recipientsOf, type GeneratedKey } from './jobs/keys/keys';
 export type { S3Credentials, S3Settings, StorageAccess } from './storage/s3Settings';
 export { testLocation, type LocationTestResult } from './jobs/sets/testLocation';
 export { configureStorage, storageOf } from './storage/storageOf';
-export { prepareThread } from './transfer/threads/spareThread';
+export type { Runtime } from './transfer/threads/workerPool';
+export { WorkerThreads } from './transfer/threads/workerThreads';

@@ -2,23 +2,12 @@
  * Stand-ins that load the code of an operation when it first runs, because the activation of the extension needs none of
  * them. There are two groups, so that a backup does not load the code for restores.
  */
-type Run = (...args: never[]) => AsyncGenerator<unknown, void>;
 type Call = (...args: never[]) => Promise<unknown>;
 
 const loadReading = () => import('./readingOperations.js');
 const loadLarge = () => import('./largeOperations.js');
 
-function lazyRun<Name extends string, Group extends Record<Name, Run>>(
-  load: () => Promise<Group>,
-  name: Name,
-): Group[Name] {
-  const run: Run = async function* (...args) {
-    yield* (await load())[name](...args);
-  };
-  return run as Group[Name];
-}
-
-function lazyCall<Name extends string, Group extends Record<Name, Call>>(
+function lazy<Name extends string, Group extends Record<Name, Call>>(
   load: () => Promise<Group>,
   name: Name,
 ): Group[Name] {
@@ -26,36 +15,36 @@ function lazyCall<Name extends string, Group extends Record<Name, Call>>(
   return call as Group[Name];
 }
 
-export const assessRecovery = lazyRun(loadReading, 'assessRecovery');
-export const backup = lazyRun(loadReading, 'backup');
-export const backupAccounts = lazyRun(loadReading, 'backupAccounts');
-export const backupConfiguration = lazyRun(loadReading, 'backupConfiguration');
-export const compareBackups = lazyRun(loadReading, 'compareBackups');
-export const compareConfiguration = lazyRun(loadReading, 'compareConfiguration');
-export const planServerRemoval = lazyCall(loadReading, 'planServerRemoval');
-export const runBackupJob = lazyCall(loadReading, 'runBackupJob');
-export const verifyBackup = lazyRun(loadReading, 'verifyBackup');
+export const assessRecovery = lazy(loadReading, 'assessRecovery');
+export const backup = lazy(loadReading, 'backup');
+export const backupAccounts = lazy(loadReading, 'backupAccounts');
+export const backupConfiguration = lazy(loadReading, 'backupConfiguration');
+export const compareBackups = lazy(loadReading, 'compareBackups');
+export const compareConfiguration = lazy(loadReading, 'compareConfiguration');
+export const planServerRemoval = lazy(loadReading, 'planServerRemoval');
+export const runBackupJob = lazy(loadReading, 'runBackupJob');
+export const verifyBackup = lazy(loadReading, 'verifyBackup');
 
-export const applyConfiguration = lazyRun(loadLarge, 'applyConfiguration');
-export const awaitReplicas = lazyRun(loadLarge, 'awaitReplicas');
-export const cleanUpRestore = lazyRun(loadLarge, 'cleanUpRestore');
-export const copySet = lazyRun(loadLarge, 'copySet');
-export const copyStandaloneSet = lazyRun(loadLarge, 'copyStandaloneSet');
-export const copyStreams = lazyRun(loadLarge, 'copyStreams');
-export const drill = lazyRun(loadLarge, 'drill');
-export const exportTgz = lazyRun(loadLarge, 'exportTgz');
-export const extractToStore = lazyRun(loadLarge, 'extractToStore');
-export const inspectMirror = lazyRun(loadLarge, 'inspectMirror');
-export const planConfiguration = lazyRun(loadLarge, 'planConfiguration');
-export const planPointInTime = lazyRun(loadLarge, 'planPointInTime');
-export const planResolution = lazyRun(loadLarge, 'planResolution');
-export const planRestore = lazyRun(loadLarge, 'planRestore');
-export const planRestoreFromSources = lazyRun(loadLarge, 'planRestoreFromSources');
-export const planStreamChange = lazyRun(loadLarge, 'planStreamChange');
-export const promoteMirror = lazyRun(loadLarge, 'promoteMirror');
-export const removeFromStreams = lazyRun(loadLarge, 'removeFromStreams');
-export const removePeer = lazyRun(loadLarge, 'removePeer');
-export const resolveOperation = lazyRun(loadLarge, 'resolveOperation');
-export const restore = lazyRun(loadLarge, 'restore');
-export const rollBackToPoint = lazyRun(loadLarge, 'rollBackToPoint');
-export const scaleReplicas = lazyRun(loadLarge, 'scaleReplicas');
+export const applyConfiguration = lazy(loadLarge, 'applyConfiguration');
+export const awaitReplicas = lazy(loadLarge, 'awaitReplicas');
+export const cleanUpRestore = lazy(loadLarge, 'cleanUpRestore');
+export const copySet = lazy(loadLarge, 'copySet');
+export const copyStandaloneSet = lazy(loadLarge, 'copyStandaloneSet');
+export const copyStreams = lazy(loadLarge, 'copyStreams');
+export const drill = lazy(loadLarge, 'drill');
+export const exportTgz = lazy(loadLarge, 'exportTgz');
+export const extractToStore = lazy(loadLarge, 'extractToStore');
+export const inspectMirror = lazy(loadLarge, 'inspectMirror');
+export const planConfiguration = lazy(loadLarge, 'planConfiguration');
+export const planPointInTime = lazy(loadLarge, 'planPointInTime');
+export const planResolution = lazy(loadLarge, 'planResolution');
+export const planRestore = lazy(loadLarge, 'planRestore');
+export const planRestoreFromSources = lazy(loadLarge, 'planRestoreFromSources');
+export const planStreamChange = lazy(loadLarge, 'planStreamChange');
+export const promoteMirror = lazy(loadLarge, 'promoteMirror');
+export const removeFromStreams = lazy(loadLarge, 'removeFromStreams');
+export const removePeer = lazy(loadLarge, 'removePeer');
+export const resolveOperation = lazy(loadLarge, 'resolveOperation');
+export const restore = lazy(loadLarge, 'restore');
+export const rollBackToPoint = lazy(loadLarge, 'rollBackToPoint');
+export const scaleReplicas = lazy(loadLarge, 'scaleReplicas');

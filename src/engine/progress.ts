@@ -95,8 +95,8 @@ export interface RunProgress {
   active: string[];
 }
 
-/** An event emitted by a run. `finished` is always the last event, even after cancellation. */
-export type RunEvent<Result> =
-  | { kind: 'message'; level: 'info' | 'warning' | 'error'; text: string }
-  | { kind: 'progress'; progress: RunProgress }
-  | { kind: 'finished'; result: Result };
+/** A log message or the progress of an operation. */
+export type RunEvent =
+  { kind: 'message'; level: 'info' | 'warning' | 'error'; text: string } | { kind: 'progress'; progress: RunProgress };
+
+export type Emit = (event: RunEvent) => void;

@@ -6,5 +6,5 @@ export { compareBackups } from './jobs/configuration/compare/compareBackups';
 export { compareConfiguration } from './jobs/configuration/compare/compareLive';
 export { planServerRemoval } from './jobs/peers/planServerRemoval';
 export { assessRecovery } from './jobs/recovery/assessRecovery';
-export { runBackupJob } from './jobs/status/runBackupJob';
+export { runBackupJob } from './jobs/backup/job/runBackupJob';
 export { verifyBackup } from './jobs/verify/verify';

@@ -1,12 +1,11 @@
 import { join } from 'node:path';
 import { workspace, type ExtensionContext } from 'vscode';
-import { ContextStore } from '../engine';
+import { ContextStore, WorkerThreads } from '../engine';
 import type { CommandServices } from './commands';
 import { BackupSets } from './services/backups/backupSets';
 import { Drills } from './services/backups/drills';
 import { BackupVerifier } from './services/backups/verifier';
 import { BackupSetManager } from './services/backups/backupSetManager';
-import { Extractions } from './services/backups/extractions';
 import { LastBackups } from './services/backups/lastBackups';
 import { OpenedFolders } from './services/backups/openedFolders';
 import { Buckets } from './services/buckets/buckets';
@@ -38,14 +37,11 @@ import { RefreshRequests } from './services/refreshRequests';
 import { RecoveryRefresher } from './services/recovery/recoveryRefresher';
 import { RestoreCleanUps } from './services/recovery/restoreCleanUps';
 import { ContextAccess } from './services/runs/contextAccess';
-import { Copies } from './services/runs/copies';
 import { FailedRestores } from './services/runs/failedRestores';
 import { MessagePageReader } from './services/runs/messagePageReader';
 import { Operations } from './services/runs/operations';
 import { Promotions } from './services/runs/promotions';
-import { Rollbacks } from './services/runs/rollbacks';
 import { Runner } from './services/runs/runner';
-import { Removals } from './services/runs/removals';
 import { Transfers } from './services/runs/transfers';
 import { BackupDestinations } from './services/runs/undoFolders';
 import { Schedules } from './services/schedules/schedules';
@@ -79,15 +75,15 @@ export function createServices(context: ExtensionContext): Services {
   const notifier = new Notifier(log);
   const requests = new RefreshRequests();
   const settings = new Settings();
-  const runner = new Runner(settings, log);
   const workerFile = join(context.extensionPath, 'dist', 'worker.js');
   const { version } = context.extension.packageJSON as { version: string };
-  const installation = { workerFile, version };
+  const threads = new WorkerThreads(workerFile);
 
   const consent = new ProgramConsent(context.globalState);
   const cachedSecrets = new CachedSecrets(context.secrets);
   const locations = new RemoteLocations(workerFile, cachedSecrets, consent, requests);
-  const keys = new EncryptionKeys(workerFile, cachedSecrets, requests, log);
+  const keys = new EncryptionKeys(threads, cachedSecrets, requests, log);
+  const runner = new Runner(settings, log, { threads, keyring: keys });
   context.subscriptions.push(cachedSecrets);
 
   const secrets = new ContextSecrets(context.secrets);
@@ -100,34 +96,31 @@ export function createServices(context: ExtensionContext): Services {
 
   const undoFolders = new BackupDestinations(settings, context.globalStorageUri.fsPath);
   const failedRestores = new FailedRestores(context.globalState);
-  const transfers = new Transfers(settings, runner, requests, settingsOf, installation, undoFolders, failedRestores);
-  const removals = new Removals(settings, runner, requests, settingsOf, installation, undoFolders, connections);
-  const operations = new Operations(settings, runner, requests, settingsOf, installation, undoFolders);
-  const copies = new Copies(transfers, undoFolders, settingsOf);
+  const transfers = new Transfers(settings, runner, requests, settingsOf, version, undoFolders, failedRestores);
+  const operations = new Operations(settings, runner, requests, settingsOf, version, undoFolders);
   const promotions = new Promotions(runner, transfers, settingsOf, context.globalState);
   // Use the global state in a window without a folder, because its workspace state is lost when the window closes.
   const isEmptyWindow = workspace.workspaceFolders === undefined;
   const openedFolders = new OpenedFolders(isEmptyWindow ? context.globalState : context.workspaceState);
   const backupSets = new BackupSets(settings, openedFolders, requests);
-  const verifier = new BackupVerifier(settings, runner, backupSets, workerFile);
+  const verifier = new BackupVerifier(settings, runner, backupSets);
 
-  const recoveries = new Recoveries(settingsOf, backupSets, settings, failedRestores);
+  const recoveries = new Recoveries(runner, settingsOf, backupSets, settings, failedRestores);
   const runbooks = new Runbooks(recoveries, requests);
   const recoveryLiveUpdates = new LiveUpdates(contexts, connections, settings, log);
   const followedRecovery = new RecoveryRefresher(recoveries, contexts, recoveryLiveUpdates);
   const restoreCleanUps = new RestoreCleanUps(runner, requests, settingsOf, failedRestores, settings);
   const peers = new Peers(runner, requests, settingsOf, recoveries, settings);
-  const extractions = new Extractions(settings, runner, workerFile);
-  const setManager = new BackupSetManager(backupSets, runner, workerFile, undoFolders);
+  const setManager = new BackupSetManager(backupSets, runner, undoFolders);
 
   const pages = new ResultPages((name, stream) => access.readRestoredStream(name, stream));
-  const messageReading = new MessagePageReader(access, runner, workerFile);
+  const messageReading = new MessagePageReader(access, runner);
   const messages = new MessagePages((of, query, token) => messageReading.read(of, query, token), requests);
   const plans = new PlanPages();
   const liveDocuments = new LiveDocuments(connections, requests);
   const backupDocuments = new BackupDocuments();
 
-  const buckets = new Buckets({ runner, requests, contexts, connections, backupSets, undoFolders }, workerFile);
+  const buckets = new Buckets({ runner, requests, contexts, connections, backupSets, undoFolders });
   const entryLists = new EntryLists(buckets, requests);
   const bucketView = new BucketViewState(buckets, requests);
   const entryDocuments = new EntryDocuments(buckets, requests);
@@ -137,7 +130,6 @@ export function createServices(context: ExtensionContext): Services {
     requests,
     settingsOf,
     () => transfers.backupFolder(),
-    workerFile,
     undoFolders,
     settings,
   );
@@ -146,13 +138,13 @@ export function createServices(context: ExtensionContext): Services {
   const drafts = new Drafts(
     new PersistentText(join(storagePath, 'drafts.json'), (error) => log.error(t('Could not save drafts'), error)),
   );
-  const comparisons = new Comparisons(runner, settingsOf, liveDocuments, backupDocuments, workerFile);
+  const comparisons = new Comparisons(runner, settingsOf, liveDocuments, backupDocuments);
   const fileContexts = new FileContexts(contexts, backupSets);
   const drift = new DriftTracker(backupSets, requests, log);
   const lastBackups = new LastBackups(backupSets, settings, log);
   const scheduleFolder = join(context.globalStorageUri.fsPath, 'schedules');
   const schedules = new Schedules(
-    { contexts, transfers, undoFolders, runner, workerFile, notifier, log },
+    { contexts, transfers, undoFolders, runner, notifier, log },
     requests,
     scheduleFolder,
   );
@@ -166,7 +158,6 @@ export function createServices(context: ExtensionContext): Services {
     ...{
       log,
       messages,
-      removals,
       operations,
       notifier,
       requests,
@@ -190,14 +181,12 @@ export function createServices(context: ExtensionContext): Services {
       restoreCleanUps,
       peers,
       transfers,
-      copies,
-      rollbacks: new Rollbacks(transfers, runner),
+      undoFolders,
       promotions,
       backupSets,
       setManager,
       verifier,
-      drills: new Drills(settings, runner, requests, workerFile),
-      extractions,
+      drills: new Drills(settings, runner, requests),
       configurations,
       drafts,
       comparisons,

@@ -1,3 +1,4 @@
+import { configureStorage } from '../engine';
 import './ui/displayLanguage';
 import type { ExtensionContext } from 'vscode';
 import type { JetStreamBackupApi } from './api';
@@ -15,7 +16,6 @@ import { registerPages } from './editors/registerPages';
 import { protectBackupFiles } from './editors/protectBackupFiles';
 import { showUnexpandedFolders } from './services/backups/unexpandedFolders';
 import { registerRemoteFiles } from './services/documents/remoteFiles';
-import { configureAccess } from './services/storage/configureAccess';
 import { warnOfIgnoredSettings } from './services/storage/warnOfIgnoredSettings';
 import { uriSchemes } from './ids';
 import { registerTasks } from './tasks/registerTasks';
@@ -35,7 +35,7 @@ export interface RunningExtension {
 /** Creates and registers all services, commands and views, and adds them to the extension context's subscriptions. */
 export function wire(context: ExtensionContext): RunningExtension {
   const services = createServices(context);
-  const access = configureAccess(services.locations, services.keys);
+  configureStorage(services.locations);
   const operations = new OperationPrompts(services);
   const loadCommands = createCommandLoader(services, operations);
   const api = createApi(loadCommands, services.log);
@@ -68,7 +68,7 @@ export function wire(context: ExtensionContext): RunningExtension {
     shutDown: async () => {
       // VS Code disposes of the subscriptions without waiting, but a canceled run still needs its bucket.
       await Promise.all([services.runner.cancelAllAndWait(), services.drafts.waitUntilPersisted()]);
-      access.dispose();
+      configureStorage(undefined);
     },
   };
 }

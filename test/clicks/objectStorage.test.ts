@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { generateKey } from '../../src/engine';
 import { useCleanUp } from '../support/disk/cleanUp';
 import { useTempDir } from '../support/disk/tempDir';
-import { workerFile } from '../support/engine/engineRun';
+import { runtime } from '../support/engine/engineRun';
 import { useTool } from '../support/engine/useTool';
 import { eventually } from '../support/eventually';
 import { startNatsServer } from '../support/servers/natsServer';
@@ -32,7 +32,7 @@ describe('an encrypted backup in a bucket', () => {
   it("is restored in a new profile that has only the private key and the bucket's credentials", async () => {
     const [original, replacement] = [await startServer(), await startServer()];
     await createSampleStreams(original.url);
-    const [url, key] = [await s3.newLocation(), await generateKey(workerFile)];
+    const [url, key] = [await s3.newLocation(), await generateKey(runtime.threads)];
     writeContextFiles(tool.folder(), { shop: { url: original.url } });
     Object.assign(tool.env, s3.env);
     const destination = ['--directory', url, '--s3-endpoint', s3.endpoint];

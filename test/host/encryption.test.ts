@@ -5,7 +5,7 @@ import { workspace } from 'vscode';
 import { generateKey } from '../../src/engine';
 import type { BackupResult, VerifyResult } from '../../src/extension/api';
 import { useTempDir } from '../support/disk/tempDir';
-import { workerFile } from '../support/engine/engineRun';
+import { runtime } from '../support/engine/engineRun';
 import { deleteStream, readStream } from '../support/streams/sampleStreams';
 import { readUserSetting, runCommand, setUserSetting } from '../support/vscode/remoteLocation';
 import { useSampleContext } from '../support/vscode/sampleContext';
@@ -29,7 +29,7 @@ describe('encryption in VS Code', () => {
   const publicKeyIn = (file: string) => /age1\w+/.exec(readFileSync(file, 'utf8'))?.[0] ?? '';
   /** Creates a backup that is encrypted to a key that VS Code does not have. */
   const backUpToNewKey = async () => {
-    const key = await generateKey(workerFile);
+    const key = await generateKey(runtime.threads);
     await setUserSetting('encryptionRecipients', [key.recipient]);
     return { key, source: await backUp() };
   };
@@ -40,7 +40,7 @@ describe('encryption in VS Code', () => {
     // Every test starts without private keys. One is added first, so that the command always shows its list.
     const adding = prompts.run('addPrivateKey');
     await prompts.pick('Paste the key');
-    await prompts.type(/Private key/, (await generateKey(workerFile)).identity);
+    await prompts.type(/Private key/, (await generateKey(runtime.threads)).identity);
     await adding;
     const forgetting = prompts.run('forgetPrivateKeys');
     await prompts.pick(...(await prompts.readQuickPickItems(/Forget/)).map(({ label }) => label));
@@ -74,14 +74,14 @@ describe('encryption in VS Code', () => {
       await running;
     };
     await expectNotification('backupAccount', /^Backed up and verified (?!.*encrypted)/);
-    await setUserSetting('encryptionRecipients', [(await generateKey(workerFile)).recipient]);
+    await setUserSetting('encryptionRecipients', [(await generateKey(runtime.threads)).recipient]);
     await expectNotification('backupAccount', /^Backed up and verified .* The backup is encrypted\./);
     await expectNotification('backupAccountConfiguration', /^Saved the configuration (?!.*is encrypted)/);
   });
 
   describe('with several keys', () => {
     it('keeps the older private key until the user forgets it', async () => {
-      const keys = [await generateKey(workerFile), await generateKey(workerFile)];
+      const keys = [await generateKey(runtime.threads), await generateKey(runtime.threads)];
       const sets: string[] = [];
       for (const [index, { fileText }] of keys.entries()) {
         await setUserSetting('encryptionRecipients', undefined);
@@ -101,7 +101,7 @@ describe('encryption in VS Code', () => {
     });
 
     it('asks before it encrypts to a public key alone, and rejects a private key there', async () => {
-      const { identity, recipient } = await generateKey(workerFile);
+      const { identity, recipient } = await generateKey(runtime.threads);
       const command = prompts.run('setUpEncryption');
       await prompts.pick('Use a public key…');
       await prompts.typeInvalid(/Public key/, identity, /contains a private key/);
@@ -121,7 +121,7 @@ describe('encryption in VS Code', () => {
 
   describe('without a usable key', () => {
     it('fails a backup instead of writing plaintext if a recipient is invalid', async () => {
-      const { recipient } = await generateKey(workerFile);
+      const { recipient } = await generateKey(runtime.threads);
       for (const value of [[recipient.slice(0, -1)], [recipient, 7], [''], recipient]) {
         await setUserSetting('encryptionRecipients', value);
         await assert.rejects(backUp(), { code: 'invalidOption', message: /jetstream\.encryptionRecipients/ });
@@ -151,7 +151,11 @@ describe('encryption in VS Code', () => {
       await deleteStream(sample.url(), 'ORDERS');
       const command = prompts.run('restoreStream', { source, context });
       await prompts.pick('Paste the key');
-      await prompts.typeInvalid(/Private key/, (await generateKey(workerFile)).identity, /does not decrypt the backup/);
+      await prompts.typeInvalid(
+        /Private key/,
+        (await generateKey(runtime.threads)).identity,
+        /does not decrypt the backup/,
+      );
       await prompts.type(/Private key/, key.identity);
       await (await prompts.review(`Restore ORDERS into ${context}`)).press('Restore');
       await command;

@@ -15,7 +15,7 @@ import type {
 } from '../../src/extension/api';
 import { useCleanUp } from '../support/disk/cleanUp';
 import { useTempDir } from '../support/disk/tempDir';
-import { workerFile } from '../support/engine/engineRun';
+import { runtime } from '../support/engine/engineRun';
 import { eventually } from '../support/eventually';
 import { startRelay } from '../support/servers/relay';
 import { useS3Server } from '../support/storage/s3Server';
@@ -155,7 +155,7 @@ describe('a remote backup location', () => {
       const settings = {
         'jetstream.backupFolder': url,
         'jetstream.backupLocations': [{ url, endpoint }],
-        'jetstream.encryptionRecipients': [(await generateKey(workerFile)).recipient],
+        'jetstream.encryptionRecipients': [(await generateKey(runtime.threads)).recipient],
       };
       writeFileSync(file, JSON.stringify(settings));
       try {

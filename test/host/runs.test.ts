@@ -1,19 +1,20 @@
 import assert from 'node:assert/strict';
-import { BackupError, type RunEvent } from '../../src/engine';
+import { BackupError } from '../../src/engine';
 import { runSequentially } from '../../src/extension/services/runs/cancellation';
 import { Runner } from '../../src/extension/services/runs/runner';
 import { Settings } from '../../src/extension/services/settings';
 import { Log } from '../../src/extension/ui/log';
+import { runtime } from '../support/engine/engineRun';
 
 describe('sequential operations', () => {
-  const runner = new Runner(new Settings(), new Log());
+  const runner = new Runner(new Settings(), new Log(), runtime);
   after(() => runner.dispose());
 
   /** Simulates an operation that is canceled just as it finishes. */
-  async function* cancelAtEnd(): AsyncGenerator<RunEvent<'whole'>, void> {
+  async function cancelAtEnd(): Promise<string> {
     await Promise.resolve();
     for (const run of runner.runs) run.cancel();
-    yield { kind: 'finished', result: 'whole' };
+    return 'whole';
   }
 
   it('skip the remaining operations if one is canceled, even if it had already finished its work', async () => {

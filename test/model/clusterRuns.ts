@@ -2,13 +2,13 @@ import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { planRestore } from '../../src/engine/jobs/restore/plan/planRestore';
 import { restore } from '../../src/engine/jobs/restore/restore';
-import { forwardRunEvents } from '../../src/engine/jobs/run/forwardRunEvents';
 import type { RunEvent } from '../../src/engine/progress';
 import { minorVersionOf } from '../../src/engine/util/serverVersion';
 import { addR1Consumer, findLeader, killStreamLeader, r1ConsumerName } from '../soak/outages';
 import { Deployment } from '../soak/deployment';
 import {
   backupRequest,
+  createContext,
   finishRun,
   plainSettings,
   restoreRequest,
@@ -84,13 +84,12 @@ export async function runReplaceDuringElection(run: ClusterRunOptions): Promise<
     const { signal } = new AbortController();
     let recovery: Promise<void> | undefined;
     // The replace would otherwise wait for minutes, until the cluster reports the server offline.
-    const recoverIfWaiting = (event: RunEvent<never>) => {
+    const recoverIfWaiting = (event: RunEvent) => {
       if (event.kind === 'message' && event.text.startsWith('Waiting for n')) recovery ??= deployment.recover();
     };
-    const result = await finishRun(planRestore(request, signal))
+    const result = await finishRun((ctx) => planRestore(request, ctx), signal)
       .then(
-        async ({ result: plan }) =>
-          (await forwardRunEvents(restore(request, plan, signal), recoverIfWaiting)).streams[0],
+        async ({ result: plan }) => (await restore(request, plan, createContext(signal, recoverIfWaiting))).streams[0],
       )
       // A replace may fail during an election, provided that it loses nothing.
       .catch((error: unknown) => void history.push(String(error)));

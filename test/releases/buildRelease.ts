@@ -6,6 +6,7 @@ import { build, type Plugin } from 'esbuild';
 import { extract } from 'tar';
 import type * as Engine from '../../src/engine';
 import { repositoryRoot } from '../support/servers/tools';
+import { adaptEngine, type BuiltEngine } from './adaptEngine';
 
 type CommonOperation = 'backup' | 'backupConfiguration' | 'planConfiguration' | 'applyConfiguration';
 
@@ -14,7 +15,7 @@ export interface Release {
   /** Abbreviated commit hash. */
   commit: string;
   engine: Pick<typeof Engine, CommonOperation> & Partial<typeof Engine>;
-  workerFile: string;
+  supportsEncryption: boolean;
   toolVersion: string;
 }
 
@@ -47,6 +48,7 @@ export async function buildRelease(revision: string, folder: string): Promise<Re
     logLevel: 'warning',
   });
   const { version } = JSON.parse(readFileSync(join(source, 'package.json'), 'utf8')) as { version: string };
-  const engine = createRequire(__filename)(join(outdir, 'index.js')) as Release['engine'];
-  return { commit, engine, workerFile: join(outdir, 'worker.js'), toolVersion: version };
+  const built = createRequire(__filename)(join(outdir, 'index.js')) as BuiltEngine;
+  const engine = adaptEngine(built, join(outdir, 'worker.js')) as Release['engine'];
+  return { commit, engine, supportsEncryption: 'generateKey' in built, toolVersion: version };
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { basename, join } from 'node:path';
-import { createKeyring, testKey } from '../support/encryption/testKeys';
+import { createKeyring, setKeyring, testKey } from '../support/encryption/testKeys';
 import { backupRequest, finishRun } from '../support/engine/engineRun';
 import { withClient } from '../support/streams/sampleStreams';
 import type { FixtureRun, WrittenItem } from './fixtureRun';
@@ -8,10 +8,10 @@ import { bucketStream, escapedConsumer, escapedStream } from './fixtureStreams';
 
 /** Backs up the account. With an empty `streams`, writes a configuration-only set. */
 export async function writeSet(run: FixtureRun, streams: string[]): Promise<WrittenItem> {
-  const { engine, workerFile, toolVersion } = run.release;
+  const { engine, toolVersion } = run.release;
   const data = streams.length > 0;
-  const request = backupRequest(run.settings, run.folder, { data, workerFile, toolVersion });
-  const { result } = await finishRun(engine.backup(request, run.signal));
+  const request = backupRequest(run.settings, run.folder, { data, toolVersion });
+  const { result } = await finishRun((ctx) => engine.backup(request, ctx), run.signal);
   const backedUp = result.streams.filter(({ outcome }) => outcome === 'backedUp').map(({ name }) => name);
   assert.deepEqual(backedUp, streams);
   const title = data ? 'backup set' : 'configuration-only set';
@@ -20,14 +20,13 @@ export async function writeSet(run: FixtureRun, streams: string[]): Promise<Writ
 
 /** Backs up the account with encryption to the test key, if the release supports that. */
 export async function writeEncryptedSet(run: FixtureRun, streams: string[]): Promise<WrittenItem[]> {
-  const { configureKeyring } = run.release.engine;
-  if (configureKeyring === undefined) return [];
+  if (!run.release.supportsEncryption) return [];
   const [recipients, identities] = [() => Promise.resolve([testKey.recipient]), () => Promise.resolve([])];
-  configureKeyring({ ...createKeyring(), recipients, identities });
+  setKeyring({ ...createKeyring(), recipients, identities });
   try {
     return [{ ...(await writeSet(run, streams)), title: 'encrypted set' }];
   } finally {
-    configureKeyring(undefined);
+    setKeyring(undefined);
   }
 }
 
@@ -36,12 +35,12 @@ export async function writeEncryptedSet(run: FixtureRun, streams: string[]): Pro
  * contents are recorded.
  */
 export async function writeIncrement(run: FixtureRun): Promise<WrittenItem[]> {
-  const { engine, workerFile, toolVersion } = run.release;
+  const { engine, toolVersion } = run.release;
   if (engine.copyStandaloneSet === undefined) return [];
   const streams = [bucketStream];
-  const options = { streams, workerFile, toolVersion, incremental: true, ignoresIncrementSize: true };
+  const options = { streams, toolVersion, incremental: true, ignoresIncrementSize: true };
   const backUp = async () =>
-    (await finishRun(engine.backup(backupRequest(run.settings, run.folder, options), run.signal))).result;
+    (await finishRun((ctx) => engine.backup(backupRequest(run.settings, run.folder, options), ctx), run.signal)).result;
   const base = await backUp();
   await withClient(run.url, async (nc) => (await nc.jetstream().views.kv('settings')).put('color', 'yellow'));
   const { directory: path, streams: results } = await backUp();
@@ -52,23 +51,24 @@ export async function writeIncrement(run: FixtureRun): Promise<WrittenItem[]> {
 
 /** Exports one stream of a set as `.tgz`, if the release supports that. */
 export async function writeTgz(run: FixtureRun, source: string): Promise<WrittenItem[]> {
-  const { engine, workerFile } = run.release;
+  const { engine } = run.release;
   if (engine.exportTgz === undefined) return [];
   const streams = [escapedStream];
-  const request = { source, streams, target: join(run.folder, 'exported'), parallel: 1, workerFile };
-  const { result } = await finishRun(engine.exportTgz(request, run.signal));
+  const request = { source, streams, target: join(run.folder, 'exported'), parallel: 1 };
+  const { result } = await finishRun((ctx) => engine.exportTgz!(request, ctx), run.signal);
   const configurations = [escapedStream, `${escapedStream}/${escapedConsumer}`];
   return [{ title: '.tgz export', kind: 'tgz', path: result.files[0], streams, configurations }];
 }
 
 /** Deletes the bucket with a safety backup, if the release supports that. */
 export async function writeSafetyBackup(run: FixtureRun): Promise<WrittenItem[]> {
-  const { engine, workerFile, toolVersion } = run.release;
+  const { engine, toolVersion } = run.release;
   if (engine.removeFromStreams === undefined) return [];
   const streams = [bucketStream];
-  const request = { settings: run.settings, safetyFolder: run.folder, parallel: 1, workerFile, toolVersion };
+  const request = { settings: run.settings, safetyFolder: run.folder, parallel: 1, toolVersion };
   const { result } = await finishRun(
-    engine.removeFromStreams({ ...request, streams, removal: { kind: 'stream' }, backUpFirst: true }, run.signal),
+    (ctx) => engine.removeFromStreams!({ ...request, streams, removal: { kind: 'stream' }, backUpFirst: true }, ctx),
+    run.signal,
   );
   return [{ title: 'safety backup', kind: 'set', path: result.streams[0]?.savedIn, streams, configurations: streams }];
 }

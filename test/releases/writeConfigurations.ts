@@ -56,15 +56,18 @@ export async function writeUndoFolders(run: FixtureRun): Promise<WrittenItem[]> 
 /** Updates a stream and its consumer from edited files, and returns the undo folder. */
 async function applyEditedFiles(run: FixtureRun): Promise<string | undefined> {
   const { settings, signal } = run;
-  const { engine, workerFile } = run.release;
+  const { engine } = run.release;
   const { directory: source } = await exportConfiguration(run, 'edited');
   for (const name of ['stream_ORDERS.json', 'stream_ORDERS_consumer_NEW.json']) {
     const file = join(source, name);
     writeFileSync(file, readFileSync(file, 'utf8').replace('"description": "', '"description": "Edited: '));
   }
-  const plan = await finishRun(engine.planConfiguration({ settings, source, updateStreams: true, workerFile }, signal));
+  const plan = await finishRun(
+    (ctx) => engine.planConfiguration({ settings, source, updateStreams: true }, ctx),
+    signal,
+  );
   const request = { settings, confirmed: [], undoFolder: join(run.folder, settings.context, 'undo') };
-  const { result } = await finishRun(engine.applyConfiguration(request, plan.result, signal));
+  const { result } = await finishRun((ctx) => engine.applyConfiguration(request, plan.result, ctx), signal);
   assert.deepEqual([result.failed, result.applied.length], [[], ordersConfigKeys.length]);
   rmSync(source, { recursive: true });
   return result.saved;
@@ -77,7 +80,7 @@ async function exportConfiguration(
 ): Promise<BackupConfigurationResult> {
   const { settings, folder, release, signal } = run;
   const request = { settings, directory: join(folder, settings.context, name), ...(removeGone && { removeGone }) };
-  const { result } = await finishRun(release.engine.backupConfiguration(request, signal));
+  const { result } = await finishRun((ctx) => release.engine.backupConfiguration(request, ctx), signal);
   assert.deepEqual(result.failed, []);
   return result;
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { AckPolicy } from 'nats';
-import { createKeyring, testKey } from '../support/encryption/testKeys';
-import { finishRun } from '../support/engine/engineRun';
+import { createKeyring, setKeyring, testKey } from '../support/encryption/testKeys';
+import { createContext, finishRun } from '../support/engine/engineRun';
 import { deleteStream, readStream, withClient } from '../support/streams/sampleStreams';
 import { waitTimeoutMs } from '../support/waitTimeout';
 import type { StoredReset } from './fixtureRecord';
@@ -13,10 +13,9 @@ const consumer = 'BILLING';
 
 /** Writes an encrypted base and two increments, with new messages, acks and a deletion between them. */
 export async function writeEncryptedChain(run: FixtureRun): Promise<WrittenItem[]> {
-  const { configureKeyring, copyStandaloneSet } = run.release.engine;
-  if (configureKeyring === undefined || copyStandaloneSet === undefined) return [];
+  if (!run.release.supportsEncryption || run.release.engine.copyStandaloneSet === undefined) return [];
   const context = 'chain';
-  configureKeyring(createKeyring([testKey], [testKey]));
+  setKeyring(createKeyring([testKey], [testKey]));
   try {
     await createLedger(run.url, 3);
     const base = await runJob(run, context, 'base of an encrypted chain');
@@ -28,20 +27,20 @@ export async function writeEncryptedChain(run: FixtureRun): Promise<WrittenItem[
     await deleteStream(run.url, stream);
     return [base, first, second];
   } finally {
-    configureKeyring(undefined);
+    setKeyring(undefined);
   }
 }
 
 /** Backs up a stream before and after it is recreated, verifies both sets, and accepts the reset. */
 export async function writeAcceptedReset(run: FixtureRun): Promise<{ items: WrittenItem[]; reset?: StoredReset }> {
-  const { engine, workerFile } = run.release;
+  const { engine } = run.release;
   if (engine.checkStatus === undefined || engine.verifyBackup === undefined) return { items: [] };
   const context = 'reset';
   const items: WrittenItem[] = [];
   for (const [title, entries] of Object.entries({ 'set from before a reset': 5, 'set from after a reset': 2 })) {
     await createLedger(run.url, entries);
     const item = await runJob(run, context, title);
-    await finishRun(engine.verifyBackup({ source: item.path ?? '', parallel: 1, workerFile }, run.signal));
+    await finishRun((ctx) => engine.verifyBackup!({ source: item.path ?? '', parallel: 1 }, ctx), run.signal);
     await deleteStream(run.url, stream);
     items.push(item);
   }
@@ -75,7 +74,7 @@ async function appendEntries(url: string, count: number): Promise<void> {
  * @param newMessages Number of messages that the increment must add. Default: the backup must be a full one.
  */
 async function runJob(run: FixtureRun, context: string, title: string, newMessages?: number): Promise<WrittenItem> {
-  const { engine, workerFile, toolVersion } = run.release;
+  const { engine, toolVersion } = run.release;
   const entries = Object.entries(await readServerConfigurations(run.url));
   const contents = {
     streams: { [stream]: await readStream(run.url, stream) },
@@ -93,10 +92,9 @@ async function runJob(run: FixtureRun, context: string, title: string, newMessag
     incremental: true,
     ignoresIncrementSize: true,
     parallel: 1,
-    workerFile,
     toolVersion,
   };
-  const outcome = await engine.runBackupJob?.(request, () => undefined, run.signal);
+  const outcome = await engine.runBackupJob?.(request, createContext(run.signal));
   assert.ok(outcome !== undefined && 'result' in outcome, outcome?.summary);
   const { directory: path, streams } = outcome.result;
   assert.deepEqual([streams[0]?.outcome, streams[0]?.increment?.messages], ['backedUp', newMessages]);

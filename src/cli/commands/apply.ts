@@ -1,34 +1,32 @@
 import {
   applyConfiguration,
+  assessApply,
   describeKnownServer,
   describePlannedChanges,
   expandStreamSelection,
-  forwardRunEvents,
   identifySource,
   planConfiguration,
-  assessApply,
   undoFolderOf,
   type ConfigurationPlan,
+  type OperationContext,
 } from '../../engine';
 import { countOf } from '../../engine/helpers';
 import { approvePlan } from '../approvePlan';
-import { workerFile } from '../installation';
 import { assertUsableSafetyLocation, findDefaultConfigurationSource, findSafetyLocation } from '../locations';
-import { createEventLogger, type Outcome } from '../output';
+import { type Outcome } from '../output';
 import type { Invocation } from '../readArguments';
 import { readOverrides } from '../readOverrides';
 import { resolveBackupName, resolveWritableSettings, unnamedServer } from '../resolveConnection';
 
-export async function runApply(invocation: Invocation, signal: AbortSignal): Promise<Outcome> {
+export async function runApply(invocation: Invocation, ctx: OperationContext): Promise<Outcome> {
   const { flags } = invocation;
   const overrides = await readOverrides(invocation);
-  const settings = await resolveWritableSettings(invocation, signal, invocation.source && unnamedServer);
+  const settings = await resolveWritableSettings(invocation, ctx.signal, invocation.source && unnamedServer);
   const source = invocation.source ?? findDefaultConfigurationSource(invocation, await resolveBackupName(invocation));
-  const streams = await expandStreamSelection(invocation, { source }, signal);
+  const streams = await expandStreamSelection(invocation, { source }, ctx.signal);
   const updateStreams = flags['update-streams'] === true;
-  const log = createEventLogger(invocation);
-  const request = { settings, source, ...(streams && { streams }), overrides, updateStreams, workerFile };
-  const plan = await forwardRunEvents(planConfiguration(request, signal), log);
+  const request = { settings, source, ...(streams && { streams }), overrides, updateStreams };
+  const plan = await planConfiguration(request, ctx);
 
   const changes = plan.items.map(({ change }) => change);
   const toApply = changes.filter(({ action }) => action === 'create' || action === 'update');
@@ -42,15 +40,14 @@ export async function runApply(invocation: Invocation, signal: AbortSignal): Pro
   const destroyed = [...new Set(toApply.flatMap(({ stream, deletes }) => (deletes === undefined ? [] : stream)))];
   if (toApply.length > 0) {
     const question = `Apply ${countOf(toApply.length, 'change')} to ${plan.context}?`;
-    await approvePlan(invocation, { lines: [...lines, ...problemLines], question, destroyed }, signal);
+    await approvePlan(invocation, { lines: [...lines, ...problemLines], question, destroyed }, ctx.signal);
   }
   const confirmed = [...destroyed, ...(flags.confirm ?? [])];
-  const run = applyConfiguration(
+  const result = await applyConfiguration(
     { settings, confirmed, undoFolder: undoFolderOf(location, settings.context) },
     plan,
-    signal,
+    ctx,
   );
-  const result = await forwardRunEvents(run, log);
   const report = assessApply(result);
   // Without changes, no plan was printed that shows what differs.
   const differences =

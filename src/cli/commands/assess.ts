@@ -2,10 +2,10 @@ import {
   assessRecovery,
   assessRisks,
   buildRunbook,
-  forwardRunEvents,
   readCatalog,
   restorableBackupOf,
   riskOf,
+  type OperationContext,
   type RecoveryReport,
   type RunbookCommand,
   type RunbookStep,
@@ -13,21 +13,20 @@ import {
   type VerifiedBackup,
 } from '../../engine';
 import { formatTable } from '../formatTable';
-import { createEventLogger, type Outcome } from '../output';
+import { type Outcome } from '../output';
 import type { Invocation } from '../readArguments';
 import { findContextName, resolveOtherContext, resolveReadOnlySettings } from '../resolveConnection';
 import { formatCommandLines } from './formatCommandLines';
 
-export async function runAssess(invocation: Invocation, signal: AbortSignal): Promise<Outcome> {
-  const settings = await resolveReadOnlySettings(invocation, signal);
+export async function runAssess(invocation: Invocation, ctx: OperationContext): Promise<Outcome> {
+  const settings = await resolveReadOnlySettings(invocation, ctx.signal);
   const systemContext = invocation.flags['system-context'];
   const system =
-    systemContext === undefined ? {} : { systemSettings: await resolveOtherContext(systemContext, invocation, signal) };
-  const catalog = await readCatalog(invocation.directory, settings.context, { signal });
-  const report = await forwardRunEvents(
-    assessRecovery({ settings, catalog, ...system }, signal),
-    createEventLogger(invocation),
-  );
+    systemContext === undefined
+      ? {}
+      : { systemSettings: await resolveOtherContext(systemContext, invocation, ctx.signal) };
+  const catalog = await readCatalog(invocation.directory, settings.context, { signal: ctx.signal });
+  const report = await assessRecovery({ settings, catalog, ...system }, ctx);
   // Command lines for the NATS CLI must name the real context, which `--name` and `--server` override.
   const context = invocation.flags.server === undefined ? await findContextName(invocation) : undefined;
   const { steps } = await buildRunbook({ ...report, context: context ?? '' });

@@ -1,14 +1,13 @@
-import { parseSize, runBackupJob } from '../../engine';
-import { readVersion, workerFile } from '../installation';
-import { loadKeys } from '../loadKeys';
-import { createEventLogger, type Outcome } from '../output';
+import { parseSize, runBackupJob, type OperationContext } from '../../engine';
+import { readVersion } from '../installation';
+import { type Outcome } from '../output';
 import { resolveLocalPath, type Invocation } from '../readArguments';
 import { resolveBackupName, resolveReadOnlySettings } from '../resolveConnection';
 import { usageError } from '../usageError';
 
 const maxWindowBytes = 1024 ** 3;
 
-export async function runBackup(invocation: Invocation, signal: AbortSignal): Promise<Outcome> {
+export async function runBackup(invocation: Invocation, ctx: OperationContext): Promise<Outcome> {
   const { directory, streams, exclude, data, consumers, parallel, flags } = invocation;
   const { 'window-size': windowSize, 'metrics-file': metricsFile } = flags;
   const [incremental, memoryStreams] = [flags.incremental === true, flags['memory-streams'] === true];
@@ -17,9 +16,10 @@ export async function runBackup(invocation: Invocation, signal: AbortSignal): Pr
       `--${incremental ? 'incremental' : 'memory-streams'} saves messages, so it cannot be combined with --no-data.`,
     );
   const resolveSettings = async () => {
-    await loadKeys(invocation);
+    // Read the key files here, so that an unreadable one is recorded as a failed run.
+    await ctx.keyring.recipients();
     return {
-      ...(await resolveReadOnlySettings(invocation, signal)),
+      ...(await resolveReadOnlySettings(invocation, ctx.signal)),
       allowsBackupConsumer: incremental || memoryStreams,
     };
   };
@@ -28,13 +28,13 @@ export async function runBackup(invocation: Invocation, signal: AbortSignal): Pr
     metricsFile: metricsFile && resolveLocalPath(metricsFile, 'write', '--metrics-file'),
     context: await resolveBackupName(invocation),
     backupFolder: directory,
-    ...{ streams, exclude, data, consumers, parallel, incremental, memoryStreams, resolveSettings, workerFile },
+    ...{ streams, exclude, data, consumers, parallel, incremental, memoryStreams, resolveSettings },
     expectResets: flags['expect-resets'],
     checkMessages: flags.check === true,
     keepPartial: true,
     toolVersion: readVersion(),
   };
-  return await runBackupJob(request, createEventLogger(invocation), signal);
+  return await runBackupJob(request, ctx);
 }
 
 function readWindowSize(text: string): number {

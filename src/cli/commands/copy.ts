@@ -3,28 +3,24 @@ import {
   contextFolderName,
   copySet,
   copyStandaloneSet,
-  forwardRunEvents,
   reportReadError,
   type CopyBackupResult,
+  type OperationContext,
 } from '../../engine';
 import { countOf, formatBytes, joinPath } from '../../engine/helpers';
-import { workerFile } from '../installation';
-import { loadKeys } from '../loadKeys';
-import { createEventLogger, type Outcome } from '../output';
+import { type Outcome } from '../output';
 import type { Invocation } from '../readArguments';
 import { resolveBackupName } from '../resolveConnection';
 import { usageError } from '../usageError';
 
-export async function runCopy(invocation: Invocation, signal: AbortSignal): Promise<Outcome> {
+export async function runCopy(invocation: Invocation, ctx: OperationContext): Promise<Outcome> {
   const { source = '', target = '', flags } = invocation;
   await assertLocationFlagsApply(invocation, source);
-  const request = { source, target, workerFile, removesLeftovers: true, acceptsExistingCopy: true };
+  const request = { source, target, removesLeftovers: true, acceptsExistingCopy: true };
   if (flags.identity !== undefined && flags.full !== true)
     throw usageError('The copy command uses --identity only with --full.');
-  if (flags.full === true) await loadKeys(invocation);
-  const run = flags.full === true ? copyStandaloneSet(request, signal) : copySet(request, signal);
   try {
-    return reportCopy(await forwardRunEvents(run, createEventLogger(invocation)));
+    return reportCopy(await (flags.full === true ? copyStandaloneSet : copySet)(request, ctx));
   } catch (error) {
     return reportReadError(error);
   }

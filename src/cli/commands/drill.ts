@@ -1,23 +1,29 @@
-import { drill, formatDrillReport, forwardRunEvents, messageOf, assessDrill, type DrillRequest } from '../../engine';
+import {
+  assessDrill,
+  drill,
+  formatDrillReport,
+  messageOf,
+  type DrillRequest,
+  type OperationContext,
+} from '../../engine';
 import { replaceFile } from '../../engine/helpers';
 import { confirmOnTerminal } from '../approvePlan';
-import { workerFile } from '../installation';
-import { createEventLogger, printLog, type Outcome } from '../output';
+import { printLog, type Outcome } from '../output';
 import { resolveLocalPath, type Invocation } from '../readArguments';
 import { resolveBackupName } from '../resolveConnection';
 
-export async function runDrill(invocation: Invocation, signal: AbortSignal): Promise<Outcome> {
+export async function runDrill(invocation: Invocation, ctx: OperationContext): Promise<Outcome> {
   const { flags, directory, streams, exclude, parallel } = invocation;
   const reportFile = flags.report && resolveLocalPath(flags.report, 'write', '--report');
   const request: DrillRequest = {
-    ...{ streams, exclude, parallel, workerFile },
+    ...{ streams, exclude, parallel },
     source: invocation.source ?? { location: directory, context: await resolveBackupName(invocation) },
     serverVersion: flags['server-version'],
     serverBinary: flags['server-binary'] && resolveLocalPath(flags['server-binary'], 'read', '--server-binary'),
     releasesUrl: process.env['JETSTREAM_BACKUP_RELEASES_URL'] || undefined,
-    approveDownload: (release) => approveDownload(invocation, release, signal),
+    approveDownload: (release) => approveDownload(invocation, release, ctx),
   };
-  const result = await forwardRunEvents(drill(request, signal), createEventLogger(invocation));
+  const result = await drill(request, ctx);
   const outcome = { ...assessDrill(result), result };
   try {
     if (reportFile !== undefined) await replaceFile(reportFile, formatDrillReport(result));
@@ -31,11 +37,11 @@ export async function runDrill(invocation: Invocation, signal: AbortSignal): Pro
 async function approveDownload(
   invocation: Invocation,
   { version, url }: { version: string; url: string },
-  signal: AbortSignal,
+  ctx: OperationContext,
 ): Promise<boolean> {
   const isApproved =
     invocation.flags['allow-download'] === true ||
-    (await confirmOnTerminal(`nats-server ${version} is not installed. Download and run ${url}?`, signal));
+    (await confirmOnTerminal(`nats-server ${version} is not installed. Download and run ${url}?`, ctx.signal));
   if (isApproved) printLog(invocation, 'info', `Downloading ${url}`);
   else
     printLog(invocation, 'warning', `nats-server ${version} is not installed. To download it, add --allow-download.`);

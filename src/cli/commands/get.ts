@@ -2,16 +2,15 @@ import { isUtf8 } from 'node:buffer';
 import {
   BucketClient,
   findBucketByName,
-  forwardRunEvents,
   reportReadError,
   toBackupError,
   type BackedUpBucket,
   type EntrySelector,
+  type OperationContext,
 } from '../../engine';
 import { countOf, escapeInvisible, formatBytes } from '../../engine/helpers';
 import { formatTable } from '../formatTable';
-import { workerFile } from '../installation';
-import { clearProgress, createEventLogger, type Outcome } from '../output';
+import { clearProgress, type Outcome } from '../output';
 import { resolveLocalPath, type Invocation } from '../readArguments';
 import { usageError } from '../usageError';
 
@@ -20,11 +19,10 @@ interface Lookup {
   client: BucketClient;
   location: BackedUpBucket;
   selector: EntrySelector;
-  log: ReturnType<typeof createEventLogger>;
-  signal: AbortSignal;
+  ctx: OperationContext;
 }
 
-export async function runGet(invocation: Invocation, signal: AbortSignal): Promise<Outcome> {
+export async function runGet(invocation: Invocation, ctx: OperationContext): Promise<Outcome> {
   const { source = '', positionals, flags } = invocation;
   const [, bucketName = '', name = ''] = positionals;
   const selector = { name, ...(flags.revision !== undefined && { revision: readRevision(flags.revision) }) };
@@ -36,10 +34,10 @@ export async function runGet(invocation: Invocation, signal: AbortSignal): Promi
     throw usageError('--history cannot be combined with --output or --revision.');
   if (flags.json && !flags.history && path === undefined)
     throw usageError('With --json, specify a file for the value with --output.');
-  const client = new BucketClient(workerFile);
+  const client = new BucketClient();
   try {
-    const location = { source, bucket: await findBucketByName(source, bucketName, signal) };
-    const lookup = { client, location, selector, log: createEventLogger(invocation), signal };
+    const location = { source, bucket: await findBucketByName(source, bucketName, ctx.signal) };
+    const lookup = { client, location, selector, ctx };
     if (flags.history) return await listHistory(lookup);
     if (path !== undefined) return await saveValue(lookup, path);
     await (process.stdout.isTTY && flags.output === undefined ? printText(lookup) : pipeValue(lookup));
@@ -56,8 +54,8 @@ function readRevision(text: string): bigint {
   return BigInt(text);
 }
 
-async function listHistory({ client, location, selector: { name }, log, signal }: Lookup): Promise<Outcome> {
-  const result = await forwardRunEvents(client.readHistory({ ...location, name }, signal), log);
+async function listHistory({ client, location, selector: { name }, ctx }: Lookup): Promise<Outcome> {
+  const result = await client.readHistory({ ...location, name }, ctx);
   const { revisions } = result;
   const rows = revisions.map(({ revision, time, state, size }) => [String(revision), time, state, formatBytes(size)]);
   return {
@@ -68,16 +66,16 @@ async function listHistory({ client, location, selector: { name }, log, signal }
   };
 }
 
-async function saveValue({ client, location, selector, log, signal }: Lookup, path: string): Promise<Outcome> {
-  const read = await forwardRunEvents(client.save(location, selector, path, signal), log);
+async function saveValue({ client, location, selector, ctx }: Lookup, path: string): Promise<Outcome> {
+  const read = await client.save(location, selector, path, ctx);
   const { entry, target = entry } = read;
   const summary = `Saved revision ${entry.revision} of ${JSON.stringify(entry.name)} (${formatBytes(target.size)}) to ${path}`;
   return { status: 'ok', details: [], summary, result: { bucket: location.bucket, ...read, path } };
 }
 
-async function pipeValue({ client, location, selector, log, signal }: Lookup): Promise<void> {
+async function pipeValue({ client, location, selector, ctx }: Lookup): Promise<void> {
   try {
-    await forwardRunEvents(client.pipe(location, selector, process.stdout, signal), log);
+    await client.pipe(location, selector, process.stdout, ctx);
   } catch (error) {
     // A reader such as `head` may stop early.
     const { cause } = toBackupError(error);
@@ -86,8 +84,8 @@ async function pipeValue({ client, location, selector, log, signal }: Lookup): P
 }
 
 /** Prints a value on a terminal, which its control characters must not affect. */
-async function printText({ client, location, selector, log, signal }: Lookup): Promise<void> {
-  const { value } = await forwardRunEvents(client.read(location, selector, signal), log);
+async function printText({ client, location, selector, ctx }: Lookup): Promise<void> {
+  const { value } = await client.read(location, selector, ctx);
   if (!isUtf8(value)) throw usageError('The value is not text. Redirect standard output, or specify --output.');
   const text = new TextDecoder().decode(value).replace(/\r?\n$/, '');
   clearProgress();

@@ -1,15 +1,22 @@
 import { basename } from 'node:path';
-import { BackupError, listBackups, type BackupListing, type ListedRestorePoint, type ListedSet } from '../../engine';
+import {
+  BackupError,
+  listBackups,
+  type BackupListing,
+  type ListedRestorePoint,
+  type ListedSet,
+  type OperationContext,
+} from '../../engine';
 import { countOf, formatBytes, groupDigits } from '../../engine/helpers';
 import { formatTable } from '../formatTable';
 import type { Outcome } from '../output';
 import type { Invocation } from '../readArguments';
 import { describeBackupNames, resolveBackupName } from '../resolveConnection';
 
-export async function runList(invocation: Invocation, signal: AbortSignal): Promise<Outcome> {
+export async function runList(invocation: Invocation, ctx: OperationContext): Promise<Outcome> {
   const { directory, streams } = invocation;
   const context = await resolveBackupName(invocation);
-  const result = await listBackups(directory, context, streams, signal);
+  const result = await listBackups(directory, context, streams, ctx.signal);
   const { sets, unreadableSets, restorePoints, contextFolder } = result;
   const setCount = sets.length + unreadableSets.length;
   if (setCount === 0) throw await noBackupsError(directory, context);

@@ -1,12 +1,12 @@
 import {
   BackupError,
   createRejectedStream,
-  forwardRunEvents,
   inspectSource,
   planRestore,
   planRestoreFromSources,
   readLocation,
   selectDefaultRestorePoints,
+  type OperationContext,
   type RestoreRequest,
 } from '../../engine';
 import {
@@ -16,7 +16,6 @@ import {
   parseMessagePosition,
   selectStreams,
 } from '../../engine/helpers';
-import { createEventLogger } from '../output';
 import type { Invocation } from '../readArguments';
 import { describeBackupNames, resolveBackupName } from '../resolveConnection';
 import { usageError } from '../usageError';
@@ -31,13 +30,13 @@ import type { AnnotatedPlan, TargetRequest } from './runRestorePlan';
 export async function planSelectedStreams(
   invocation: Invocation,
   request: TargetRequest,
-  signal: AbortSignal,
+  ctx: OperationContext,
 ): Promise<AnnotatedPlan> {
   const { source, directory } = invocation;
   const before = readBeforeTime(invocation);
-  if (source !== undefined) return await planFromSource(invocation, { ...request, source }, signal);
+  if (source !== undefined) return await planFromSource(invocation, { ...request, source }, ctx);
   const name = await resolveBackupName(invocation);
-  const backups = await readLocation(directory, name, { signal });
+  const backups = await readLocation(directory, name, { signal: ctx.signal });
   if (backups.catalog.input.sets.length + backups.unreadableSets.length === 0) {
     const advice = 'Specify the location with --directory, and the name of the backups with --name.';
     throw new BackupError(
@@ -60,10 +59,7 @@ export async function planSelectedStreams(
   if (request.renameTo !== undefined && points.size > 1)
     throw usageError('--rename-to needs exactly one stream. Select it with --stream.');
   const sources = new Map([...points].map(([stream, point]) => [stream, point.directory]));
-  const plan = await forwardRunEvents(
-    planRestoreFromSources({ ...request, sources }, signal),
-    createEventLogger(invocation),
-  );
+  const plan = await planRestoreFromSources({ ...request, sources }, ctx);
   const rejected = [...unavailable].map(([stream, error]) => createRejectedStream(stream, error));
   const commands = await describeAlternatives(invocation, alternatives);
   return {
@@ -89,9 +85,9 @@ function readBeforeTime({ flags: { before }, source }: Invocation): number | und
 async function planFromSource(
   invocation: Invocation,
   request: RestoreRequest,
-  signal: AbortSignal,
+  ctx: OperationContext,
 ): Promise<AnnotatedPlan> {
-  const { kind, streams: saved, manifest } = await inspectSource(request.source, signal);
+  const { kind, streams: saved, manifest } = await inspectSource(request.source, ctx.signal);
   const available = new Set(saved.map(({ name }) => name));
   // A set also lists the streams whose backup failed or has no messages.
   const unsaved =
@@ -105,10 +101,7 @@ async function planFromSource(
       `No stream with messages in ${request.source} matches the selected names and patterns.`,
     );
   }
-  const plan = await forwardRunEvents(
-    planRestore({ ...request, ...(streams && { streams }) }, signal),
-    createEventLogger(invocation),
-  );
+  const plan = await planRestore({ ...request, ...(streams && { streams }) }, ctx);
   const gaps = unsaved
     .filter(({ name }) => isStreamSelected(name, invocation) && streams?.includes(name) !== true)
     .map(

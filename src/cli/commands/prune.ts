@@ -1,21 +1,20 @@
 import {
+  assessApprovedPrune,
+  CatalogReader,
   contextFolderName,
   describePruneExtent,
   describePrunePlan,
-  forwardRunEvents,
   planPruning,
   pruneSets,
   removeLeftovers,
-  assessApprovedPrune,
   reportPrunePlan,
-  CatalogReader,
+  type OperationContext,
   type RetentionRule,
 } from '../../engine';
 import { dayMs, joinPath } from '../../engine/helpers';
 import { approvePlan } from '../approvePlan';
-import { workerFile } from '../installation';
 import { findSafetyLocation } from '../locations';
-import { createEventLogger, type Outcome } from '../output';
+import { type Outcome } from '../output';
 import type { Invocation } from '../readArguments';
 import { resolveBackupName } from '../resolveConnection';
 import { readDuration, readInteger, usageError } from '../usageError';
@@ -28,7 +27,7 @@ const ruleFlags = {
   monthly: 'keep-monthly',
 } as const satisfies Partial<Record<keyof RetentionRule, string>>;
 
-export async function runPrune(invocation: Invocation, signal: AbortSignal): Promise<Outcome> {
+export async function runPrune(invocation: Invocation, ctx: OperationContext): Promise<Outcome> {
   const { directory, flags } = invocation;
   const rule = readRetentionRule(invocation);
   const context = await resolveBackupName(invocation);
@@ -40,22 +39,20 @@ export async function runPrune(invocation: Invocation, signal: AbortSignal): Pro
     rehashes: flags.rehash === true,
     operationLocations: [findSafetyLocation(invocation)],
     reader: new CatalogReader(),
-    workerFile,
   };
-  const log = createEventLogger(invocation);
-  const sets = await planPruning(request, signal);
+  const sets = await planPruning(request, ctx.signal);
   if (sets.length === 0) throw await noBackupsError(directory, context);
   const approved = new Set(sets.filter(({ action }) => action === 'remove').map((set) => set.directory));
   if (flags['dry-run']) return { ...reportPrunePlan(sets), result: { sets } };
   if (approved.size === 0) {
-    if (flags.yes) await removeLeftovers(folder, log, signal);
+    if (flags.yes) await removeLeftovers(folder, ctx);
     return { ...reportPrunePlan(sets), result: { sets } };
   }
   const question = `Permanently delete ${describePruneExtent(sets)}?`;
-  await approvePlan(invocation, { lines: describePrunePlan(sets), question }, signal);
-  await removeLeftovers(folder, log, signal);
+  await approvePlan(invocation, { lines: describePrunePlan(sets), question }, ctx.signal);
+  await removeLeftovers(folder, ctx);
   const isConfirmed = (set: string) => approved.has(set);
-  const result = await forwardRunEvents(pruneSets({ ...request, isConfirmed }, signal), log);
+  const result = await pruneSets({ ...request, isConfirmed }, ctx);
   return { ...assessApprovedPrune(result, approved), result };
 }
 

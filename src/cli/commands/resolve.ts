@@ -1,19 +1,19 @@
 import {
+  assessRestore,
   describeOperation,
   describeRestorePlan,
   findOperations,
-  forwardRunEvents,
   planResolution,
-  assessRestore,
   resolveOperation,
+  type OperationContext,
   type Resolution,
   type ResolutionPlan,
 } from '../../engine';
 import { countOf, isStreamSelected } from '../../engine/helpers';
 import { approvePlan } from '../approvePlan';
-import { readVersion, workerFile } from '../installation';
+import { readVersion } from '../installation';
 import { findSafetyLocation } from '../locations';
-import { createEventLogger, type Outcome } from '../output';
+import { type Outcome } from '../output';
 import type { Invocation } from '../readArguments';
 import { resolveWritableSettings } from '../resolveConnection';
 import { usageError } from '../usageError';
@@ -36,9 +36,9 @@ const restoreOnlyFlags = [
 ] as const;
 
 /** Finishes or rolls back the operations that a killed run left unfinished. */
-export async function runResolve(invocation: Invocation, signal: AbortSignal): Promise<Outcome> {
+export async function runResolve(invocation: Invocation, ctx: OperationContext): Promise<Outcome> {
   const resolution = readResolution(invocation);
-  const settings = await resolveWritableSettings(invocation, signal);
+  const settings = await resolveWritableSettings(invocation, ctx.signal);
   const safetyFolder = findSafetyLocation(invocation);
   const found = await findOperations(safetyFolder);
   const problems = found.problems.map(({ message }) => message);
@@ -49,11 +49,10 @@ export async function runResolve(invocation: Invocation, signal: AbortSignal): P
     const summary = `${safetyFolder} has no unfinished operation of ${settings.context}.`;
     return { status: 'failed', details: problems, summary, result: { operations: [] } };
   }
-  const log = createEventLogger(invocation);
-  const request = { settings, safetyFolder, parallel: invocation.parallel, workerFile, toolVersion: readVersion() };
+  const request = { settings, safetyFolder, parallel: invocation.parallel, toolVersion: readVersion() };
   const plans: ResolutionPlan[] = [];
   for (const { folder } of operations) {
-    plans.push(await forwardRunEvents(planResolution({ ...request, folder, resolution }, signal), log));
+    plans.push(await planResolution({ ...request, folder, resolution }, ctx));
   }
   const lines = plans.flatMap(describeResolution);
   const countText = countOf(plans.length, 'operation');
@@ -63,11 +62,11 @@ export async function runResolve(invocation: Invocation, signal: AbortSignal): P
   }
   const destroyed = plans.flatMap(({ deletesStream, operation }) => (deletesStream ? operation.stream : []));
   const question = `${resolution === 'finish' ? 'Finish' : 'Roll back'} ${countText}?`;
-  await approvePlan(invocation, { lines, question, destroyed }, signal);
+  await approvePlan(invocation, { lines, question, destroyed }, ctx.signal);
 
   const results = [];
   for (const plan of plans) {
-    const result = await forwardRunEvents(resolveOperation({ ...request, confirmed: destroyed }, plan, signal), log);
+    const result = await resolveOperation({ ...request, confirmed: destroyed }, plan, ctx);
     results.push({ stream: plan.operation.stream, ...result });
   }
   const reports = results.flatMap(({ restore }) =>
@@ -77,7 +76,7 @@ export async function runResolve(invocation: Invocation, signal: AbortSignal): P
   const isComplete =
     resolvedCount === plans.length && problems.length === 0 && reports.every(({ status }) => status === 'ok');
   return {
-    status: signal.aborted && !isComplete ? 'cancelled' : isComplete ? 'ok' : 'incomplete',
+    status: ctx.signal.aborted && !isComplete ? 'cancelled' : isComplete ? 'ok' : 'incomplete',
     details: [...reports.flatMap(({ details, summary }) => [...details, summary]), ...problems],
     summary: `${resolution === 'finish' ? 'Finished' : 'Rolled back'} ${resolvedCount} of ${countText}.`,
     result: { operations: results },

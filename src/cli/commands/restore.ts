@@ -4,9 +4,9 @@ import {
   parseMessageFilter,
   reportError,
   toPlainError,
+  type OperationContext,
   type RestoreRequest,
 } from '../../engine';
-import { workerFile } from '../installation';
 import { findBackupLocation, findSafetyLocation } from '../locations';
 import type { Outcome } from '../output';
 import type { Invocation } from '../readArguments';
@@ -21,16 +21,20 @@ import { runRestorePlan } from './runRestorePlan';
 
 const existingModes = ['fail', 'skip', 'update', 'replace', 'replace-empty'] as const;
 
-export async function runRestore(invocation: Invocation, signal: AbortSignal): Promise<Outcome> {
+export async function runRestore(invocation: Invocation, ctx: OperationContext): Promise<Outcome> {
   const { flags, parallel } = invocation;
-  if (flags.resolve !== undefined) return await runResolve(invocation, signal);
+  if (flags.resolve !== undefined) return await runResolve(invocation, ctx);
   const [existing, overrides] = [readExistingMode(invocation), await readOverrides(invocation)];
   const filter = parseMessageFilter(flags.until, flags.subject, { until: '--until', subjects: '--subject' });
   const source = invocation.source === undefined ? undefined : await identifySource(invocation.source);
-  const settings = await resolveWritableSettings(invocation, signal, source && (source.set?.context ?? unnamedServer));
+  const settings = await resolveWritableSettings(
+    invocation,
+    ctx.signal,
+    source && (source.set?.context ?? unnamedServer),
+  );
   const safetyFolder = findSafetyLocation(invocation, source);
   const request = {
-    ...{ settings, existing, overrides, parallel, workerFile, safetyFolder },
+    ...{ settings, existing, overrides, parallel, safetyFolder },
     ...{ cleanUp: flags.confirm ?? [], assumeLost: flags['assume-lost'] ?? [] },
     acceptDamaged: flags['accept-damaged'] ?? [],
     otherLocations: [findBackupLocation(invocation, source)],
@@ -40,9 +44,9 @@ export async function runRestore(invocation: Invocation, signal: AbortSignal): P
     ...(flags['rename-to'] !== undefined && { renameTo: flags['rename-to'] }),
   };
   if (flags['from-mirror'] !== undefined)
-    return await restoreFromMirror(invocation, flags['from-mirror'], request, signal);
+    return await restoreFromMirror(invocation, flags['from-mirror'], request, ctx);
   try {
-    return await runRestorePlan(invocation, request, await planSelectedStreams(invocation, request, signal), signal);
+    return await runRestorePlan(invocation, request, await planSelectedStreams(invocation, request, ctx), ctx);
   } catch (error) {
     if (!(error instanceof AmbiguousRestoreError)) throw error;
     const nextSteps = await describeAlternatives(invocation, error.alternatives);

@@ -1,18 +1,18 @@
 import {
+  assertPromotionPlanHolds,
   backup,
   BackupError,
   buildPromotionSteps,
   consumeTemporaryBackup,
   decidePromotion,
-  forwardRunEvents,
   inspectMirror,
   planRestore,
   temporaryBackupOptions,
-  assertPromotionPlanHolds,
+  type OperationContext,
 } from '../../engine';
 import { readVersion } from '../installation';
 import { assertUsableSafetyLocation } from '../locations';
-import { createEventLogger, type Outcome } from '../output';
+import { type Outcome } from '../output';
 import type { Invocation } from '../readArguments';
 import { usageError } from '../usageError';
 import { runRestorePlan, type TargetRequest } from './runRestorePlan';
@@ -22,7 +22,7 @@ export async function restoreFromMirror(
   invocation: Invocation,
   stream: string,
   target: TargetRequest,
-  signal: AbortSignal,
+  ctx: OperationContext,
 ): Promise<Outcome> {
   const { flags, source } = invocation;
   if (source !== undefined || ['stream', 'exclude', 'before', 'existing', 'rename-to'].some((flag) => flag in flags)) {
@@ -30,9 +30,8 @@ export async function restoreFromMirror(
       '--from-mirror cannot be combined with a source, --stream, --exclude, --before, --existing or --rename-to.',
     );
   }
-  const { settings, safetyFolder, parallel, workerFile, overrides } = target;
-  const log = createEventLogger(invocation);
-  const mirror = await forwardRunEvents(inspectMirror({ settings, stream }, signal), log);
+  const { settings, safetyFolder, parallel, overrides } = target;
+  const mirror = await inspectMirror({ settings, stream }, ctx);
   const { origin } = mirror;
   if (origin === stream)
     throw usageError(`Mirror ${stream} has the name of its origin, so it must be promoted in VS Code.`);
@@ -53,10 +52,9 @@ export async function restoreFromMirror(
     streams: [stream],
     backupFolder: safetyFolder,
     parallel,
-    workerFile,
     toolVersion: readVersion(),
   };
-  const saved = await forwardRunEvents(backup({ ...backupRequest, ...temporaryBackupOptions }, signal), log);
+  const saved = await backup({ ...backupRequest, ...temporaryBackupOptions }, ctx);
   const { outcome } = await consumeTemporaryBackup(saved, async () => {
     const {
       directory,
@@ -76,7 +74,7 @@ export async function restoreFromMirror(
       inactive: false,
       overrides: { ...overrides, config },
     };
-    const plan = await forwardRunEvents(planRestore({ ...request, source: directory }, signal), log);
+    const plan = await planRestore({ ...request, source: directory }, ctx);
     assertPromotionPlanHolds(mirror, plan);
     const inferredNote = `The subjects ${subjects.join(', ')} were inferred from the messages. To set others, use --config.`;
     const steps = buildPromotionSteps(mirror, origin).filter(({ command }) => command?.id !== 'promoteMirror');
@@ -84,7 +82,7 @@ export async function restoreFromMirror(
       ...(mirror.subjectsAreKnown || specified ? [] : [inferredNote]),
       ...steps.map(({ text, why = '' }) => `${text} ${why}`),
     ];
-    const run = await runRestorePlan(invocation, request, { plan, notes, gaps: [] }, signal);
+    const run = await runRestorePlan(invocation, request, { plan, notes, gaps: [] }, ctx);
     return { ...run.result, outcome: run };
   });
   return outcome;

@@ -1,11 +1,11 @@
 import {
-  describeRestorePlan,
-  forwardRunEvents,
-  needsConfirmation,
   assessRestore,
+  describeRestorePlan,
+  needsConfirmation,
   restore,
   statusOfRestorePlan,
   undoFolderOf,
+  type OperationContext,
   type PlannedStream,
   type RestorePlan,
   type RestoreRequest,
@@ -16,7 +16,6 @@ import { countOf } from '../../engine/helpers';
 import { approvePlan } from '../approvePlan';
 import { readVersion } from '../installation';
 import { assertUsableSafetyLocation } from '../locations';
-import { createEventLogger } from '../output';
 import type { Invocation } from '../readArguments';
 
 /** The target and options of a restore, without its source. */
@@ -43,7 +42,7 @@ export async function runRestorePlan(
   invocation: Invocation,
   request: TargetRequest,
   { plan, notes, gaps }: AnnotatedPlan,
-  signal: AbortSignal,
+  ctx: OperationContext,
 ): Promise<RunReport & { result: RestoreResult & { plan: object[] } }> {
   const { flags } = invocation;
   const lines = [...describeRestorePlan(plan), ...notes, ...gaps];
@@ -73,14 +72,14 @@ export async function runRestorePlan(
   const destroyed = listDestroyedStreams(plan);
   if (changed.length > 0) {
     const question = `Restore ${countOf(changed.length, 'stream')} into ${plan.context}?`;
-    await approvePlan(invocation, { lines, question, destroyed }, signal);
+    await approvePlan(invocation, { lines, question, destroyed }, ctx.signal);
   }
   const approved = {
     ...request,
     ...{ source: plan.source, cleanUp: [...request.cleanUp, ...destroyed], toolVersion: readVersion() },
     undoFolder: undoFolderOf(request.safetyFolder, plan.context),
   };
-  const result = await forwardRunEvents(restore(approved, plan, signal), createEventLogger(invocation));
+  const result = await restore(approved, plan, ctx);
   const report = assessRestore(plan.context, result, { gaps });
   const hasExistingStreams =
     result.streams.some(({ error }) => error?.code === 'streamExists') && request.existing === 'fail';

@@ -1,11 +1,11 @@
-import { checkStatus, listLossAlternatives } from '../../engine';
+import { checkStatus, listLossAlternatives, type OperationContext } from '../../engine';
 import { printLog, type Outcome } from '../output';
 import { resolveLocalPath, type Invocation } from '../readArguments';
 import { describeBackupNames, resolveBackupName } from '../resolveConnection';
 import { readDuration } from '../usageError';
 import { describeAlternatives } from './formatCommandLines';
 
-export async function runStatus(invocation: Invocation, signal: AbortSignal): Promise<Outcome> {
+export async function runStatus(invocation: Invocation, ctx: OperationContext): Promise<Outcome> {
   const { directory: location, streams, exclude, flags } = invocation;
   const { 'max-age': maxAge, 'metrics-file': metricsFile, 'accept-reset': acceptResets } = flags;
   const request = {
@@ -14,7 +14,7 @@ export async function runStatus(invocation: Invocation, signal: AbortSignal): Pr
     metricsFile: metricsFile && resolveLocalPath(metricsFile, 'write', '--metrics-file'),
     context: await resolveBackupName(invocation),
   };
-  const outcome = await checkStatus(request, signal);
+  const outcome = await checkStatus(request, ctx.signal);
   for (const text of 'result' in outcome ? outcome.result.warnings : []) printLog(invocation, 'warning', text);
   const isEmpty = 'result' in outcome && outcome.result.streams.length === 0;
   const names = isEmpty ? (await describeBackupNames(location)).trim() : '';

@@ -1,7 +1,7 @@
 /** Reads keys on any thread. A worker thread has no keyring, and requests each key when it needs it. */
 import { randomBytes } from 'node:crypto';
 import { BackupError, messageOf } from '../errors';
-import { getKeyring } from './keyring';
+import { emptyKeyring, type Keyring } from './keyring';
 import { parseIdentities, parseRecipients } from './parseKeys';
 
 interface KeysByKind {
@@ -22,32 +22,36 @@ export type KeyKind = keyof KeysByKind;
 export type Keys = KeysByKind[KeyKind];
 
 let memoryKey: Uint8Array | undefined;
-let readKeys: (kind: KeyKind) => Promise<Keys> = readFromKeyring;
+let requestFromOwner = (kind: KeyKind): Promise<Keys> => readFromKeyring(emptyKeyring, kind);
 
 /**
- * Returns the keys of one kind.
+ * Returns the keys of one kind from a keyring.
  *
  * @throws BackupError if the recipients are invalid or unreadable; `keyRequired` if the private keys are
  */
+export async function readKeys<Kind extends KeyKind>(keyring: Keyring, kind: Kind): Promise<KeysByKind[Kind]> {
+  return (await readFromKeyring(keyring, kind)) as KeysByKind[Kind];
+}
+
+/** Returns keys in a worker thread, like {@link readKeys}, from the keyring of the operation that owns the thread. */
 export async function requestKeys<Kind extends KeyKind>(kind: Kind): Promise<KeysByKind[Kind]> {
-  return (await readKeys(kind)) as KeysByKind[Kind];
+  return (await requestFromOwner(kind)) as KeysByKind[Kind];
 }
 
-/** Makes this thread request its keys from another thread. */
+/** Sets how this thread requests its keys. */
 export function forwardKeyRequests(request: (kind: KeyKind) => Promise<Keys>): void {
-  readKeys = request;
+  requestFromOwner = request;
 }
 
-async function readFromKeyring(kind: KeyKind): Promise<Keys> {
+async function readFromKeyring(keyring: Keyring, kind: KeyKind): Promise<Keys> {
   if (kind === 'memoryKey') return (memoryKey ??= new Uint8Array(randomBytes(32)));
-  if (kind === 'identities') return await readIdentities();
-  let recipients = await getKeyring().recipients();
-  if (recipients.length === 0 && kind === 'safetyRecipients') recipients = await getKeyring().ownRecipients();
+  if (kind === 'identities') return await readIdentities(keyring);
+  let recipients = await keyring.recipients();
+  if (recipients.length === 0 && kind === 'safetyRecipients') recipients = await keyring.ownRecipients();
   return recipients.length === 0 ? [] : parseRecipients(recipients.join('\n'), 'The list of recipients').sort();
 }
 
-async function readIdentities(): Promise<KeysByKind['identities']> {
-  const keyring = getKeyring();
+async function readIdentities(keyring: Keyring): Promise<KeysByKind['identities']> {
   const { missingKeyHint } = keyring;
   try {
     const keys = await keyring.identities();

@@ -1,7 +1,4 @@
-/**
- * The user's age keys. They apply to the whole process instead of to one request, so that no operation can write
- * plaintext by omitting them.
- */
+/** The user's age keys. */
 export interface Keyring {
   /**
    * Returns the public keys that new archives are encrypted to. An empty list turns encryption off, except for
@@ -18,20 +15,9 @@ export interface Keyring {
   missingKeyHint: string;
 }
 
-const emptyKeyring: Keyring = {
+export const emptyKeyring: Keyring = {
   recipients: () => Promise.resolve([]),
   identities: () => Promise.resolve([]),
   ownRecipients: () => Promise.resolve([]),
   missingKeyHint: 'Provide the private key.',
 };
-
-let keyring = emptyKeyring;
-
-/** Sets the keys of this process. Undefined removes them. */
-export function configureKeyring(newKeyring: Keyring | undefined): void {
-  keyring = newKeyring ?? emptyKeyring;
-}
-
-export function getKeyring(): Keyring {
-  return keyring;
-}

@@ -1,7 +1,6 @@
 import type { RowCommandName } from '../ids';
 import type { BackupSets } from '../services/backups/backupSets';
 import type { BackupSetManager } from '../services/backups/backupSetManager';
-import type { Extractions } from '../services/backups/extractions';
 import type { Drills } from '../services/backups/drills';
 import type { BackupVerifier } from '../services/backups/verifier';
 import type { Buckets } from '../services/buckets/buckets';
@@ -19,7 +18,6 @@ import type { PlanPages } from '../services/documents/planPages';
 import type { RefreshRequests } from '../services/refreshRequests';
 import type { MessagePages } from '../services/documents/messagePages';
 import type { ResultPages } from '../services/documents/resultPages';
-import type { Copies } from '../services/runs/copies';
 import type { Promotions } from '../services/runs/promotions';
 import type { ContextAccess } from '../services/runs/contextAccess';
 import type { RestoreCleanUps } from '../services/recovery/restoreCleanUps';
@@ -28,12 +26,11 @@ import type { Recoveries } from '../services/recovery/recoveries';
 import type { RecoveryRefresher } from '../services/recovery/recoveryRefresher';
 import type { Resets } from '../services/recovery/resets';
 import type { Runbooks } from '../services/recovery/runbooks';
+import { BackupDestinations } from '../services/runs/undoFolders';
 import type { Settings } from '../services/settings';
 import type { EncryptionKeys } from '../services/storage/encryptionKeys';
 import type { RemoteLocations } from '../services/storage/remoteLocations';
-import type { Rollbacks } from '../services/runs/rollbacks';
 import type { Runner } from '../services/runs/runner';
-import type { Removals } from '../services/runs/removals';
 import type { Transfers } from '../services/runs/transfers';
 import type { Log } from '../ui/log';
 import type { MarkdownReports } from '../ui/markdownReports';
@@ -114,15 +111,12 @@ export interface CommandServices {
   verifier: BackupVerifier;
   drills: Drills;
   setManager: BackupSetManager;
-  extractions: Extractions;
   log: Log;
   notifier: Notifier;
   requests: RefreshRequests;
   runner: Runner;
   transfers: Transfers;
-  removals: Removals;
-  copies: Copies;
-  rollbacks: Rollbacks;
+  undoFolders: BackupDestinations;
   promotions: Promotions;
   recoveries: Recoveries;
   followedRecovery: RecoveryRefresher;
@@ -180,7 +174,7 @@ export function createCommands(services: CommandServices): {
     configurations: configurationPrompts,
     writes: writePrompts,
   });
-  const copyPrompts = new CopyPrompts(services.copies, contextPrompts, writePrompts, restorePrompts);
+  const copyPrompts = new CopyPrompts(services, contextPrompts, writePrompts, restorePrompts);
   const promotionPrompts = new PromotionPrompts(
     services.promotions,
     contextPrompts,
@@ -217,11 +211,11 @@ export function createCommands(services: CommandServices): {
     changeStreams: createChangeStreamsCommand(configurations, guard, drafts, contextPrompts),
     restoreStream: createRestoreStreamCommand(transfers, guard, restorePrompts),
     rollBackStream: createRollBackStreamCommand(
-      services.rollbacks,
+      transfers,
       guard,
       new RollbackPrompts(services, contextPrompts, writePrompts),
     ),
-    copyStream: createCopyStreamCommand(services.copies, guard, copyPrompts),
+    copyStream: createCopyStreamCommand(services, copyPrompts),
     openRunbook: createOpenRunbookCommand(services.runbooks, contextPrompts),
     cleanUpRestore: createCleanUpRestoreCommand(services.restoreCleanUps, services.recoveries, guard, {
       contexts: contextPrompts,
@@ -241,8 +235,8 @@ export function createCommands(services: CommandServices): {
     scaleReplicas: createScaleReplicasCommand(configurations, peers, guard, {
       ...{ contexts: contextPrompts, plans: configurationPrompts, notifier },
     }),
-    exportTgz: createExportTgzCommand(services.extractions, backupSets, notifier),
-    extractToStore: createExtractToStoreCommand(services.extractions, backupSets, notifier),
+    exportTgz: createExportTgzCommand(services),
+    extractToStore: createExtractToStoreCommand(services),
     copyBackup: createCopyBackupCommand(services.setManager, backupSets, notifier),
     deleteBackup: createDeleteBackupCommand(services.setManager, backupSets),
     pruneBackups: createPruneBackupsCommand(services.setManager, backupSets, notifier),
@@ -254,9 +248,9 @@ export function createCommands(services: CommandServices): {
     refresh: createRefreshCommand(requests),
     showConfiguration: createShowConfigurationCommand(services.access, contextPrompts),
     showInformation: createShowInformationCommand(services.access, contextPrompts),
-    ...createDeleteCommands(services.removals, guard, services.messages, {
+    ...createDeleteCommands(services, guard, services.messages, {
       contexts: contextPrompts,
-      deletes: new DeletePrompts(services.removals, writePrompts, notifier),
+      deletes: new DeletePrompts(services, writePrompts, notifier),
     }),
     showLog: createShowLogCommand(log),
     showMessages: createShowMessagesCommand(services.messages, contextPrompts, services.backupSets),

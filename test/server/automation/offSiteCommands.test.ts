@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { generateKey, type BackupResult } from '../../../src/engine';
-import { workerFile } from '../../support/engine/engineRun';
+import { runtime } from '../../support/engine/engineRun';
 import { useTool } from '../../support/engine/useTool';
 import { startNatsServer, type NatsServer } from '../../support/servers/natsServer';
 import { natsServerVersions } from '../../support/servers/tools';
@@ -20,7 +20,7 @@ describe('the command-line tool with an encrypted location in a bucket', () => {
     await createSampleStreams(server.url);
     Object.assign(env, s3.env, { NATS_URL: server.url });
     where = ['--directory', await s3.newLocation(), '--name', 'prod'];
-    const key = await generateKey(workerFile);
+    const key = await generateKey(runtime.threads);
     writeFileSync(folder('key.txt'), key.fileText);
     recipient = key.recipient;
   });

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { VerificationLog } from '../../../src/engine/catalog/verificationLog';
 import { assessVerification } from '../../../src/engine/jobs/report/assessVerification';
+import type { OperationContext } from '../../../src/engine/jobs/run/operationContext';
 import { verifyBackup } from '../../../src/engine/jobs/verify/verify';
 import { useTempDir } from '../../support/disk/tempDir';
 import { backupRequest, finishRun, plainSettings, runBackup } from '../../support/engine/engineRun';
@@ -59,7 +60,7 @@ describe('a process that runs out of resources', () => {
   it('does not report damage if a worker crashes', async () => {
     const workerFile = join(folder(), 'worker.js');
     writeFileSync(workerFile, 'process.exit(1);');
-    const run = verifyBackup({ source: set, parallel: 1, workerFile }, new AbortController().signal);
+    const run = (ctx: OperationContext) => verifyBackup({ source: set, parallel: 1 }, ctx);
     assert.equal(assessVerification((await finishRun(run)).result).status, 'failed');
     assert.deepEqual(await readFailures(), []);
   });

@@ -25,7 +25,7 @@ describe('a backup of several accounts', () => {
         credentials: { user, password: 'p' },
       });
       const requests = ['plain', 'orders'].map((user) => backupRequest(settingsFor(user), folder('sets')));
-      const { result, messages } = await finishRun(backupAccounts(requests, new AbortController().signal));
+      const { result, messages } = await finishRun((ctx) => backupAccounts(requests, ctx));
       const [plain, orders] = result.accounts ?? [];
       assert.match(plain?.error?.message ?? '', /^the-plain: Listing the streams: JetStream not enabled/);
       assert.ok(messages.includes(plain?.error?.message ?? ''));

@@ -17,7 +17,10 @@ eachServer('backup and restore of an account', (server, version) => {
   it('restores every message and consumer unchanged @quick', async () => {
     const signal = new AbortController().signal;
     const before = await Promise.all(streams.map((stream) => readStream(server().url, stream)));
-    const { result } = await finishRun(backup(backupRequest(plainSettings(server().url), folder()), signal));
+    const { result } = await finishRun(
+      (ctx) => backup(backupRequest(plainSettings(server().url), folder()), ctx),
+      signal,
+    );
     assert.deepEqual(
       result.streams.map(({ name, outcome, verified, format, error }) => ({ name, outcome, verified, format, error })),
       streams.map((name) => ({
@@ -32,12 +35,12 @@ eachServer('backup and restore of an account', (server, version) => {
     for (const stream of streams) await deleteStream(server().url, stream);
 
     const request = restoreRequest(plainSettings(server().url), result.directory);
-    const plan = (await finishRun(planRestore(request, signal))).result;
+    const plan = (await finishRun((ctx) => planRestore(request, ctx), signal)).result;
     assert.deepEqual(
       plan.streams.map(({ name, action, exists }) => ({ name, action, exists })),
       streams.map((name) => ({ name, action: 'restore', exists: false })),
     );
-    const restored = (await finishRun(uploadStreams(request, plan, signal))).result;
+    const restored = (await finishRun((ctx) => uploadStreams(request, plan, ctx), signal)).result;
     for (const stream of restored.streams) {
       assert.deepEqual(stream.differences, [], stream.name);
       assert.deepEqual(stream.actual, stream.expected);

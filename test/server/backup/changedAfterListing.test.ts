@@ -47,7 +47,7 @@ eachServer('a stream that changes between the listing and its snapshot', (server
 
   it('is never saved with the placeholder subject that is set during a replace', async () => {
     const exportRequest = { settings: plainSettings(server().url), directory: folder('config'), removeGone: true };
-    const exportFiles = () => finishRun(backupConfiguration(exportRequest, new AbortController().signal));
+    const exportFiles = () => finishRun((ctx) => backupConfiguration(exportRequest, ctx));
     await exportFiles();
     const exported = readFolderFiles(exportRequest.directory);
 

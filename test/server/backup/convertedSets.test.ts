@@ -9,7 +9,7 @@ import { verifyBackup } from '../../../src/engine/jobs/verify/verify';
 import { createBackup } from '../../support/disk/backupSetFixtures';
 import { useSuiteTempDir, useTempDir } from '../../support/disk/tempDir';
 import { textEncodings } from '../../support/disk/textEncodings';
-import { finishRun, plainSettings, restoreRequest, runRestore, workerFile } from '../../support/engine/engineRun';
+import { finishRun, plainSettings, restoreRequest, runRestore } from '../../support/engine/engineRun';
 import { startNatsServer, type NatsServer } from '../../support/servers/natsServer';
 import { natsServerVersions } from '../../support/servers/tools';
 import { createSampleStreams, deleteStream, readStream } from '../../support/streams/sampleStreams';
@@ -28,7 +28,7 @@ describe('a backup set that other software has touched', () => {
   after(() => server.stop());
 
   async function listProblems(source: string): Promise<string[]> {
-    const { result } = await finishRun(verifyBackup({ source, parallel: 2, workerFile }, signal));
+    const { result } = await finishRun((ctx) => verifyBackup({ source, parallel: 2 }, ctx), signal);
     return [...result.archives.flatMap(({ problems }) => problems), ...result.problems].map(({ message }) => message);
   }
 
@@ -51,7 +51,7 @@ describe('a backup set that other software has touched', () => {
   }
 
   it('keeps its line endings in git, and so does its copy', async () => {
-    const { directory } = (await finishRun(copySet({ source: original, target: temp('to'), workerFile }, signal)))
+    const { directory } = (await finishRun((ctx) => copySet({ source: original, target: temp('to') }, ctx), signal))
       .result;
     rmSync(temp('set'), { recursive: true });
     renameSync(directory, temp('set'));
@@ -67,7 +67,7 @@ describe('a backup set that other software has touched', () => {
       (await readConfigurations(set)).configurations.flatMap(({ warnings }) => warnings ?? []),
       [],
     );
-    const { result } = await finishRun(copySet({ source: set, target: temp('to'), workerFile }, signal));
+    const { result } = await finishRun((ctx) => copySet({ source: set, target: temp('to') }, ctx), signal);
     assert.equal((await restoreOrders(result.directory))?.compared, 'equal');
   });
 

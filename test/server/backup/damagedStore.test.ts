@@ -3,6 +3,7 @@ import { RetentionPolicy } from 'nats';
 import type { BackupRequest } from '../../../src/engine/jobs/backup/common/backupRequest';
 import { assessBackup } from '../../../src/engine/jobs/report/assessBackup';
 import { assessVerification } from '../../../src/engine/jobs/report/assessVerification';
+import type { OperationContext } from '../../../src/engine/jobs/run/operationContext';
 import { verifyBackup } from '../../../src/engine/jobs/verify/verify';
 import { useTempDir } from '../../support/disk/tempDir';
 import {
@@ -12,7 +13,6 @@ import {
   restoreRequest,
   runBackup,
   runRestore,
-  workerFile,
 } from '../../support/engine/engineRun';
 import { withNatsServer } from '../../support/servers/natsServer';
 import { natsServerVersions } from '../../support/servers/tools';
@@ -99,7 +99,7 @@ describe('a backup of a stream with a damaged record', () => {
       }
 
       const { source } = beforeRestart;
-      const verification = verifyBackup({ source, parallel: 1, workerFile }, new AbortController().signal);
+      const verification = (ctx: OperationContext) => verifyBackup({ source, parallel: 1 }, ctx);
       assert.equal(assessVerification((await finishRun(verification)).result).status, 'incomplete');
       for (const version of ['2.14.9', '2.15.2']) {
         await withNatsServer({ version }, async (target) => {

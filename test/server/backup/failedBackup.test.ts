@@ -5,7 +5,7 @@ import { backup } from '../../../src/engine/jobs/backup/backup';
 import type { BackupResult } from '../../../src/engine/results/runResults';
 import { createBigStream } from '../../support/streams/bigStream';
 import { eachServerTiered } from '../../support/servers/eachServer';
-import { backupRequest, plainSettings, runBackup } from '../../support/engine/engineRun';
+import { backupRequest, finishRun, plainSettings, runBackup } from '../../support/engine/engineRun';
 import { withNatsServer } from '../../support/servers/natsServer';
 import { startRelay, type Relay } from '../../support/servers/relay';
 import { createSampleStreams, withClient } from '../../support/streams/sampleStreams';
@@ -61,18 +61,20 @@ eachServerTiered('a backup that fails', (server, version) => {
     await createBigStream(server().url, { name: 'SMALL', megabytes: 0.1 });
     for (const keepPartial of [true, false]) {
       const cancel = new AbortController();
-      const run = backup(request({ streams: ['BIG', 'SMALL'], keepPartial }), cancel.signal);
-      for await (const event of run) {
-        if (event.kind === 'progress' && event.progress.streamsDone === 1) cancel.abort();
-        if (event.kind !== 'finished') continue;
-        const outcomes = event.result.streams.map(({ name, outcome }) => [name, outcome]);
-        assert.deepEqual(outcomes, [
-          ['BIG', 'cancelled'],
-          ['SMALL', 'backedUp'],
-        ]);
-        if (!keepPartial) assertNothingKept(event.result);
-        else assert.deepEqual(readdirSync(`${event.result.directory}/data`), ['SMALL']);
-      }
+      const { result } = await finishRun(
+        (ctx) => backup(request({ streams: ['BIG', 'SMALL'], keepPartial }), ctx),
+        cancel.signal,
+        (event) => {
+          if (event.kind === 'progress' && event.progress.streamsDone === 1) cancel.abort();
+        },
+      );
+      const outcomes = result.streams.map(({ name, outcome }) => [name, outcome]);
+      assert.deepEqual(outcomes, [
+        ['BIG', 'cancelled'],
+        ['SMALL', 'backedUp'],
+      ]);
+      if (!keepPartial) assertNothingKept(result);
+      else assert.deepEqual(readdirSync(`${result.directory}/data`), ['SMALL']);
       rmSync(folder('backups'), { recursive: true, force: true });
     }
   });

@@ -4,7 +4,7 @@ import { verifyBackup } from '../../../src/engine/jobs/verify/verify';
 import { isBackupError, toPlainError, type PlainError } from '../../../src/engine/errors';
 import type { BackupResult } from '../../../src/engine/results/runResults';
 import { useTempDir } from '../../support/disk/tempDir';
-import { backupRequest, finishRun, plainSettings, runBackup, workerFile } from '../../support/engine/engineRun';
+import { backupRequest, finishRun, plainSettings, runBackup } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';
 import { withFault } from '../../support/faults/withFault';
 import { startNatsServer, type NatsServer } from '../../support/servers/natsServer';
@@ -58,8 +58,8 @@ describe('a backup with a fault injected at one file system call', () => {
       const { value } = await withFault(fault, () => runBackup(backupRequest(plainSettings(server.url), backupFolder)));
       const { directory = '', streams } = value.result;
       assert.deepEqual(streams.map(({ outcome }) => outcome).sort(), ['backedUp', 'failed']);
-      const source = { source: directory, parallel: 1, workerFile };
-      const { result } = await finishRun(verifyBackup(source, new AbortController().signal));
+      const source = { source: directory, parallel: 1 };
+      const { result } = await finishRun((ctx) => verifyBackup(source, ctx));
       assert.deepEqual([result.whole, result.archives.length], [true, 1]);
     } finally {
       await withClient(server.url, (_, jsm) => jsm.streams.delete('EMPTY'));
@@ -92,8 +92,8 @@ describe('a backup with a fault injected at one file system call', () => {
         );
       } else {
         assert.ok(directory, hit);
-        const source = { source: directory, parallel: 1, workerFile };
-        const verified = await finishRun(verifyBackup(source, new AbortController().signal));
+        const source = { source: directory, parallel: 1 };
+        const verified = await finishRun((ctx) => verifyBackup(source, ctx));
         assert.deepEqual([verified.result.whole, verified.result.archives.length], [true, 1], hit);
       }
     }

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { createBigStream } from '../../support/streams/bigStream';
 import { EngineProcess } from '../../support/engine/engineProcess';
-import { backupRequest, plainSettings, restoreRequest, workerFile } from '../../support/engine/engineRun';
+import { backupRequest, plainSettings, restoreRequest } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';
 import { withNatsServer, type NatsServer } from '../../support/servers/natsServer';
 import { deleteStream, withClient } from '../../support/streams/sampleStreams';
@@ -71,7 +71,7 @@ async function runRoundTrip(server: NatsServer, folder: string, disk?: SlowDisk)
   try {
     const source = await backUp(engine, backupRequest(settings, folder), disk);
     assertPeakMemoryWithinLimit(engine, 'backup');
-    const verified = await engine.verify({ source, parallel: 2, workerFile });
+    const verified = await engine.verify({ source, parallel: 2 });
     assert.deepEqual([verified.whole, verified.problems], [true, []]);
     assertPeakMemoryWithinLimit(engine, 'verification');
     await deleteStream(server.url, 'BIG');

@@ -17,8 +17,6 @@ import { readStream, withClient } from '../../support/streams/sampleStreams';
 import { useTempDir } from '../../support/disk/tempDir';
 import { hasArchiveV2 } from '../../support/servers/tools';
 
-const neverAborted = new AbortController().signal;
-
 /** Tests consumers that are missing from a snapshot, such as memory storage consumers, which V1 archives omit. */
 eachServerTiered('a consumer that the snapshot omits', (server, version) => {
   const folder = useTempDir();
@@ -103,7 +101,7 @@ eachServerTiered('a consumer that the snapshot omits', (server, version) => {
     const { result } = await runBackup(backupRequest(settings(), folder('backups'), { streams: [name] }));
     await withClient(server().url, (_, jsm) => jsm.streams.delete(name));
     const request = restoreRequest(settings(), result.directory ?? '');
-    const { result: plan } = await finishRun(planRestore(request, neverAborted));
+    const { result: plan } = await finishRun((ctx) => planRestore(request, ctx));
     const [planned] = plan.streams;
     assert.ok(planned?.upload);
     const sequencePair = { consumer: deliveredCount, stream: 40n };
@@ -111,7 +109,7 @@ eachServerTiered('a consumer that the snapshot omits', (server, version) => {
     const position = { delivered: sequencePair, ackFloor: sequencePair, ackPending: 0, redelivered: 0 };
     planned.expected.consumers = 1;
     planned.upload.source.missingConsumers = [{ name: 'LATER', config, position }];
-    const [stream] = (await finishRun(uploadStreams(request, plan, neverAborted))).result.streams;
+    const [stream] = (await finishRun((ctx) => uploadStreams(request, plan, ctx))).result.streams;
     assert.deepEqual([stream?.compared, stream?.differences], ['equal', []]);
     return await withClient(server().url, async (nc) => {
       await nc.jetstream().publish(`${name}.41`, 'published after the restore');

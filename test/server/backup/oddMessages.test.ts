@@ -10,7 +10,6 @@ import {
   restoreRequest,
   runBackup,
   runRestore,
-  workerFile,
 } from '../../support/engine/engineRun';
 import { eachServer } from '../../support/servers/eachServer';
 import { runNatsCliOrThrow } from '../../support/servers/natsCli';
@@ -40,7 +39,7 @@ async function publishMalformedHeaders({ host, port, url }: NatsServer): Promise
 eachServer('messages with malformed headers', (server) => {
   const temp = useTempDir();
   const verify = async (source: string) =>
-    (await finishRun(verifyBackup({ source, parallel: 1, workerFile }, new AbortController().signal))).result;
+    (await finishRun((ctx) => verifyBackup({ source, parallel: 1 }, ctx))).result;
 
   it('pass verification in a backup set, but are reported in a NATS CLI backup, where they could be corruption', async () => {
     await publishMalformedHeaders(server());

@@ -17,8 +17,6 @@ import { eachCluster } from '../../support/servers/cluster';
 import { withNatsServer } from '../../support/servers/natsServer';
 import { withClient } from '../../support/streams/sampleStreams';
 
-const neverAborted = new AbortController().signal;
-
 eachCluster('the backup of a stream with a consumer whose only server is down', (cluster, version) => {
   const folder = useSuiteTempDir();
   const settings = () => plainSettings(cluster().url);
@@ -26,7 +24,7 @@ eachCluster('the backup of a stream with a consumer whose only server is down', 
     (await runBackup(backupRequest(settings(), folder('backups'), { streams: [stream], data }))).result;
   const exportFiles = async () => {
     const request = { settings: settings(), directory: folder('config'), removeGone: true };
-    return (await finishRun(backupConfiguration(request, neverAborted))).result;
+    return (await finishRun((ctx) => backupConfiguration(request, ctx))).result;
   };
 
   /** Creates an R3 stream with one R1 consumer on n3. The servers choose the placement, so it may take several tries. */

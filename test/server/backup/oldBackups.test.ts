@@ -15,7 +15,6 @@ import {
   restoreRequest,
   runBackup,
   runRestore,
-  workerFile,
 } from '../../support/engine/engineRun';
 import { backUpWithOldNatsCli } from '../../support/servers/natsCli';
 import { withNatsServer } from '../../support/servers/natsServer';
@@ -29,7 +28,6 @@ import {
 import { useSuiteTempDir, useTempDir } from '../../support/disk/tempDir';
 import { hasArchiveV2, natsServerVersions } from '../../support/servers/tools';
 
-const neverAborted = new AbortController().signal;
 const streams = ['EVENTS', 'KV_settings', 'ORDERS'];
 const oldestVersion = natsServerVersions[0] ?? '';
 /**
@@ -61,8 +59,8 @@ describe('old backups', () => {
     const settings = () => plainSettings(server().url);
 
     async function plan(source: string) {
-      const request = { settings: settings(), source, updateStreams: false, workerFile };
-      return (await finishRun(planConfiguration(request, neverAborted))).result;
+      const request = { settings: settings(), source, updateStreams: false };
+      return (await finishRun((ctx) => planConfiguration(request, ctx))).result;
     }
 
     /**
@@ -72,7 +70,7 @@ describe('old backups', () => {
     async function restoreConfiguration(source: string): Promise<{ created: string[]; problems: string[] }> {
       const planned = await plan(source);
       const request = { settings: settings(), confirmed: [], undoFolder: temp('undo') };
-      const { applied, failed } = (await finishRun(applyConfiguration(request, planned, neverAborted))).result;
+      const { applied, failed } = (await finishRun((ctx) => applyConfiguration(request, planned, ctx))).result;
       assert.deepEqual(failed, []);
       for (const { differences } of applied) assert.deepEqual(differences, []);
       const created = applied.map(({ action, stream, consumer }) => `${action} ${stream}/${consumer ?? ''}`);
@@ -145,7 +143,7 @@ describe('old backups', () => {
       const { plan: restorePlan } = await runRestore(restoreRequest(settings(), source));
       const nameMismatchPattern = /stream_X\.tgz is named for stream X, but it contains stream ORDERS/;
       assert.match(restorePlan.streams[0]?.error?.message ?? '', nameMismatchPattern);
-      const verified = await finishRun(verifyBackup({ source, parallel: 1, workerFile }, neverAborted));
+      const verified = await finishRun((ctx) => verifyBackup({ source, parallel: 1 }, ctx));
       assert.match(verified.result.archives[0]?.problems[0]?.message ?? '', nameMismatchPattern);
     });
 
@@ -175,8 +173,8 @@ describe('old backups', () => {
           [['refused', code]],
           `${name}: ${restorePlan.streams[0]?.error?.message}`,
         );
-        const request = { source: temp(), parallel: 1, workerFile };
-        assert.equal((await finishRun(verifyBackup(request, neverAborted))).result.whole, false, name);
+        const request = { source: temp(), parallel: 1 };
+        assert.equal((await finishRun((ctx) => verifyBackup(request, ctx))).result.whole, false, name);
       }
       assert.deepEqual(await listStreamNames(server().url), []);
     });

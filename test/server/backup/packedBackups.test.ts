@@ -7,7 +7,7 @@ import { restore } from '../../../src/engine/jobs/restore/restore';
 import { verifyBackup } from '../../../src/engine/jobs/verify/verify';
 import { createBackup } from '../../support/disk/backupSetFixtures';
 import { useSuiteTempDir, useTempDir } from '../../support/disk/tempDir';
-import { finishRun, workerFile } from '../../support/engine/engineRun';
+import { finishRun } from '../../support/engine/engineRun';
 import { planReplace, runReplace } from '../../support/engine/replaceRun';
 import { runNatsCliOrThrow } from '../../support/servers/natsCli';
 import { startNatsServer, type NatsServer } from '../../support/servers/natsServer';
@@ -37,7 +37,7 @@ describe('a backup that was packed with tar', () => {
 
   const listCopies = () => readdirSync(temp('tmp')).filter((name) => name.includes('unpacked'));
   const verify = async (source: string) =>
-    (await finishRun(verifyBackup({ source, parallel: 2, workerFile }, signal))).result;
+    (await finishRun((ctx) => verifyBackup({ source, parallel: 2 }, ctx), signal)).result;
   const planFrom = (source: string, extra: Parameters<typeof planReplace>[3] = {}) =>
     planReplace(server.url, 'ORDERS', { source, safetyFolder: temp('safety') }, { streams: ['ORDERS'], ...extra });
 
@@ -84,7 +84,10 @@ describe('a backup that was packed with tar', () => {
   it('deletes no stream if the copy was removed after the plan was created @quick', async () => {
     const { request, plan } = await planFrom(pack(set, '.'));
     rmSync(temp('tmp', listCopies()[0] ?? ''), { recursive: true });
-    await assert.rejects(finishRun(restore(request, plan, signal)), { code: 'changedMeanwhile' });
+    await assert.rejects(
+      finishRun((ctx) => restore(request, plan, ctx), signal),
+      { code: 'changedMeanwhile' },
+    );
     assert.ok((await readStream(server.url, 'ORDERS')).messages.length > 0);
   });
 

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { RetentionPolicy, type JetStreamManager, type NatsConnection } from 'nats';
 import { assessBackup } from '../../../src/engine/jobs/report/assessBackup';
 import { assessVerification } from '../../../src/engine/jobs/report/assessVerification';
+import type { OperationContext } from '../../../src/engine/jobs/run/operationContext';
 import { verifyBackup } from '../../../src/engine/jobs/verify/verify';
 import { useTempDir } from '../../support/disk/tempDir';
 import {
@@ -14,7 +15,6 @@ import {
   restoreRequest,
   runBackup,
   runRestore,
-  workerFile,
 } from '../../support/engine/engineRun';
 import { withNatsServer } from '../../support/servers/natsServer';
 import { startRelay, type RelayOptions } from '../../support/servers/relay';
@@ -99,7 +99,7 @@ describe('a snapshot during which the server removes a block', () => {
     // A folder without the manifest is what the NATS CLI would have written.
     const source = folder('plain');
     cpSync(join(result.directory ?? '', 'data', 'S'), source, { recursive: true });
-    const verification = verifyBackup({ source, parallel: 1, workerFile }, new AbortController().signal);
+    const verification = (ctx: OperationContext) => verifyBackup({ source, parallel: 1 }, ctx);
     const report = assessVerification((await finishRun(verification)).result);
     assert.equal(report.status, 'incomplete');
     assert.match(report.details.join(' '), omission);

@@ -4,14 +4,7 @@ import { join } from 'node:path';
 import { verifyBackup } from '../../../src/engine/jobs/verify/verify';
 import type { VerifyResult } from '../../../src/engine/results/runResults';
 import { eachServerTiered } from '../../support/servers/eachServer';
-import {
-  backupRequest,
-  finishRun,
-  plainSettings,
-  runBackup,
-  workerFile,
-  type CompletedRun,
-} from '../../support/engine/engineRun';
+import { backupRequest, finishRun, plainSettings, runBackup, type CompletedRun } from '../../support/engine/engineRun';
 import { runNatsCliOrThrow } from '../../support/servers/natsCli';
 import { createSampleStreams } from '../../support/streams/sampleStreams';
 import { useSuiteTempDir, useTempDir } from '../../support/disk/tempDir';
@@ -20,7 +13,7 @@ import { hasArchiveV2 } from '../../support/servers/tools';
 const neverAborted = new AbortController().signal;
 
 async function verify(source: string, abort = neverAborted): Promise<CompletedRun<VerifyResult>> {
-  return await finishRun(verifyBackup({ source, parallel: 2, workerFile }, abort));
+  return await finishRun((ctx) => verifyBackup({ source, parallel: 2 }, ctx), abort);
 }
 
 /**

@@ -95,7 +95,10 @@ eachServer('restoring entries under difficult conditions', (server, version) => 
       before('PUB $O', () => controller.abort()),
       async (relay) => {
         const planned = await plan(source, bucket, ['a'], { settings: plainSettings(relay.url) });
-        const { result } = await finishRun(client.restore(planned, { safetyFolder: folder() }, controller.signal));
+        const { result } = await finishRun(
+          (ctx) => client.restore(planned, { safetyFolder: folder() }, ctx),
+          controller.signal,
+        );
         assert.equal(result.entries[0]?.outcome, 'cancelled');
       },
     );
@@ -285,7 +288,7 @@ eachServer('restoring entries under difficult conditions', (server, version) => 
 
   it('verifies a backup for the history of a key again only after it has changed', async () => {
     const { bucket, source } = await overwriteKey();
-    const readHistory = () => finishRun(client.readHistory({ bucket, name: 'a', source }, signal));
+    const readHistory = () => finishRun((ctx) => client.readHistory({ bucket, name: 'a', source }, ctx), signal);
     await client.dispose();
     const first = await readHistory();
     // Disposing drops the worker's indexes.
@@ -385,7 +388,7 @@ eachServer('restoring entries under difficult conditions', (server, version) => 
     await nats('kv', 'del', bucket.name, 'lock', '--force');
     const planned = await plan(source, bucket, ['lock']);
     assert.equal(planned.warnings.at(-1), 'The TTL of 1 key starts again.');
-    await finishRun(client.restore(planned, { safetyFolder: folder() }, signal));
+    await finishRun((ctx) => client.restore(planned, { safetyFolder: folder() }, ctx), signal);
     const query = { last_by_subj: `$KV.${bucket.name}.lock` };
     const { header } = await withClient(url(), (_, jsm) => jsm.streams.getMessage(`KV_${bucket.name}`, query));
     assert.equal(header.get('Nats-TTL'), '2h0m0s');

@@ -145,7 +145,7 @@ function defineTests(url: () => string, replicas: number): void {
     await remove('del', 'deleted');
     await remove('del', 'brief');
     const compare = async (options = {}) =>
-      (await finishRun(client.compare({ ...live(bucket), source, ...options }, signal))).result;
+      (await finishRun((ctx) => client.compare({ ...live(bucket), source, ...options }, ctx), signal)).result;
     const { differences, ...counts } = await compare();
     assert.deepEqual(
       differences.map(({ name, change }) => `${name} ${change}`),
@@ -169,7 +169,10 @@ function defineTests(url: () => string, replicas: number): void {
     await put('a', '4');
     const { savedIn } = await restore(await plan(older, bucket, ['a']));
     const catalog = { locations: [folder('backups')], context: 'test' };
-    const { result } = await finishRun(client.readHistory({ bucket, name: 'a', source: older, catalog }, signal));
+    const { result } = await finishRun(
+      (ctx) => client.readHistory({ bucket, name: 'a', source: older, catalog }, ctx),
+      signal,
+    );
     assert.deepEqual(
       result.revisions.map(({ revision, sources }) => [revision, ...sources]),
       [

@@ -18,7 +18,7 @@ eachServer('large buckets', (server) => {
       }
     });
   const compare = async (bucket: Bucket, source: string) =>
-    (await finishRun(client.compare({ ...live(bucket), source }, signal))).result;
+    (await finishRun((ctx) => client.compare({ ...live(bucket), source }, ctx), signal)).result;
 
   it("pages through keys beyond the server's first page of subjects", async () => {
     const bucket = await create('kv');

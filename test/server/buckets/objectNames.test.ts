@@ -73,7 +73,9 @@ eachServerTiered('the names of objects', (server, version) => {
     }
     for (const object of objects) await storeObject(bucket, object, 'overwritten');
     const { savedIn = '' } = await restore(await plan(source, bucket, names));
-    const { unchanged, differences } = (await finishRun(client.compare({ ...live(bucket), source }, signal))).result;
+    const { unchanged, differences } = (
+      await finishRun((ctx) => client.compare({ ...live(bucket), source }, ctx), signal)
+    ).result;
     assert.deepEqual([unchanged, differences], [objects.length, []]);
     for (const name of names) assert.equal(String(await read({ source: savedIn, bucket }, name)), 'overwritten');
   });

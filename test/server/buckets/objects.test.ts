@@ -65,7 +65,8 @@ function defineTests(url: () => string, replicas: number): void {
     }
     for (const name of names) await nats('object', 'del', bucket.name, name, '--force');
     assert.deepEqual(new Set((await list(live(bucket))).entries.map(({ state }) => state)), new Set(['deleted']));
-    const compare = async () => (await finishRun(client.compare({ ...live(bucket), source }, signal))).result;
+    const compare = async () =>
+      (await finishRun((ctx) => client.compare({ ...live(bucket), source }, ctx), signal)).result;
     assert.equal((await compare()).deleted, 3);
     const { entries } = await restore(await plan(source, bucket, names));
     assert.deepEqual(
@@ -121,7 +122,7 @@ function defineTests(url: () => string, replicas: number): void {
     writeFileSync(folder('upload'), 'kept');
     const files = readdirSync(folder());
     const save = (source: string) =>
-      finishRun(client.save({ source, bucket }, { name: 'a' }, folder('upload'), signal));
+      finishRun((ctx) => client.save({ source, bucket }, { name: 'a' }, folder('upload'), ctx), signal);
     await assert.rejects(save(damaged), { code: 'objectDamaged', message: /2 of 3 chunks/ });
     assert.deepEqual([readFileSync(folder('upload'), 'utf8'), readdirSync(folder())], ['kept', files]);
     assert.equal((await plan(damaged, bucket, ['a'])).entries[0]?.error?.code, 'objectDamaged');

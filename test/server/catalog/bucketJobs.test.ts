@@ -10,12 +10,18 @@ import {
   verifyBackup,
 } from '../../../src/engine';
 import { markRemoteRun } from '../../../src/engine/catalog/jobs/remoteRunMarker';
-import { configureKeyring } from '../../../src/engine/encryption/keyring';
 import { writeUploadMarker } from '../../../src/engine/backupSet/remote/uploadMarker';
-import { createKeyring } from '../../support/encryption/testKeys';
+import { createKeyring, setKeyring } from '../../support/encryption/testKeys';
 import { useTempDir } from '../../support/disk/tempDir';
 import { deletedSetDirectories, runPrune } from '../../support/engine/catalogRun';
-import { backupRequest, finishRun, plainSettings, runBackup, workerFile } from '../../support/engine/engineRun';
+import {
+  backupRequest,
+  createContext,
+  finishRun,
+  plainSettings,
+  runBackup,
+  runtime,
+} from '../../support/engine/engineRun';
 import { startNatsServer, type NatsServer } from '../../support/servers/natsServer';
 import { natsServerVersions } from '../../support/servers/tools';
 import { refuseDeletes, useFaultyProxy } from '../../support/storage/faultyProxy';
@@ -38,7 +44,7 @@ describe('jobs and schedules in a bucket', () => {
     await withClient(server.url, (_, jsm) => jsm.streams.add({ name: 'ORDERS' }));
   });
   after(() => server.stop());
-  afterEach(() => configureKeyring(undefined));
+  afterEach(() => setKeyring(undefined));
   beforeEach(async () => {
     location = await s3.newLocation();
     s3.useSettings({ endpoint: proxy().endpoint });
@@ -49,12 +55,14 @@ describe('jobs and schedules in a bucket', () => {
   async function runJob(): Promise<string[]> {
     const settings = plainSettings(server.url);
     const { parallel, checkMessages, keepPartial, toolVersion } = backupRequest(settings, location);
-    const request = { ...scope, parallel, checkMessages, keepPartial, toolVersion, workerFile, backupFolder: location };
+    const request = { ...scope, parallel, checkMessages, keepPartial, toolVersion, backupFolder: location };
     const warnings: string[] = [];
     const { status } = await runBackupJob(
       { ...request, context: 'test', resolveSettings: () => Promise.resolve(settings), metricsFile: temp('job.prom') },
-      (event) => void (event.kind === 'message' && event.level === 'warning' && warnings.push(event.text)),
-      signal,
+      createContext(
+        signal,
+        (event) => void (event.kind === 'message' && event.level === 'warning' && warnings.push(event.text)),
+      ),
     );
     return [status, ...warnings];
   }
@@ -127,15 +135,15 @@ describe('jobs and schedules in a bucket', () => {
   }
 
   it('prunes the last plain backup only after an encrypted one is verified with the private key', async () => {
-    const { identity, recipient } = await generateKey(workerFile);
+    const { identity, recipient } = await generateKey(runtime.threads);
     const useIdentities = (...identities: string[]) =>
-      configureKeyring({
+      setKeyring({
         ...createKeyring(),
         recipients: () => Promise.resolve([recipient]),
         identities: () => Promise.resolve(identities),
       });
     const verifyAndPrune = async (source: string) => {
-      await finishRun(verifyBackup({ source, parallel: 1, workerFile }, signal));
+      await finishRun((ctx) => verifyBackup({ source, parallel: 1 }, ctx), signal);
       return deletedSetDirectories(await runPrune(location, { keepLast: 1 }));
     };
     proxy().inject();

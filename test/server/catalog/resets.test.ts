@@ -20,15 +20,12 @@ import {
   restoreRequest,
   runBackup,
   runRestore,
-  workerFile,
 } from '../../support/engine/engineRun';
 import { buildDeleteStreamRequest, planReplace, runReplace } from '../../support/engine/replaceRun';
 import { eventually } from '../../support/eventually';
 import { eachServerTiered } from '../../support/servers/eachServer';
 import { startNatsServer, type NatsServer } from '../../support/servers/natsServer';
 import { withClient } from '../../support/streams/sampleStreams';
-
-const neverAborted = new AbortController().signal;
 
 eachServerTiered('the catalog of real backups', (server, version) => {
   const temp = useTempDir();
@@ -55,18 +52,15 @@ eachServerTiered('the catalog of real backups', (server, version) => {
   }
   async function assess() {
     const request = { settings: plainSettings(server().url), catalog: await readCatalog(temp(), 'test') };
-    return (await finishRun(assessRecovery(request, neverAborted))).result;
+    return (await finishRun((ctx) => assessRecovery(request, ctx))).result;
   }
   async function readRecoveryStatus() {
     const [stream] = (await assess()).streams;
     return [stream?.verdict, stream?.lastVerifiedBackup?.directory];
   }
   const remove = (removal: Removal, backUpFirst = true) =>
-    finishRun(
-      removeFromStreams(
-        { ...buildDeleteStreamRequest(server().url, 'ORDERS', temp()), removal, backUpFirst },
-        neverAborted,
-      ),
+    finishRun((ctx) =>
+      removeFromStreams({ ...buildDeleteStreamRequest(server().url, 'ORDERS', temp()), removal, backUpFirst }, ctx),
     );
   const replaceWith = async (source: string) =>
     await runReplace(await planReplace(server().url, 'ORDERS', { source, safetyFolder: temp() }));
@@ -166,12 +160,11 @@ eachServerTiered('the catalog of real backups', (server, version) => {
       const [intact, damaged] = [await backUp(), await backUp()];
       const source = damaged.directory;
       flipBit(source, 'ORDERS');
-      const verify = async () =>
-        (await finishRun(verifyBackup({ source, parallel: 1, workerFile }, neverAborted))).result.whole;
+      const verify = async () => (await finishRun((ctx) => verifyBackup({ source, parallel: 1 }, ctx))).result.whole;
       if (operation === 'a verification') assert.equal(await verify(), false);
       else
-        await finishRun(
-          planRestore(restoreRequest(plainSettings(server().url), source, { existing: 'replace' }), neverAborted),
+        await finishRun((ctx) =>
+          planRestore(restoreRequest(plainSettings(server().url), source, { existing: 'replace' }), ctx),
         );
       assert.deepEqual(await readRecoveryStatus(), ['healthy', intact.directory]);
       assert.deepEqual(deletedSetDirectories(await runPrune(temp(), { keepLast: 1 })), []);

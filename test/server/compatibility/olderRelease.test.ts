@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
+import type { OperationContext } from '../../../src/engine/jobs/run/operationContext';
 import { buildRelease, type Release } from '../../releases/buildRelease';
 import { useSuiteTempDir, useTempDir } from '../../support/disk/tempDir';
 import { setKeys, testKey, useKeys } from '../../support/encryption/testKeys';
@@ -12,7 +13,6 @@ import { createSampleStreams } from '../../support/streams/sampleStreams';
 
 /** The last release without encryption. */
 const commit = 'fcc6d35';
-const neverAborted = new AbortController().signal;
 
 describe(`release ${commit} @quick`, () => {
   const [buildFolder, folder] = [useSuiteTempDir(), useTempDir()];
@@ -31,20 +31,21 @@ describe(`release ${commit} @quick`, () => {
 
   it('verifies an unencrypted set of the current code', async () => {
     setKeys([], []);
-    const request = { source: await backUp(), parallel: 1, workerFile: release.workerFile };
-    const { result } = await finishRun(release.engine.verifyBackup?.(request, neverAborted) ?? assert.fail());
+    const request = { source: await backUp(), parallel: 1 };
+    const { result } = await finishRun((ctx: OperationContext) => release.engine.verifyBackup!(request, ctx));
     assert.equal(result.whole, true);
   });
 
   it('rejects an encrypted set with advice to update', async () => {
-    const [source, { workerFile, engine }] = [await backUp(), release];
+    const source = await backUp();
+    const { engine } = release;
     const advice = /has version 2, this extension knows 1\. Update the extension/;
-    const verification = engine.verifyBackup?.({ source, parallel: 1, workerFile }, neverAborted) ?? assert.fail();
+    const verification = (ctx: OperationContext) => engine.verifyBackup!({ source, parallel: 1 }, ctx);
     const { whole, problems } = (await finishRun(verification)).result;
     assert.deepEqual([whole, problems[0]?.code], [false, 'notSupported']);
     assert.match(problems[0]?.message ?? '', advice);
-    const request = restoreRequest(plainSettings(server?.url ?? ''), source, { workerFile });
-    const plan = await finishRun(engine.planRestore?.(request, neverAborted) ?? assert.fail());
+    const request = restoreRequest(plainSettings(server?.url ?? ''), source, {});
+    const plan = await finishRun((ctx: OperationContext) => engine.planRestore!(request, ctx));
     assert.deepEqual(
       plan.result.streams.map(({ action }) => action),
       ['refused'],
@@ -68,8 +69,8 @@ describe(`release ${commit} @quick`, () => {
       [newer],
     );
     for (const source of [directory, join(directory, 'data', 'ORDERS')]) {
-      const request = restoreRequest(settings, source, { workerFile: release.workerFile, existing: 'skip' });
-      const planning = finishRun(release.engine.planRestore?.(request, neverAborted) ?? assert.fail());
+      const request = restoreRequest(settings, source, { existing: 'skip' });
+      const planning = finishRun((ctx: OperationContext) => release.engine.planRestore!(request, ctx));
       const actions = await planning.then(
         ({ result }) => result.streams.map(({ action }) => action),
         () => [],

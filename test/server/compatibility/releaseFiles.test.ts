@@ -8,10 +8,9 @@ import { ScheduledBackup } from '../../../src/engine/jobs/schedule/scheduledBack
 import { verifyBackup } from '../../../src/engine/jobs/verify/verify';
 import { hashFolder, readFixtures, storedFolderName, type StoredItem } from '../../releases/fixtureRecord';
 import { testKey, useKeys } from '../../support/encryption/testKeys';
-import { finishRun, workerFile } from '../../support/engine/engineRun';
+import { finishRun } from '../../support/engine/engineRun';
 import { useFixtureCopy } from './fixtureCopy';
 
-const neverAborted = new AbortController().signal;
 const fixtures = readFixtures();
 
 describe('release fixtures @quick', () => {
@@ -62,9 +61,7 @@ for (const { folder, record } of fixtures) {
 
     for (const { title, kind, path, streams } of record.items.filter(({ kind }) => kind === 'set' || kind === 'tgz')) {
       it(`pass verification: ${title}`, async () => {
-        const { result } = await finishRun(
-          verifyBackup({ source: pathInCopy(path), parallel: 1, workerFile }, neverAborted),
-        );
+        const { result } = await finishRun((ctx) => verifyBackup({ source: pathInCopy(path), parallel: 1 }, ctx));
         assert.deepEqual([result.problems, result.notBackedUp, result.whole], [[], [], true]);
         // Verification labels a standalone archive with the escaped name from its file name.
         const names = result.archives.map(({ stream }) => (kind === 'tgz' ? decodeURIComponent(stream) : stream));

@@ -11,6 +11,7 @@ import { buildRelease, type Release } from '../../releases/buildRelease';
 import { withFillableDisk } from '../../support/disk/fullDisk';
 import { useSuiteTempDir, useTempDir } from '../../support/disk/tempDir';
 import { runPrune } from '../../support/engine/catalogRun';
+import { finishRun } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';
 import { repositoryRoot } from '../../support/servers/tools';
 import { dayMs, writeSet } from '../../unit/catalog/catalogSets';
@@ -46,12 +47,15 @@ describe(`release ${commit} in a location whose disk was full @quick`, () => {
     const remove = async (set: string) => {
       free();
       const cancel = new AbortController();
-      const request = { folders: [location], rule: { keepLast: 1 }, workerFile: release.workerFile };
-      const pruneUntilWaiting = async () => {
-        for await (const event of release.engine.pruneSets?.(request, cancel.signal) ?? [])
+      const request = { folders: [location], rule: { keepLast: 1 } };
+      const pruning = finishRun(
+        (ctx) => release.engine.pruneSets!(request, ctx),
+        cancel.signal,
+        (event) => {
           if (event.kind === 'message' && event.text.startsWith('Waiting')) cancel.abort();
-      };
-      await assert.rejects(pruneUntilWaiting(), { code: 'cancelled' });
+        },
+      );
+      await assert.rejects(pruning, { code: 'cancelled' });
       await deleteSet(set);
       return 'deleted' as const;
     };

@@ -4,13 +4,11 @@ import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/p
 import { readFixtures, type FixtureRecord, type ServerContents, type StoredItem } from '../../releases/fixtureRecord';
 import { readServerConfigurations } from '../../releases/serverConfigurations';
 import { testKey, useKeys } from '../../support/encryption/testKeys';
-import { finishRun, plainSettings, restoreRequest, runRestore, workerFile } from '../../support/engine/engineRun';
+import { finishRun, plainSettings, restoreRequest, runRestore } from '../../support/engine/engineRun';
 import { withNatsServer } from '../../support/servers/natsServer';
 import { natsServerVersions } from '../../support/servers/tools';
 import { readStream, withClient } from '../../support/streams/sampleStreams';
 import { useFixtureCopy } from './fixtureCopy';
-
-const neverAborted = new AbortController().signal;
 
 for (const { folder, record } of readFixtures()) {
   const { commit, serverVersion, items } = record;
@@ -45,11 +43,11 @@ for (const { folder, record } of readFixtures()) {
           withNatsServer({ version }, async ({ url }) => {
             if (item.kind === 'undo') await createChangedConfigurations(url, record, item);
             const settings = plainSettings(url);
-            const request = { settings, source: pathInCopy(item.path), updateStreams: true, workerFile };
-            const { result: plan } = await finishRun(planConfiguration(request, neverAborted));
+            const request = { settings, source: pathInCopy(item.path), updateStreams: true };
+            const { result: plan } = await finishRun((ctx) => planConfiguration(request, ctx));
             const applyRequest = { settings, confirmed: [], undoFolder: pathInCopy('newUndo') };
             const { problems, failed, applied } = (
-              await finishRun(applyConfiguration(applyRequest, plan, neverAborted))
+              await finishRun((ctx) => applyConfiguration(applyRequest, plan, ctx))
             ).result;
             assert.deepEqual([problems, failed], [[], []]);
             assert.deepEqual(

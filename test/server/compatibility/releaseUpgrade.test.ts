@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { cpSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import type { OperationContext } from '../../../src/engine/jobs/run/operationContext';
 import { buildRelease, type Release } from '../../releases/buildRelease';
 import { readFixtures, storedFolderName } from '../../releases/fixtureRecord';
 import { useSuiteTempDir } from '../../support/disk/tempDir';
@@ -11,7 +12,6 @@ import { natsServerVersions, repositoryRoot } from '../../support/servers/tools'
 
 /** The last release whose sets have no verdict. */
 const commit = 'fe4dc63';
-const neverAborted = new AbortController().signal;
 
 for (const { folder, record } of readFixtures()) {
   if (record.reset === undefined) continue;
@@ -55,8 +55,8 @@ describe(`a location that release ${commit} shares with the current code @quick`
   const location = () => join(site.folder, mainLocation);
   const backUpWithRelease = async () => {
     const settings = { ...plainSettings(site.server.url), context: 'prod' };
-    const request = backupRequest(settings, location(), { workerFile: release.workerFile });
-    await finishRun(release.engine.backup(request, neverAborted));
+    const request = backupRequest(settings, location(), {});
+    await finishRun((ctx) => release.engine.backup(request, ctx));
   };
   const checkWithRelease = async (acceptResets: string[] = []) =>
     (await release.engine.checkStatus?.({ location: location(), context: 'prod', acceptResets }))?.status;
@@ -81,8 +81,8 @@ describe(`a location that release ${commit} shares with the current code @quick`
   it('has sets that the release verifies, and acceptances that it honors', async () => {
     await site.backUp();
     await recreateOrders();
-    const request = { source: await site.backUp(), parallel: 1, workerFile: release.workerFile };
-    const { result } = await finishRun(release.engine.verifyBackup?.(request, neverAborted) ?? assert.fail());
+    const request = { source: await site.backUp(), parallel: 1 };
+    const { result } = await finishRun((ctx: OperationContext) => release.engine.verifyBackup!(request, ctx));
     assert.deepEqual([result.whole, await checkWithRelease()], [true, 'reset']);
     await site.run(0, 'status', '--accept-reset', 'ORDERS');
     assert.equal(await checkWithRelease(), 'ok');

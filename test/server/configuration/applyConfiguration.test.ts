@@ -3,6 +3,7 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import type { JetStreamManager } from 'nats';
 import { AckPolicy } from 'nats';
 import { createPlaceholderSubject } from '../../../src/engine/config/names/pausedSubject';
+import type { OperationContext } from '../../../src/engine/jobs/run/operationContext';
 import type { RestoreConfigurationResult } from '../../../src/engine/results/configurationResults';
 import { applyConfiguration } from '../../../src/engine/jobs/configuration/apply';
 import { backupConfiguration } from '../../../src/engine/jobs/configuration/backupConfiguration';
@@ -10,7 +11,7 @@ import { withUpdateStreams, type ConfigurationPlan } from '../../../src/engine/j
 import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
 import { isServerVersionAtLeast } from '../../../src/engine/util/serverVersion';
 import { eachServerTiered } from '../../support/servers/eachServer';
-import { finishRun, plainSettings, workerFile } from '../../support/engine/engineRun';
+import { finishRun, plainSettings } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';
 import { withClient } from '../../support/streams/sampleStreams';
 import { useTempDir } from '../../support/disk/tempDir';
@@ -28,10 +29,10 @@ eachServerTiered('applyConfiguration', (server, version) => {
     writeFileSync(configFilePath(name), JSON.stringify({ ...config, ...change }));
   };
   const backUp = () =>
-    finishRun(backupConfiguration({ settings: settings(), directory: temp('config') }, neverAborted));
+    finishRun((ctx) => backupConfiguration({ settings: settings(), directory: temp('config') }, ctx));
   const plan = async (updateStreams = true): Promise<ConfigurationPlan> => {
-    const request = { settings: settings(), source: temp('config'), updateStreams, workerFile };
-    return (await finishRun(planConfiguration(request, neverAborted))).result;
+    const request = { settings: settings(), source: temp('config'), updateStreams };
+    return (await finishRun((ctx) => planConfiguration(request, ctx))).result;
   };
   const apply = async (
     configurationPlan: ConfigurationPlan,
@@ -39,7 +40,7 @@ eachServerTiered('applyConfiguration', (server, version) => {
     signal = neverAborted,
   ): Promise<RestoreConfigurationResult> => {
     const request = { settings: settings(), confirmed, undoFolder: temp('undo') };
-    return (await finishRun(applyConfiguration(request, configurationPlan, signal))).result;
+    return (await finishRun((ctx) => applyConfiguration(request, configurationPlan, ctx), signal)).result;
   };
   const failuresOf = ({ failed }: RestoreConfigurationResult) =>
     failed.map(({ stream, consumer, error }) => [consumer ?? stream, error.code]);
@@ -87,8 +88,8 @@ eachServerTiered('applyConfiguration', (server, version) => {
       (await withManager((manager) => manager.consumers.info('ORDERS', 'NEW'))).config.ack_wait,
       60_000_000_000,
     );
-    const undo = { settings: settings(), source: applyResult.saved ?? '', updateStreams: true, workerFile };
-    const undone = await apply((await finishRun(planConfiguration(undo, neverAborted))).result);
+    const undo = { settings: settings(), source: applyResult.saved ?? '', updateStreams: true };
+    const undone = await apply((await finishRun((ctx) => planConfiguration(undo, ctx))).result);
     assert.equal(undone.applied.length, 1);
     assert.equal(
       (await withManager((manager) => manager.consumers.info('ORDERS', 'NEW'))).config.ack_wait,
@@ -108,8 +109,8 @@ eachServerTiered('applyConfiguration', (server, version) => {
     await setPausedSubject();
     editConfigFile('OTHER', { subjects: ['changed'] });
     const { saved = '' } = await apply(await plan());
-    const undo = { settings: settings(), source: saved, updateStreams: true, workerFile };
-    const undone = await apply((await finishRun(planConfiguration(undo, neverAborted))).result);
+    const undo = { settings: settings(), source: saved, updateStreams: true };
+    const undone = await apply((await finishRun((ctx) => planConfiguration(undo, ctx))).result);
     assert.deepEqual(
       undone.applied.map(({ stream }) => stream),
       ['OTHER'],
@@ -191,9 +192,9 @@ eachServerTiered('applyConfiguration', (server, version) => {
     const controller = new AbortController();
     const preview = await plan();
     const request = { settings: settings(), confirmed: [], undoFolder: temp('undo') };
-    const run = applyConfiguration(request, preview, controller.signal);
+    const run = (ctx: OperationContext) => applyConfiguration(request, preview, ctx);
     controller.abort();
-    await assert.rejects(finishRun(run), { code: 'cancelled' });
+    await assert.rejects(finishRun(run, controller.signal), { code: 'cancelled' });
     assert.equal((await withManager((manager) => manager.streams.info('ORDERS'))).config.max_msgs, -1);
   });
 

@@ -26,7 +26,7 @@ eachServerTiered('a configuration folder on a case-insensitive volume @quick', (
 
   async function backUp(removeGone = false): Promise<BackupConfigurationResult> {
     const request = { settings: plainSettings(server().url), directory: temp('config'), removeGone };
-    const { result } = await finishRun(backupConfiguration(request, new AbortController().signal));
+    const { result } = await finishRun((ctx) => backupConfiguration(request, ctx));
     assert.deepEqual(result.failed, []);
     return result;
   }

@@ -9,38 +9,25 @@ import { planRestore } from '../../../src/engine/jobs/restore/plan/planRestore';
 import { planStreamChange } from '../../../src/engine/jobs/configuration/plan/planStreamChange';
 import { uploadStreams } from '../../../src/engine/jobs/restore/upload/uploadStreams';
 import { eachServerTiered } from '../../support/servers/eachServer';
-import {
-  backupRequest,
-  finishRun,
-  plainSettings,
-  restoreRequest,
-  runBackup,
-  workerFile,
-} from '../../support/engine/engineRun';
+import { backupRequest, finishRun, plainSettings, restoreRequest, runBackup } from '../../support/engine/engineRun';
 import { deleteStream, withClient } from '../../support/streams/sampleStreams';
 import { startNatsServer, type NatsServer } from '../../support/servers/natsServer';
 import { useTempDir } from '../../support/disk/tempDir';
-
-const neverAborted = new AbortController().signal;
 
 eachServerTiered('changes between planning and applying', (server, version) => {
   const temp = useTempDir();
   const settings = () => plainSettings(server().url);
   const apply = async (plan: ConfigurationPlan, targetSettings = settings(), confirmed: string[] = []) =>
     (
-      await finishRun(
-        applyConfiguration({ settings: targetSettings, confirmed, undoFolder: temp('undo') }, plan, neverAborted),
+      await finishRun((ctx) =>
+        applyConfiguration({ settings: targetSettings, confirmed, undoFolder: temp('undo') }, plan, ctx),
       )
     ).result;
   const planFrom = async (source: string) =>
-    (
-      await finishRun(
-        planConfiguration({ settings: settings(), source, updateStreams: true, workerFile }, neverAborted),
-      )
-    ).result;
+    (await finishRun((ctx) => planConfiguration({ settings: settings(), source, updateStreams: true }, ctx))).result;
   const exportAll = async () => {
     const request = { settings: settings(), directory: temp('config') };
-    await finishRun(backupConfiguration(request, neverAborted));
+    await finishRun((ctx) => backupConfiguration(request, ctx));
     return temp('config');
   };
 
@@ -56,11 +43,11 @@ eachServerTiered('changes between planning and applying', (server, version) => {
     const setFolder = (await runBackup(backupRequest(settings(), temp('sets')))).result.directory ?? '';
     await deleteStream(server().url, 'ORDERS');
     const plan = await planFrom(folder);
-    const restorePlan = (await finishRun(planRestore(restoreRequest(settings(), setFolder), neverAborted))).result;
+    const restorePlan = (await finishRun((ctx) => planRestore(restoreRequest(settings(), setFolder), ctx))).result;
     const otherSettings = plainSettings(otherServer.url);
     await assert.rejects(apply(plan, otherSettings), { code: 'changedMeanwhile' });
     await assert.rejects(
-      finishRun(uploadStreams(restoreRequest(otherSettings, setFolder), restorePlan, neverAborted)),
+      finishRun((ctx) => uploadStreams(restoreRequest(otherSettings, setFolder), restorePlan, ctx)),
       {
         code: 'changedMeanwhile',
       },
@@ -74,7 +61,7 @@ eachServerTiered('changes between planning and applying', (server, version) => {
   it('require confirmation if the plan would delete messages that arrived after planning @quick', async () => {
     const change = { max_msgs: 1 };
     const request = { settings: settings(), streams: ['ORDERS'], change };
-    const plan = (await finishRun(planStreamChange(request, neverAborted))).result;
+    const plan = (await finishRun((ctx) => planStreamChange(request, ctx))).result;
     assert.equal(plan.items[0]?.change.deletes, undefined);
     await withClient(server().url, async (nc) => {
       for (let number = 0; number < 3; number += 1) await nc.jetstream().publish('orders.new', '');

@@ -16,12 +16,10 @@ import {
   type LiveComparison,
 } from '../../../src/engine/jobs/configuration/compare/compareLive';
 import { eachServerTiered } from '../../support/servers/eachServer';
-import { backupRequest, finishRun, plainSettings, runBackup, workerFile } from '../../support/engine/engineRun';
+import { backupRequest, finishRun, plainSettings, runBackup } from '../../support/engine/engineRun';
 import { runNatsCliOrThrow } from '../../support/servers/natsCli';
 import { deleteStream, createSampleStreams, withClient } from '../../support/streams/sampleStreams';
 import { useTempDir } from '../../support/disk/tempDir';
-
-const neverAborted = new AbortController().signal;
 
 /** Formats the name and comparison state of each compared stream or consumer, such as `ORDERS/NEW differs`. */
 function statesOf({ pairs }: { pairs: { compared: ComparedConfiguration<string> }[] }): string[] {
@@ -39,13 +37,12 @@ eachServerTiered('configuration comparison', (server) => {
     source: string,
     overrides: Partial<CompareConfigurationRequest> = {},
   ): Promise<LiveComparison> =>
-    (await finishRun(compareConfiguration({ settings: settings(), source, workerFile, ...overrides }, neverAborted)))
-      .result;
+    (await finishRun((ctx) => compareConfiguration({ settings: settings(), source, ...overrides }, ctx))).result;
   const compareTwoBackups = async (left: ComparedBackup, right: ComparedBackup): Promise<BackupComparison> =>
-    (await finishRun(compareBackups({ left, right, workerFile }, neverAborted))).result;
+    (await finishRun((ctx) => compareBackups({ left, right }, ctx))).result;
   const exportConfiguration = async (): Promise<string> => {
     const request = { settings: settings(), directory: temp('config') };
-    const { result } = await finishRun(backupConfiguration(request, neverAborted));
+    const { result } = await finishRun((ctx) => backupConfiguration(request, ctx));
     assert.deepEqual(result.failed, []);
     return temp('config');
   };

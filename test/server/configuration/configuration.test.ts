@@ -18,11 +18,9 @@ import type { ConfigurationPlan, ConfigurationRequest } from '../../../src/engin
 import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
 import { planStreamChange } from '../../../src/engine/jobs/configuration/plan/planStreamChange';
 import { eachServerTiered } from '../../support/servers/eachServer';
-import { finishRun, plainSettings, workerFile } from '../../support/engine/engineRun';
+import { finishRun, plainSettings } from '../../support/engine/engineRun';
 import { deleteStream, createSampleStreams, withClient } from '../../support/streams/sampleStreams';
 import { useTempDir } from '../../support/disk/tempDir';
-
-const neverAborted = new AbortController().signal;
 
 eachServerTiered('configuration backup and restore', (server) => {
   const settings = () => plainSettings(server().url);
@@ -30,10 +28,10 @@ eachServerTiered('configuration backup and restore', (server) => {
     directory: string,
     overrides: Partial<BackupConfigurationRequest> = {},
   ): Promise<BackupConfigurationResult> =>
-    (await finishRun(backupConfiguration({ settings: settings(), directory, ...overrides }, neverAborted))).result;
+    (await finishRun((ctx) => backupConfiguration({ settings: settings(), directory, ...overrides }, ctx))).result;
   const apply = async (plan: ConfigurationPlan, confirmed: string[] = []): Promise<RestoreConfigurationResult> => {
     const request = { settings: settings(), confirmed, undoFolder: undoFolderOf(temp(), 'test') };
-    return (await finishRun(applyConfiguration(request, plan, neverAborted))).result;
+    return (await finishRun((ctx) => applyConfiguration(request, plan, ctx))).result;
   };
   const restore = async (
     source: string,
@@ -43,10 +41,9 @@ eachServerTiered('configuration backup and restore', (server) => {
       settings: settings(),
       source,
       updateStreams: false,
-      workerFile,
       ...overrides,
     };
-    return await apply((await finishRun(planConfiguration(request, neverAborted))).result);
+    return await apply((await finishRun((ctx) => planConfiguration(request, ctx))).result);
   };
 
   const temp = useTempDir();
@@ -206,7 +203,7 @@ eachServerTiered('configuration backup and restore', (server) => {
   it('applies one change to several streams and reports each result separately', async () => {
     const change = { description: 'reviewed', metadata: null };
     const request = { settings: settings(), streams: ['ORDERS', 'EVENTS', 'NOT_THERE'], change };
-    const plan = (await finishRun(planStreamChange(request, neverAborted))).result;
+    const plan = (await finishRun((ctx) => planStreamChange(request, ctx))).result;
     assert.deepEqual(
       plan.items.map(({ change: { stream, action, changes } }) => [stream, action, changes.map(({ field }) => field)]),
       [

@@ -13,13 +13,11 @@ import { backupRequest, finishRun, plainSettings, runBackup } from '../../suppor
 import { withClient } from '../../support/streams/sampleStreams';
 import { useTempDir } from '../../support/disk/tempDir';
 
-const neverAborted = new AbortController().signal;
-
 eachServerTiered('repeated backups into a configuration folder', (server) => {
   const temp = useTempDir();
   const backUp = async (overrides: Partial<BackupConfigurationRequest> = {}): Promise<BackupConfigurationResult> => {
     const request = { settings: plainSettings(server().url), directory: temp('config'), ...overrides };
-    return (await finishRun(backupConfiguration(request, neverAborted))).result;
+    return (await finishRun((ctx) => backupConfiguration(request, ctx))).result;
   };
   const withManager = <T>(body: (withManager: JetStreamManager) => Promise<T>) =>
     withClient(server().url, (_, manager) => body(manager));

@@ -9,12 +9,10 @@ import type { ConfigurationPlan } from '../../../src/engine/jobs/configuration/p
 import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
 import { isServerVersionAtLeast } from '../../../src/engine/util/serverVersion';
 import { useTempDir } from '../../support/disk/tempDir';
-import { finishRun, plainSettings, workerFile } from '../../support/engine/engineRun';
+import { finishRun, plainSettings } from '../../support/engine/engineRun';
 import { eachServer } from '../../support/servers/eachServer';
 import { runNatsCliOrThrow } from '../../support/servers/natsCli';
 import { withClient } from '../../support/streams/sampleStreams';
-
-const neverAborted = new AbortController().signal;
 
 eachServer('configuration files written by a user or another tool', (server, version) => {
   const temp = useTempDir();
@@ -24,12 +22,12 @@ eachServer('configuration files written by a user or another tool', (server, ver
     writeFileSync(temp('config', name), typeof text === 'string' ? text : JSON.stringify(text));
   };
   const plan = async (): Promise<ConfigurationPlan> => {
-    const request = { settings: settings(), source: temp('config'), updateStreams: true, workerFile };
-    return (await finishRun(planConfiguration(request, neverAborted))).result;
+    const request = { settings: settings(), source: temp('config'), updateStreams: true };
+    return (await finishRun((ctx) => planConfiguration(request, ctx))).result;
   };
   const apply = async (planned: ConfigurationPlan): Promise<RestoreConfigurationResult> => {
     const request = { settings: settings(), confirmed: [], undoFolder: temp('undo') };
-    return (await finishRun(applyConfiguration(request, planned, neverAborted))).result;
+    return (await finishRun((ctx) => applyConfiguration(request, planned, ctx))).result;
   };
   const actionsOf = ({ items }: ConfigurationPlan) =>
     items.map(({ change }) => `${change.consumer ?? change.stream} ${change.action}`);
@@ -82,8 +80,8 @@ eachServer('configuration files written by a user or another tool', (server, ver
     );
     const streams = ['LIMITED', 'MIRROR', 'ORIGIN'];
     for (const source of ['', ...Object.keys(files)].map((name) => temp('config', name))) {
-      const request = { settings: settings(), source, streams, workerFile };
-      const { pairs } = (await finishRun(compareConfiguration(request, neverAborted))).result;
+      const request = { settings: settings(), source, streams };
+      const { pairs } = (await finishRun((ctx) => compareConfiguration(request, ctx))).result;
       assert.ok(pairs.some(({ left, right }) => left !== undefined && right !== undefined));
       for (const { compared, left, right, server: serverFacts } of pairs) {
         if (left === undefined || right === undefined) continue;

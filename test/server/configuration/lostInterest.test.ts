@@ -8,7 +8,7 @@ import { connectForRun } from '../../../src/engine/jobs/run/connectForRun';
 import type { ConsumerConfig, JsonObject } from '../../../src/engine/model';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import { isServerVersionAtLeast } from '../../../src/engine/util/serverVersion';
-import { finishRun, plainSettings, workerFile } from '../../support/engine/engineRun';
+import { finishRun, plainSettings } from '../../support/engine/engineRun';
 import { useTempDir } from '../../support/disk/tempDir';
 import { eventually } from '../../support/eventually';
 import { eachServerTiered } from '../../support/servers/eachServer';
@@ -55,8 +55,8 @@ eachServerTiered('consumer changes that delete messages from an interest stream'
     writeFileSync(join(source, 'stream_S.json'), JSON.stringify(stream));
     for (const each of consumers)
       writeFileSync(join(source, `stream_S_consumer_${each.durable_name}.json`), JSON.stringify(each));
-    const request = { settings: settings(), source, updateStreams: true, workerFile };
-    return (await finishRun(planConfiguration(request, neverAborted))).result;
+    const request = { settings: settings(), source, updateStreams: true };
+    return (await finishRun((ctx) => planConfiguration(request, ctx))).result;
   }
 
   const predictedDeletions = ({ items }: ConfigurationPlan) =>
@@ -66,7 +66,7 @@ eachServerTiered('consumer changes that delete messages from an interest stream'
 
   async function apply(plan: ConfigurationPlan, ...confirmed: string[]): Promise<string[]> {
     const request = { settings: settings(), confirmed, undoFolder: temp('undo') };
-    const { failed } = (await finishRun(applyConfiguration(request, plan, neverAborted))).result;
+    const { failed } = (await finishRun((ctx) => applyConfiguration(request, plan, ctx))).result;
     return failed.map(({ consumer: name, error }) => `${name} ${error.code}`);
   }
 

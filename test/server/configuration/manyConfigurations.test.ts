@@ -6,14 +6,14 @@ import { AckPolicy, StorageType } from 'nats';
 import { applyConfiguration } from '../../../src/engine/jobs/configuration/apply';
 import { backupConfiguration } from '../../../src/engine/jobs/configuration/backupConfiguration';
 import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
+import type { OperationContext } from '../../../src/engine/jobs/run/operationContext';
 import { inParallel } from '../../../src/engine/util/inParallel';
 import { eachServer } from '../../support/servers/eachServer';
-import { finishRun, plainSettings, workerFile } from '../../support/engine/engineRun';
+import { finishRun, plainSettings } from '../../support/engine/engineRun';
 import { withClient } from '../../support/streams/sampleStreams';
 import { useTempDir } from '../../support/disk/tempDir';
 import { assertNonBlocking } from '../../support/vscode/threadLoad';
 
-const neverAborted = new AbortController().signal;
 const streamCount = 2000;
 /** Total number of durable consumers: one on every tenth stream. */
 const consumerCount = streamCount / 10;
@@ -33,33 +33,34 @@ eachServer(`the configuration of ${streamCount} streams`, (server) => {
       });
     });
     const backUp = async () =>
-      (await finishRun(backupConfiguration({ settings, directory: temp('config') }, neverAborted))).result;
+      (await finishRun((ctx) => backupConfiguration({ settings, directory: temp('config') }, ctx))).result;
     assert.deepEqual((await backUp()).written.length, streamCount + consumerCount);
     const firstExportHash = hashFolderContent(temp('config'));
     assert.deepEqual((await backUp()).written, []);
     await withClient(server().url, async (_, jsm) => {
       await inParallel(numbers, 32, (number) => jsm.streams.delete(`S${number}`));
     });
-    const request = { settings, source: temp('config'), updateStreams: false, workerFile };
-    const plan = (await finishRun(planConfiguration(request, neverAborted))).result;
+    const request = { settings, source: temp('config'), updateStreams: false };
+    const plan = (await finishRun((ctx) => planConfiguration(request, ctx))).result;
     assert.deepEqual(
       plan.items.filter(({ change }) => change.action !== 'create').map(({ change }) => change),
       [],
     );
-    const run = applyConfiguration({ settings, confirmed: [], undoFolder: temp('undo') }, plan, neverAborted);
+    const run = (ctx: OperationContext) =>
+      applyConfiguration({ settings, confirmed: [], undoFolder: temp('undo') }, plan, ctx);
     const { applied, failed } = (await finishRun(run)).result;
     assert.deepEqual(failed, []);
     assert.equal(applied.length, streamCount + consumerCount);
     assert.deepEqual((await backUp()).written, []);
     assert.equal(hashFolderContent(temp('config')), firstExportHash);
-    const secondPlan = (await finishRun(planConfiguration(request, neverAborted))).result;
+    const secondPlan = (await finishRun((ctx) => planConfiguration(request, ctx))).result;
     assert.deepEqual(
       secondPlan.items.filter(({ change }) => change.action !== 'unchanged').map(({ change }) => change),
       [],
     );
     const bulkUpdateRequest = { ...request, updateStreams: true, overrides: { config: { description: 'reviewed' } } };
     const bulkUpdateRun = await assertNonBlocking('planning a change of each', () =>
-      finishRun(planConfiguration(bulkUpdateRequest, neverAborted)),
+      finishRun((ctx) => planConfiguration(bulkUpdateRequest, ctx)),
     );
     assert.equal(bulkUpdateRun.result.items.filter(({ change }) => change.action === 'update').length, streamCount);
     assert.ok(bulkUpdateRun.result.asked.questions >= streamCount);

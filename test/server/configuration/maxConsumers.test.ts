@@ -5,7 +5,7 @@ import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/p
 import { connectForRun } from '../../../src/engine/jobs/run/connectForRun';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import { isServerVersionAtLeast } from '../../../src/engine/util/serverVersion';
-import { finishRun, plainSettings, workerFile } from '../../support/engine/engineRun';
+import { finishRun, plainSettings } from '../../support/engine/engineRun';
 import { useTempDir } from '../../support/disk/tempDir';
 import { eachServer } from '../../support/servers/eachServer';
 
@@ -27,8 +27,8 @@ eachServer(
         const consumer = { durable_name: `C${number}`, ack_policy: 'explicit', mem_storage: true };
         writeFileSync(temp(`stream_S_consumer_C${number}.json`), JSON.stringify(consumer));
       }
-      const request = { settings: settingsOf(user), source: temp(), updateStreams: false, workerFile };
-      return (await finishRun(planConfiguration(request, neverAborted))).result;
+      const request = { settings: settingsOf(user), source: temp(), updateStreams: false };
+      return (await finishRun((ctx) => planConfiguration(request, ctx))).result;
     }
 
     it('count consumers that other clients created toward the limit', async () => {
@@ -56,7 +56,7 @@ eachServer(
       assert.equal(consumersWithWarnings.length, isServerVersionAtLeast(version, 15) ? 2 : 0);
       if (!isServerVersionAtLeast(version, 15)) return;
       const request = { settings: settingsOf('MANY'), confirmed: [], undoFolder: temp('undo') };
-      const { failed } = (await finishRun(applyConfiguration(request, plan, neverAborted))).result;
+      const { failed } = (await finishRun((ctx) => applyConfiguration(request, plan, ctx))).result;
       assert.equal(failed.length, consumersWithWarnings.length);
       assert.match(failed[0]?.error.message ?? '', /10026/);
     });

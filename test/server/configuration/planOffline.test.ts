@@ -9,7 +9,7 @@ import { planStreamChange } from '../../../src/engine/jobs/configuration/plan/pl
 import type { ConnectionSettings, JsonObject } from '../../../src/engine/model';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import { startCluster, type Cluster } from '../../support/servers/cluster';
-import { finishRun, plainSettings, workerFile } from '../../support/engine/engineRun';
+import { finishRun, plainSettings } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';
 import { useSuiteTempDir } from '../../support/disk/tempDir';
 import { natsServerVersions } from '../../support/servers/tools';
@@ -99,10 +99,10 @@ describe(`configuration plans while one server of a nats-server ${version} clust
   }
 
   const backUp = async () =>
-    (await finishRun(backupConfiguration({ settings, directory: temp('config') }, neverAborted))).result;
+    (await finishRun((ctx) => backupConfiguration({ settings, directory: temp('config') }, ctx))).result;
   const plan = async (): Promise<ConfigurationPlan> => {
-    const request = { settings, source: temp('config'), updateStreams: true, workerFile };
-    return (await finishRun(planConfiguration(request, neverAborted))).result;
+    const request = { settings, source: temp('config'), updateStreams: true };
+    return (await finishRun((ctx) => planConfiguration(request, ctx))).result;
   };
   const findPlannedChange = (result: ConfigurationPlan, stream: string, durable?: string) =>
     result.items.find(({ change }) => change.stream === stream && change.consumer === durable)?.change;
@@ -129,7 +129,7 @@ describe(`configuration plans while one server of a nats-server ${version} clust
   it('apply the changes to the reachable streams and consumers', async () => {
     const result = await plan();
     const request = { settings, confirmed: [], undoFolder: temp('undo') };
-    const { applied, failed } = (await finishRun(applyConfiguration(request, result, neverAborted))).result;
+    const { applied, failed } = (await finishRun((ctx) => applyConfiguration(request, result, ctx))).result;
     const appliedNames = applied.map(({ stream, consumer: durable }) => durable ?? stream);
     assert.ok(appliedNames.includes(names.three) && appliedNames.includes(names.found), appliedNames.join());
     assert.deepEqual(
@@ -142,7 +142,7 @@ describe(`configuration plans while one server of a nats-server ${version} clust
 
   it('accept a bulk change only for the reachable streams', async () => {
     const request = { settings, streams: [names.alone, names.pair, names.three], change: { max_msgs: 7 } };
-    const result = (await finishRun(planStreamChange(request, neverAborted))).result;
+    const result = (await finishRun((ctx) => planStreamChange(request, ctx))).result;
     assert.deepEqual(
       result.items.map(({ change }) => [change.stream, change.action]),
       [

@@ -12,7 +12,6 @@ import { waitTimeoutMs } from '../../support/waitTimeout';
 import { eachServerTiered } from '../../support/servers/eachServer';
 import { deleteStream, withClient } from '../../support/streams/sampleStreams';
 
-const neverAborted = new AbortController().signal;
 const allFiles = ['stream_A.json', 'stream_A_consumer_C.json', 'stream_B.json'];
 
 /**
@@ -33,7 +32,7 @@ eachServerTiered('a configuration backup with removeGone: true @quick', (server)
       removeGone: true,
       ...overrides,
     };
-    return (await finishRun(backupConfiguration(request, neverAborted))).result;
+    return (await finishRun((ctx) => backupConfiguration(request, ctx))).result;
   };
   const backUpThroughProxy = (rewrite: ReplyRewriter): Promise<BackupConfigurationResult> =>
     withClient(server().url, async (nc) => {

@@ -36,11 +36,11 @@ eachServer('renamed and moved configuration files', (server) => {
     withManager((manager) => manager.consumers.add('ORDERS', { durable_name: name, ack_policy: AckPolicy.Explicit }));
   const backUp = async (overrides: Partial<BackupConfigurationRequest> = {}) => {
     const request = { settings: settings(), directory: temp('config'), ...overrides };
-    return (await finishRun(backupConfiguration(request, neverAborted))).result;
+    return (await finishRun((ctx) => backupConfiguration(request, ctx))).result;
   };
   const checkDrift = async (streams?: string[]) => {
-    const request = { settings: settings(), source: temp('config'), workerFile: '', ...(streams && { streams }) };
-    const { pairs, problems } = (await finishRun(compareConfiguration(request, neverAborted))).result;
+    const request = { settings: settings(), source: temp('config'), ...(streams && { streams }) };
+    const { pairs, problems } = (await finishRun((ctx) => compareConfiguration(request, ctx))).result;
     return assessDrift({ compared: pairs.map(({ compared }) => compared), problems }, streams);
   };
   const assertNoDrift = async (streams?: string[]) => {

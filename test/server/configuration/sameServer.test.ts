@@ -6,21 +6,12 @@ import type { ConfigurationPlan } from '../../../src/engine/jobs/configuration/p
 import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
 import { planRestore } from '../../../src/engine/jobs/restore/plan/planRestore';
 import { uploadStreams } from '../../../src/engine/jobs/restore/upload/uploadStreams';
-import {
-  backupRequest,
-  finishRun,
-  plainSettings,
-  restoreRequest,
-  runBackup,
-  workerFile,
-} from '../../support/engine/engineRun';
+import { backupRequest, finishRun, plainSettings, restoreRequest, runBackup } from '../../support/engine/engineRun';
 import { startNatsServer, withNatsServer } from '../../support/servers/natsServer';
 import { createOperatorSetup } from '../../support/servers/operator';
 import { natsServerVersions } from '../../support/servers/tools';
 import { deleteStream, withClient } from '../../support/streams/sampleStreams';
 import { useTempDir } from '../../support/disk/tempDir';
-
-const neverAborted = new AbortController().signal;
 
 for (const version of natsServerVersions) {
   describe(`the server identity check of a plan on nats-server ${version}`, () => {
@@ -28,11 +19,10 @@ for (const version of natsServerVersions) {
     const planNewStream = async (settings: ConnectionSettings): Promise<ConfigurationPlan> => {
       const source = temp('stream_NEW.json');
       writeFileSync(source, JSON.stringify({ name: 'NEW', subjects: ['new'] }));
-      return (await finishRun(planConfiguration({ settings, source, updateStreams: true, workerFile }, neverAborted)))
-        .result;
+      return (await finishRun((ctx) => planConfiguration({ settings, source, updateStreams: true }, ctx))).result;
     };
     const apply = async (settings: ConnectionSettings, plan: ConfigurationPlan) =>
-      (await finishRun(applyConfiguration({ settings, confirmed: [], undoFolder: temp('undo') }, plan, neverAborted)))
+      (await finishRun((ctx) => applyConfiguration({ settings, confirmed: [], undoFolder: temp('undo') }, plan, ctx)))
         .result;
 
     it('accepts the same server after a restart and rejects another server at the same address @quick', async () => {
@@ -52,7 +42,7 @@ for (const version of natsServerVersions) {
         await deleteStream(url, 'LOST');
         plan = await planNewStream(settings);
         restorePlan = (
-          await finishRun(planRestore(restoreRequest(settings, setFolder, { streams: ['LOST'] }), neverAborted))
+          await finishRun((ctx) => planRestore(restoreRequest(settings, setFolder, { streams: ['LOST'] }), ctx))
         ).result;
       } finally {
         await originalServer.stop();
@@ -62,7 +52,7 @@ for (const version of natsServerVersions) {
         const expectedError = { code: 'changedMeanwhile', message: /ORDERS/ };
         await assert.rejects(apply(settings, plan), expectedError);
         await assert.rejects(
-          finishRun(uploadStreams(restoreRequest(settings, setFolder), restorePlan, neverAborted)),
+          finishRun((ctx) => uploadStreams(restoreRequest(settings, setFolder), restorePlan, ctx)),
           expectedError,
         );
         assert.deepEqual(await withClient(url, (_, jsm) => jsm.streams.names().next()), ['ORDERS']);
@@ -70,7 +60,7 @@ for (const version of natsServerVersions) {
       await withNatsServer({ version, port, storeDirectory }, async () => {
         assert.equal((await apply(settings, plan)).applied.length, 1);
         const { streams } = (
-          await finishRun(uploadStreams(restoreRequest(settings, setFolder), restorePlan, neverAborted))
+          await finishRun((ctx) => uploadStreams(restoreRequest(settings, setFolder), restorePlan, ctx))
         ).result;
         assert.deepEqual(
           streams.map(({ name, outcome }) => [name, outcome]),

@@ -10,14 +10,12 @@ import {
   restoreRequest,
   runBackup,
   runRestore,
-  workerFile,
 } from '../../support/engine/engineRun';
 import { eachServer } from '../../support/servers/eachServer';
 import { withClient } from '../../support/streams/sampleStreams';
 import { writeStreamFolder } from '../../support/streams/streamFolder';
 import { natsServerVersions } from '../../support/servers/tools';
 
-const neverAborted = new AbortController().signal;
 const config = { name: 'S', subjects: ['s.*'] };
 /** A consumer configuration that crashes old servers. Editing a single number in a backup is enough to produce it. */
 const hugeMaxWaitingConsumer = {
@@ -80,8 +78,8 @@ eachServer('configurations that crash old servers', (server, version) => {
     writeFileSync(folder('config', 'stream_S.json'), JSON.stringify(zeroPartitionStream));
     writeFileSync(folder('config', 'stream_T.json'), JSON.stringify({ name: 'T', subjects: ['t'] }));
     writeFileSync(folder('config', 'stream_T_consumer_C.json'), JSON.stringify(hugeMaxWaitingConsumer));
-    const request = { settings: settings(), source: folder('config'), updateStreams: true, workerFile };
-    const { result } = await finishRun(planConfiguration(request, neverAborted));
+    const request = { settings: settings(), source: folder('config'), updateStreams: true };
+    const { result } = await finishRun((ctx) => planConfiguration(request, ctx));
     const actions = result.items.map(({ change }) => [change.stream, change.kind, change.action]);
     assert.deepEqual(actions.sort(), [
       ['S', 'stream', expectedAction],

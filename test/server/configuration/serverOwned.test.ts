@@ -7,12 +7,10 @@ import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/p
 import { isServerVersionAtLeast } from '../../../src/engine/util/serverVersion';
 import { useTempDir } from '../../support/disk/tempDir';
 import { useConfigurationRuns } from '../../support/engine/configurationRun';
-import { finishRun, plainSettings, workerFile } from '../../support/engine/engineRun';
+import { finishRun, plainSettings } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';
 import { eachServer } from '../../support/servers/eachServer';
 import { MqttClient, mqttConfig } from '../../support/servers/mqttClient';
-
-const neverAborted = new AbortController().signal;
 
 eachServer('consumers that the server creates for sources and mirrors', (server, version) => {
   const temp = useTempDir();
@@ -20,11 +18,11 @@ eachServer('consumers that the server creates for sources and mirrors', (server,
   const runs = useConfigurationRuns(settings);
   const streamFiles = ['stream_COPY.json', 'stream_EVENTS.json', 'stream_MIRROR.json', 'stream_QUEUE.json'];
   const queue = { name: 'QUEUE', retention: 'workqueue' };
-  const request = (source = temp('config')) => ({ settings: settings(), source, updateStreams: true, workerFile });
+  const request = (source = temp('config')) => ({ settings: settings(), source, updateStreams: true });
   const exportFiles = async (removeGone = false) =>
     (
-      await finishRun(
-        backupConfiguration({ settings: settings(), directory: temp('config'), removeGone }, neverAborted),
+      await finishRun((ctx) =>
+        backupConfiguration({ settings: settings(), directory: temp('config'), removeGone }, ctx),
       )
     ).result;
 
@@ -56,9 +54,9 @@ eachServer('consumers that the server creates for sources and mirrors', (server,
 
   it('are not drift and are not planned, even if they have a file', async () => {
     await exportAsEarlierRelease();
-    const { pairs, problems } = (await finishRun(compareConfiguration(request(), neverAborted))).result;
+    const { pairs, problems } = (await finishRun((ctx) => compareConfiguration(request(), ctx))).result;
     assert.deepEqual([pairs.map(({ compared }) => compared.state), problems], [Array(4).fill('same'), []]);
-    const { items } = (await finishRun(planConfiguration(request(), neverAborted))).result;
+    const { items } = (await finishRun((ctx) => planConfiguration(request(), ctx))).result;
     assert.deepEqual(
       items.map(({ change }) => change.action),
       Array(4).fill('unchanged'),
@@ -68,7 +66,10 @@ eachServer('consumers that the server creates for sources and mirrors', (server,
   it('cannot be applied from their file, with an error that names the cause', async () => {
     const file = temp('config', await exportAsEarlierRelease());
     for (const each of [request(file), { ...request(), file }])
-      await assert.rejects(finishRun(planConfiguration(each, neverAborted)), /JS_SRC_.* the server manages/);
+      await assert.rejects(
+        finishRun((ctx) => planConfiguration(each, ctx)),
+        /JS_SRC_.* the server manages/,
+      );
   });
 
   it('have their files reported as obsolete and removed on request', async () => {
@@ -95,8 +96,8 @@ eachServer(
       await client.subscribe('temperature', 2).finally(() => client.close());
       assert.equal((await runs.api.listConsumers('$MQTT_msgs')).length, 1);
       await runs.api.createConsumer('$MQTT_msgs', { durable_name: 'AUDIT', ack_policy: 'explicit' });
-      const { result } = await finishRun(
-        backupConfiguration({ settings: settings(), directory: temp() }, neverAborted),
+      const { result } = await finishRun((ctx) =>
+        backupConfiguration({ settings: settings(), directory: temp() }, ctx),
       );
       const consumerNames = result.written.flatMap((name) => name.split('_consumer_').slice(1));
       assert.deepEqual(consumerNames, ['AUDIT.json']);

@@ -6,11 +6,10 @@ import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/p
 import type { ConnectionSettings } from '../../../src/engine/model';
 import { isServerVersionAtLeast } from '../../../src/engine/util/serverVersion';
 import { useTempDir } from '../../support/disk/tempDir';
-import { finishRun, plainSettings, workerFile } from '../../support/engine/engineRun';
+import { finishRun, plainSettings } from '../../support/engine/engineRun';
 import { eachServer } from '../../support/servers/eachServer';
 import { withClient } from '../../support/streams/sampleStreams';
 
-const neverAborted = new AbortController().signal;
 const minute = 60_000_000_000;
 
 const config = `
@@ -36,8 +35,8 @@ eachServer(
       rmSync(temp('config'), { recursive: true, force: true });
       mkdirSync(temp('config'));
       for (const [name, file] of Object.entries(files)) writeFileSync(temp('config', name), JSON.stringify(file));
-      const request = { settings: settings(), source: temp('config'), updateStreams: true, workerFile, ...overrides };
-      return (await finishRun(planConfiguration(request, neverAborted))).result;
+      const request = { settings: settings(), source: temp('config'), updateStreams: true, ...overrides };
+      return (await finishRun((ctx) => planConfiguration(request, ctx))).result;
     };
     const withManager = <T>(body: (withManager: JetStreamManager) => Promise<T>) =>
       withClient(server().url, (_, manager) => body(manager), { user: 'all', pass: 'all' });

@@ -6,11 +6,9 @@ import { applyConfiguration } from '../../../src/engine/jobs/configuration/apply
 import { withUpdateStreams, type ConfigurationPlan } from '../../../src/engine/jobs/configuration/plan/plan';
 import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
 import { eachServer } from '../../support/servers/eachServer';
-import { finishRun, plainSettings, workerFile } from '../../support/engine/engineRun';
+import { finishRun, plainSettings } from '../../support/engine/engineRun';
 import { withClient } from '../../support/streams/sampleStreams';
 import { useTempDir } from '../../support/disk/tempDir';
-
-const neverAborted = new AbortController().signal;
 
 eachServer('moving subjects between streams or consumers', (server) => {
   const temp = useTempDir();
@@ -27,12 +25,12 @@ eachServer('moving subjects between streams or consumers', (server) => {
     for (const config of consumers) {
       writeFileSync(temp('config', `stream_WORK_consumer_${config.durable_name}.json`), JSON.stringify(config));
     }
-    const request = { settings: settings(), source: temp('config'), updateStreams, workerFile };
-    return (await finishRun(planConfiguration(request, neverAborted))).result;
+    const request = { settings: settings(), source: temp('config'), updateStreams };
+    return (await finishRun((ctx) => planConfiguration(request, ctx))).result;
   };
   const apply = async (planned: ConfigurationPlan) => {
     const request = { settings: settings(), confirmed: [], undoFolder: temp('undo') };
-    return (await finishRun(applyConfiguration(request, planned, neverAborted))).result;
+    return (await finishRun((ctx) => applyConfiguration(request, planned, ctx))).result;
   };
   const actionsOf = ({ items }: ConfigurationPlan) => items.map(({ change }) => [change.stream, change.action]);
 

@@ -15,7 +15,6 @@ import {
   restoreRequest,
   runBackup,
   runRestore,
-  workerFile,
 } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';
 import { startCluster, type Cluster } from '../../support/servers/cluster';
@@ -23,7 +22,6 @@ import { startNatsServer, type NatsServer } from '../../support/servers/natsServ
 import { natsServerVersions } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
 
-const neverAborted = new AbortController().signal;
 const [oldestVersion, hubVersion, newestVersion] = ['2.9.10', '2.14.9', '2.15.2'];
 
 if ([oldestVersion, hubVersion, newestVersion].every((version) => natsServerVersions.includes(version))) {
@@ -95,7 +93,7 @@ if ([oldestVersion, hubVersion, newestVersion].every((version) => natsServerVers
         version: newestVersion,
       });
 
-      const planForHub = (await finishRun(planRestore(restoreRequest(hubViaNewestSettings, set), neverAborted))).result;
+      const planForHub = (await finishRun((ctx) => planRestore(restoreRequest(hubViaNewestSettings, set), ctx))).result;
       await discardRestorePlan(planForHub);
       assert.deepEqual(
         planForHub.streams.map(({ action, upload, error }) => [action, upload?.summary.format, error?.code]),
@@ -135,8 +133,8 @@ if ([oldestVersion, hubVersion, newestVersion].every((version) => natsServerVers
       const source = temp('stream_NEW.json');
       writeFileSync(source, JSON.stringify({ name: 'NEW', num_replicas: 3, compression: 's2' }));
       const planFor = async (settings: ConnectionSettings) => {
-        const request = { settings, source, updateStreams: true, workerFile };
-        const { serverVersion, items } = (await finishRun(planConfiguration(request, neverAborted))).result;
+        const request = { settings, source, updateStreams: true };
+        const { serverVersion, items } = (await finishRun((ctx) => planConfiguration(request, ctx))).result;
         const { action, error, changes } = items[0]?.change ?? {};
         const rejectedFields = changes?.flatMap(({ field, reason }) => (reason === undefined ? [] : [field]));
         return [serverVersion, action, error?.message, rejectedFields];
@@ -154,16 +152,19 @@ if ([oldestVersion, hubVersion, newestVersion].every((version) => natsServerVers
     it('does not apply a plan if a different server handles the API behind the same connected server', async () => {
       const source = temp('stream_NEW.json');
       writeFileSync(source, JSON.stringify({ name: 'NEW' }));
-      const request = { settings: newestViaHubSettings, source, updateStreams: true, workerFile };
-      const plan = (await finishRun(planConfiguration(request, neverAborted))).result;
+      const request = { settings: newestViaHubSettings, source, updateStreams: true };
+      const plan = (await finishRun((ctx) => planConfiguration(request, ctx))).result;
       await leaves[0]?.stop();
       const otherLeafUrl = await startLeaf(newestVersion, 'newest');
       await eventually(() => withClient(hub.url, (nc) => nc.request('$JS.newest.API.INFO')));
       await withClient(otherLeafUrl, (_, jsm) => jsm.streams.add({ name: 'LEAF-file' }));
       const applyRequest = { settings: newestViaHubSettings, confirmed: [], undoFolder: temp('undo') };
-      await assert.rejects(finishRun(applyConfiguration(applyRequest, plan, neverAborted)), {
-        code: 'changedMeanwhile',
-      });
+      await assert.rejects(
+        finishRun((ctx) => applyConfiguration(applyRequest, plan, ctx)),
+        {
+          code: 'changedMeanwhile',
+        },
+      );
     });
   });
 }

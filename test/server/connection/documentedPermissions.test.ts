@@ -9,6 +9,7 @@ import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/p
 import { removeFromStreams, type Removal } from '../../../src/engine/jobs/delete/removeFromStreams';
 import { readLiveMessages } from '../../../src/engine/jobs/messages/liveMessages';
 import { assessRecovery } from '../../../src/engine/jobs/recovery/assessRecovery';
+import type { OperationContext } from '../../../src/engine/jobs/run/operationContext';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import { connectServer } from '../../../src/engine/nats/connection/connect';
 import { useTempDir } from '../../support/disk/tempDir';
@@ -19,7 +20,6 @@ import {
   restoreRequest,
   runBackup,
   runRestore,
-  workerFile,
 } from '../../support/engine/engineRun';
 import { backUpStream, buildDeleteStreamRequest, planReplace, runReplace } from '../../support/engine/replaceRun';
 import { useBuckets } from '../../support/engine/useBuckets';
@@ -118,8 +118,8 @@ eachServer(
 
     itPermitsOperation('Export or compare configuration', async (settings) => {
       const source = tempDir('config');
-      await finishRun(backupConfiguration({ settings, directory: source }, signal));
-      const { result } = await finishRun(compareConfiguration({ settings, source, workerFile }, signal));
+      await finishRun((ctx) => backupConfiguration({ settings, directory: source }, ctx), signal);
+      const { result } = await finishRun((ctx) => compareConfiguration({ settings, source }, ctx), signal);
       assert.deepEqual(result.problems, []);
       assert.deepEqual(
         result.pairs.map(({ compared }) => compared.state),
@@ -155,7 +155,7 @@ eachServer(
       } finally {
         await connection.close();
       }
-      const { result } = await finishRun(assessRecovery({ settings }, signal));
+      const { result } = await finishRun((ctx) => assessRecovery({ settings }, ctx), signal);
       assert.deepEqual(
         result.streams.map(({ name }) => name),
         [stream],
@@ -178,10 +178,11 @@ eachServer(
     itPermitsOperation('Apply configuration', async (settings) => {
       const source = await backUpAsAdmin();
       const apply = async () => {
-        const request = { settings, source, workerFile, updateStreams: true, askServer: true };
-        const plan = (await finishRun(planConfiguration(request, signal))).result;
-        const run = applyConfiguration({ settings, confirmed: [stream], undoFolder: tempDir('undo') }, plan, signal);
-        const { applied, failed } = (await finishRun(run)).result;
+        const request = { settings, source, updateStreams: true, askServer: true };
+        const plan = (await finishRun((ctx) => planConfiguration(request, ctx), signal)).result;
+        const run = (ctx: OperationContext) =>
+          applyConfiguration({ settings, confirmed: [stream], undoFolder: tempDir('undo') }, plan, ctx);
+        const { applied, failed } = (await finishRun(run, signal)).result;
         assert.deepEqual([applied.length, failed], [2, []]);
       };
       await asAdmin(async (jsm) => {
@@ -218,7 +219,7 @@ eachServer(
       ];
       for (const removal of removals) {
         const request = { ...buildDeleteStreamRequest(server().url, stream, tempDir('safety')), settings, removal };
-        const [removed] = (await finishRun(removeFromStreams(request, signal))).result.streams;
+        const [removed] = (await finishRun((ctx) => removeFromStreams(request, ctx), signal)).result.streams;
         assert.deepEqual([removed?.outcome, removed?.warnings], ['removed', undefined], JSON.stringify(removed));
       }
     });

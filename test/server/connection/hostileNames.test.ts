@@ -11,7 +11,6 @@ import {
   restoreRequest,
   runBackup,
   runRestore,
-  workerFile,
 } from '../../support/engine/engineRun';
 import { withClient } from '../../support/streams/sampleStreams';
 import { buildSyntheticArchive, writeStreamFolder } from '../../support/streams/streamFolder';
@@ -23,7 +22,6 @@ import { hasArchiveV2 } from '../../support/servers/tools';
  * third.
  */
 const injectionName = 'B 0\r\n\r\nPUB $JS.API.STREAM.DELETE.VICTIM 0\r\n\r\nPUB c';
-const neverAborted = new AbortController().signal;
 
 eachServerTiered('an invalid or malicious name', (server, version) => {
   const folder = useTempDir();
@@ -31,7 +29,7 @@ eachServerTiered('an invalid or malicious name', (server, version) => {
   const settings = () => plainSettings(server().url);
   const restoreSource = (source: string) => runRestore(restoreRequest(settings(), source));
   const verifySource = async (source: string) =>
-    (await finishRun(verifyBackup({ source, parallel: 1, workerFile }, neverAborted))).result;
+    (await finishRun((ctx) => verifyBackup({ source, parallel: 1 }, ctx))).result;
 
   beforeEach(() =>
     withClient(server().url, async (_, jsm) => {

@@ -12,8 +12,6 @@ import { startHubAndLeaf } from '../../support/servers/hubAndLeaf';
 import { natsServerVersions } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
 
-const neverAborted = new AbortController().signal;
-
 const apiExport = 'service: "$JS.API.>", response_type: stream';
 const apiImport = '{ service: { account: OWNER, subject: "$JS.API.>" }, to: "owners.API.>" }';
 const inboxImport = '{ stream: { account: OWNER, subject: "_INBOX.>" } }';
@@ -105,13 +103,13 @@ eachServer(
       const { streams, directory = '' } = await backUp('WITH_ALL', 'BIG');
       assert.equal(streams[0]?.outcome, 'backedUp', streams[0]?.error?.message);
       await withClient(server().url, (_, jsm) => jsm.streams.delete('BIG'), { user: 'OWNER', pass: 'p' });
-      const plan = finishRun(planRestore(restoreRequest(settingsForUser('WITH_ALL'), directory), neverAborted));
+      const plan = finishRun((ctx) => planRestore(restoreRequest(settingsForUser('WITH_ALL'), directory), ctx));
       await assert.rejects(plan, {
         code: 'notSupported',
         message: /do not support restores through an imported API.*owns the streams/,
       });
       const ownAccountPlan = (
-        await finishRun(planRestore(restoreRequest(settingsForUser('OWNER', 'own.API'), directory), neverAborted))
+        await finishRun((ctx) => planRestore(restoreRequest(settingsForUser('OWNER', 'own.API'), directory), ctx))
       ).result;
       assert.equal(ownAccountPlan.streams[0]?.action, 'restore');
     });

@@ -10,6 +10,7 @@ import { useCleanUp } from '../../support/disk/cleanUp';
 import { useTempDir } from '../../support/disk/tempDir';
 import {
   backupRequest,
+  createContext,
   finishRun,
   plainSettings,
   restoreRequest,
@@ -113,10 +114,10 @@ eachServerTiered(
       const folders = { source: await backUpStream(url, 'ORDERS', temp('sets')), safetyFolder: temp('safety') };
       await assert.rejects(planReplace(url, 'ORDERS', folders, { settings }), { code: 'permissionDenied' });
       const request = { ...buildDeleteStreamRequest(url, 'ORDERS', temp('safety')), settings };
-      const safetyBackup = createSafetyBackup(request, 'ORDERS', 'purge', () => undefined, signal);
+      const safetyBackup = createSafetyBackup(request, 'ORDERS', 'purge', createContext(signal));
       await assert.rejects(safetyBackup, { code: 'permissionDenied' });
       for (const kind of ['stream', 'messages'] as const) {
-        const { result } = await finishRun(removeFromStreams({ ...request, removal: { kind } }, signal));
+        const { result } = await finishRun((ctx) => removeFromStreams({ ...request, removal: { kind } }, ctx), signal);
         assert.equal(result.streams[0]?.error?.code, 'permissionDenied');
       }
       assert.deepEqual(await readPayloads(url, 'ORDERS'), payloads);

@@ -137,7 +137,7 @@ describe('operations over WebSocket and SOCKS', () => {
     await deleteStream(url, 'DATA');
     await withClient(url, (_, jsm) => jsm.streams.add({ name: 'DATA', num_replicas: 1 }));
     const request = restoreRequest(settings, result.directory ?? '', { existing: 'replace' });
-    const { result: plan } = await finishRun(planRestore(request, new AbortController().signal));
+    const { result: plan } = await finishRun((ctx) => planRestore(request, ctx));
     assert.deepEqual(
       plan.streams.map(({ action }) => action),
       ['replace'],

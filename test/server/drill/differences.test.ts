@@ -17,7 +17,7 @@ import { StreamReader } from '../../../src/engine/transfer/drill/streamReader';
 import { MessageReader } from '../../../src/engine/transfer/messageReader';
 import { useSuiteTempDir } from '../../support/disk/tempDir';
 import { backUpAll } from '../../support/engine/drillRun';
-import { plainSettings, workerFile } from '../../support/engine/engineRun';
+import { createContext, plainSettings } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';
 import { eachServer } from '../../support/servers/eachServer';
 import { hasArchiveV2, natsServerPath } from '../../support/servers/tools';
@@ -104,7 +104,7 @@ eachServer('the comparison of a drill', (server, version) => {
 
   /** Runs the steps of a drill, but changes the expectation about the stream after the plan. */
   async function drillChanged(source: string, change: (upload: PlannedUpload) => PlannedUpload, stream = 'LOG') {
-    const run = { parallel: 1, workerFile, signal, emit: () => undefined };
+    const run = { ...createContext(signal), parallel: 1 };
     const backup = (await selectBackups({ ...run, source, streams: [stream] }, signal)).backups[0]!;
     const [findings] = await withDrillServer(natsServerPath(version), signal, async (drillServer) => {
       const original = await planIsolatedRestore(backup, drillServer, run);

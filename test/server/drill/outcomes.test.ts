@@ -14,7 +14,7 @@ import { useTempDir } from '../../support/disk/tempDir';
 import { setKeys, testKey, useKeys } from '../../support/encryption/testKeys';
 import { runPrune } from '../../support/engine/catalogRun';
 import { backUpAll, makeUnrestorable, runDrill, streamOf } from '../../support/engine/drillRun';
-import { finishRun, workerFile } from '../../support/engine/engineRun';
+import { finishRun } from '../../support/engine/engineRun';
 import { startNatsServer, type NatsServer } from '../../support/servers/natsServer';
 import { natsCliPath, natsServerPath, natsServerVersions } from '../../support/servers/tools';
 import { useS3Server } from '../../support/storage/s3Server';
@@ -51,7 +51,7 @@ describe('the outcome of a drill', () => {
 
   it('marks only the restore point that verifies but does not restore, and prune keeps the older set @quick', async () => {
     const [good, bad] = await createGoodAndBadSet();
-    const { result: verified } = await finishRun(verifyBackup({ source: bad, parallel: 1, workerFile }, signal));
+    const { result: verified } = await finishRun((ctx) => verifyBackup({ source: bad, parallel: 1 }, ctx), signal);
     assert.equal(verified.whole, true);
     const result = await runDrill(latestOf(), newest);
     assert.deepEqual(
@@ -74,7 +74,7 @@ describe('the outcome of a drill', () => {
     await runDrill(bad, newest);
     const renamed = join(dirname(bad), 'before-upgrade');
     renameSync(bad, renamed);
-    await finishRun(verifyBackup({ source: renamed, parallel: 1, workerFile }, signal));
+    await finishRun((ctx) => verifyBackup({ source: renamed, parallel: 1 }, ctx), signal);
     assert.equal(await findLatestSet('ORDERS'), good);
     // The oldest server does not receive the invalid field.
     assert.equal(assessDrill(await runDrill(renamed, oldest)).status, 'ok');

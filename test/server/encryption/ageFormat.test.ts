@@ -9,13 +9,20 @@ import { readFileIdentity } from '../../../src/engine/disk/archiveFile';
 import { sha256Of } from '../../../src/engine/disk/privateFile';
 import { EncryptedFile, type DecryptOptions } from '../../../src/engine/encryption/encryptedFile';
 import { createKeyForFile, type Encryption } from '../../../src/engine/encryption/fileKeys';
-import { configureKeyring } from '../../../src/engine/encryption/keyring';
 import { toBackupError } from '../../../src/engine/errors';
 import { useTempDir } from '../../support/disk/tempDir';
 import { useAgeCommand } from '../../support/encryption/ageCommand';
 import { eachCipher } from '../../support/encryption/eachCipher';
-import { createKeyring, otherTestKey, setKeys, testKey, testKeyHint, useKeys } from '../../support/encryption/testKeys';
-import { workerFile } from '../../support/engine/engineRun';
+import {
+  createKeyring,
+  otherTestKey,
+  setKeyring,
+  setKeys,
+  testKey,
+  testKeyHint,
+  useKeys,
+} from '../../support/encryption/testKeys';
+import { runtime } from '../../support/engine/engineRun';
 
 const neverAborted = new AbortController().signal;
 const boundarySizes = [0, 1, 2, 4, 16, 17]
@@ -59,7 +66,7 @@ eachCipher('an age file', () => {
   }
 
   it('opens with the key of each recipient, including a generated key', async () => {
-    const generated = await generateKey(workerFile);
+    const generated = await generateKey(runtime.threads);
     assert.equal(age.deriveRecipient(generated.fileText), generated.recipient);
     const path = await encrypt(Buffer.from('text'), { recipients: [testKey.recipient, generated.recipient] });
     for (const key of [testKey, generated]) assert.equal(age.decrypt(path, key).toString(), 'text');
@@ -128,7 +135,7 @@ eachCipher('an age file', () => {
 
   it('requires a key if the private keys cannot be read', async () => {
     const identities = () => Promise.reject(new Error('The keychain is locked.'));
-    configureKeyring({ ...createKeyring(), recipients: () => Promise.resolve([]), identities });
+    setKeyring({ ...createKeyring(), recipients: () => Promise.resolve([]), identities });
     await assert.rejects(decrypt(age.encrypt(randomBytes(9))), { code: 'keyRequired', message: /keychain is locked/ });
   });
 });

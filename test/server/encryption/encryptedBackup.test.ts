@@ -1,14 +1,22 @@
 import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync, copyFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { BackupMessageReader, configureKeyring, exportTgz, extractToStore, verifyBackup } from '../../../src/engine';
+import { BackupMessageReader, exportTgz, extractToStore, verifyBackup } from '../../../src/engine';
 import type { Manifest } from '../../../src/engine/backupSet/manifest/manifest';
 import { VerificationLog } from '../../../src/engine/catalog/verificationLog';
 import { sha256Of } from '../../../src/engine/disk/privateFile';
 import { useTempDir } from '../../support/disk/tempDir';
 import { useAgeCommand } from '../../support/encryption/ageCommand';
 import { eachCipher } from '../../support/encryption/eachCipher';
-import { createKeyring, otherTestKey, setKeys, testKey, testKeyHint, useKeys } from '../../support/encryption/testKeys';
+import {
+  createKeyring,
+  otherTestKey,
+  setKeyring,
+  setKeys,
+  testKey,
+  testKeyHint,
+  useKeys,
+} from '../../support/encryption/testKeys';
 import {
   backupRequest,
   finishRun,
@@ -16,7 +24,6 @@ import {
   restoreRequest,
   runBackup,
   runRestore,
-  workerFile,
 } from '../../support/engine/engineRun';
 import { eachServerTiered } from '../../support/servers/eachServer';
 import { runNatsCliOrThrow } from '../../support/servers/natsCli';
@@ -25,7 +32,6 @@ import { hasArchiveV2 } from '../../support/servers/tools';
 import { readStream } from '../../support/streams/sampleStreams';
 import { archivePathOf, createSecretStream } from './secretStreams';
 
-const neverAborted = new AbortController().signal;
 /** SMALL is received into memory, and LARGE is streamed to disk. */
 const streams = ['LARGE', 'SMALL'];
 
@@ -55,7 +61,7 @@ eachServerTiered('an encrypted backup', (server, version) => {
   }
 
   const verify = async (source: string) =>
-    (await finishRun(verifyBackup({ source, parallel: 2, workerFile }, neverAborted))).result;
+    (await finishRun((ctx) => verifyBackup({ source, parallel: 2 }, ctx))).result;
 
   it('is written with only public keys, and restored with one private key @quick', async () => {
     const set = await backUp();
@@ -107,9 +113,9 @@ eachServerTiered('an encrypted backup', (server, version) => {
 
   it('is browsed without reading the whole archive for each page', async () => {
     const backedUp = { source: await backUp(), stream: 'LARGE' };
-    const reader = new BackupMessageReader(workerFile);
+    const reader = new BackupMessageReader();
     const read = async (from: bigint) =>
-      (await finishRun(reader.read(backedUp, { from, limit: 1 }, neverAborted))).result;
+      (await finishRun((ctx) => reader.read(backedUp, { from, limit: 1 }, ctx))).result;
     try {
       await assert.rejects(read(1n), { code: 'keyRequired', message: new RegExp(testKeyHint) });
       setKeys([], [testKey]);
@@ -128,13 +134,13 @@ eachServerTiered('an encrypted backup', (server, version) => {
   });
 
   it('is extracted to a data directory, and exported as plaintext', async () => {
-    const request = { source: await backUp(), parallel: 2, workerFile };
+    const request = { source: await backUp(), parallel: 2 };
     setKeys([testKey], [testKey]);
     const storeDirectory = folder('store');
     await withNatsServer({ version, storeDirectory }, () => Promise.resolve());
-    await finishRun(extractToStore({ ...request, storeDirectory, account: '$G', confirm: 'stopped' }, neverAborted));
+    await finishRun((ctx) => extractToStore({ ...request, storeDirectory, account: '$G', confirm: 'stopped' }, ctx));
     await withNatsServer({ version, storeDirectory }, ({ url }) => assertHasStreams(url));
-    const { files } = (await finishRun(exportTgz({ ...request, target: folder('exported') }, neverAborted))).result;
+    const { files } = (await finishRun((ctx) => exportTgz({ ...request, target: folder('exported') }, ctx))).result;
     setKeys([], []);
     assert.equal(files.length, 2);
     for (const file of files) assert.equal((await verify(file)).archives[0]?.messages, 20);
@@ -199,7 +205,7 @@ eachServerTiered('an encrypted backup', (server, version) => {
       provide('recipients', testKey.recipient),
       provide('identities', testKey.identity),
     ];
-    configureKeyring({ ...createKeyring(), recipients, identities });
+    setKeyring({ ...createKeyring(), recipients, identities });
     await backUp();
     assert.deepEqual(calls, ['recipients']);
   });

@@ -3,13 +3,11 @@ import { inspectMirror, promoteMirror } from '../../../src/engine';
 import { readDecryptions } from '../../../src/engine/catalog/decryptionLog';
 import { useTempDir } from '../../support/disk/tempDir';
 import { setKeys, testKey, useKeys } from '../../support/encryption/testKeys';
-import { finishRun, plainSettings, workerFile } from '../../support/engine/engineRun';
+import { finishRun, plainSettings } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';
 import { eachServer } from '../../support/servers/eachServer';
 import { withClient } from '../../support/streams/sampleStreams';
 import { createSecretStream, usePlaintextSpy } from './secretStreams';
-
-const neverAborted = new AbortController().signal;
 
 eachServer('promoting a mirror with encryption', (server) => {
   const [folder, wrotePlaintext] = [useTempDir(), usePlaintextSpy()];
@@ -30,10 +28,10 @@ eachServer('promoting a mirror with encryption', (server) => {
 
   async function promote() {
     const settings = plainSettings(server().url);
-    const mirror = (await finishRun(inspectMirror({ settings, stream: `${origin}_MIRROR` }, neverAborted))).result;
-    const options = { safetyFolder: folder(), toolVersion: '0.0.0', parallel: 1, workerFile };
+    const mirror = (await finishRun((ctx) => inspectMirror({ settings, stream: `${origin}_MIRROR` }, ctx))).result;
+    const options = { safetyFolder: folder(), toolVersion: '0.0.0', parallel: 1 };
     const request = { settings, mirror, as: origin, confirmed: [origin], ...options };
-    return (await finishRun(promoteMirror(request, neverAborted))).result.streams[0];
+    return (await finishRun((ctx) => promoteMirror(request, ctx))).result.streams[0];
   }
 
   it("does not count as a decryption by the user's key if it needed no private key", async () => {

@@ -7,7 +7,7 @@ import { verifyBackup } from '../../../src/engine';
 import { readConfigurationSource } from '../../../src/engine/jobs/configuration/read/readSource';
 import { useAgeCommand } from '../../support/encryption/ageCommand';
 import { setKeys, testKey, useKeys } from '../../support/encryption/testKeys';
-import { finishRun, plainSettings, restoreRequest, runRestore, workerFile } from '../../support/engine/engineRun';
+import { createContext, finishRun, plainSettings, restoreRequest, runRestore } from '../../support/engine/engineRun';
 import { backUpStream } from '../../support/engine/replaceRun';
 import { useBuckets } from '../../support/engine/useBuckets';
 import { useTool } from '../../support/engine/useTool';
@@ -17,8 +17,6 @@ import { readDecompressedTar } from '../../support/disk/readDecompressedTar';
 import { hasArchiveV2 } from '../../support/servers/tools';
 import { readStream } from '../../support/streams/sampleStreams';
 import { archivePathOf, createSecretBody, createSecretStream, usePlaintextSpy } from './secretStreams';
-
-const neverAborted = new AbortController().signal;
 
 eachServer('an encrypted source', (server, version) => {
   const [buckets, age, wrotePlaintext] = [useBuckets(() => server().url), useAgeCommand(), usePlaintextSpy()];
@@ -52,7 +50,7 @@ eachServer('an encrypted source', (server, version) => {
     const streamFolder = folder('ORDERS');
     cpSync(dirname(archivePathOf(set, 'ORDERS')), streamFolder, { recursive: true });
     const read = async (source: string) => {
-      const found = await readConfigurationSource({ source, workerFile }, () => undefined, neverAborted);
+      const found = await readConfigurationSource({ source }, createContext());
       return [...found.configurations.map(({ kind }) => kind), ...found.problems.map(({ error }) => error.code)].sort();
     };
     assert.deepEqual(await read(streamFolder), ['consumer', 'stream']);
@@ -73,7 +71,7 @@ eachServer('an encrypted source', (server, version) => {
       assert.deepEqual(await readStream(url, 'ORDERS'), await readStream(server().url, 'ORDERS'));
     });
     writeFileSync(source, encrypted.subarray(0, -1));
-    const { archives } = (await finishRun(verifyBackup({ source, parallel: 1, workerFile }, neverAborted))).result;
+    const { archives } = (await finishRun((ctx) => verifyBackup({ source, parallel: 1 }, ctx))).result;
     assert.match(archives[0]?.problems[0]?.message ?? '', /was changed or cut off/);
   });
 });

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import {
-  configureKeyring,
   planRestore,
   removeFromStreams,
   restore,
@@ -13,7 +12,15 @@ import {
 import { readManifest } from '../../../src/engine/backupSet/manifest/manifestFile';
 import { useTempDir } from '../../support/disk/tempDir';
 import { useAgeCommand } from '../../support/encryption/ageCommand';
-import { createKeyring, otherTestKey, setKeys, testKey, testKeyHint, useKeys } from '../../support/encryption/testKeys';
+import {
+  createKeyring,
+  otherTestKey,
+  setKeyring,
+  setKeys,
+  testKey,
+  testKeyHint,
+  useKeys,
+} from '../../support/encryption/testKeys';
 import { backupRequest, finishRun, plainSettings, restoreRequest, runBackup } from '../../support/engine/engineRun';
 import { backUpStream, buildDeleteStreamRequest, planReplace, runReplace } from '../../support/engine/replaceRun';
 import { useBuckets } from '../../support/engine/useBuckets';
@@ -21,8 +28,6 @@ import { eachServerTiered } from '../../support/servers/eachServer';
 import { withNatsServer } from '../../support/servers/natsServer';
 import { readStream, withClient } from '../../support/streams/sampleStreams';
 import { archivePathOf, createSecretStream } from './secretStreams';
-
-const neverAborted = new AbortController().signal;
 
 eachServerTiered('a destructive operation with encryption', (server, version) => {
   const folder = useTempDir();
@@ -32,7 +37,7 @@ eachServerTiered('a destructive operation with encryption', (server, version) =>
 
   const target = () => buildDeleteStreamRequest(server().url, stream, folder('safety'));
   const remove = async (removal: Removal) =>
-    (await finishRun(removeFromStreams({ ...target(), removal }, neverAborted))).result.streams[0];
+    (await finishRun((ctx) => removeFromStreams({ ...target(), removal }, ctx))).result.streams[0];
   const operations: Record<string, (source: string) => Promise<{ error?: PlainError } | undefined>> = {
     delete: () => remove({ kind: 'stream' }),
     purge: () => remove({ kind: 'messages' }),
@@ -41,7 +46,7 @@ eachServerTiered('a destructive operation with encryption', (server, version) =>
       runReplace(await planReplace(server().url, stream, { source, safetyFolder: folder('safety') })),
     rollback: async () => {
       const request = { ...target(), stream, until: { seq: 5n }, confirmed: [stream] };
-      return (await finishRun(rollBackToPoint(request, neverAborted))).result.streams[0];
+      return (await finishRun((ctx) => rollBackToPoint(request, ctx))).result.streams[0];
     },
   };
   const readState = async () => ({
@@ -79,7 +84,7 @@ eachServerTiered('a destructive operation with encryption', (server, version) =>
     it(`stops a ${name} if the key decrypts a sample but not the safety backup`, () =>
       assertStops(() => {
         let reads = 0;
-        configureKeyring({
+        setKeyring({
           ...createKeyring(),
           recipients: () => Promise.resolve([(++reads === 1 ? testKey : otherTestKey).recipient]),
           identities: () => Promise.resolve([testKey.identity]),
@@ -135,11 +140,11 @@ eachServerTiered('a destructive operation with encryption', (server, version) =>
         ...restoreRequest(plainSettings(url), set, { cleanUp: ['LARGE'] }),
         ...{ safetyFolder: folder(), toolVersion: '0.0.0' },
       };
-      const plan = (await finishRun(planRestore(request, neverAborted))).result;
+      const plan = (await finishRun((ctx) => planRestore(request, ctx))).result;
       const contents = readFileSync(path);
       writeFileSync(path, contents.fill(0, statSync(path).size - 100));
       utimesSync(path, 1, 1);
-      const [result] = (await finishRun(restore(request, plan, neverAborted))).result.streams;
+      const [result] = (await finishRun((ctx) => restore(request, plan, ctx))).result.streams;
       assert.deepEqual([result?.outcome, result?.error?.code], ['failed', 'archiveDamaged'], result?.error?.message);
       assert.deepEqual(await withClient(url, (_, jsm) => jsm.streams.names().next()), []);
     });

@@ -7,14 +7,7 @@ import { findHeader } from '../../../src/engine/archive/age/ageHeader';
 import { useTempDir } from '../../support/disk/tempDir';
 import { setKeys, testKey, useKeys } from '../../support/encryption/testKeys';
 import { backUpWithPauses } from '../../support/engine/backUpWithPauses';
-import {
-  backupRequest,
-  finishRun,
-  plainSettings,
-  restoreRequest,
-  runRestore,
-  workerFile,
-} from '../../support/engine/engineRun';
+import { backupRequest, finishRun, plainSettings, restoreRequest, runRestore } from '../../support/engine/engineRun';
 import { backUpStream } from '../../support/engine/replaceRun';
 import { useBuckets } from '../../support/engine/useBuckets';
 import { eachServer } from '../../support/servers/eachServer';
@@ -24,12 +17,10 @@ import { createBigStream } from '../../support/streams/bigStream';
 import { readStream, withClient } from '../../support/streams/sampleStreams';
 import { archivePathOf, createSecretBody, createSecretStream, usePlaintextSpy } from './secretStreams';
 
-const neverAborted = new AbortController().signal;
-
 eachServer('plaintext on disk', (server, version) => {
   const [folder, wrotePlaintext] = [useTempDir(), usePlaintextSpy()];
   const buckets = useBuckets(() => server().url);
-  const runOptions = () => ({ safetyFolder: folder(), toolVersion: '0.0.0', parallel: 2, workerFile });
+  const runOptions = () => ({ safetyFolder: folder(), toolVersion: '0.0.0', parallel: 2 });
   useKeys([testKey], []);
   before(async () => {
     await createSecretStream(server().url, 'LARGE', 200_000);
@@ -61,7 +52,7 @@ eachServer('plaintext on disk', (server, version) => {
       await withNatsServer({ version }, async ({ url }) => {
         const request = { from: plainSettings(server().url), settings: plainSettings(url, 'target'), ...runOptions() };
         const options = { streams: [stream], existing: 'fail' as const, overrides: {}, cleanUp: [] };
-        await finishRun(copyStreams({ ...request, ...options }, neverAborted));
+        await finishRun((ctx) => copyStreams({ ...request, ...options }, ctx));
         assert.deepEqual(await readStream(url, stream), await readStream(server().url, stream));
       });
       assert.ok(!wrotePlaintext(folder()));
@@ -70,7 +61,7 @@ eachServer('plaintext on disk', (server, version) => {
 
   it('is not written by the preview of a rollback, which needs no private key', async () => {
     const request = { settings: plainSettings(server().url), stream: 'LARGE', until: { seq: 5n }, ...runOptions() };
-    const { kept, dropped } = (await finishRun(planPointInTime(request, neverAborted))).result;
+    const { kept, dropped } = (await finishRun((ctx) => planPointInTime(request, ctx))).result;
     assert.deepEqual([kept, dropped, wrotePlaintext(folder())], [5, 15, false]);
   });
 

@@ -9,7 +9,7 @@ import { extractToStore } from '../../../src/engine/jobs/extract/extractToStore'
 import { verifyBackup } from '../../../src/engine/jobs/verify/verify';
 import { isBackupError, type ErrorCode } from '../../../src/engine/errors';
 import { useSuiteTempDir } from '../../support/disk/tempDir';
-import { backupRequest, finishRun, plainSettings, runBackup, workerFile } from '../../support/engine/engineRun';
+import { backupRequest, finishRun, plainSettings, runBackup } from '../../support/engine/engineRun';
 import { waitTimeoutMs } from '../../support/waitTimeout';
 import { withNatsServer } from '../../support/servers/natsServer';
 import { hasArchiveV2, natsServerVersions } from '../../support/servers/tools';
@@ -21,7 +21,6 @@ import {
 } from '../../support/streams/sampleStreams';
 import { writeStreamFolder } from '../../support/streams/streamFolder';
 
-const neverAborted = new AbortController().signal;
 const streams = ['EVENTS', 'KV_settings', 'LIMITED', 'ORDERS'];
 
 /**
@@ -31,8 +30,8 @@ const streams = ['EVENTS', 'KV_settings', 'LIMITED', 'ORDERS'];
 const confirm = 'stopped';
 
 async function runExtractToStore(request: Omit<ExtractToStoreRequest, 'account' | 'parallel' | 'workerFile'>) {
-  const fullRequest = { account: '$G', parallel: 2, workerFile, confirm, ...request };
-  return (await finishRun(extractToStore(fullRequest, neverAborted))).result;
+  const fullRequest = { account: '$G', parallel: 2, confirm, ...request };
+  return (await finishRun((ctx) => extractToStore(fullRequest, ctx))).result;
 }
 
 function matchesError(code: ErrorCode, text: RegExp) {
@@ -108,8 +107,8 @@ for (const { origin, version } of versionPairs) {
     });
 
     it('can be populated with "tar xzf" from an exported .tgz file, which also passes verification @quick', async () => {
-      const request = { source, target: temp('files'), parallel: 2, workerFile };
-      const { files } = (await finishRun(exportTgz(request, neverAborted))).result;
+      const request = { source, target: temp('files'), parallel: 2 };
+      const { files } = (await finishRun((ctx) => exportTgz(request, ctx))).result;
       assert.deepEqual(
         [...files].sort(),
         streams.map((name) => temp('files', `stream_${name}.tgz`)),
@@ -120,13 +119,13 @@ for (const { origin, version } of versionPairs) {
         execFileSync('tar', ['xzf', temp('files', `stream_${name}.tgz`), '-C', folder]);
       }
       await assertLoaded(temp('extracted'));
-      const verified = await finishRun(verifyBackup({ source: temp('files'), parallel: 2, workerFile }, neverAborted));
+      const verified = await finishRun((ctx) => verifyBackup({ source: temp('files'), parallel: 2 }, ctx));
       assert.deepEqual(
         verified.result.archives.flatMap(({ problems }) => problems),
         [],
       );
       assert.equal(verified.result.archives.length, streams.length);
-      const second = (await finishRun(exportTgz({ ...request, streams: ['ORDERS'] }, neverAborted))).result;
+      const second = (await finishRun((ctx) => exportTgz({ ...request, streams: ['ORDERS'] }, ctx))).result;
       assert.match(second.streams[0]?.error?.message ?? '', /stream_ORDERS\.tgz already exists/);
     });
 

@@ -88,7 +88,7 @@ eachCluster('a temporary consumer whose server has crashed', (cluster) => {
 
   it('is not reported by a configuration backup', async () => {
     const request = { settings: settings(), directory: folder('config'), removeGone: true };
-    assert.deepEqual((await finishRun(backupConfiguration(request, neverAborted))).result.failed, []);
+    assert.deepEqual((await finishRun((ctx) => backupConfiguration(request, ctx))).result.failed, []);
   });
 
   it('is removed by an incremental backup of its own stream, which continues the chain', async () => {

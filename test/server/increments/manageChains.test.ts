@@ -15,7 +15,7 @@ import { minorVersionOf } from '../../../src/engine/util/serverVersion';
 import { flipBit } from '../../support/disk/flipBit';
 import { setKeys, testKey, useKeys } from '../../support/encryption/testKeys';
 import { deletedSetDirectories, readRestorePoints, runPrune } from '../../support/engine/catalogRun';
-import { finishRun, workerFile } from '../../support/engine/engineRun';
+import { finishRun } from '../../support/engine/engineRun';
 import { useChain } from '../../support/engine/useChain';
 import { eachServerTiered } from '../../support/servers/eachServer';
 import { runNatsCliOrThrow } from '../../support/servers/natsCli';
@@ -31,7 +31,7 @@ eachServerTiered('a chain of increments', (server, version) => {
   const prune = async (keepLast: number) => deletedSetDirectories(await runPrune(folder('sets'), { keepLast }));
   const readLatest = async () => (await readRestorePoints(folder('sets'))).get('LOG')?.directory;
   const copy = async (source: string, run = copySet) =>
-    (await finishRun(run({ source, target: folder('copies'), workerFile }, neverAborted))).result;
+    (await finishRun((ctx) => run({ source, target: folder('copies') }, ctx))).result;
   const startNewChain = async () => {
     await publish(100);
     return (await backUp()).set;

@@ -102,7 +102,7 @@ for (const [version, streamsOn] of [
         await publishAll(nc, ['S', 'S'], largeBody);
         const removal = { kind: 'message', seq: 1n } as const;
         const request = { ...buildDeleteStreamRequest(farUrl, 'S', folder()), settings, removal };
-        const [result] = (await finishRun(removeFromStreams(request, neverAborted))).result.streams;
+        const [result] = (await finishRun((ctx) => removeFromStreams(request, ctx))).result.streams;
         assert.equal(result?.outcome, 'removed', result?.error?.message);
         assert.equal((await jsm.streams.info('S')).state.first_seq, 2);
       }));
@@ -154,7 +154,7 @@ for (const [version, streamsOn] of [
         await jsm.streams.add({ name: 'COPY', mirror: { name: 'S' } });
         await eventually(async () => assert.equal((await jsm.streams.info('COPY')).state.messages, 400));
         await jsm.streams.delete('S');
-        const { result } = await finishRun(inspectMirror({ settings, stream: 'COPY' }, neverAborted));
+        const { result } = await finishRun((ctx) => inspectMirror({ settings, stream: 'COPY' }, ctx));
         assert.deepEqual([result.lastSeq, result.subjects], ['400', []]);
       }));
 

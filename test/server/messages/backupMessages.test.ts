@@ -15,7 +15,7 @@ import { S2Decoder } from '../../../src/engine/archive/s2/s2Stream';
 import { connectForRun } from '../../../src/engine/jobs/run/connectForRun';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import { useSuiteTempDir } from '../../support/disk/tempDir';
-import { backupRequest, finishRun, plainSettings, runBackup, workerFile } from '../../support/engine/engineRun';
+import { backupRequest, finishRun, plainSettings, runBackup } from '../../support/engine/engineRun';
 import { withFault } from '../../support/faults/withFault';
 import { eachServerTiered } from '../../support/servers/eachServer';
 import { hasArchiveV2 } from '../../support/servers/tools';
@@ -55,7 +55,7 @@ function normalizeTimestamps({ messages, hasOlder, hasNewer }: MessagePage): Mes
 
 eachServerTiered('a page of messages in a backup', (server, version) => {
   const temp = useSuiteTempDir();
-  const reader = new BackupMessageReader(workerFile);
+  const reader = new BackupMessageReader();
   let api: JetStreamApi;
   let set: string;
   before(async () => {
@@ -69,7 +69,7 @@ eachServerTiered('a page of messages in a backup', (server, version) => {
   const findArchivePath = async (stream: string, source = set) =>
     (await inspectSource(source)).streams.find(({ name }) => name === stream)?.archivePath ?? '';
   const readPage = async (stream: string, query: Partial<MessageQuery> = {}, source = set, signal = neverAborted) =>
-    (await finishRun(reader.read({ source, stream }, { limit: 3, ...query }, signal))).result;
+    (await finishRun((ctx) => reader.read({ source, stream }, { limit: 3, ...query }, ctx), signal)).result;
   const assertMatchesLive = async (stream: string, query: Partial<MessageQuery> = {}, source = set) => {
     const { page } = await readPage(stream, query, source);
     assert.deepEqual(
@@ -154,7 +154,7 @@ eachServerTiered('a page of messages in a backup', (server, version) => {
     await withFault({ calls: ['read'], place: archive, nth: 5, everyPiece: true, effect }, () =>
       assert.rejects(readPage('LOG', {}, set, cancel.signal), { code: 'cancelled' }),
     );
-    const { events, result } = await finishRun(reader.read({ source: set, stream: 'LOG' }, { limit: 1 }, neverAborted));
+    const { events, result } = await finishRun((ctx) => reader.read({ source: set, stream: 'LOG' }, { limit: 1 }, ctx));
     const first = events.find((event) => event.kind === 'progress')?.progress;
     assert.deepEqual([first?.phase, first?.total], ['verify', statSync(archive).size]);
     assert.equal(result.page.messages[0]?.seq, 158n);

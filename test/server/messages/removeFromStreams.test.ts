@@ -8,8 +8,6 @@ import { withFault } from '../../support/faults/withFault';
 import { eachServerTiered } from '../../support/servers/eachServer';
 import { withClient } from '../../support/streams/sampleStreams';
 
-const neverAborted = new AbortController().signal;
-
 eachServerTiered('removeFromStreams @quick', (server, version) => {
   const temp = useTempDir();
   const settings = () => plainSettings(server().url);
@@ -27,12 +25,12 @@ eachServerTiered('removeFromStreams @quick', (server, version) => {
     removal: RemoveRequest['removal'],
     overrides: Partial<RemoveRequest> = {},
   ): Promise<RemovedFrom> => {
-    const { parallel, workerFile } = restoreRequest(settings(), '');
+    const { parallel } = restoreRequest(settings(), '');
     const request = {
-      ...{ settings: settings(), parallel, workerFile, safetyFolder: temp('safe'), toolVersion: '0.0.0' },
+      ...{ settings: settings(), parallel, safetyFolder: temp('safe'), toolVersion: '0.0.0' },
       ...{ streams: ['LOG'], removal, backUpFirst: true, ...overrides },
     };
-    const { result } = await finishRun(removeFromStreams(request, neverAborted));
+    const { result } = await finishRun((ctx) => removeFromStreams(request, ctx));
     const [stream] = result.streams;
     assert.ok(stream);
     return stream;

@@ -9,8 +9,6 @@ import { eventually } from '../../support/eventually';
 import { AccountCluster, messagesPerStream } from '../../support/servers/accountCluster';
 import { natsServerVersions } from '../../support/servers/tools';
 
-const neverAborted = new AbortController().signal;
-
 describe('peer removal in a five-server cluster', () => {
   let cluster: AccountCluster;
   before(async () => {
@@ -43,13 +41,13 @@ describe('peer removal in a five-server cluster', () => {
     const streams = planStreamRemoval(report, { streams: ['FIVE', 'THREE'], peer: lostServer });
     assert.match(streams[0]?.error?.message ?? '', /no other server can replace it/);
     const peerRemovalResult = (
-      await finishRun(removePeer({ settings, peer: lostServer, streams: streams.slice(1) }, neverAborted))
+      await finishRun((ctx) => removePeer({ settings, peer: lostServer, streams: streams.slice(1) }, ctx))
     ).result;
     assert.deepEqual(peerRemovalResult.streams, [{ name: 'THREE', outcome: 'current', replicas: 3, current: 3 }]);
 
     const plan = await cluster.planRemoval(lostServer);
     assert.deepEqual([plan.atStake, plan.shrunk], [[], ['FIVE']]);
-    const removed = (await finishRun(removeServer({ settings, systemSettings, plan }, neverAborted))).result;
+    const removed = (await finishRun((ctx) => removeServer({ settings, systemSettings, plan }, ctx))).result;
     assert.deepEqual(
       removed.streams.map(({ name, outcome, current }) => `${name} ${outcome} ${current}`),
       ['FIVE waiting 4'],

@@ -32,7 +32,7 @@ for (const version of natsServerVersions) {
       });
     const remove = async ({ removal }: Awaited<ReturnType<typeof assessOrders>>) => {
       const request = { settings: deployment.settings, peer: 'n3', streams: removal };
-      return await finishRun(removePeer(request, new AbortController().signal));
+      return await finishRun((ctx) => removePeer(request, ctx));
     };
 
     it('does not promise that a server in an occupied zone takes over', async () => {

@@ -69,7 +69,7 @@ for (const version of natsServerVersions) {
       // Simulate a stale plan: it was created while the server was down, and the server restarted before the user
       // confirmed.
       const staleRequest = { settings: cluster.settings, peer: 'n3', streams: [{ name: 'PAIR', cautions: [] }] };
-      const [staleResult] = (await finishRun(removePeer(staleRequest, neverAborted))).result.streams;
+      const [staleResult] = (await finishRun((ctx) => removePeer(staleRequest, ctx))).result.streams;
       assert.match(staleResult?.error?.message ?? '', /^n3 is back online and was not removed from stream PAIR/);
 
       cluster.server('n3').signal('SIGKILL');
@@ -81,7 +81,7 @@ for (const version of natsServerVersions) {
       });
       const streams = planStreamRemoval(report, { streams: ['ONE', 'PAIR', 'THREE'], peer: 'n3' });
       const remove = async () =>
-        (await finishRun(removePeer({ settings: cluster.settings, peer: 'n3', streams }, neverAborted))).result;
+        (await finishRun((ctx) => removePeer({ settings: cluster.settings, peer: 'n3', streams }, ctx))).result;
       let result = await remove();
       const [, stalledServer] = /If this persists, restart (n\d)/.exec(result.streams[1]?.why ?? '') ?? [];
       if (stalledServer !== undefined) {
@@ -111,7 +111,7 @@ for (const version of natsServerVersions) {
       const removed = await withClient(cluster.cluster.url, async (nc) => {
         const publishing = setInterval(() => nc.publish('BUSY', 'one more'), 100);
         try {
-          return (await finishRun(removeServer({ settings, systemSettings, plan }, neverAborted))).result;
+          return (await finishRun((ctx) => removeServer({ settings, systemSettings, plan }, ctx))).result;
         } finally {
           clearInterval(publishing);
         }

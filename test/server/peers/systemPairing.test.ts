@@ -58,7 +58,10 @@ for (const version of natsServerVersions) {
     it('removes no server if the system context reaches the other cluster after planning', async () => {
       const plan = await prod.planRemoval('n3', { force: true });
       const request = { settings: prod.settings, systemSettings: staging.systemSettings, plan };
-      await assert.rejects(finishRun(removeServer(request, neverAborted)), serverMismatchError);
+      await assert.rejects(
+        finishRun((ctx) => removeServer(request, ctx)),
+        serverMismatchError,
+      );
       await assertStagingUnchanged();
     });
 
@@ -67,13 +70,16 @@ for (const version of natsServerVersions) {
       const request = { settings: staging.settings, systemSettings: staging.systemSettings, plan };
       const changedSincePlanError = { code: 'changedMeanwhile' };
       await assert.rejects(staging.planRemoval('n3', { force: true, confirmed: plan }), changedSincePlanError);
-      await assert.rejects(finishRun(removeServer(request, neverAborted)), changedSincePlanError);
+      await assert.rejects(
+        finishRun((ctx) => removeServer(request, ctx)),
+        changedSincePlanError,
+      );
       await assertStagingUnchanged();
     });
 
     it('removes no peer from a stream of the same name on the other cluster', async () => {
       const streams = planStreamRemoval(await prod.assess(), { streams: ['PAIR'], peer: 'n1', force: true });
-      const { result } = await finishRun(removePeer({ settings: staging.settings, peer: 'n1', streams }, neverAborted));
+      const { result } = await finishRun((ctx) => removePeer({ settings: staging.settings, peer: 'n1', streams }, ctx));
       assert.equal(result.streams[0]?.error?.code, 'changedMeanwhile', JSON.stringify(result));
     });
 
@@ -87,7 +93,7 @@ for (const version of natsServerVersions) {
 
       it('reports a stream as lost even if the system context connects to a cluster where a stream of that name is healthy', async () => {
         const request = { settings: prod.settings, systemSettings: staging.systemSettings };
-        const { result } = await finishRun(assessRecovery(request, neverAborted));
+        const { result } = await finishRun((ctx) => assessRecovery(request, ctx));
         assert.equal(result.streams.find(({ name }) => name === 'ORDERS')?.verdict, 'noWayBack');
         assert.match(result.notKnown.join(), serverMismatchError.message);
       });

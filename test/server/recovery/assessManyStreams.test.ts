@@ -6,8 +6,6 @@ import { withNatsServer } from '../../support/servers/natsServer';
 import { natsServerVersions } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
 
-const neverAborted = new AbortController().signal;
-
 describe('recovery assessment of many streams', () => {
   it('sends the same number of requests for 300 and 500 streams, because both listings have two pages', async () => {
     await withNatsServer({ version: natsServerVersions.at(-1) ?? '' }, async ({ url }) => {
@@ -21,7 +19,7 @@ describe('recovery assessment of many streams', () => {
         // The server counts every API request, including the one that reads the count.
         const countAssessmentRequests = async (streams: number) => {
           const before = (await jsm.getAccountInfo()).api.total;
-          const { result } = await finishRun(assessRecovery({ settings: plainSettings(url) }, neverAborted));
+          const { result } = await finishRun((ctx) => assessRecovery({ settings: plainSettings(url) }, ctx));
           assert.equal(result.streams.filter(({ verdict }) => verdict === 'healthy').length, streams);
           return (await jsm.getAccountInfo()).api.total - before - 1;
         };

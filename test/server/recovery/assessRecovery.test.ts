@@ -22,7 +22,6 @@ import { natsServerVersions } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
 
 const messageCount = 20;
-const neverAborted = new AbortController().signal;
 const healthyWithoutBackupStatus = 'healthy backupStream';
 
 /** Returns a server configuration. Each server is tagged with its name, and n2 and n3 also with `pair`. */
@@ -82,7 +81,7 @@ for (const version of natsServerVersions.slice(1)) {
     const assess = async (asSystem = true): Promise<RecoveryReport> => {
       const catalog = await readCatalog(folder('backups'), 'test');
       const request = { settings: settings(), catalog, ...(asSystem ? { systemSettings: systemSettings() } : {}) };
-      return (await finishRun(assessRecovery(request, neverAborted))).result;
+      return (await finishRun((ctx) => assessRecovery(request, ctx))).result;
     };
     const summarizeStatuses = ({ streams }: RecoveryReport) =>
       Object.fromEntries(streams.map(({ name, verdict, command }) => [name, `${verdict} ${command?.id ?? '-'}`]));

@@ -17,7 +17,7 @@ eachServerTiered('recovery assessment of a recreated stream', (server) => {
   const assess = async () => {
     const settings = plainSettings(server().url);
     const catalog = await readCatalog(folder('backups'), settings.context);
-    const { result } = await finishRun(assessRecovery({ settings, catalog }, new AbortController().signal));
+    const { result } = await finishRun((ctx) => assessRecovery({ settings, catalog }, ctx));
     const [stream] = result.streams;
     return `${stream?.verdict}: ${stream?.why}`;
   };

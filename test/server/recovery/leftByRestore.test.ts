@@ -11,7 +11,6 @@ import { startPartialRestore, takeSnapshot } from '../../support/servers/rawArch
 import { hasArchiveV2 } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
 
-const neverAborted = new AbortController().signal;
 /**
  * Number of messages per stream. Fills more than one block of a V2 archive, so that a partial upload restores part of
  * the stream.
@@ -70,7 +69,7 @@ eachCluster('leftovers of a failed restore', (cluster, version) => {
       ['NEW1', pastFailurePeriod],
     ]);
     const request = { settings: plainSettings(cluster().url), failures };
-    const { streams } = (await finishRun(assessRecovery(request, neverAborted))).result;
+    const { streams } = (await finishRun((ctx) => assessRecovery(request, ctx))).result;
     assert.deepEqual(
       streams.flatMap(({ name, verdict, leftByRestore: leftover, command }) =>
         leftover === undefined ? [] : [[name, verdict, leftover.kind, command?.id]],
@@ -90,8 +89,8 @@ eachCluster('leftovers of a failed restore', (cluster, version) => {
     );
 
     const allStreamNames = ['GOING', 'KNOWN', 'NEW1', 'NEW3', 'ONE', 'SOURCE', 'THREE', 'USED'];
-    const cleaned = await finishRun(
-      cleanUpRestore({ ...request, streams: allStreamNames, confirmed: allStreamNames }, neverAborted),
+    const cleaned = await finishRun((ctx) =>
+      cleanUpRestore({ ...request, streams: allStreamNames, confirmed: allStreamNames }, ctx),
     );
     assert.deepEqual(
       cleaned.result.streams

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { assessRecovery } from '../../../src/engine/jobs/recovery/assessRecovery';
 import { inspectMirror } from '../../../src/engine/jobs/promote/inspectMirror';
+import type { OperationContext } from '../../../src/engine/jobs/run/operationContext';
 import { finishRun, plainSettings } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';
 import { startNatsServer } from '../../support/servers/natsServer';
@@ -22,7 +23,7 @@ for (const version of natsServerVersions.slice(1)) {
       const restarted = await server.restart();
       try {
         const request = { settings: plainSettings(restarted.url) };
-        const { result } = await finishRun(assessRecovery(request, new AbortController().signal));
+        const { result } = await finishRun((ctx) => assessRecovery(request, ctx));
         assert.deepEqual(
           result.streams.map(({ name, verdict }) => [name, verdict]),
           [
@@ -31,7 +32,8 @@ for (const version of natsServerVersions.slice(1)) {
           ],
         );
         assert.match(result.streams[0]?.why ?? '', /required API level: 99/);
-        const inspection = inspectMirror({ settings: request.settings, stream: 'KNOWN' }, new AbortController().signal);
+        const inspection = (ctx: OperationContext) =>
+          inspectMirror({ settings: request.settings, stream: 'KNOWN' }, ctx);
         assert.equal((await finishRun(inspection)).result.originIs, 'there');
       } finally {
         await restarted.stop();

@@ -23,7 +23,7 @@ describe('recovery assessment of a server that has lost streams', () => {
       .result;
     const catalog = await readCatalog(temp('backups'), 'test');
     const assess = async () => {
-      const { result } = await finishRun(assessRecovery({ settings, catalog }, new AbortController().signal));
+      const { result } = await finishRun((ctx) => assessRecovery({ settings, catalog }, ctx));
       const { steps } = await buildRunbook(result);
       const step = steps.find(({ kind }) => kind === 'restoreAnew');
       if (step !== undefined) assert.match(step.why ?? '', /Copy the server's data directory before you restore/);

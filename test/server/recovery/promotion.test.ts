@@ -15,12 +15,11 @@ import { pickStablePort } from '../../support/servers/stablePort';
 import { natsServerVersions } from '../../support/servers/tools';
 import { createSampleStreams, readStream, withClient } from '../../support/streams/sampleStreams';
 
-const neverAborted = new AbortController().signal;
 const messageCount = 20;
 const workerConsumerConfig = { durable_name: 'WORKER', ack_policy: AckPolicy.Explicit };
 
 const inspect = async (url: string, stream: string): Promise<SeenMirror> =>
-  (await finishRun(inspectMirror({ settings: plainSettings(url), stream }, neverAborted))).result;
+  (await finishRun((ctx) => inspectMirror({ settings: plainSettings(url), stream }, ctx))).result;
 const readMessages = async (url: string, stream: string) => (await readStream(url, stream)).messages;
 const publish = (url: string, count: number) =>
   withClient(url, async (nc) => {
@@ -85,8 +84,8 @@ describe("promotion of a mirror whose origin's servers are lost", () => {
       for (const mirror of ['MIRROR', 'OTHER']) await waitForMirrorToCatchUp(mirror, 'ORDERS');
       await withClient(url, (_, jsm) => jsm.consumers.add('ORDERS', workerConsumerConfig));
       const files = temp(`files-${version}`);
-      await finishRun(
-        backupConfiguration({ settings: targets.here, directory: files, streams: ['ORDERS'] }, neverAborted),
+      await finishRun((ctx) =>
+        backupConfiguration({ settings: targets.here, directory: files, streams: ['ORDERS'] }, ctx),
       );
       const before = await readMessages(url, 'ORDERS');
       thirdServer?.signal('SIGKILL');

@@ -5,6 +5,7 @@ import { connect } from 'nats';
 import { readCatalog } from '../../../src/engine/catalog/catalogReader';
 import { assessRecovery } from '../../../src/engine/jobs/recovery/assessRecovery';
 import { buildRunbook, type Runbook } from '../../../src/engine/jobs/recovery/runbook/runbook';
+import type { OperationContext } from '../../../src/engine/jobs/run/operationContext';
 import { serverRules } from '../../../src/engine/nats/api/serverRules';
 import { useTempDir } from '../../support/disk/tempDir';
 import {
@@ -66,7 +67,7 @@ describe(`runbook for a nats-server ${version} cluster`, () => {
       const settings = plainSettings(cluster.url);
       const systemSettings = { ...settings, context: 'system', credentials: { user: 'sys', password: 'sys' } };
       const catalog = await readCatalog(folder('backups'), 'test');
-      const assessment = assessRecovery({ settings, systemSettings, catalog }, new AbortController().signal);
+      const assessment = (ctx: OperationContext) => assessRecovery({ settings, systemSettings, catalog }, ctx);
       runbook = await buildRunbook((await finishRun(assessment)).result, runbook);
       const marks = { open: '', done: '+', underWay: '…', waits: '-' };
       const steps = runbook.steps.map(({ kind, state, open, underWay, done }) =>

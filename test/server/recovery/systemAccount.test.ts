@@ -27,7 +27,7 @@ eachServer(
     });
     const assess = async (user: string) => {
       const request = { settings: settingsForUser('app'), systemSettings: settingsForUser(user) };
-      return (await finishRun(assessRecovery(request, new AbortController().signal))).result;
+      return (await finishRun((ctx) => assessRecovery(request, ctx))).result;
     };
 
     it('adds server details, and still reports the streams if the system context is unusable', async () => {

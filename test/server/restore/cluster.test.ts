@@ -19,7 +19,6 @@ import { useTempDir } from '../../support/disk/tempDir';
 import { hasArchiveV2 } from '../../support/servers/tools';
 
 const messageCount = 200;
-const newSignal = () => new AbortController().signal;
 
 eachCluster('backup and restore', (cluster, version) => {
   const folder = useTempDir();
@@ -149,8 +148,8 @@ eachCluster('backup and restore', (cluster, version) => {
 
     const replaceOptions = { safetyFolder: folder('safe'), toolVersion: '0.0.0' };
     const request = restoreRequest(settings(), set, { existing: 'replace', cleanUp: ['SPREAD'] });
-    const { result: plan } = await finishRun(planRestore(request, newSignal()));
-    const { result } = await finishRun(restore({ ...request, ...replaceOptions }, plan, newSignal()));
+    const { result: plan } = await finishRun((ctx) => planRestore(request, ctx));
+    const { result } = await finishRun((ctx) => restore({ ...request, ...replaceOptions }, plan, ctx));
     const [replaced] = result.streams;
     assert.deepEqual([replaced?.replaced?.now, replaced?.compared], ['replaced', 'equal'], replaced?.error?.message);
     await eventually(async () => assert.deepEqual(await readStream(cluster().url, 'SPREAD'), saved));

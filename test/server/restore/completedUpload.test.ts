@@ -6,7 +6,6 @@ import { AckPolicy } from 'nats';
 import { planRestore } from '../../../src/engine/jobs/restore/plan/planRestore';
 import { uploadStreams } from '../../../src/engine/jobs/restore/upload/uploadStreams';
 import type { RestoreRequest } from '../../../src/engine/jobs/restore/plan/restorePlan';
-import type { RestoreResult } from '../../../src/engine/results/runResults';
 import {
   backupRequest,
   finishRun,
@@ -71,16 +70,17 @@ eachServer(
     });
 
     it('is not cleaned up if it is canceled after the last chunk @quick', async () => {
-      const neverAborted = new AbortController().signal;
-      const { result: plan } = await finishRun(planRestore(request(), neverAborted));
+      const { result: plan } = await finishRun((ctx) => planRestore(request(), ctx));
       const cancel = new AbortController();
-      let result: RestoreResult | undefined;
-      for await (const event of uploadStreams(request(), plan, cancel.signal)) {
-        if (event.kind === 'progress' && event.progress.phase === 'recover') cancel.abort();
-        if (event.kind === 'finished') ({ result } = event);
-      }
+      const { result } = await finishRun(
+        (ctx) => uploadStreams(request(), plan, ctx),
+        cancel.signal,
+        (event) => {
+          if (event.kind === 'progress' && event.progress.phase === 'recover') cancel.abort();
+        },
+      );
       assert.ok(cancel.signal.aborted, 'the restore was canceled');
-      const [stream] = result?.streams ?? [];
+      const [stream] = result.streams;
       // Whether the server confirms the restore before the run has to end depends on timing.
       if (stream?.outcome === 'restored') assert.equal(stream.leftBehind, 'nothing');
       else assert.equal(stream?.leftBehind, 'unknown');

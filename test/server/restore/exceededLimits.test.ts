@@ -45,7 +45,10 @@ eachServerTiered('a stream that exceeds a limit', (server, version) => {
       toolVersion: '0.0.0',
     };
     const { signal } = new AbortController();
-    await finishRun(restore(request, (await finishRun(planRestore(request, signal))).result, signal));
+    await finishRun(
+      async (ctx) => restore(request, (await finishRun((ctx) => planRestore(request, ctx), signal)).result, ctx),
+      signal,
+    );
     assert.deepEqual(await readStream('REPLACED'), before);
   });
 

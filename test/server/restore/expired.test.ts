@@ -3,7 +3,14 @@ import { writeFileSync } from 'node:fs';
 import { AckPolicy, headers, nanos, RetentionPolicy, type StreamConfig } from 'nats';
 import { rollBackStream } from '../../../src/engine/jobs/delete/rollback';
 import { isServerVersionAtLeast } from '../../../src/engine/util/serverVersion';
-import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../../support/engine/engineRun';
+import {
+  backupRequest,
+  createContext,
+  plainSettings,
+  restoreRequest,
+  runBackup,
+  runRestore,
+} from '../../support/engine/engineRun';
 import { backUpStream } from '../../support/engine/replaceRun';
 import { useTool } from '../../support/engine/useTool';
 import { eventually } from '../../support/eventually';
@@ -163,7 +170,7 @@ eachServerTiered('a stream whose messages have all expired', (server, version) =
       set,
       'UNDONE',
       { upload: undefined, removeLeftover: () => assert.fail('nothing was left') },
-      () => undefined,
+      createContext(),
     );
     assert.equal((await readInfo('UNDONE')).state.consumer_count, 1);
   });

@@ -90,8 +90,7 @@ eachServer('a restore that the server reported as successful', (server, version)
           await js.publish('TTL.x', 'Nats-TTL: 1h', { headers: headers() });
         },
       );
-      const neverAborted = new AbortController().signal;
-      const { result: plan } = await finishRun(planRestore(restoreRequest(settings(), set), neverAborted));
+      const { result: plan } = await finishRun((ctx) => planRestore(restoreRequest(settings(), set), ctx));
       assert.equal(plan.streams[0]?.upload?.summary.expiring, 7);
     });
   }
@@ -101,14 +100,13 @@ eachServer('a restore that the server reported as successful', (server, version)
   if (!hasArchiveV2(version)) {
     it('fails with restoredDiffers if the limits do not explain the missing messages', async () => {
       const set = await backUpAndDelete('LOST', {});
-      const neverAborted = new AbortController().signal;
-      const { result: plan } = await finishRun(planRestore(restoreRequest(settings(), set), neverAborted));
+      const { result: plan } = await finishRun((ctx) => planRestore(restoreRequest(settings(), set), ctx));
       const [planned] = plan.streams;
       assert.ok(planned?.upload);
       const config = { ...planned.upload.config, storage: 'memory' as const, max_msgs: messageCount / 2 };
       const streams = [{ ...planned, trimmed: true, upload: { ...planned.upload, config } }];
-      const { result } = await finishRun(
-        uploadStreams(restoreRequest(settings(), set), { ...plan, streams }, neverAborted),
+      const { result } = await finishRun((ctx) =>
+        uploadStreams(restoreRequest(settings(), set), { ...plan, streams }, ctx),
       );
       assert.equal(result.streams[0]?.error?.code, 'restoredDiffers');
       assert.equal(result.streams[0].actual?.messages, 0);

@@ -3,6 +3,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { AckPolicy, RetentionPolicy, type StreamConfig } from 'nats';
 import { compareRestoredStream } from '../../../src/engine/jobs/restore/upload/compareRestoredStream';
+import type { OperationContext } from '../../../src/engine/jobs/run/operationContext';
 import { verifyBackup } from '../../../src/engine/jobs/verify/verify';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import { connectServer } from '../../../src/engine/nats/connection/connect';
@@ -16,7 +17,6 @@ import {
   restoreRequest,
   runBackup,
   runRestore,
-  workerFile,
 } from '../../support/engine/engineRun';
 import { backUpForReplace } from '../../support/engine/replaceRun';
 import { eventually } from '../../support/eventually';
@@ -185,7 +185,7 @@ for (const version of natsServerVersions) {
         await eventually(async () => assert.equal((await jsm.streams.info('SESSIONS')).state.messages, 1));
       });
       await runNatsCliOrThrow(['--server', server.url, 'backup', 'account', temp('cli'), '--force']);
-      const run = verifyBackup({ source: temp('cli'), parallel: 1, workerFile }, new AbortController().signal);
+      const run = (ctx: OperationContext) => verifyBackup({ source: temp('cli'), parallel: 1 }, ctx);
       const { archives } = (await finishRun(run)).result;
       assert.ok(archives.some(({ stream }) => stream === '$MQTT_sess'));
       assert.deepEqual(

@@ -14,7 +14,7 @@ import type { ReplaceRequest } from '../../../src/engine/jobs/replace/replaceStr
 import { discardRestorePlan } from '../../../src/engine/jobs/restore/plan/restorePlan';
 import { canMount, withFullDisk } from '../../support/disk/fullDisk';
 import { otherTestKey, setKeys, testKey, useKeys } from '../../support/encryption/testKeys';
-import { finishRun, plainSettings, workerFile } from '../../support/engine/engineRun';
+import { finishRun, plainSettings } from '../../support/engine/engineRun';
 import { planReplace, runReplace } from '../../support/engine/replaceRun';
 import { runNatsCliOrThrow } from '../../support/servers/natsCli';
 import { isArchiveDownload, useRemoteBackups } from '../../support/storage/useRemoteBackups';
@@ -25,7 +25,7 @@ describe('restoring and browsing a set in object storage', () => {
   const remote = useRemoteBackups();
   const { s3, proxy, temp, url, backUp, archiveOf, flipBit, downloadedStreams, listScratchFolders } = remote;
   const signal = new AbortController().signal;
-  const [reader, buckets] = [new BackupMessageReader(workerFile), new BucketClient(workerFile)];
+  const [reader, buckets] = [new BackupMessageReader(), new BucketClient()];
   const bucket = { kind: 'kv', name: 'settings' } as const;
   afterEach(async () => {
     await Promise.all([reader.dispose(), buckets.dispose()]);
@@ -34,7 +34,7 @@ describe('restoring and browsing a set in object storage', () => {
   const plan = (source: string, extra: Partial<ReplaceRequest> = {}) =>
     planReplace(url(), 'ORDERS', { source, safetyFolder: temp('safety') }, { streams: ['ORDERS'], ...extra });
   const readPage = async (source: string, from: bigint) =>
-    (await finishRun(reader.read({ source, stream: 'ORDERS' }, { from, limit: 1 }, signal))).result.page;
+    (await finishRun((ctx) => reader.read({ source, stream: 'ORDERS' }, { from, limit: 1 }, ctx), signal)).result.page;
   const publishOrder = () => withClient(url(), (nc) => nc.jetstream().publish('orders.late', 'late'));
 
   for (const keys of [[], [testKey]]) {
@@ -81,37 +81,45 @@ describe('restoring and browsing a set in object storage', () => {
       it('reads a key, and its history across sets, keeping only the browsed copy', async () => {
         const location = await s3.newLocation();
         const [older, source] = [await backUp(location), await backUp(location)];
-        const { value } = (await finishRun(buckets.read({ source, bucket }, { name: 'colour' }, signal))).result;
+        const { value } = (await finishRun((ctx) => buckets.read({ source, bucket }, { name: 'colour' }, ctx), signal))
+          .result;
         assert.equal(Buffer.from(value).toString(), 'colour 5');
         const request = { bucket, name: 'colour', source, catalog: { locations: [location], context: 'test' } };
         for (let round = 0; round < 2; round++) {
-          const { revisions, unreadable } = (await finishRun(buckets.readHistory(request, signal))).result;
+          const { revisions, unreadable } = (await finishRun((ctx) => buckets.readHistory(request, ctx), signal))
+            .result;
           assert.deepEqual([revisions.length, revisions[0]?.sources, unreadable], [3, [source, older], []]);
         }
-        await finishRun(buckets.list({ source, bucket }, { limit: 10 }, signal));
+        await finishRun((ctx) => buckets.list({ source, bucket }, { limit: 10 }, ctx), signal);
         await buckets.dispose();
         assert.deepEqual([downloadedStreams(), listScratchFolders()], [['KV_settings', 'KV_settings'], []]);
       });
 
       it('exports a stream as a tgz file', async () => {
-        const request = { source: await backUp(), streams: ['ORDERS'], target: temp('out'), parallel: 2, workerFile };
-        const [file = ''] = (await finishRun(exportTgz(request, signal))).result.files;
+        const request = { source: await backUp(), streams: ['ORDERS'], target: temp('out'), parallel: 2 };
+        const [file = ''] = (await finishRun((ctx) => exportTgz(request, ctx), signal)).result.files;
         assert.match(execFileSync('tar', ['tzf', file]).toString(), /msgs\/1\.blk/);
         assert.equal((await remote.verify(file)).result.archives[0]?.messages, 500);
         assert.deepEqual([downloadedStreams(), listScratchFolders()], [['ORDERS'], []]);
       });
 
       it('reports and reverts drift without a download or a key', async () => {
-        const request = { settings: plainSettings(url()), source: await backUp(), workerFile };
+        const request = { settings: plainSettings(url()), source: await backUp() };
         setKeys([], []);
         const readDrift = async () =>
-          (await finishRun(compareConfiguration(request, signal))).result.pairs.filter(
+          (await finishRun((ctx) => compareConfiguration(request, ctx), signal)).result.pairs.filter(
             ({ compared }) => compared.state !== 'same',
           );
         await withClient(url(), (_, jsm) => jsm.streams.update('EVENTS', { description: 'changed' }));
         assert.equal((await readDrift()).length, 1);
-        const { result } = await finishRun(planConfiguration({ ...request, updateStreams: true }, signal));
-        await finishRun(applyConfiguration({ ...request, confirmed: [], undoFolder: temp('undo') }, result, signal));
+        const { result } = await finishRun(
+          (ctx) => planConfiguration({ ...request, updateStreams: true }, ctx),
+          signal,
+        );
+        await finishRun(
+          (ctx) => applyConfiguration({ ...request, confirmed: [], undoFolder: temp('undo') }, result, ctx),
+          signal,
+        );
         assert.deepEqual([await readDrift(), downloadedStreams()], [[], []]);
       });
     });
@@ -184,7 +192,8 @@ describe('restoring and browsing a set in object storage', () => {
     await remote.copyIn(temp('account'), source);
     const { pairs } = (
       await finishRun(
-        compareConfiguration({ settings: plainSettings(url()), source, streams: ['ORDERS'], workerFile }, signal),
+        (ctx) => compareConfiguration({ settings: plainSettings(url()), source, streams: ['ORDERS'] }, ctx),
+        signal,
       )
     ).result;
     assert.deepEqual(

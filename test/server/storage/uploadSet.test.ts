@@ -5,7 +5,7 @@ import { copySet, removeLeftovers, verifyBackup, type BackupRequest } from '../.
 import { readCatalog } from '../../../src/engine/catalog/catalogReader';
 import { flipBit } from '../../support/disk/flipBit';
 import { useTempDir } from '../../support/disk/tempDir';
-import { backupRequest, finishRun, plainSettings, runBackup, workerFile } from '../../support/engine/engineRun';
+import { backupRequest, createContext, finishRun, plainSettings, runBackup } from '../../support/engine/engineRun';
 import { startNatsServer, type NatsServer } from '../../support/servers/natsServer';
 import { natsServerVersions } from '../../support/servers/tools';
 import { refuseDeletes, useFaultyProxy, type FaultHook } from '../../support/storage/faultyProxy';
@@ -38,9 +38,9 @@ describe('writing a set to a bucket', () => {
     (await runBackup(backupRequest(plainSettings(server.url), target, extra), signal)).result;
   const backUpSet = async (target = location) => (await backUp(target)).directory ?? assert.fail('no set was kept');
   const copy = async (source: string, target: string) =>
-    (await finishRun(copySet({ source, target, workerFile, acceptsExistingCopy: true }, never))).result;
+    (await finishRun((ctx) => copySet({ source, target, acceptsExistingCopy: true }, ctx))).result;
   const isIntact = async (source: string) =>
-    (await finishRun(verifyBackup({ source, parallel: 1, workerFile }, never))).result.whole;
+    (await finishRun((ctx) => verifyBackup({ source, parallel: 1 }, ctx))).result.whole;
   const manifests = async () => (await s3.keys(location)).filter((key) => key.endsWith('/manifest.json'));
   const onPut =
     (pattern: RegExp, hook: FaultHook): FaultHook =>
@@ -247,7 +247,7 @@ describe('writing a set to a bucket', () => {
       return undefined;
     });
     proxy().dateShiftMs = 25 * 3_600_000;
-    await removeLeftovers(`${location}/test`, () => undefined);
+    await removeLeftovers(`${location}/test`, createContext());
     assert.deepEqual(await manifests(), [`test/${basename((await resumed)?.directory ?? '')}/manifest.json`]);
   });
 
@@ -261,7 +261,7 @@ describe('writing a set to a bucket', () => {
       [24.1, 0],
     ] as const) {
       proxy().dateShiftMs = hours * 3_600_000;
-      await removeLeftovers(`${location}/test`, () => undefined);
+      await removeLeftovers(`${location}/test`, createContext());
       assert.equal((await s3.keys(location)).length, objectCount);
     }
   });
@@ -285,7 +285,7 @@ describe('writing a set to a bucket', () => {
       [24.1, kept],
     ] as const) {
       proxy().dateShiftMs = hours * 3_600_000;
-      await removeLeftovers(`${location}/test`, () => undefined);
+      await removeLeftovers(`${location}/test`, createContext());
       assert.deepEqual(await s3.keys(location), expected);
     }
   });

@@ -16,7 +16,7 @@ import type { ConsumerConfig, JsonObject, StreamConfig } from '../../../src/engi
 import { dryRunConsumer } from '../../../src/engine/nats/api/dryRun';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import { eachServer } from '../../support/servers/eachServer';
-import { finishRun, plainSettings, workerFile } from '../../support/engine/engineRun';
+import { finishRun, plainSettings } from '../../support/engine/engineRun';
 import { useTempDir } from '../../support/disk/tempDir';
 
 const neverAborted = new AbortController().signal;
@@ -150,8 +150,8 @@ eachServer(
       for (const [name, bytes] of Object.entries(sizes)) {
         writeFileSync(temp(`stream_${name}.json`), JSON.stringify(createStreamConfig(name, { max_bytes: bytes })));
       }
-      const request = { settings: api.connection.settings, source: temp(), updateStreams: false, workerFile };
-      const plan = (await finishRun(planConfiguration(request, neverAborted))).result;
+      const request = { settings: api.connection.settings, source: temp(), updateStreams: false };
+      const plan = (await finishRun((ctx) => planConfiguration(request, ctx))).result;
       assert.deepEqual(
         plan.items.map(({ change }) => [change.stream, change.action, change.changes.map(({ field }) => field)]),
         [
@@ -161,7 +161,7 @@ eachServer(
         ],
       );
       const applyRequest = { settings: api.connection.settings, confirmed: [], undoFolder: temp('undo') };
-      const { applied, failed } = (await finishRun(applyConfiguration(applyRequest, plan, neverAborted))).result;
+      const { applied, failed } = (await finishRun((ctx) => applyConfiguration(applyRequest, plan, ctx))).result;
       assert.deepEqual(applied.map((each) => each.stream).sort(), ['A', 'C']);
       assert.deepEqual(
         failed.map((each) => each.stream),
@@ -179,10 +179,10 @@ eachServer(
         writeFileSync(temp(`stream_${small}.json`), JSON.stringify(createStreamConfig(small, { max_bytes: 1500 })));
         writeFileSync(temp(`stream_${large}.json`), JSON.stringify(createStreamConfig(large, { max_bytes: 500 })));
       }
-      const request = { settings: api.connection.settings, source: temp(), updateStreams: true, workerFile };
-      const plan = (await finishRun(planConfiguration(request, neverAborted))).result;
+      const request = { settings: api.connection.settings, source: temp(), updateStreams: true };
+      const plan = (await finishRun((ctx) => planConfiguration(request, ctx))).result;
       const applyRequest = { settings: api.connection.settings, confirmed: [], undoFolder: temp('undo') };
-      const { applied, failed } = (await finishRun(applyConfiguration(applyRequest, plan, neverAborted))).result;
+      const { applied, failed } = (await finishRun((ctx) => applyConfiguration(applyRequest, plan, ctx))).result;
       assert.deepEqual([applied.length, failed], [10, []]);
     });
 

@@ -3,6 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { NatsConnection } from 'nats';
 import { backupConfiguration } from '../../../src/engine/jobs/configuration/backupConfiguration';
+import type { OperationContext } from '../../../src/engine/jobs/run/operationContext';
 import {
   isSupportedByMinorVersion,
   listSchemaFields,
@@ -27,7 +28,8 @@ eachServer('configuration schemas', (server, version) => {
     await createSampleStreams(server().url);
     await withClient(server().url, (nc) => createRichStreams(nc, minor));
     const directory = join(temp(), 'config');
-    const run = backupConfiguration({ settings: plainSettings(server().url), directory }, new AbortController().signal);
+    const run = (ctx: OperationContext) =>
+      backupConfiguration({ settings: plainSettings(server().url), directory }, ctx);
     const { result } = await finishRun(run);
     assert.deepEqual(result.failed, []);
     const exportedFields = { stream: new Set<string>(), consumer: new Set<string>() };

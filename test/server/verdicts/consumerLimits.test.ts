@@ -35,7 +35,7 @@ for (const version of natsServerVersions.filter((each) => !each.startsWith('2.9.
       afterEach(() => api.deleteStream('S'));
 
       async function planChange(change: JsonObject): Promise<PlannedChange> {
-        const { result } = await finishRun(planStreamChange({ settings, streams: ['S'], change }, neverAborted));
+        const { result } = await finishRun((ctx) => planStreamChange({ settings, streams: ['S'], change }, ctx));
         const [item] = result.items;
         assert.ok(item !== undefined);
         return item.change;

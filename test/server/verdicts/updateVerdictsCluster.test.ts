@@ -15,7 +15,7 @@ import type { ConsumerConfig, JsonObject, StreamConfig } from '../../../src/engi
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import { useTempDir } from '../../support/disk/tempDir';
 import { startCluster, type Cluster } from '../../support/servers/cluster';
-import { finishRun, plainSettings, workerFile } from '../../support/engine/engineRun';
+import { finishRun, plainSettings } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';
 import { natsServerVersions } from '../../support/servers/tools';
 
@@ -163,8 +163,8 @@ for (const version of natsServerVersions.filter((each) => !each.startsWith('2.9.
       writeConfigFile('stream_S.json', createStreamConfig({}));
       writeConfigFile('stream_S_consumer_A.json', { durable_name: 'A', ack_policy: 'explicit', direct: true });
       writeConfigFile('stream_S_consumer_B.json', { durable_name: 'B', ack_policy: 'explicit' });
-      const request = { settings: plainSettings(cluster?.url ?? ''), source: temp(), updateStreams: true, workerFile };
-      const { items, asked } = (await finishRun(planConfiguration(request, neverAborted))).result;
+      const request = { settings: plainSettings(cluster?.url ?? ''), source: temp(), updateStreams: true };
+      const { items, asked } = (await finishRun((ctx) => planConfiguration(request, ctx))).result;
       const plannedActions = items.map(({ change }) => [change.consumer, change.action, change.judgedBy]);
       assert.deepEqual(plannedActions, [
         [undefined, 'unchanged', 'rule'],

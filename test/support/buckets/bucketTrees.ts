@@ -1,4 +1,3 @@
-import { join } from 'node:path';
 import { ContextStore } from '../../../src/engine';
 import { BackupSets } from '../../../src/extension/services/backups/backupSets';
 import { LastBackups } from '../../../src/extension/services/backups/lastBackups';
@@ -21,7 +20,7 @@ import { Log } from '../../../src/extension/ui/log';
 import { createBackupsTree } from '../../../src/extension/views/backups/backupsView';
 import { createBucketTree } from '../../../src/extension/views/buckets/bucketView';
 import { ContextsTree } from '../../../src/extension/views/contexts/contextsView';
-import { repositoryRoot } from '../servers/tools';
+import { runtime } from '../engine/engineRun';
 import { createInMemoryMemento, createSecretStorage } from '../vscode/extensionState';
 
 /** Creates the three trees that show keys and objects, with their own services. */
@@ -36,10 +35,10 @@ export function createBucketTrees(disposables: Disposables, storage: string) {
   const connections = disposables.add(new Connections(contexts, guard, log));
   const openedFolders = disposables.add(new OpenedFolders(createInMemoryMemento()));
   const backupSets = disposables.add(new BackupSets(settings, openedFolders, requests));
-  const runner = disposables.add(new Runner(settings, log));
+  const runner = disposables.add(new Runner(settings, log, runtime));
   const undoFolders = new BackupDestinations(settings, storage);
   const services = { runner, requests, contexts, connections, backupSets, undoFolders };
-  const buckets = disposables.add(new Buckets(services, join(repositoryRoot, 'dist', 'worker.js')));
+  const buckets = disposables.add(new Buckets(services));
   const entryLists = disposables.add(new EntryLists(buckets, requests));
   const bucketView = disposables.add(new BucketViewState(buckets, requests));
   const drift = disposables.add(new DriftTracker(backupSets, requests, log));

@@ -1,4 +1,5 @@
-import { configureKeyring, type Keyring } from '../../../src/engine/encryption/keyring';
+import { emptyKeyring, type Keyring } from '../../../src/engine/encryption/keyring';
+import { forwardKeyRequests, readKeys } from '../../../src/engine/encryption/keyRequests';
 
 export interface TestKey {
   identity: string;
@@ -27,13 +28,31 @@ export function createKeyring(recipients: readonly TestKey[] = [], identities: r
   };
 }
 
+let current = emptyKeyring;
+
+/** The keyring of the tests' operations. It has the keys that were set last. */
+export const testKeyring: Keyring = {
+  recipients: () => current.recipients(),
+  identities: () => current.identities(),
+  ownRecipients: () => current.ownRecipients(),
+  get missingKeyHint() {
+    return current.missingKeyHint;
+  },
+};
+
+/** Sets the keys of later operations, and of worker code that a test runs on its own thread. Undefined removes them. */
+export function setKeyring(keyring: Keyring | undefined): void {
+  current = keyring ?? emptyKeyring;
+  forwardKeyRequests((kind) => readKeys(testKeyring, kind));
+}
+
 /** Gives the engine the keyring of {@link createKeyring}. */
 export function setKeys(recipients: readonly TestKey[], identities: readonly TestKey[]): void {
-  configureKeyring(createKeyring(recipients, identities));
+  setKeyring(createKeyring(recipients, identities));
 }
 
 /** Sets the keys before each test, and removes them afterward. Call this inside a `describe`. */
 export function useKeys(recipients: readonly TestKey[], identities: readonly TestKey[]): void {
   beforeEach(() => setKeys(recipients, identities));
-  afterEach(() => configureKeyring(undefined));
+  afterEach(() => setKeyring(undefined));
 }

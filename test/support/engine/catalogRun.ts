@@ -3,7 +3,7 @@ import type { RetentionRule } from '../../../src/engine/catalog/retentionSlots';
 import { pruneSets, type PruneSetsRequest } from '../../../src/engine/jobs/sets/pruneSets';
 import type { VerifiedBackup } from '../../../src/engine/results/recoveryResults';
 import type { PrunedSet } from '../../../src/engine/results/runResults';
-import { finishRun, workerFile } from './engineRun';
+import { finishRun } from './engineRun';
 
 /**
  * Returns the restore point of each stream in a folder and its subfolders, using a new catalog reader with an empty
@@ -22,8 +22,8 @@ export async function runPrune(
   rule: RetentionRule,
   overrides: Partial<PruneSetsRequest> = {},
 ): Promise<PrunedSet[]> {
-  const request = { folders: [folder], rule, workerFile, ...overrides };
-  return (await finishRun(pruneSets(request, new AbortController().signal))).result.sets;
+  const request = { folders: [folder], rule, ...overrides };
+  return (await finishRun((ctx) => pruneSets(request, ctx))).result.sets;
 }
 
 /** Returns the directories of the sets that a prune deleted, sorted. */

@@ -9,7 +9,7 @@ import type { ConnectionSettings, ConsumerConfig, StreamConfig } from '../../../
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import type { RestoreConfigurationResult } from '../../../src/engine/results/configurationResults';
 import { useTempDir } from '../disk/tempDir';
-import { finishRun, workerFile } from './engineRun';
+import { finishRun } from './engineRun';
 
 const neverAborted = new AbortController().signal;
 
@@ -42,12 +42,12 @@ export function useConfigurationRuns(settings: () => ConnectionSettings): Config
       writeFileSync(join(source, `stream_${stream.name}.json`), JSON.stringify(stream));
       for (const each of consumers)
         writeFileSync(join(source, `stream_${stream.name}_consumer_${each.durable_name}.json`), JSON.stringify(each));
-      const request = { settings: settings(), source, updateStreams: true, workerFile };
-      return (await finishRun(planConfiguration(request, neverAborted))).result;
+      const request = { settings: settings(), source, updateStreams: true };
+      return (await finishRun((ctx) => planConfiguration(request, ctx))).result;
     },
     async apply(plan) {
       const request = { settings: settings(), confirmed: [], undoFolder: temp('undo') };
-      const { result } = await finishRun(applyConfiguration(request, plan, neverAborted));
+      const { result } = await finishRun((ctx) => applyConfiguration(request, plan, ctx));
       assert.deepEqual([result.problems, result.failed], [[], []]);
       return result;
     },

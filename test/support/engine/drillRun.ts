@@ -7,7 +7,7 @@ import type { DrillResult, StreamDrillResult } from '../../../src/engine/results
 import { joinPath } from '../../../src/engine/storage/address';
 import { storageOf } from '../../../src/engine/storage/storageOf';
 import { natsServerPath } from '../servers/tools';
-import { backupRequest, finishRun, plainSettings, runBackup, workerFile } from './engineRun';
+import { backupRequest, finishRun, plainSettings, runBackup } from './engineRun';
 
 /** Runs a drill on a pinned server version. It cannot download, because the request approves no download. */
 export async function runDrill(
@@ -16,8 +16,8 @@ export async function runDrill(
   extra: Partial<DrillRequest> = {},
   signal: AbortSignal = new AbortController().signal,
 ): Promise<DrillResult> {
-  const request = { source, serverBinary: natsServerPath(version), parallel: 2, workerFile, ...extra };
-  return (await finishRun(drill(request, signal))).result;
+  const request = { source, serverBinary: natsServerPath(version), parallel: 2, ...extra };
+  return (await finishRun((ctx) => drill(request, ctx), signal)).result;
 }
 
 export function streamOf({ streams }: Pick<DrillResult, 'streams'>, name: string): StreamDrillResult {

@@ -10,6 +10,7 @@ import { verifyBackup } from '../../../src/engine/jobs/verify/verify';
 import { toBackupError } from '../../../src/engine/errors';
 import type { RunEvent } from '../../../src/engine/progress';
 import type { EngineCommand, EngineReport } from './engineProcess';
+import { createContext } from './engineRun';
 
 const send = (report: EngineReport) => process.send?.(report);
 let abortController = new AbortController();
@@ -27,30 +28,20 @@ process.on('disconnect', () => process.exit());
 setInterval(() => send({ kind: 'memory', bytes: process.memoryUsage.rss() }), 20);
 
 async function runCommand(command: EngineCommand, signal: AbortSignal): Promise<unknown> {
+  const planning = createContext(signal, (event) => void (event.kind === 'message' && report(event)));
+  const ctx = createContext(signal, report);
   switch (command.verb) {
     case 'backup':
-      return await awaitResult(backup(command.request, signal));
+      return await backup(command.request, ctx);
     case 'verify':
-      return await awaitResult(verifyBackup(command.request, signal));
-    case 'restore': {
-      const plan = await awaitResult(planRestore(command.request, signal), () => undefined);
-      return await awaitResult(uploadStreams(command.request, plan, signal));
-    }
-    case 'replace': {
-      const plan = await awaitResult(planRestore(command.request, signal), () => undefined);
-      return await awaitResult(restore(command.request, plan, signal));
-    }
+      return await verifyBackup(command.request, ctx);
+    case 'restore':
+      return await uploadStreams(command.request, await planRestore(command.request, planning), ctx);
+    case 'replace':
+      return await restore(command.request, await planRestore(command.request, planning), ctx);
   }
 }
 
-async function awaitResult<Result>(
-  run: AsyncIterable<RunEvent<Result>>,
-  onProgress = () => send({ kind: 'begun' }),
-): Promise<Result> {
-  for await (const event of run) {
-    if (event.kind === 'progress') onProgress();
-    if (event.kind === 'finished') return event.result;
-    if (event.kind === 'message') send({ kind: 'message', text: event.text });
-  }
-  throw new Error('the run ended without a result');
+function report(event: RunEvent): void {
+  send(event.kind === 'progress' ? { kind: 'begun' } : { kind: 'message', text: event.text });
 }

@@ -1,18 +1,29 @@
 import { join } from 'node:path';
+import { toBackupError } from '../../../src/engine/errors';
 import { backup } from '../../../src/engine/jobs/backup/backup';
 import { planRestore } from '../../../src/engine/jobs/restore/plan/planRestore';
 import { uploadStreams } from '../../../src/engine/jobs/restore/upload/uploadStreams';
 import type { RestorePlan, RestoreRequest } from '../../../src/engine/jobs/restore/plan/restorePlan';
+import type { OperationContext } from '../../../src/engine/jobs/run/operationContext';
 import type { ConnectionSettings } from '../../../src/engine/model';
-import type { RunEvent } from '../../../src/engine/progress';
+import { type Emit, type RunEvent } from '../../../src/engine/progress';
 import type { BackupResult, RestoreResult, StreamRestoreResult } from '../../../src/engine/results/runResults';
+import type { Runtime } from '../../../src/engine/transfer/threads/workerPool';
+import { WorkerThreads } from '../../../src/engine/transfer/threads/workerThreads';
+import { neverAborted } from '../../../src/engine/util/abort';
+import { testKeyring } from '../encryption/testKeys';
 import { repositoryRoot } from '../servers/tools';
 import type { BackupRequest } from '../../../src/engine/jobs/backup/common/backupRequest';
 
-const neverAborted = new AbortController().signal;
-
 /** Path of the bundled worker, which users run too. It starts four times as fast as the compiled modules. */
 export const workerFile = join(repositoryRoot, 'dist', 'worker.js');
+
+/** The threads of all tests, and the keys that the current test has set. */
+export const runtime: Runtime = { threads: new WorkerThreads(workerFile), keyring: testKeyring };
+
+export function createContext(signal: AbortSignal = neverAborted, emit: Emit = () => undefined): OperationContext {
+  return { ...runtime, signal, emit };
+}
 
 /** Returns connection settings for a server without authentication. */
 export function plainSettings(url: string, context = 'test'): ConnectionSettings {
@@ -23,17 +34,31 @@ export function plainSettings(url: string, context = 'test'): ConnectionSettings
 export interface CompletedRun<Result> {
   result: Result;
   messages: string[];
-  events: RunEvent<Result>[];
+  events: RunEvent[];
 }
 
-/** Runs an operation to completion and collects its events. */
-export async function finishRun<Result>(run: AsyncIterable<RunEvent<Result>>): Promise<CompletedRun<Result>> {
-  const events: RunEvent<Result>[] = [];
-  for await (const event of run) events.push(event);
-  const last = events.at(-1);
-  if (last?.kind !== 'finished') throw new Error('the run ended without a result');
+/**
+ * Runs an operation to completion and collects its events. Like a front end, converts what it throws to a BackupError.
+ *
+ * @param onEvent Receives one event at a time, and does not hold up the operation.
+ */
+export async function finishRun<Result>(
+  start: (ctx: OperationContext) => Promise<Result>,
+  signal?: AbortSignal,
+  onEvent: (event: RunEvent) => unknown = () => undefined,
+): Promise<CompletedRun<Result>> {
+  const events: RunEvent[] = [];
+  let handled: Promise<unknown> = Promise.resolve();
+  const emit = (event: RunEvent) => {
+    events.push(event);
+    handled = handled.then(() => onEvent(event));
+    handled.catch(() => undefined);
+  };
+  const result = await start(createContext(signal, emit))
+    .catch((error: unknown) => Promise.reject(toBackupError(error)))
+    .finally(() => handled);
   const messages = events.flatMap((event) => (event.kind === 'message' ? [event.text] : []));
-  return { result: last.result, messages, events };
+  return { result, messages, events };
 }
 
 /** Returns a request to back up every stream of a server, including its data. */
@@ -50,7 +75,6 @@ export function backupRequest(
     checkMessages: false,
     keepPartial: true,
     parallel: 2,
-    workerFile,
     toolVersion: '0.0.0',
     ...extra,
   };
@@ -65,7 +89,7 @@ export function restoreRequest(
   source: string,
   extra: Partial<RestoreRequest> = {},
 ): RestoreRequest {
-  return { settings, source, existing: 'fail', overrides: {}, cleanUp: [], parallel: 2, workerFile, ...extra };
+  return { settings, source, existing: 'fail', overrides: {}, cleanUp: [], parallel: 2, ...extra };
 }
 
 /** Runs a backup to completion. */
@@ -73,7 +97,7 @@ export async function runBackup(
   request: BackupRequest,
   signal: AbortSignal = neverAborted,
 ): Promise<CompletedRun<BackupResult>> {
-  return await finishRun(backup(request, signal));
+  return await finishRun((ctx) => backup(request, ctx), signal);
 }
 
 /** Plans a restore and runs it. */
@@ -81,8 +105,8 @@ export async function runRestore(
   request: RestoreRequest,
   signal: AbortSignal = neverAborted,
 ): Promise<CompletedRun<RestoreResult> & { plan: RestorePlan }> {
-  const plan = (await finishRun(planRestore(request, signal))).result;
-  return { plan, ...(await finishRun(uploadStreams(request, plan, signal))) };
+  const plan = (await finishRun((ctx) => planRestore(request, ctx), signal)).result;
+  return { plan, ...(await finishRun((ctx) => uploadStreams(request, plan, ctx), signal)) };
 }
 
 /**
@@ -93,5 +117,5 @@ export async function forceRejectedRestore(request: RestoreRequest, plan: Restor
   const streams = plan.streams.map((planned) =>
     planned.action === 'refused' ? { ...planned, action: 'restore' as const } : planned,
   );
-  return (await finishRun(uploadStreams(request, { ...plan, streams }, neverAborted))).result.streams;
+  return (await finishRun((ctx) => uploadStreams(request, { ...plan, streams }, ctx))).result.streams;
 }

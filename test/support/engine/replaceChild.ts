@@ -6,6 +6,7 @@ import { runReplace, type PlannedReplace } from './replaceRun';
 process.on('disconnect', () => process.exit());
 process.once('message', (operation: PlannedReplace | RemoveRequest) => {
   const signal = new AbortController().signal;
-  const run = 'plan' in operation ? runReplace(operation) : finishRun(removeFromStreams(operation, signal));
+  const run =
+    'plan' in operation ? runReplace(operation) : finishRun((ctx) => removeFromStreams(operation, ctx), signal);
   void run.then(() => process.exit());
 });

@@ -37,14 +37,14 @@ export async function planReplace(
     ...restoreRequest(plainSettings(url), folders.source, { existing: 'replace', cleanUp: [stream] }),
     ...{ toolVersion: '0.0.0', safetyFolder: folders.safetyFolder, ...extra },
   };
-  return { request, plan: (await finishRun(planRestore(request, neverAborted))).result };
+  return { request, plan: (await finishRun((ctx) => planRestore(request, ctx))).result };
 }
 
 export async function runReplace(
   { request, plan }: PlannedReplace,
   signal: AbortSignal = neverAborted,
 ): Promise<StreamRestoreResult> {
-  const [result] = (await finishRun(restore(request, plan, signal))).result.streams;
+  const [result] = (await finishRun((ctx) => restore(request, plan, ctx), signal)).result.streams;
   assert.ok(result);
   return result;
 }
@@ -62,9 +62,9 @@ export async function backUpForReplace(url: string, stream: string, folder: stri
 
 /** Returns the request that deletes one stream after a safety backup. */
 export function buildDeleteStreamRequest(url: string, stream: string, safetyFolder: string): RemoveRequest {
-  const { settings, parallel, workerFile } = restoreRequest(plainSettings(url), '');
+  const { settings, parallel } = restoreRequest(plainSettings(url), '');
   return {
-    ...{ settings, parallel, workerFile, safetyFolder, toolVersion: '0.0.0' },
+    ...{ settings, parallel, safetyFolder, toolVersion: '0.0.0' },
     ...{ streams: [stream], removal: { kind: 'stream' }, backUpFirst: true },
   };
 }

@@ -9,14 +9,12 @@ import { promoteMirror } from '../../../src/engine/jobs/promote/promoteMirror';
 import { decidePromotion } from '../../../src/engine/jobs/promote/promotion';
 import { restore } from '../../../src/engine/jobs/restore/restore';
 import { planRestore } from '../../../src/engine/jobs/restore/plan/planRestore';
-import type { RunEvent } from '../../../src/engine/progress';
+import type { OperationContext } from '../../../src/engine/jobs/run/operationContext';
 import type { ConnectionSettings } from '../../../src/engine/model';
 import type { GuidedStep, RecoveryCommand } from '../../../src/engine/results/recoveryResults';
-import type { RestoreResult, StreamRestoreResult } from '../../../src/engine/results/runResults';
+import { type RestoreResult, type StreamRestoreResult } from '../../../src/engine/results/runResults';
 import { withClient } from '../streams/sampleStreams';
-import { backupRequest, finishRun, restoreRequest, runBackup, workerFile } from './engineRun';
-
-const neverAborted = new AbortController().signal;
+import { backupRequest, finishRun, restoreRequest, runBackup } from './engineRun';
 
 /** Connections and folders that {@link runSteps} uses to execute the steps of a recovery guide. */
 export interface StepTargets {
@@ -50,13 +48,13 @@ async function runStepCommand(
       return undefined;
     }
     case 'changeStreams': {
-      const plan = (await finishRun(planStreamChange({ settings, ...command.options }, neverAborted))).result;
+      const plan = (await finishRun((ctx) => planStreamChange({ settings, ...command.options }, ctx))).result;
       return await applyPlan(settings, plan, folder);
     }
     case 'restoreConfiguration': {
       if (files === undefined) return undefined;
-      const request = { settings, source: files, workerFile, ...command.options };
-      return await applyPlan(settings, (await finishRun(planConfiguration(request, neverAborted))).result, folder);
+      const request = { settings, source: files, ...command.options };
+      return await applyPlan(settings, (await finishRun((ctx) => planConfiguration(request, ctx))).result, folder);
     }
     case 'restoreStream': {
       const { source, streams } = command.options;
@@ -64,31 +62,31 @@ async function runStepCommand(
         ...restoreRequest(settings, source, { streams, existing: 'replace', cleanUp: streams }),
         ...buildTarget(folder),
       };
-      const plan = (await finishRun(planRestore(request, neverAborted))).result;
-      return await firstResultOf(restore(request, plan, neverAborted));
+      const plan = (await finishRun((ctx) => planRestore(request, ctx))).result;
+      return await firstResultOf((ctx) => restore(request, plan, ctx));
     }
     case 'copyStream': {
       const { streams, renameTo, existing = 'fail', config = {} } = command.options;
       const [from, to] =
         between === 'toOrigin' ? [settings, home] : [between === undefined ? settings : home, settings];
       const options = { streams, renameTo, overrides: { config }, cleanUp: [renameTo] };
-      return await firstResultOf(
-        copyStreams({ from, settings: to, existing, ...options, ...buildTarget(folder) }, neverAborted),
+      return await firstResultOf((ctx) =>
+        copyStreams({ from, settings: to, existing, ...options, ...buildTarget(folder) }, ctx),
       );
     }
     case 'promoteMirror': {
       const { stream, as } = command.options;
-      const mirrorState = (await finishRun(inspectMirror({ settings, stream }, neverAborted))).result;
+      const mirrorState = (await finishRun((ctx) => inspectMirror({ settings, stream }, ctx))).result;
       const promotionOptions = { as, confirmed: [stream, mirrorState.origin], assumeLost: [mirrorState.origin] };
       const request = { settings, ...promotionOptions, mirror: mirrorState, ...buildTarget(folder) };
       if (decidePromotion(mirrorState, promotionOptions).way === 'copy')
-        return await firstResultOf(promoteMirror(request, neverAborted));
+        return await firstResultOf((ctx) => promoteMirror(request, ctx));
       return await withClient(`nats://${settings.servers[0]}`, async (nc) => {
         // Cancel as soon as the origin is deleted. At that point, cancellation must have no effect.
         const lateCancel = new AbortController();
         nc.subscribe(`$JS.API.STREAM.DELETE.${mirrorState.origin}`, { callback: () => lateCancel.abort() });
         await nc.flush();
-        return await firstResultOf(promoteMirror(request, lateCancel.signal));
+        return await firstResultOf((ctx) => promoteMirror(request, ctx), lateCancel.signal);
       });
     }
     default:
@@ -102,14 +100,17 @@ async function applyPlan(
   undoFolder: string,
 ): Promise<undefined> {
   const request = { settings, confirmed: [], undoFolder };
-  const { failed, applied } = (await finishRun(applyConfiguration(request, plan, neverAborted))).result;
+  const { failed, applied } = (await finishRun((ctx) => applyConfiguration(request, plan, ctx))).result;
   assert.deepEqual([failed, applied.length], [[], 1]);
 }
 
 function buildTarget(safetyFolder: string) {
-  return { safetyFolder, toolVersion: '0.0.0', parallel: 2, workerFile };
+  return { safetyFolder, toolVersion: '0.0.0', parallel: 2 };
 }
 
-async function firstResultOf(run: AsyncIterable<RunEvent<RestoreResult>>): Promise<StreamRestoreResult | undefined> {
-  return (await finishRun(run)).result.streams[0];
+async function firstResultOf(
+  start: (ctx: OperationContext) => Promise<RestoreResult>,
+  signal?: AbortSignal,
+): Promise<StreamRestoreResult | undefined> {
+  return (await finishRun(start, signal)).result.streams[0];
 }

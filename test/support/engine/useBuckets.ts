@@ -13,7 +13,7 @@ import {
 import { streamNameOf } from '../../../src/engine/helpers';
 import { useTempDir } from '../disk/tempDir';
 import { runNatsCliOrThrow } from '../servers/natsCli';
-import { backupRequest, finishRun, plainSettings, runBackup, workerFile } from './engineRun';
+import { backupRequest, finishRun, plainSettings, runBackup } from './engineRun';
 
 let bucketCount = 0;
 
@@ -23,7 +23,7 @@ let bucketCount = 0;
  */
 export function useBuckets(url: () => string, replicas = 1) {
   const folder = useTempDir();
-  const client = new BucketClient(workerFile);
+  const client = new BucketClient();
   const signal: AbortSignal = new AbortController().signal;
   afterEach(() => client.dispose());
   const settings = () => plainSettings(url());
@@ -36,11 +36,14 @@ export function useBuckets(url: () => string, replicas = 1) {
   ) => {
     const selected = entries.map((entry) => (typeof entry === 'string' ? { name: entry } : entry));
     return (
-      await finishRun(client.planRestore({ settings: settings(), source, bucket, entries: selected, ...extra }, signal))
+      await finishRun(
+        (ctx) => client.planRestore({ settings: settings(), source, bucket, entries: selected, ...extra }, ctx),
+        signal,
+      )
     ).result;
   };
   const restore = async (planned: EntryRestorePlan, safetyFolder = folder('backups')) =>
-    (await finishRun(client.restore(planned, { safetyFolder }, signal))).result;
+    (await finishRun((ctx) => client.restore(planned, { safetyFolder }, ctx), signal)).result;
   return {
     ...{ folder, client, signal, settings, nats, plan, restore },
     live: (bucket: Bucket) => ({ settings: settings(), bucket }),
@@ -65,10 +68,10 @@ export function useBuckets(url: () => string, replicas = 1) {
       return directory;
     },
     list: async (location: BucketLocation, query: Partial<EntryQuery> = {}) =>
-      (await finishRun(client.list(location, { limit: 100, ...query }, signal))).result,
+      (await finishRun((ctx) => client.list(location, { limit: 100, ...query }, ctx), signal)).result,
     read: async (location: BucketLocation, name: string, revision?: bigint) => {
       const selector = { name, ...(revision !== undefined && { revision }) };
-      return Buffer.from((await finishRun(client.read(location, selector, signal))).result.value);
+      return Buffer.from((await finishRun((ctx) => client.read(location, selector, ctx), signal)).result.value);
     },
   };
 }

@@ -2,14 +2,13 @@ import assert from 'node:assert/strict';
 import type { JetStreamManager, NatsConnection } from 'nats';
 import { restore, type BackupRequest, type RestoreRequest } from '../../../src/engine';
 import { planRestore } from '../../../src/engine/jobs/restore/plan/planRestore';
+import type { OperationContext } from '../../../src/engine/jobs/run/operationContext';
 import { verifyBackup } from '../../../src/engine/jobs/verify/verify';
 import { readObservedStream } from '../../model/observedStream';
 import { PlainClient } from '../../model/plainClient';
 import { useTempDir } from '../disk/tempDir';
 import { deleteStream, withClient } from '../streams/sampleStreams';
-import { backupRequest, finishRun, plainSettings, restoreRequest, runBackup, workerFile } from './engineRun';
-
-const neverAborted = new AbortController().signal;
+import { backupRequest, finishRun, plainSettings, restoreRequest, runBackup } from './engineRun';
 
 /**
  * Provides helpers for incremental backups of the stream LOG, which has 100 messages at the start of each test. All
@@ -66,7 +65,7 @@ export function useChain(url: () => string) {
   }
 
   const plan = async (source: string, extra: Partial<RestoreRequest> = {}) =>
-    (await finishRun(planRestore(restoreRequest(plainSettings(url()), source, extra), neverAborted))).result;
+    (await finishRun((ctx) => planRestore(restoreRequest(plainSettings(url()), source, extra), ctx))).result;
 
   /** Deletes a stream, restores it, and returns its new state. */
   async function replaceFrom(
@@ -80,14 +79,15 @@ export function useChain(url: () => string) {
     const base = restoreRequest(plainSettings(url()), source, options);
     const planned = await plan(source, options);
     await afterPlan?.();
-    const run = restore({ ...base, toolVersion: '0.0.0', safetyFolder: folder('safety') }, planned, neverAborted);
+    const run = (ctx: OperationContext) =>
+      restore({ ...base, toolVersion: '0.0.0', safetyFolder: folder('safety') }, planned, ctx);
     const [result] = (await finishRun(run)).result.streams;
     assert.deepEqual([result?.outcome, result?.differences], ['restored', []], result?.error?.message);
     return await observe(name);
   }
 
   const verify = async (source: string) =>
-    (await finishRun(verifyBackup({ source, parallel: 2, workerFile }, neverAborted))).result;
+    (await finishRun((ctx) => verifyBackup({ source, parallel: 2 }, ctx))).result;
 
   return { folder, withServer, request, create, publish, backUp, addIncrement, observe, plan, replaceFrom, verify };
 }

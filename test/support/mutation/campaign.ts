@@ -12,7 +12,7 @@ import type { ArchiveSummary, StreamConfig } from '../../../src/engine/model';
 import { serverRules } from '../../../src/engine/nats/api/serverRules';
 import { WorkerPool } from '../../../src/engine/transfer/threads/workerPool';
 import { encodeS2 } from '../../unit/archive/makeArchive';
-import { workerFile } from '../engine/engineRun';
+import { runtime } from '../engine/engineRun';
 import { startNatsServer, type NatsServer } from '../servers/natsServer';
 import { connectTestClient } from '../servers/testClient';
 import { restoreRaw, type RawArchive } from '../servers/rawArchive';
@@ -96,7 +96,7 @@ interface MutationOutcome {
 }
 
 class MutationChecker {
-  private readonly pool = new WorkerPool(workerFile);
+  private readonly pool = new WorkerPool(runtime);
   private readonly folder = mkdtempSync(join(tmpdir(), 'jetstream-mutation-'));
   private isResponding = true;
 

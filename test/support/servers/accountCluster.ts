@@ -5,12 +5,10 @@ import { assessRecovery } from '../../../src/engine/jobs/recovery/assessRecovery
 import type { ConnectionSettings } from '../../../src/engine/model';
 import type { ServerRemovalPlan } from '../../../src/engine/results/peerResults';
 import type { RecoveryReport } from '../../../src/engine/results/recoveryResults';
-import { finishRun, plainSettings } from '../engine/engineRun';
+import { createContext, finishRun, plainSettings } from '../engine/engineRun';
 import { eventually } from '../eventually';
 import { withClient } from '../streams/sampleStreams';
 import { startCluster, type Cluster } from './cluster';
-
-const neverAborted = new AbortController().signal;
 
 /** Number of messages in each stream that {@link AccountCluster.createStream} creates. */
 export const messagesPerStream = 20;
@@ -80,12 +78,12 @@ export class AccountCluster {
 
   async assess(settings = this.settings): Promise<RecoveryReport> {
     const request = { settings, systemSettings: this.systemSettings };
-    return (await finishRun(assessRecovery(request, neverAborted))).result;
+    return (await finishRun((ctx) => assessRecovery(request, ctx))).result;
   }
 
   async planRemoval(peer: string, overrides: Partial<ServerRemovalRequest> = {}): Promise<ServerRemovalPlan> {
     const { settings, systemSettings } = this;
-    return await planServerRemoval({ settings, systemSettings, peer, ...overrides }, neverAborted);
+    return await planServerRemoval({ settings, systemSettings, peer, ...overrides }, createContext());
   }
 
   async readMessageCount(stream: string): Promise<number> {

@@ -175,7 +175,7 @@ export class Deployment {
   async assess(overrides: Partial<RecoveryRequest> = {}, hasSystemContext = true): Promise<RecoveryReport> {
     const system = hasSystemContext ? { systemSettings: this.systemSettings } : {};
     const request = { settings: this.settings, ...system, ...overrides };
-    return (await finishRun(assessRecovery(request, new AbortController().signal))).result;
+    return (await finishRun((ctx) => assessRecovery(request, ctx))).result;
   }
 
   async stop(): Promise<void> {

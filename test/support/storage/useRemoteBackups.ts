@@ -5,7 +5,7 @@ import { discardDownloads } from '../../../src/engine/backupSet/remote/sharedDow
 import { verifyBackup } from '../../../src/engine/jobs/verify/verify';
 import { createBackup } from '../disk/backupSetFixtures';
 import { useTempDir } from '../disk/tempDir';
-import { finishRun, workerFile } from '../engine/engineRun';
+import { finishRun } from '../engine/engineRun';
 import { startNatsServer, type NatsServer } from '../servers/natsServer';
 import { natsServerVersions } from '../servers/tools';
 import { createSampleStreams } from '../streams/sampleStreams';
@@ -85,6 +85,6 @@ export function useRemoteBackups(version = natsServerVersions.at(-1) ?? '') {
       for (const key of await s3.keys(set)) await s3.delete(`${set}/${key}`);
     },
     verify: (source: string, parallel = 2, signal: AbortSignal = new AbortController().signal) =>
-      finishRun(verifyBackup({ source, parallel, workerFile }, signal)),
+      finishRun((ctx) => verifyBackup({ source, parallel }, ctx), signal),
   };
 }

@@ -13,7 +13,7 @@ import {
 import { redact } from '../../../src/engine/redact';
 import { useTempDir } from '../../support/disk/tempDir';
 import { otherTestKey, testKey } from '../../support/encryption/testKeys';
-import { workerFile } from '../../support/engine/engineRun';
+import { runtime } from '../../support/engine/engineRun';
 
 const { identity, recipient } = testKey;
 const mistype = (key: string, letters: string) =>
@@ -101,14 +101,14 @@ describe('parsing age keys', () => {
 
 describe('key operations @full', () => {
   it('derive the public keys that age-keygen prints', async () => {
-    const derived = await recipientsOf(workerFile, [identity, otherTestKey.identity]);
+    const derived = await recipientsOf(runtime.threads, [identity, otherTestKey.identity]);
     assert.deepEqual(derived, [recipient, otherTestKey.recipient]);
   });
 
   it('prove a generated key only for its own recipient', async () => {
-    const generated = await generateKey(workerFile);
+    const generated = await generateKey(runtime.threads);
     const identities = parseIdentities(generated.fileText, 'key.txt');
-    await proveKey(workerFile, identities, [recipient, generated.recipient]);
-    await assert.rejects(proveKey(workerFile, identities, [recipient]), { code: 'keyRequired' });
+    await proveKey(runtime.threads, identities, [recipient, generated.recipient]);
+    await assert.rejects(proveKey(runtime.threads, identities, [recipient]), { code: 'keyRequired' });
   });
 });

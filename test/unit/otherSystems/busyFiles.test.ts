@@ -13,7 +13,7 @@ import { deleteSet } from '../../../src/engine/jobs/sets/deleteSet';
 import { removeLeftovers } from '../../../src/engine/jobs/sets/removeLeftovers';
 import { wrapFileFunction, restoreFileFunctions } from '../../support/disk/imitateVolumes';
 import { useTempDir } from '../../support/disk/tempDir';
-import { finishRun, workerFile } from '../../support/engine/engineRun';
+import { createContext, finishRun } from '../../support/engine/engineRun';
 import { createSystemError } from '../../support/faults/injectFault';
 import { buildManifestContent, startSampleSet, writeStreamData } from '../backupSet/sampleSet';
 
@@ -82,7 +82,7 @@ describe('files that a virus scanner has open', () => {
   it('finishes a copy', async () => {
     const source = await createSet();
     holdFiles();
-    const { result } = await finishRun(copySet({ source, target: temp('copies'), workerFile }, neverAborted));
+    const { result } = await finishRun((ctx) => copySet({ source, target: temp('copies') }, ctx));
     assert.deepEqual(readdirSync(result.directory), readdirSync(source));
   });
 
@@ -98,7 +98,7 @@ describe('files that a virus scanner has open', () => {
     mkdirSync(partial);
     utimesSync(partial, 1000, 1000);
     holdFiles();
-    await removeLeftovers(temp(), () => undefined);
+    await removeLeftovers(temp(), createContext());
     assert.deepEqual(readdirSync(temp()), []);
   });
 

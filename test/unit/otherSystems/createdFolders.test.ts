@@ -6,7 +6,7 @@ import { createPrivateFolder } from '../../../src/engine/disk/privateFile';
 import { copySet } from '../../../src/engine/jobs/sets/copy/copySet';
 import { wrapFileFunction, restoreFileFunctions } from '../../support/disk/imitateVolumes';
 import { useTempDir } from '../../support/disk/tempDir';
-import { finishRun, workerFile } from '../../support/engine/engineRun';
+import { finishRun } from '../../support/engine/engineRun';
 import { createSystemError } from '../../support/faults/injectFault';
 import { buildManifestContent, startSampleSet, writeStreamData } from '../backupSet/sampleSet';
 
@@ -37,8 +37,11 @@ describe('folders that are created on Windows', () => {
     mkdirSync(temp('own', 'empty'), { recursive: true });
     imitateNamespacedResult();
     wrapFileFunction('rename', () => () => Promise.reject(createSystemError('ENOSPC', 'rename')));
-    const request = { source, target: temp('own', 'empty', 'new'), workerFile };
-    await assert.rejects(finishRun(copySet(request, new AbortController().signal)), { code: 'diskFull' });
+    const request = { source, target: temp('own', 'empty', 'new') };
+    await assert.rejects(
+      finishRun((ctx) => copySet(request, ctx)),
+      { code: 'diskFull' },
+    );
     assert.deepEqual(readdirSync(temp('own', 'empty')), []);
   });
 

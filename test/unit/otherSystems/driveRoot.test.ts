@@ -14,7 +14,7 @@ import { resolveRenameTarget } from '../../../src/engine/jobs/sets/findSetNamePr
 import { isWithin } from '../../../src/engine/storage/address';
 import { imitateDriveRoot, wrapFileFunction, restoreFileFunctions } from '../../support/disk/imitateVolumes';
 import { useTempDir } from '../../support/disk/tempDir';
-import { finishRun, workerFile } from '../../support/engine/engineRun';
+import { finishRun } from '../../support/engine/engineRun';
 import { createSystemError } from '../../support/faults/injectFault';
 import { buildManifestContent, startSampleSet, writeStreamData } from '../backupSet/sampleSet';
 
@@ -102,10 +102,11 @@ describe('a backup set at the root of a drive', () => {
   });
 
   it('is copied under the name of its start time', async () => {
-    const request = { source: root, target: temp('backups'), workerFile };
+    const request = { source: root, target: temp('backups') };
     // The worker that copies files cannot see the imitated drive, so the name is taken from the refusal to overwrite.
-    await assert.rejects(finishRun(copySet(request, new AbortController().signal)), (error: Error) =>
-      error.message.includes(`${original} already exists`),
+    await assert.rejects(
+      finishRun((ctx) => copySet(request, ctx)),
+      (error: Error) => error.message.includes(`${original} already exists`),
     );
   });
 

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { crc32c, maskCrc } from '../../../src/engine/archive/s2/crc32c';
 import { WorkerPool } from '../../../src/engine/transfer/threads/workerPool';
 import { useTempDir } from '../../support/disk/tempDir';
-import { workerFile } from '../../support/engine/engineRun';
+import { runtime } from '../../support/engine/engineRun';
 import { buildV2Entry, encodeS2, createStateEntry, uvarint, varint } from '../archive/makeArchive';
 
 const messageCount = 40;
@@ -34,7 +34,7 @@ describe('an archive of 40 GB of zeros', () => {
       parts.push(encodeS2(Buffer.from(head)), body);
     }
     writeFileSync(temp('archive'), Buffer.concat(parts));
-    const pool = new WorkerPool(workerFile);
+    const pool = new WorkerPool(runtime);
     const abort = new AbortController();
     let reports = 0;
     try {

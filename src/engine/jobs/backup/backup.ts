@@ -4,14 +4,15 @@ import { createSet, type BackupSetWriter } from '../../backupSet/write/writeSet'
 import { CatalogReader } from '../../catalog/catalogReader';
 import type { Judgement } from '../../catalog/judgement/judgeRun';
 import type { Encryption } from '../../encryption/fileKeys';
-import { requestKeys } from '../../encryption/keyRequests';
+import { readKeys } from '../../encryption/keyRequests';
 import { BackupError, isCancelled, messageOf, toBackupError, type ErrorCode } from '../../errors';
 import { JetStreamApi } from '../../nats/api/jetstreamApi';
-import type { RunEvent } from '../../progress';
+import { type Emit } from '../../progress';
 import type { BackupResult } from '../../results/runResults';
 import { isRemote } from '../../storage/address';
 import { checkStreamNames } from '../../util/existingName';
 import { abandonIfHungAfterAbort, throwIfAborted, raceWithAbort } from '../../util/abort';
+import type { OperationContext } from '../run/operationContext';
 import { BackupScheduler } from './backupScheduler';
 import { buildBackupManifest, type StreamBackup } from './common/buildBackupManifest';
 import {
@@ -21,7 +22,6 @@ import {
   selectStreams,
   type SelectedStreams,
 } from './common/backupStreams';
-import { runEvents } from '../run/runEvents';
 import { ServerWatch } from '../run/serverWatch';
 import { withWorkers, type WorkerPool } from '../../transfer/threads/workerPool';
 import { contextFolderOf, type BackupRequest, type StartedBackupRequest } from './common/backupRequest';
@@ -42,8 +42,15 @@ import { selectMatchingStreams } from './selectMatchingStreams';
  * @throws BackupError if the run cannot start because of an invalid stream name or recipient, or because the connection, JetStream
  * or the folder is unavailable.
  */
-export function backup(request: BackupRequest, signal: AbortSignal): AsyncGenerator<RunEvent<BackupResult>, void> {
-  return runEvents((emit) => runBackup(request, emit, signal));
+export async function backup(options: BackupRequest, ctx: OperationContext): Promise<BackupResult> {
+  checkStreamNames(options.streams);
+  const request = { ...options, encryption: await chooseEncryption(options, ctx), catalogReader: new CatalogReader() };
+  const firstTask = request.incremental === true ? 'readStream' : 'backup';
+  const result = request.data
+    ? await withWorkers(ctx, firstTask, (pool) => connectAndBackUp(pool, request, ctx))
+    : await connectAndBackUp(undefined, request, ctx);
+  for (const text of describeLosses(result)) ctx.emit({ kind: 'message', level: 'warning', text });
+  return result;
 }
 
 const mayLackStreams =
@@ -59,8 +66,6 @@ const setFailureCodes = new Set<ErrorCode>([
   'storageUnavailable',
 ]);
 
-type Emit = (event: RunEvent<BackupResult>) => void;
-
 /** State shared by all steps of a backup in progress. */
 interface BackupRun extends SelectedStreams {
   request: StartedBackupRequest;
@@ -73,31 +78,22 @@ interface BackupRun extends SelectedStreams {
   signal: AbortSignal;
 }
 
-async function runBackup(options: BackupRequest, emit: Emit, signal: AbortSignal): Promise<BackupResult> {
-  checkStreamNames(options.streams);
-  const request = { ...options, encryption: await chooseEncryption(options), catalogReader: new CatalogReader() };
-  const firstTask = request.incremental === true ? 'readStream' : 'backup';
-  const result = request.data
-    ? await withWorkers(request.workerFile, firstTask, (pool) => connectAndBackUp(pool, request, emit, signal))
-    : await connectAndBackUp(undefined, request, emit, signal);
-  for (const text of describeLosses(result)) emit({ kind: 'message', level: 'warning', text });
-  return result;
-}
-
 /** Reads the recipients. The temporary backup of a copy must be readable without the user's private key. */
-async function chooseEncryption({ data, safety }: BackupRequest): Promise<Encryption | undefined> {
-  const recipients = data ? await requestKeys(safety === undefined ? 'recipients' : 'safetyRecipients') : [];
+async function chooseEncryption(
+  { data, safety }: BackupRequest,
+  ctx: OperationContext,
+): Promise<Encryption | undefined> {
+  const recipients = data ? await readKeys(ctx.keyring, safety === undefined ? 'recipients' : 'safetyRecipients') : [];
   return recipients.length === 0 ? undefined : { recipients, isTemporary: safety === 'copy' };
 }
 
 async function connectAndBackUp(
   pool: WorkerPool | undefined,
   request: StartedBackupRequest,
-  emit: Emit,
-  signal: AbortSignal,
+  ctx: OperationContext,
 ): Promise<BackupResult> {
   const startedAt = new Date();
-  const server = await ServerWatch.connect(request, signal);
+  const server = await ServerWatch.connect(request, ctx.signal);
   try {
     pool?.connect(request.settings);
     const api = await JetStreamApi.open(server.connection);
@@ -105,29 +101,29 @@ async function connectAndBackUp(
       ? selectMatchingStreams(api, request.selection)
       : selectStreams(api, request.streams));
     const { streams, unsure } = selected;
-    if (unsure) emit({ kind: 'message', level: 'warning', text: mayLackStreams });
+    if (unsure) ctx.emit({ kind: 'message', level: 'warning', text: mayLackStreams });
     for (const text of describeExpectedResets(request.expectResets, streams))
-      emit({ kind: 'message', level: 'warning', text });
+      ctx.emit({ kind: 'message', level: 'warning', text });
     await api.detectLeaderVersions(streams);
-    throwIfAborted(signal, 'The backup');
-    if (request.data) await reportPreflight(api, streams, request, emit);
-    const run = { ...selected, request, pool, startedAt, server, api, emit, signal };
+    throwIfAborted(ctx.signal, 'The backup');
+    if (request.data) await reportPreflight(api, streams, request, ctx.emit);
+    const run = { ...selected, request, pool, startedAt, server, api, emit: ctx.emit, signal: ctx.signal };
     const { backupFolder, settings, keepPartial } = request;
     const setOptions = { backupFolder, context: settings.context, startedAt, streams: streamNamesOf(run) };
     const pendingSet = isRemote(backupFolder)
-      ? createRemoteSet({ ...setOptions, keepPartial }, signal)
+      ? createRemoteSet({ ...setOptions, keepPartial }, ctx.signal)
       : createSet(setOptions);
-    const set = await raceWithAbort(pendingSet, signal, 'The backup').catch((error: unknown) => {
+    const set = await raceWithAbort(pendingSet, ctx.signal, 'The backup').catch((error: unknown) => {
       void pendingSet.then((lateSet) => lateSet.discard()).catch(() => undefined);
       throw error;
     });
     const result = await abandonIfHungAfterAbort(
       backUpAndFinishSet(set, run),
-      signal,
+      ctx.signal,
       () => set.probeDisk(),
       () => {
         const error = new BackupError('cancelled', describeUnresponsiveDisk(set.path));
-        emit({ kind: 'message', level: 'warning', text: error.message });
+        ctx.emit({ kind: 'message', level: 'warning', text: error.message });
         return buildAllFailedResult(run, error);
       },
     );

@@ -7,10 +7,9 @@ import {
   type BackupError,
   type PlainError,
 } from '../../errors';
-import type { RunEvent } from '../../progress';
+import { type Emit, type RunEvent } from '../../progress';
 import type { AccountBackup, BackupResult } from '../../results/runResults';
-import { forwardRunEvents, type InterimRunEvent } from '../run/forwardRunEvents';
-import { runEvents } from '../run/runEvents';
+import type { OperationContext } from '../run/operationContext';
 import { backup } from './backup';
 import type { BackupRequest } from './common/backupRequest';
 
@@ -18,32 +17,24 @@ import type { BackupRequest } from './common/backupRequest';
  * Backs up accounts sequentially, each into its own set, as one run with one result. An account that fails is reported
  * in the result and does not stop the others. Cancellation ends the entire run.
  */
-export function backupAccounts(
-  requests: readonly BackupRequest[],
-  signal: AbortSignal,
-): AsyncGenerator<RunEvent<BackupResult>, void> {
-  return runEvents(async (emit) => {
-    const startTime = performance.now();
-    const streams: BackupResult['streams'] = [];
-    const accounts: AccountBackup[] = [];
-    for (const request of requests) {
-      const { context } = request.settings;
-      try {
-        const {
-          streams: saved,
-          seconds,
-          ...account
-        } = await forwardRunEvents(backup(request, signal), (event) => emit(labelEvent(context, event)));
-        streams.push(...saved.map((stream) => ({ ...stream, context })));
-        accounts.push({ context, ...account });
-      } catch (thrown) {
-        const error = labelError(context, toBackupError(thrown));
-        accounts.push({ context, error });
-        if (!isCancelled(thrown)) emit({ kind: 'message', level: 'error', text: error.message });
-      }
+export async function backupAccounts(requests: readonly BackupRequest[], ctx: OperationContext): Promise<BackupResult> {
+  const startTime = performance.now();
+  const streams: BackupResult['streams'] = [];
+  const accounts: AccountBackup[] = [];
+  for (const request of requests) {
+    const { context } = request.settings;
+    try {
+      const emit: Emit = (event) => ctx.emit(labelEvent(context, event));
+      const { streams: saved, seconds, ...account } = await backup(request, { ...ctx, emit });
+      streams.push(...saved.map((stream) => ({ ...stream, context })));
+      accounts.push({ context, ...account });
+    } catch (thrown) {
+      const error = labelError(context, toBackupError(thrown));
+      accounts.push({ context, error });
+      if (!isCancelled(thrown)) ctx.emit({ kind: 'message', level: 'error', text: error.message });
     }
-    return { streams, accounts, seconds: (performance.now() - startTime) / 1000 };
-  });
+  }
+  return { streams, accounts, seconds: (performance.now() - startTime) / 1000 };
 }
 
 function labelError(context: string, error: BackupError): PlainError {
@@ -51,7 +42,7 @@ function labelError(context: string, error: BackupError): PlainError {
 }
 
 /** Adds the context name to a message or progress event. */
-function labelEvent(context: string, event: InterimRunEvent): InterimRunEvent {
+function labelEvent(context: string, event: RunEvent): RunEvent {
   if (event.kind === 'message') return { ...event, text: `${context}: ${event.text}` };
   const active = event.progress.active.map((stream) => `${stream} in ${context}`);
   return { ...event, progress: { ...event.progress, active } };

@@ -3,9 +3,9 @@ import { readFreeDiskBytes } from '../../disk/freeSpace';
 import { messageOf } from '../../errors';
 import type { StreamInfo } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
+import type { Emit } from '../../progress';
 import { isRemote } from '../../storage/address';
 import { formatBytes } from '../../util/formatBytes';
-import type { InterimRunEvent } from '../run/forwardRunEvents';
 import type { BackupRequest } from './common/backupRequest';
 
 /**
@@ -16,7 +16,7 @@ export async function reportPreflight(
   api: JetStreamApi,
   streams: StreamInfo[],
   { backupFolder, parallel }: BackupRequest,
-  emit: (event: InterimRunEvent) => void,
+  emit: Emit,
 ): Promise<void> {
   emit({ kind: 'message', level: 'info', text: `nats-server ${api.rules.version}: ${api.rules.snapshotRestrictions}` });
   const sizes = streams.map(({ state }) => state.bytes).sort((a, b) => b - a);

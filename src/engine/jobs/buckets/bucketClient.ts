@@ -1,6 +1,6 @@
 import type { Writable } from 'node:stream';
 import { BackupError, messageOf } from '../../errors';
-import type { RunEvent, RunProgress, TransferProgress } from '../../progress';
+import type { TransferProgress } from '../../progress';
 import {
   maxEntryBytesInMemory,
   type BucketComparison,
@@ -13,7 +13,7 @@ import {
   type ReadEntry,
 } from '../../results/bucketResults';
 import { IdleWorkerPool } from '../messages/idleWorkerPool';
-import { runEvents } from '../run/runEvents';
+import { reportProgress, type OperationContext } from '../run/operationContext';
 import { RunMeter } from '../run/runMeter';
 import type {
   BucketLocation,
@@ -32,8 +32,6 @@ import { RevisionCache } from './revisionCache';
 
 const defaultMaxDifferences = 10_000;
 
-type Run<Result> = AsyncGenerator<RunEvent<Result>, void>;
-
 /**
  * Lists, reads, compares and restores the keys and objects of buckets. It keeps a worker with the indexes of recently
  * used archives, so create one instance and dispose of it at the end. The first use of an archive takes as long as
@@ -43,16 +41,12 @@ type Run<Result> = AsyncGenerator<RunEvent<Result>, void>;
  * a connection error, or `notSupported` with the option `force` if a reply could close a leaf node connection.
  */
 export class BucketClient {
-  private readonly workers: IdleWorkerPool;
+  private readonly workers = new IdleWorkerPool();
   private readonly revisions = new RevisionCache();
 
-  constructor(workerFile: string) {
-    this.workers = new IdleWorkerPool(workerFile);
-  }
-
   /** Lists one page of keys or objects. */
-  list(location: BucketLocation, query: EntryQuery, signal: AbortSignal): Run<EntryPage> {
-    return this.start(signal, async (run) => {
+  list(location: BucketLocation, query: EntryQuery, ctx: OperationContext): Promise<EntryPage> {
+    return this.start(ctx, async (run) => {
       const from = await resolveLocation(location, run);
       return await run.runTask({ kind: 'listEntries', ...taskBaseOf(location.bucket), from, query });
     });
@@ -64,8 +58,8 @@ export class BucketClient {
    * @throws BackupError `entryNotFound` if it is missing or deleted; `objectDamaged`; `limitExceeded` above
    * {@link maxEntryBytesInMemory}
    */
-  read(location: BucketLocation, entry: EntrySelector, signal: AbortSignal): Run<EntryValue> {
-    return this.start(signal, async (run) => {
+  read(location: BucketLocation, entry: EntrySelector, ctx: OperationContext): Promise<EntryValue> {
+    return this.start(ctx, async (run) => {
       const parts: Uint8Array[] = [];
       const write = (bytes: Uint8Array) => Promise.resolve(void parts.push(bytes));
       const result = await readFollowingLinks(location, entry, { write, maxBytes: maxEntryBytesInMemory }, run);
@@ -78,8 +72,8 @@ export class BucketClient {
    *
    * @throws BackupError `entryNotFound`, `objectDamaged`, `fileAccess`, `diskFull`
    */
-  save(location: BucketLocation, entry: EntrySelector, path: string, signal: AbortSignal): Run<ReadEntry> {
-    return this.start(signal, (run) => readFollowingLinks(location, entry, { path }, run));
+  save(location: BucketLocation, entry: EntrySelector, path: string, ctx: OperationContext): Promise<ReadEntry> {
+    return this.start(ctx, (run) => readFollowingLinks(location, entry, { path }, run));
   }
 
   /**
@@ -87,20 +81,20 @@ export class BucketClient {
    *
    * @throws BackupError `entryNotFound`, `objectDamaged`, `fileAccess`
    */
-  pipe(location: BucketLocation, entry: EntrySelector, output: Writable, signal: AbortSignal): Run<ReadEntry> {
+  pipe(location: BucketLocation, entry: EntrySelector, output: Writable, ctx: OperationContext): Promise<ReadEntry> {
     const write = (bytes: Uint8Array) => writeToStream(output, bytes);
-    return this.start(signal, (run) => readFollowingLinks(location, entry, { write }, run));
+    return this.start(ctx, (run) => readFollowingLinks(location, entry, { write }, run));
   }
 
   /** Lists the revisions of a key or object in one backup, or in all backups of a context. */
-  readHistory(request: EntryHistoryRequest, signal: AbortSignal): Run<EntryHistory> {
-    return this.start(signal, (run) => readEntryHistory(request, this.revisions, run));
+  readHistory(request: EntryHistoryRequest, ctx: OperationContext): Promise<EntryHistory> {
+    return this.start(ctx, (run) => readEntryHistory(request, this.revisions, run));
   }
 
   /** Compares a bucket's backup with the server. */
-  compare(request: CompareBucketRequest, signal: AbortSignal): Run<BucketComparison> {
+  compare(request: CompareBucketRequest, ctx: OperationContext): Promise<BucketComparison> {
     const { bucket, filter = '', limit = defaultMaxDifferences } = request;
-    return this.start(signal, async (run) => {
+    return this.start(ctx, async (run) => {
       const sides = { from: await findBucketArchive(request, run), server: serverOf(request) };
       return await run.runTask({ kind: 'compareBucket', ...taskBaseOf(bucket), ...sides, filter, limit });
     });
@@ -111,8 +105,8 @@ export class BucketClient {
    *
    * @throws BackupError `notSupported` if the bucket is sealed, is a mirror, or accepts no writes for another reason
    */
-  planRestore(request: EntryRestoreRequest, signal: AbortSignal): Run<EntryRestorePlan> {
-    return this.start(signal, (run) => planEntryRestore(request, run));
+  planRestore(request: EntryRestoreRequest, ctx: OperationContext): Promise<EntryRestorePlan> {
+    return this.start(ctx, (run) => planEntryRestore(request, run));
   }
 
   /**
@@ -121,8 +115,8 @@ export class BucketClient {
    * @throws BackupError only if nothing was written, for example `readOnlyContext`, or `changedMeanwhile` for another
    * server or a recreated bucket
    */
-  restore(plan: EntryRestorePlan, options: EntryRestoreOptions, signal: AbortSignal): Run<EntryRestoreResult> {
-    return this.start(signal, (run) => runEntryRestore(plan, options, run));
+  restore(plan: EntryRestorePlan, options: EntryRestoreOptions, ctx: OperationContext): Promise<EntryRestoreResult> {
+    return this.start(ctx, (run) => runEntryRestore(plan, options, run));
   }
 
   /** Stops the worker. The next operation starts a new one. */
@@ -130,18 +124,15 @@ export class BucketClient {
     await this.workers.dispose();
   }
 
-  private start<Result>(signal: AbortSignal, body: (run: BucketRun) => Promise<Result>): Run<Result> {
-    return runEvents((emit) => {
-      const runTask: BucketRun['runTask'] = (task, write) => {
-        const meter = new RunMeter('read', [[task.stream, 0]]);
-        const report = (progress: TransferProgress) => emit({ kind: 'progress', progress: meter.report(progress) });
-        return this.workers.use((pool) => pool.run(task, report, signal, undefined, write));
-      };
-      const reportDownload = (progress: RunProgress) => emit({ kind: 'progress', progress });
-      return this.workers.withDownloads(reportDownload, signal, (downloads) =>
-        body({ runTask, downloads, emit, signal }),
-      );
-    });
+  private async start<Result>(ctx: OperationContext, body: (run: BucketRun) => Promise<Result>): Promise<Result> {
+    const runTask: BucketRun['runTask'] = (task, write) => {
+      const meter = new RunMeter('read', [[task.stream, 0]]);
+      const report = (progress: TransferProgress) => reportProgress(ctx, meter.report(progress));
+      return this.workers.use(ctx, (pool) => pool.run(task, report, ctx.signal, undefined, write));
+    };
+    return await this.workers.withDownloads(ctx, (downloads) =>
+      body({ runTask, downloads, emit: ctx.emit, signal: ctx.signal }),
+    );
   }
 }
 

@@ -1,10 +1,10 @@
 import type { Bucket } from '../../model';
+import type { Emit } from '../../progress';
 import type { BucketArchive, BucketServer, BucketTask } from '../../transfer/threads/bucketTasks';
 import type { TransferResult, VerifyTask } from '../../transfer/threads/transferTasks';
 import type { WriteOutput } from '../../transfer/threads/workerPool';
 import { streamNameOf } from '../../util/bucketNames';
 import type { Downloads } from '../run/downloads';
-import type { InterimRunEvent } from '../run/forwardRunEvents';
 import type { BucketLocation, LiveBucket } from './bucketRequests';
 import { findBucketArchive } from './findBucketArchive';
 
@@ -13,7 +13,7 @@ export interface BucketRun {
   /** Runs a task in the client's worker, and reports its progress. */
   runTask: <T extends BucketTask<VerifyTask>>(task: T, write?: WriteOutput) => Promise<TransferResult<T>>;
   downloads: Downloads;
-  emit: (event: InterimRunEvent) => void;
+  emit: Emit;
   signal: AbortSignal;
 }
 

@@ -3,19 +3,19 @@ import { inspectSource } from '../../backupSet/read/inspectSource';
 import type { SourceStream } from '../../backupSet/read/source';
 import { BackupError } from '../../errors';
 import type { Bucket } from '../../model';
+import type { Emit } from '../../progress';
 import type { BucketArchive } from '../../transfer/threads/bucketTasks';
 import type { VerifyTask } from '../../transfer/threads/transferTasks';
 import { bucketOf, streamNameOf } from '../../util/bucketNames';
 import { joinNames } from '../../util/joinNames';
 import type { Downloads } from '../run/downloads';
-import type { InterimRunEvent } from '../run/forwardRunEvents';
 import { buildVerifyTask } from '../verify/archiveStatistics';
 import type { BackedUpBucket } from './bucketRequests';
 import { inspectStreams } from '../../backupSet/read/inspectStreams';
 
 interface ArchiveSearch {
   downloads: Downloads;
-  emit: (event: InterimRunEvent) => void;
+  emit: Emit;
   signal: AbortSignal;
 }
 

@@ -7,15 +7,14 @@ import { BackupError, isCancelled, toBackupError, toPlainError } from '../../err
 import type { ConsumerConfig, JsonObject, StreamConfig } from '../../model';
 import { JetStreamApi, maxConcurrentApiRequests } from '../../nats/api/jetstreamApi';
 import { assertWritable } from '../../nats/connection/readOnly';
-import type { RunEvent } from '../../progress';
 import { throwIfAborted } from '../../util/abort';
 import { inParallel } from '../../util/inParallel';
+import type { OperationContext } from '../run/operationContext';
 import { ServerWatch } from '../run/serverWatch';
 import type { ApplyRequest, ConfigurationPlan, PlannedConfiguration } from './plan/plan';
 import { StreamCountMeter } from '../run/streamCountMeter';
 import { findPrerequisites, reservationDelta, type OutgoingConfiguration } from './plan/sendingOrder';
 import { assertSameServer } from '../run/knownServer';
-import { runEvents } from '../run/runEvents';
 import { ServerLock } from '../run/serverLock';
 import { assertStillAsPlanned, formatItemLabel } from './plan/assertStillAsPlanned';
 
@@ -26,20 +25,10 @@ import { assertStillAsPlanned, formatItemLabel } from './plan/assertStillAsPlann
  * @throws BackupError if the run cannot start (for example `readOnlyContext`, or `changedMeanwhile` if the settings
  * point to a different server than the plan), or if the current configuration cannot be saved.
  */
-export function applyConfiguration(
+export async function applyConfiguration(
   request: ApplyRequest,
   plan: ConfigurationPlan,
-  signal: AbortSignal,
-): AsyncGenerator<RunEvent<RestoreConfigurationResult>, void> {
-  return runEvents((emit) => applyPlan(request, plan, emit, signal));
-}
-
-/** Applies a plan like {@link applyConfiguration}, for use as a step of another job. */
-export async function applyPlan(
-  request: ApplyRequest,
-  plan: ConfigurationPlan,
-  emit: (event: RunEvent<never>) => void,
-  signal: AbortSignal,
+  ctx: OperationContext,
 ): Promise<RestoreConfigurationResult> {
   assertWritable(request.settings);
   const applied = new Map<PlannedConfiguration, AppliedChange>();
@@ -48,24 +37,26 @@ export async function applyPlan(
   const fail = ({ change }: PlannedConfiguration, error: BackupError) => {
     const { kind, stream, consumer, action } = change;
     failed.push({ kind, stream, ...(consumer === undefined ? {} : { consumer }), action, error: toPlainError(error) });
-    emit({ kind: 'message', level: 'error', text: error.message });
+    ctx.emit({ kind: 'message', level: 'error', text: error.message });
   };
   for (const item of plan.items) {
     if (item.change.action === 'refused') fail(item, rejectionError(item));
   }
   let savedFolder: string | undefined;
   if (toApply.length > 0) {
-    const watch = await ServerWatch.connect(request, signal, { changes: true });
+    const watch = await ServerWatch.connect(request, ctx.signal, { changes: true });
     try {
       const api = await JetStreamApi.open(watch.connection);
       await assertSameServer(plan, api);
       const updates = toApply.filter(({ change }) => change.action === 'update');
       const undo = collectUndoConfigurations(updates);
       if (undo.streams.length > 0) savedFolder = await saveConfigurations(request.undoFolder, undo);
-      const meter = new StreamCountMeter('apply', toApply.length, (progress) => emit({ kind: 'progress', progress }));
+      const meter = new StreamCountMeter('apply', toApply.length, (progress) =>
+        ctx.emit({ kind: 'progress', progress }),
+      );
       const applyItem = async (item: PlannedConfiguration) => {
         try {
-          throwIfAborted(signal, `Applying ${formatItemLabel(item)}`);
+          throwIfAborted(ctx.signal, `Applying ${formatItemLabel(item)}`);
           applied.set(item, await applyConfigurationItem(api, item, request));
         } catch (error) {
           fail(item, toBackupError(error));
@@ -81,7 +72,7 @@ export async function applyPlan(
       // If the run is canceled while it waits for the lock, call `work` anyway. It then sends nothing and reports each
       // stream as canceled.
       const withServerLock = (work: () => Promise<void>) =>
-        new ServerLock(api, emit, signal)
+        new ServerLock(api, ctx)
           .runExclusive('Creating streams', () => undefined, work)
           .catch((error: unknown) => (isCancelled(error) ? work() : Promise.reject(toBackupError(error))));
       if (createsStreams) await withServerLock(() => apply('stream'));
@@ -102,7 +93,8 @@ export async function applyPlan(
   };
 }
 
-/**
+/** Applies a plan like {@link applyConfiguration}, for use as a step of another job. */
+export /**
  * Applies items concurrently, except that an item that needs subjects or capacity released by an earlier item waits for
  * it.
  */

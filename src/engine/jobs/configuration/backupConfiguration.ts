@@ -1,5 +1,6 @@
 import { dirname, join } from 'node:path';
 import { ConfigurationFiles, updateConfigurationFile } from '../../backupSet/configuration/configurationFolder';
+import type { OperationContext } from '../run/operationContext';
 import { ExistingFiles } from './existingFiles';
 import { renameConfigurationFiles } from '../../backupSet/configuration/renameConfigurationFiles';
 import {
@@ -16,7 +17,6 @@ import type { BackupConfigurationResult, GoneFile } from '../../results/configur
 import { isBackupError, toBackupError, toPlainError } from '../../errors';
 import type { ConnectionSettings } from '../../model';
 import { JetStreamApi } from '../../nats/api/jetstreamApi';
-import type { RunEvent } from '../../progress';
 import type { StreamBackupResult } from '../../results/runResults';
 import { checkStreamNames } from '../../util/existingName';
 import { inParallel } from '../../util/inParallel';
@@ -26,7 +26,6 @@ import { ServerWatch } from '../run/serverWatch';
 import { StreamCountMeter } from '../run/streamCountMeter';
 import { confirmOrphans } from './confirmOrphans';
 import { readConsumers, type LiveStream } from './read/readConsumers';
-import { runEvents } from '../run/runEvents';
 import { unavailableConsumerError } from '../run/streamAvailability';
 
 export interface BackupConfigurationRequest {
@@ -51,17 +50,9 @@ const maxConcurrentWrites = 8;
  * @throws BackupError `invalidOption` if the folder is inside a backup set; also if the run cannot start, or if the
  * disk is full or not writable.
  */
-export function backupConfiguration(
+export async function backupConfiguration(
   request: BackupConfigurationRequest,
-  signal: AbortSignal,
-): AsyncGenerator<RunEvent<BackupConfigurationResult>, void> {
-  return runEvents((emit) => runConfigurationBackup(request, emit, signal));
-}
-
-async function runConfigurationBackup(
-  request: BackupConfigurationRequest,
-  emit: (event: RunEvent<BackupConfigurationResult>) => void,
-  signal: AbortSignal,
+  ctx: OperationContext,
 ): Promise<BackupConfigurationResult> {
   checkStreamNames(request.streams);
   const { directory } = request;
@@ -74,7 +65,7 @@ async function runConfigurationBackup(
     gone: [],
     failed: [],
   };
-  const watch = await ServerWatch.connect(request, signal);
+  const watch = await ServerWatch.connect(request, ctx.signal);
   try {
     const api = await JetStreamApi.open(watch.connection);
     const { streams, unreachable } = await selectStreams(api, request.streams);
@@ -84,25 +75,25 @@ async function runConfigurationBackup(
       ...unreachable.filter(mayExist).map(({ name }) => name),
     ];
     const names = new Set([...(await api.streamNames()), ...listed]);
-    const meter = new StreamCountMeter('read', streams.length, (progress) => emit({ kind: 'progress', progress }));
-    const live = await readConsumers(api, streams, signal, () => meter.recordStreamDone());
+    const meter = new StreamCountMeter('read', streams.length, (progress) => ctx.emit({ kind: 'progress', progress }));
+    const live = await readConsumers(api, streams, ctx.signal, () => meter.recordStreamDone());
     const files = new ConfigurationFiles(names);
     const consumers = collectConsumerNames(live);
     const renamed = await renameConfigurationFiles(directory, files.fileNameParts, consumers);
     const existing = await ExistingFiles.read(directory);
     const replaced = new ReplacedFiles(directory, join(dirname(directory), undoFolderName), existing);
     await inParallel(live, maxConcurrentWrites, async (stream) => {
-      throwIfAborted(signal, 'The configuration backup');
+      throwIfAborted(ctx.signal, 'The configuration backup');
       await writeStreamFiles(directory, files, existing, replaced, stream, result);
     });
     const moved = result.unchanged.filter((name) => renamed.has(name));
     result.written.push(...moved);
     result.unchanged = result.unchanged.filter((name) => !renamed.has(name));
-    await handleOrphanedFiles(request, api, { streams: names, consumers }, replaced, result, signal);
+    await handleOrphanedFiles(request, api, { streams: names, consumers }, replaced, result, ctx.signal);
     if (replaced.path !== undefined) {
       result.replaced = replaced.path;
       const text = `Previous versions of the overwritten or removed files are saved in ${replaced.path}`;
-      emit({ kind: 'message', level: 'info', text });
+      ctx.emit({ kind: 'message', level: 'info', text });
     }
   } finally {
     await watch.close();

@@ -1,13 +1,11 @@
 import type { ConnectionSettings } from '../../model';
-import type { RunEvent } from '../../progress';
 import type { RestoreResult } from '../../results/runResults';
 import { backup } from '../backup/backup';
 import type { ReplaceRequest } from '../replace/replaceStream';
 import { planRestore } from '../restore/plan/planRestore';
 import { discardRestorePlan, type RestorePlan } from '../restore/plan/restorePlan';
 import { restore } from '../restore/restore';
-import { forwardRunEvents } from '../run/forwardRunEvents';
-import { runEvents } from '../run/runEvents';
+import type { OperationContext } from '../run/operationContext';
 import { buildNotCopiedResults } from './notCopiedResults';
 import { consumeTemporaryBackup, temporaryBackupOptions } from './temporaryBackup';
 
@@ -28,32 +26,30 @@ export interface CopyStreamsRequest extends Omit<ReplaceRequest, 'source' | 'str
  *
  * @throws BackupError if the backup or the restore cannot start.
  */
-export function copyStreams(
+export async function copyStreams(
   { from, checkPlan, ...request }: CopyStreamsRequest,
-  signal: AbortSignal,
-): AsyncGenerator<RunEvent<RestoreResult>, void> {
-  return runEvents(async (emit) => {
-    const startTime = performance.now();
-    const { streams, safetyFolder: backupFolder, parallel, workerFile, toolVersion } = request;
-    const backupRequest = { settings: from, streams, backupFolder, parallel, workerFile, toolVersion };
-    const saved = await forwardRunEvents(backup({ ...backupRequest, ...temporaryBackupOptions }, signal), emit);
-    return await consumeTemporaryBackup(saved, async () => {
-      const { directory } = saved;
-      const results = buildNotCopiedResults(from.context, { directory, streams: saved.streams });
-      const notCopied = new Set(results.map(({ name }) => name));
-      const toRestore = saved.streams.map(({ name }) => name).filter((name) => !notCopied.has(name));
-      if (directory !== undefined && toRestore.length > 0) {
-        const restoreRequest = { ...request, source: directory, streams: toRestore };
-        const plan = await forwardRunEvents(planRestore(restoreRequest, signal), emit);
-        try {
-          checkPlan?.(plan);
-        } catch (error) {
-          await discardRestorePlan(plan);
-          throw error;
-        }
-        results.unshift(...(await forwardRunEvents(restore(restoreRequest, plan, signal), emit)).streams);
+  ctx: OperationContext,
+): Promise<RestoreResult> {
+  const startTime = performance.now();
+  const { streams, safetyFolder: backupFolder, parallel, toolVersion } = request;
+  const backupRequest = { settings: from, streams, backupFolder, parallel, toolVersion };
+  const saved = await backup({ ...backupRequest, ...temporaryBackupOptions }, ctx);
+  return await consumeTemporaryBackup(saved, async () => {
+    const { directory } = saved;
+    const results = buildNotCopiedResults(from.context, { directory, streams: saved.streams });
+    const notCopied = new Set(results.map(({ name }) => name));
+    const toRestore = saved.streams.map(({ name }) => name).filter((name) => !notCopied.has(name));
+    if (directory !== undefined && toRestore.length > 0) {
+      const restoreRequest = { ...request, source: directory, streams: toRestore };
+      const plan = await planRestore(restoreRequest, ctx);
+      try {
+        checkPlan?.(plan);
+      } catch (error) {
+        await discardRestorePlan(plan);
+        throw error;
       }
-      return { streams: results, seconds: (performance.now() - startTime) / 1000 };
-    });
+      results.unshift(...(await restore(restoreRequest, plan, ctx)).streams);
+    }
+    return { streams: results, seconds: (performance.now() - startTime) / 1000 };
   });
 }

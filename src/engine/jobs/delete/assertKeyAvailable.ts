@@ -1,5 +1,6 @@
-import { requestKeys } from '../../encryption/keyRequests';
+import { readKeys } from '../../encryption/keyRequests';
 import { BackupError, toBackupError } from '../../errors';
+import type { Runtime } from '../../transfer/threads/workerPool';
 import { proveKey } from '../keys/keys';
 
 /**
@@ -8,14 +9,14 @@ import { proveKey } from '../keys/keys';
  *
  * @throws BackupError `keyRequired`, and any error from reading the recipients.
  */
-export async function assertKeyAvailable(workerFile: string, stream: string): Promise<void> {
-  const recipients = await requestKeys('safetyRecipients');
+export async function assertKeyAvailable(stream: string, ctx: Runtime): Promise<void> {
+  const recipients = await readKeys(ctx.keyring, 'safetyRecipients');
   if (recipients.length === 0) return;
-  const { keys, missingKeyHint } = await requestKeys('identities').catch((thrown: unknown) => {
+  const { keys, missingKeyHint } = await readKeys(ctx.keyring, 'identities').catch((thrown: unknown) => {
     throw undecryptableSafetyBackupError(stream, toBackupError(thrown).message);
   });
   if (keys.length === 0) throw undecryptableSafetyBackupError(stream, `No private key is available. ${missingKeyHint}`);
-  await proveKey(workerFile, keys, recipients).catch((thrown: unknown) => {
+  await proveKey(ctx.threads, keys, recipients).catch((thrown: unknown) => {
     const error = toBackupError(thrown);
     if (error.code !== 'keyRequired') throw error;
     throw undecryptableSafetyBackupError(

@@ -5,20 +5,19 @@ import { removeSet } from '../../backupSet/write/removeSet';
 import type { StreamObservation } from '../../catalog/judgement/records';
 import { recordObservations } from '../../catalog/recordObservations';
 import { BackupError, fromPlainError, isDamageCode } from '../../errors';
-import type { RunEvent } from '../../progress';
 import type { SafetyReason } from '../../results/recoveryResults';
 import { backup } from '../backup/backup';
 import { isRetryableSnapshotError } from '../backup/snapshotErrors';
 import type { RestoreRequest } from '../restore/plan/restorePlan';
-import { forwardRunEvents } from '../run/forwardRunEvents';
 import { deploymentOf, type KnownServer } from '../run/knownServer';
+import type { OperationContext } from '../run/operationContext';
 import { assertKeyAvailable } from './assertKeyAvailable';
 import { DamagedStreamError } from './deletionErrors';
 import { unusableSafetyBackupError } from './rollback';
 import type { ServerTarget } from './withApi';
 
 /** Options for the safety backup that precedes a deletion. */
-export interface SafetyBackupRequest extends ServerTarget, Pick<RestoreRequest, 'parallel' | 'workerFile'> {
+export interface SafetyBackupRequest extends ServerTarget, Pick<RestoreRequest, 'parallel'> {
   /** Absolute path of the folder that receives the safety backup. */
   safetyFolder: string;
   /**
@@ -53,8 +52,6 @@ async function findBackedUpContext(source: string): Promise<string | undefined> 
   return set !== undefined && (await readManifest(set.path)).safety !== 'copy' ? set.context : undefined;
 }
 
-type Emit = (event: RunEvent<never>) => void;
-
 /**
  * Creates and verifies a safety backup of a stream, and returns its folder.
  *
@@ -65,24 +62,22 @@ export async function createSafetyBackup(
   request: SafetyBackupRequest,
   stream: string,
   safety: SafetyReason,
-  emit: Emit,
-  signal: AbortSignal,
+  ctx: OperationContext,
 ): Promise<string> {
-  const { settings, safetyFolder: backupFolder, parallel, workerFile, toolVersion } = request;
+  const { settings, safetyFolder: backupFolder, parallel, toolVersion } = request;
   // A temporary backup needs no private key, because this process can decrypt it.
-  if (safety !== 'copy') await assertKeyAvailable(workerFile, stream);
+  if (safety !== 'copy') await assertKeyAvailable(stream, ctx);
   const fullBackupOptions = { data: true, consumers: true, checkMessages: false, keepPartial: false };
   const backupRequest = {
     settings,
     streams: [stream],
     backupFolder,
     parallel,
-    workerFile,
     toolVersion,
     safety,
     ...fullBackupOptions,
   };
-  const { directory, streams } = await forwardRunEvents(backup(backupRequest, signal), emit);
+  const { directory, streams } = await backup(backupRequest, ctx);
   const [saved] = streams;
   if (saved?.error !== undefined) {
     const { code, message } = saved.error;

@@ -1,10 +1,11 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { BackupError, toBackupError } from '../../errors';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
-import type { RunEvent } from '../../progress';
+import { type Emit } from '../../progress';
 import { neverAborted, throwIfAborted } from '../../util/abort';
 import { findAssignedStream } from '../run/findAssignedStream';
 import { omitStreamFromIdentity } from '../run/knownServer';
+import type { OperationContext } from '../run/operationContext';
 import { ServerLock } from '../run/serverLock';
 import { leaderlessStreamError } from '../run/streamAvailability';
 import { DeletionPendingError, DeletionUnknownError } from './deletionErrors';
@@ -12,8 +13,6 @@ import type { IntakePause } from './intake/intakePause';
 import { isStreamUnchanged, readFingerprint, type StreamFingerprint } from './intake/streamFingerprint';
 import { retryWhileUnavailable } from './retryWhileUnavailable';
 import { withApi, type ServerTarget } from './withApi';
-
-type Emit = (event: RunEvent<never>) => void;
 
 /**
  * Delay between replacing the stream's subjects with a placeholder subject and checking its last sequence. The server
@@ -33,14 +32,13 @@ export async function deleteStreamIfUnchanged(
   target: ServerTarget,
   before: StreamFingerprint,
   pause: IntakePause,
-  emit: Emit,
-  signal: AbortSignal,
+  ctx: OperationContext,
 ): Promise<boolean> {
   const { name } = before.info.config;
-  return await withDeleteLock(target, name, emit, signal, async (api) => {
+  return await withDeleteLock(target, name, ctx, async (api) => {
     // Replacing the subjects sends the entire configuration, which would undo any change made since the backup.
     if (!(await isStreamUnchanged(api, before.info, await api.streamInfo(name)))) return false;
-    throwIfAborted(signal, `Deleting stream ${name}`);
+    throwIfAborted(ctx.signal, `Deleting stream ${name}`);
     await pause.start(api);
     if (pause.state === 'paused') await delay(settleDelayMs);
     const currentFingerprint = await readFingerprint(api, name);
@@ -49,8 +47,8 @@ export async function deleteStreamIfUnchanged(
     if (leaderlessError !== undefined) throw leaderlessError;
     if (currentFingerprint.consumers !== before.consumers) return false;
     if (!(await isStreamUnchanged(api, before.info, currentFingerprint.info, pause.config))) return false;
-    throwIfAborted(signal, `Deleting stream ${name}`);
-    await deleteStream(api, target, name, emit);
+    throwIfAborted(ctx.signal, `Deleting stream ${name}`);
+    await deleteStream(api, target, name, ctx.emit);
     return true;
   });
 }
@@ -62,12 +60,11 @@ export async function deleteStreamIfUnchanged(
 export async function withDeleteLock<T>(
   target: ServerTarget,
   stream: string,
-  emit: Emit,
-  signal: AbortSignal,
+  ctx: OperationContext,
   work: (api: JetStreamApi) => Promise<T>,
 ): Promise<T> {
-  return await withApi(target, signal, (api) =>
-    new ServerLock(api, emit, signal).runExclusive(
+  return await withApi(target, ctx.signal, (api) =>
+    new ServerLock(api, ctx).runExclusive(
       `Deleting stream ${stream}`,
       () => undefined,
       () => work(api),

@@ -1,9 +1,8 @@
 import { toPlainError, type ErrorCode } from '../../errors';
-import type { RunEvent } from '../../progress';
 import type { RemovedFrom, RemoveResult } from '../../results/runResults';
 import { throwIfAborted } from '../../util/abort';
 import { assertSameStream, identifyServer, type KnownServer } from '../run/knownServer';
-import { runEvents } from '../run/runEvents';
+import type { OperationContext } from '../run/operationContext';
 import { withoutStreamIdentity, deleteStream, withDeleteLock } from './deleteStreamIfUnchanged';
 import { DeletionUnknownError } from './deletionErrors';
 import { removeWithinStream, type InStreamRemoval } from './removeWithinStream';
@@ -25,62 +24,49 @@ export interface RemoveRequest extends SafetyBackupRequest {
   backUpFirst: boolean;
 }
 
-type Emit = (event: RunEvent<never>) => void;
-
 /**
  * Deletes streams, or data in them, one stream at a time. Keeps messages that arrive after the safety backup, and keeps
  * a stream that changes during every backup attempt. A failure in one stream does not stop the others.
  */
-export function removeFromStreams(
-  request: RemoveRequest,
-  signal: AbortSignal,
-): AsyncGenerator<RunEvent<RemoveResult>, void> {
-  return runEvents(async (emit) => {
-    const startTime = performance.now();
-    const streams: RemovedFrom[] = [];
-    let target = request;
-    for (const name of request.streams) {
-      const result = await removeFromStream(target, name, emit, signal);
-      streams.push(result);
-      if (request.removal.kind === 'stream' && result.outcome === 'removed')
-        target = withoutStreamIdentity(target, name);
-    }
-    return { streams, seconds: (performance.now() - startTime) / 1000 };
-  });
+export async function removeFromStreams(request: RemoveRequest, ctx: OperationContext): Promise<RemoveResult> {
+  const startTime = performance.now();
+  const streams: RemovedFrom[] = [];
+  let target = request;
+  for (const name of request.streams) {
+    const result = await removeFromStream(target, name, ctx);
+    streams.push(result);
+    if (request.removal.kind === 'stream' && result.outcome === 'removed') target = withoutStreamIdentity(target, name);
+  }
+  return { streams, seconds: (performance.now() - startTime) / 1000 };
 }
 
-async function removeFromStream(
-  request: RemoveRequest,
-  name: string,
-  emit: Emit,
-  signal: AbortSignal,
-): Promise<RemovedFrom> {
+async function removeFromStream(request: RemoveRequest, name: string, ctx: OperationContext): Promise<RemovedFrom> {
   const { removal, backUpFirst } = request;
   let saved: { savedIn?: string } = {};
   let deletion: SafeDeletion | undefined;
   const recordDeletion = (server: KnownServer, original: StreamInfo | undefined) =>
     recordStreamChanges(request, { server }, createChangeObservations(name, original));
   try {
-    throwIfAborted(signal, `Deleting from stream ${name}`);
+    throwIfAborted(ctx.signal, `Deleting from stream ${name}`);
     if (removal.kind !== 'stream') {
       const onSaved = (savedIn: string) => (saved = { savedIn });
-      const removed = await removeWithinStream({ ...request, removal }, name, onSaved, emit, signal);
+      const removed = await removeWithinStream({ ...request, removal }, name, onSaved, ctx);
       return { name, outcome: 'removed', ...removed, ...saved };
     }
     if (!backUpFirst) {
-      await withDeleteLock(request, name, emit, signal, async (api) => {
+      await withDeleteLock(request, name, ctx, async (api) => {
         // This request also prevents a nonexistent stream from being reported as deleted.
         const info = await api.streamInfo(name);
         if (request.server !== undefined) assertSameStream(request.server, info);
-        await deleteStream(api, request, name, emit);
+        await deleteStream(api, request, name, ctx.emit);
         await recordDeletion(identifyServer(api, []), info);
       });
       return { name, outcome: 'removed' };
     }
     const server =
       request.server ??
-      (await withApi(request, signal, async (api) => identifyServer(api, [await api.streamInfo(name)])));
-    deletion = new SafeDeletion({ ...request, server }, name, undefined, emit, signal);
+      (await withApi(request, ctx.signal, async (api) => identifyServer(api, [await api.streamInfo(name)])));
+    deletion = new SafeDeletion({ ...request, server }, name, undefined, ctx);
     await deletion.backUpAndDelete();
     await deletion.end();
     await recordDeletion(server, deletion.original);
@@ -91,7 +77,7 @@ async function removeFromStream(
     const error = isOutcomeKnown
       ? { ...plainError, message: `${plainError.message} ${describeNothingDeleted(name, plainError.code)}` }
       : plainError;
-    emit({ kind: 'message', level: 'error', text: error.message });
+    ctx.emit({ kind: 'message', level: 'error', text: error.message });
     const outcome = !isOutcomeKnown ? 'unknown' : error.code === 'cancelled' ? 'cancelled' : 'failed';
     return { name, outcome, error, ...saved, ...deletion?.report };
   }

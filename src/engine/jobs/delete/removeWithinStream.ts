@@ -4,10 +4,10 @@ import type { StreamInfo } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { assertCanReadMessages, canReadMessages } from '../../nats/api/leafNodeLimits';
 import { readNextMessage } from '../../nats/api/storedMessages';
-import type { RunEvent } from '../../progress';
 import { throwIfAborted } from '../../util/abort';
 import { stringifyJson } from '../../util/json/losslessJson';
 import { identifyServer } from '../run/knownServer';
+import type { OperationContext } from '../run/operationContext';
 import { DeletionUnknownError } from './deletionErrors';
 import { recordStreamChanges, createSafetyBackup, type SafetyBackupRequest } from './createSafetyBackup';
 import { assertRollbackPossible } from './rollback';
@@ -53,19 +53,18 @@ export async function removeWithinStream(
   request: SafetyBackupRequest & { removal: InStreamRemoval; backUpFirst: boolean },
   stream: string,
   onSaved: (directory: string) => void,
-  emit: (event: RunEvent<never>) => void,
-  signal: AbortSignal,
+  ctx: OperationContext,
 ): Promise<{ messages?: number }> {
   const { removal, backUpFirst } = request;
   const before = backUpFirst
-    ? await withApi(request, signal, (api) => readRemovalState(api, stream, removal))
+    ? await withApi(request, ctx.signal, (api) => readRemovalState(api, stream, removal))
     : undefined;
   if (backUpFirst) {
-    const directory = await createSafetyBackup(request, stream, safetyReasons[removal.kind], emit, signal);
+    const directory = await createSafetyBackup(request, stream, safetyReasons[removal.kind], ctx);
     onSaved(directory);
-    await assertRollbackPossible(request, directory, stream, emit, signal);
+    await assertRollbackPossible(request, directory, stream, ctx);
   }
-  return await withApi(request, signal, async (api) => {
+  return await withApi(request, ctx.signal, async (api) => {
     const { stamp, info } = await readRemovalState(api, stream, removal);
     if (before !== undefined && stamp !== before.stamp) {
       const text =
@@ -73,7 +72,7 @@ export async function removeWithinStream(
         `Stop the clients that publish to it or change it, then try again.`;
       throw new BackupError('changedMeanwhile', text);
     }
-    throwIfAborted(signal, `Deleting from stream ${stream}`);
+    throwIfAborted(ctx.signal, `Deleting from stream ${stream}`);
     const removed = await sendRemovalRequest(api, stream, removal, before?.info.state.lastSeq).catch(
       (thrown: unknown) => {
         const error = toBackupError(thrown);

@@ -1,6 +1,6 @@
 import { toBackupError, type ErrorCode } from '../../errors';
 import { serverCodes } from '../../nats/api/apiRequest';
-import type { RunEvent } from '../../progress';
+import { type Emit } from '../../progress';
 import type { RestoreRequest } from '../restore/plan/restorePlan';
 import { retry } from '../../util/retry';
 
@@ -26,7 +26,7 @@ const transientCodes = new Set<ErrorCode>([
 export async function retryWhileUnavailable<T>(
   { serverAwayMs = defaultRestartTimeoutMs }: Pick<RestoreRequest, 'serverAwayMs'>,
   description: string,
-  emit: (event: RunEvent<never>) => void,
+  emit: Emit,
   work: () => Promise<T>,
 ): Promise<T> {
   let firstFailureAt: number | undefined;

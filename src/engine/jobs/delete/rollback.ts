@@ -1,22 +1,18 @@
 import { withoutServerMetadata } from '../../config/text/canonicalJson';
 import { BackupError, toBackupError } from '../../errors';
 import { offlineDetectionTimeoutMs } from '../../nats/api/replicaActivity';
-import type { RunEvent } from '../../progress';
-import { neverAborted } from '../../util/abort';
 import { retry } from '../../util/retry';
 import { planRestore } from '../restore/plan/planRestore';
 import { uploadStreams } from '../restore/upload/uploadStreams';
 import type { EmptyOriginal, PlannedUpload, RestoreRequest } from '../restore/plan/restorePlan';
-import { forwardRunEvents } from '../run/forwardRunEvents';
+import { withoutCancellation, type OperationContext } from '../run/operationContext';
 import { undecryptableSafetyBackupError } from './assertKeyAvailable';
 import { retryWhileUnavailable } from './retryWhileUnavailable';
 import { withDeleteLock } from './deleteStreamIfUnchanged';
 import type { ServerTarget } from './withApi';
 
 /** Connection and upload options for a rollback. */
-type RollbackRequest = ServerTarget & Pick<RestoreRequest, 'parallel' | 'workerFile'>;
-
-type Emit = (event: RunEvent<never>) => void;
+type RollbackRequest = ServerTarget & Pick<RestoreRequest, 'parallel'>;
 
 /**
  * Checks that the safety backup can be restored. A server can reject even an intact archive, and that must be detected
@@ -28,11 +24,10 @@ export async function assertRollbackPossible(
   request: RollbackRequest,
   savedIn: string,
   stream: string,
-  emit: Emit,
-  signal: AbortSignal,
+  ctx: OperationContext,
 ): Promise<void> {
   const rollback = { ...buildRollbackRequest(request, savedIn, stream), existing: 'replace' as const };
-  const [planned] = (await forwardRunEvents(planRestore(rollback, signal), emit)).streams;
+  const [planned] = (await planRestore(rollback, ctx)).streams;
   if (planned?.error?.code === 'keyRequired') throw undecryptableSafetyBackupError(stream, planned.error.message);
   if (planned?.error !== undefined)
     throw unusableSafetyBackupError(stream, 'would fail to restore', planned.error.message);
@@ -61,20 +56,17 @@ export async function rollBackStream(
   source: string,
   stream: string,
   { upload, removeLeftover }: FailedUpload,
-  emit: Emit,
+  cancelableContext: OperationContext,
 ): Promise<string[]> {
+  const ctx = withoutCancellation(cancelableContext);
   const restoreRequest = buildRollbackRequest(request, source, stream);
   let unfinishedUpload = upload;
   const attempt = async () => {
     if (unfinishedUpload !== undefined) await removeLeftover(unfinishedUpload);
     unfinishedUpload = undefined;
-    const plan = await forwardRunEvents(planRestore(restoreRequest, neverAborted), emit);
-    const [result] = (
-      await forwardRunEvents(
-        uploadStreams(restoreRequest, { ...plan, server: request.server ?? plan.server }, neverAborted),
-        emit,
-      )
-    ).streams;
+    const plan = await planRestore(restoreRequest, ctx);
+    const [result] = (await uploadStreams(restoreRequest, { ...plan, server: request.server ?? plan.server }, ctx))
+      .streams;
     if (result?.outcome === 'restored') return result.nextSteps ?? [];
     if (result?.leftBehind !== 'nothing') unfinishedUpload = plan.streams[0]?.upload;
     const { code = 'internal', message = `Stream ${stream} was not restored.` } = result?.error ?? {};
@@ -82,7 +74,7 @@ export async function rollBackStream(
   };
   // A cluster can assign each attempt to a crashed server until it reports that server offline.
   const deadline = performance.now() + (request.serverAwayMs ?? offlineDetectionTimeoutMs);
-  return await retry(() => retryWhileUnavailable(request, `Stream ${stream} will be rolled back`, emit, attempt), {
+  return await retry(() => retryWhileUnavailable(request, `Stream ${stream} will be rolled back`, ctx.emit, attempt), {
     delayMs: 0,
     shouldRetry: (error) =>
       unfinishedUpload !== undefined && toBackupError(error).code === 'timeout' && performance.now() < deadline,
@@ -93,12 +85,12 @@ export async function rollBackStream(
 export async function recreateEmptyStream(
   target: ServerTarget,
   { fingerprint, consumers }: EmptyOriginal,
-  emit: Emit,
+  ctx: OperationContext,
 ): Promise<void> {
   const { config } = fingerprint.info;
-  await retryWhileUnavailable(target, `Stream ${config.name} will be rolled back`, emit, () =>
+  await retryWhileUnavailable(target, `Stream ${config.name} will be rolled back`, ctx.emit, () =>
     // Creating a stream during a restore endangers a standalone server as much as deleting one.
-    withDeleteLock(target, config.name, emit, neverAborted, async (api) => {
+    withDeleteLock(target, config.name, withoutCancellation(ctx), async (api) => {
       await api.createStream(withoutServerMetadata(config));
       for (const consumer of consumers) await api.createConsumer(config.name, withoutServerMetadata(consumer));
     }),
@@ -107,10 +99,10 @@ export async function recreateEmptyStream(
 
 /** Returns a request that restores a stream from its safety backup without overrides. */
 export function buildRollbackRequest(
-  { settings, parallel, workerFile }: RollbackRequest,
+  { settings, parallel }: RollbackRequest,
   source: string,
   stream: string,
 ): RestoreRequest {
-  const options = { settings, parallel, workerFile, askServer: false };
+  const options = { settings, parallel, askServer: false };
   return { ...options, source, streams: [stream], existing: 'fail', overrides: {}, cleanUp: [stream] };
 }

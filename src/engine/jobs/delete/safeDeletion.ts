@@ -2,12 +2,12 @@ import { removeSet } from '../../backupSet/write/removeSet';
 import { hasPlaceholderSubject, createPlaceholderSubjectError } from '../../config/names/pausedSubject';
 import { BackupError, toBackupError, toPlainError } from '../../errors';
 import type { StreamConfig, StreamInfo } from '../../model';
-import type { RunEvent } from '../../progress';
 import type { ReplacedStream, ReplacementStep } from '../../results/runResults';
 import { neverAborted, throwIfAborted } from '../../util/abort';
 import { optionName } from '../../util/userTerms';
 import { isUnusedStream, stopCreatorAdvice } from '../run/emptyStreams';
 import { assertSameServer, assertSameStream, type KnownServer } from '../run/knownServer';
+import type { OperationContext } from '../run/operationContext';
 import { withoutStreamIdentity, deleteStreamIfUnchanged, withDeleteLock } from './deleteStreamIfUnchanged';
 import { DamagedStreamError, DeletionPendingError, DeletionUnknownError } from './deletionErrors';
 import { deleteLostStream, type LossJustification } from './deleteLostStream';
@@ -48,8 +48,7 @@ export class SafeDeletion {
     private readonly request: SafetyBackupRequest & { server: KnownServer },
     private readonly stream: string,
     private readonly planReplacement: ((savedIn: string) => Promise<Replacement>) | undefined,
-    private readonly emit: (event: RunEvent<never>) => void,
-    private readonly signal: AbortSignal,
+    private readonly ctx: OperationContext,
   ) {}
 
   /**
@@ -59,10 +58,10 @@ export class SafeDeletion {
    * true for the copy's folder.
    */
   async backUpAndDelete(acceptDamage?: (copy: string) => Promise<boolean>): Promise<void> {
-    const { request, stream, emit, signal } = this;
+    const { request, stream, ctx } = this;
     for (let attempt = 1; ; attempt += 1) {
-      throwIfAborted(signal, `Deleting stream ${stream}`);
-      const before = await withApi(request, signal, (api) => readFingerprint(api, stream));
+      throwIfAborted(ctx.signal, `Deleting stream ${stream}`);
+      const before = await withApi(request, ctx.signal, (api) => readFingerprint(api, stream));
       // Check only unreplicated streams. The replicas of a restored stream report different creation times (2.15.2),
       // and the safety backup protects against deleting the wrong stream.
       if ((before.info.config.num_replicas ?? 1) === 1) assertSameStream(request.server, before.info);
@@ -80,7 +79,11 @@ export class SafeDeletion {
       delete this.report.savedIn;
       delete this.report.unverifiedCopy;
       if (attempt === maxAttempts) throw keepsChangingError(before.info.config);
-      emit({ kind: 'message', level: 'info', text: `Stream ${stream} changed during its safety backup. Retrying.` });
+      ctx.emit({
+        kind: 'message',
+        level: 'info',
+        text: `Stream ${stream} changed during its safety backup. Retrying.`,
+      });
     }
   }
 
@@ -91,11 +94,13 @@ export class SafeDeletion {
    * @param isConfirmed Whether the user accepts that the stream may not be stopped from receiving messages.
    */
   async deleteEmptyStream(planned: StreamFingerprint, replacement: Replacement, isConfirmed: boolean): Promise<void> {
-    const { request, stream, signal } = this;
+    const { request, stream, ctx } = this;
     this.original = planned.info;
     await this.step('delete', async () => {
       if (await this.pauseAndDelete(planned, new IntakePause(planned.info.config, !isConfirmed), replacement)) return;
-      const current = await withApi(withoutStreamIdentity(request, stream), signal, (api) => api.streamInfo(stream));
+      const current = await withApi(withoutStreamIdentity(request, stream), ctx.signal, (api) =>
+        api.streamInfo(stream),
+      );
       throw emptyStreamChangedError(planned.info, current);
     });
     this.report.wasEmpty = true;
@@ -103,12 +108,12 @@ export class SafeDeletion {
 
   /** Deletes a stream whose servers are lost. It cannot be backed up. */
   async deleteWithoutBackup(justification: LossJustification, replacement: Replacement): Promise<void> {
-    const { request, stream, emit, signal } = this;
+    const { request, stream, ctx } = this;
     await this.step('delete', () =>
-      withDeleteLock(request, stream, emit, signal, async (api) => {
+      withDeleteLock(request, stream, ctx, async (api) => {
         await this.beginRecord(replacement);
         try {
-          await deleteLostStream(api, stream, signal, justification);
+          await deleteLostStream(api, stream, ctx.signal, justification);
         } catch (thrown) {
           await (thrown instanceof DeletionUnknownError ? this.interrupt() : this.end());
           throw thrown;
@@ -143,20 +148,20 @@ export class SafeDeletion {
 
   /** Saves the stream, and returns the folder of its safety backup or of an unverified copy that the user accepted. */
   private async backUp(acceptDamage: ((copy: string) => Promise<boolean>) | undefined): Promise<string> {
-    const { request, stream, emit, signal } = this;
+    const { request, stream, ctx } = this;
     try {
       const reason = this.planReplacement === undefined ? 'delete' : 'replace';
-      this.report.savedIn = await createSafetyBackup(request, stream, reason, emit, signal);
+      this.report.savedIn = await createSafetyBackup(request, stream, reason, ctx);
     } catch (thrown) {
       if (!(thrown instanceof DamagedStreamError) || acceptDamage === undefined) throw thrown;
-      const copy = await saveUnverifiedCopy(request, stream, emit, signal);
+      const copy = await saveUnverifiedCopy(request, stream, ctx);
       this.report.unverifiedCopy = copy;
       if (!(await acceptDamage(copy))) throw damageNotAcceptedError(thrown);
       const text = `Stream ${stream} has no safety backup, so its replacement cannot be rolled back. Its unverified copy is ${copy}`;
-      emit({ kind: 'message', level: 'warning', text });
+      ctx.emit({ kind: 'message', level: 'warning', text });
       return copy;
     }
-    await assertRollbackPossible(request, this.report.savedIn, stream, emit, signal);
+    await assertRollbackPossible(request, this.report.savedIn, stream, ctx);
     return this.report.savedIn;
   }
 
@@ -186,7 +191,7 @@ export class SafeDeletion {
     });
     let isDeleted: boolean;
     try {
-      isDeleted = await deleteStreamIfUnchanged(this.request, before, pause, this.emit, this.signal);
+      isDeleted = await deleteStreamIfUnchanged(this.request, before, pause, this.ctx);
     } catch (thrown) {
       // A server that has been unreachable for a minute cannot restore the subjects either.
       const isUnreachable = thrown instanceof DeletionUnknownError && !(thrown instanceof DeletionPendingError);
@@ -199,7 +204,7 @@ export class SafeDeletion {
     }
     await this.operation?.markDeleted();
     if (pause.warnings.length > 0) this.report.warnings = pause.warnings;
-    for (const text of pause.warnings) this.emit({ kind: 'message', level: 'warning', text });
+    for (const text of pause.warnings) this.ctx.emit({ kind: 'message', level: 'warning', text });
     return true;
   }
 
@@ -227,7 +232,7 @@ export class SafeDeletion {
       const wasPaused = await retryWhileUnavailable(
         target,
         `The subjects of stream ${stream} will be restored`,
-        this.emit,
+        this.ctx.emit,
         resume,
       );
       // A request without a reply may still be in flight. If it arrives, the record is needed to undo it.

@@ -4,12 +4,12 @@ import { formatSetFolderName, unverifiedFolderName } from '../../backupSet/layou
 import { assignStreamFileNameParts } from '../../backupSet/layout/names';
 import { flush } from '../../disk/privateFile';
 import { removeWithRetry } from '../../disk/retryWhileFileBusy';
-import { requestKeys } from '../../encryption/keyRequests';
+import { readKeys } from '../../encryption/keyRequests';
 import { BackupError, toBackupError } from '../../errors';
-import type { RunEvent } from '../../progress';
 import { withWorkers } from '../../transfer/threads/workerPool';
 import { defaultIdleTimeoutMs } from '../backup/snapshotTaker';
 import { SnapshotWindow } from '../backup/snapshotWindow';
+import type { OperationContext } from '../run/operationContext';
 import type { SafetyBackupRequest } from './createSafetyBackup';
 import { withApi } from './withApi';
 
@@ -23,17 +23,16 @@ import { withApi } from './withApi';
 export async function saveUnverifiedCopy(
   request: SafetyBackupRequest,
   stream: string,
-  emit: (event: RunEvent<never>) => void,
-  signal: AbortSignal,
+  ctx: OperationContext,
 ): Promise<string> {
-  const { settings, safetyFolder, workerFile } = request;
-  const recipients = await requestKeys('safetyRecipients');
+  const { settings, safetyFolder } = request;
+  const recipients = await readKeys(ctx.keyring, 'safetyRecipients');
   const encryption = recipients.length === 0 ? undefined : { recipients, isTemporary: false };
   const name = `${formatSetFolderName(new Date())}-${assignStreamFileNameParts([stream]).get(stream) ?? ''}`;
   const folder = await createUndoFolder(join(safetyFolder, unverifiedFolderName), name);
   try {
-    await withWorkers(workerFile, 'unverifiedSnapshot', (pool) =>
-      withApi(request, signal, async (api) =>
+    await withWorkers(ctx, 'unverifiedSnapshot', (pool) =>
+      withApi(request, ctx.signal, async (api) =>
         new SnapshotWindow(api, request).run(
           await api.streamInfo(stream),
           ({ sizes }) =>
@@ -50,9 +49,9 @@ export async function saveUnverifiedCopy(
                 ...sizes,
               },
               () => undefined,
-              signal,
+              ctx.signal,
             ),
-          (text) => Promise.resolve(emit({ kind: 'message', level: 'info', text })),
+          (text) => Promise.resolve(ctx.emit({ kind: 'message', level: 'info', text })),
         ),
       ),
     );

@@ -17,8 +17,9 @@ export async function checkStreams(
   plan: RestorePlan,
   restored: readonly StreamRestoreResult[],
   { server, downloads }: { server: DrillServer; downloads: Pick<Downloads, 'toLocal'> },
-  { parallel, workerFile, emit, signal }: DrillRun,
+  ctx: DrillRun,
 ): Promise<StreamFindings[]> {
+  const { parallel, emit, signal } = ctx;
   const uploads = new Map(plan.streams.map(({ name, upload }) => [name, upload]));
   const meter = new RunMeter(
     'compare',
@@ -28,7 +29,7 @@ export async function checkStreams(
   const connection = await connectServer(server.settings, { purpose: 'transfer', signal });
   try {
     const api = await JetStreamApi.open(connection);
-    return await withWorkers(workerFile, 'drill', (pool) =>
+    return await withWorkers(ctx, 'drill', (pool) =>
       inParallel(restored, parallel, async (result) => {
         const findings = await checkStream(api, server, uploads.get(result.name), result, async (task) => {
           const local = { ...task, archive: downloads.toLocal(task.archive) };

@@ -1,9 +1,8 @@
 import { withReadLock } from '../../backupSet/manifest/readLocks';
-import type { RunEvent } from '../../progress';
 import type { DrillResult } from '../../results/drillResults';
 import { compareNames } from '../../nats/api/jetstreamApi';
 import { countOf } from '../../util/countOf';
-import { runEvents } from '../run/runEvents';
+import type { OperationContext } from '../run/operationContext';
 import { drillBackup } from './drillBackup';
 import type { DrillRequest, DrillRun } from './drillRequest';
 import { recordDrill } from './recordDrill';
@@ -16,14 +15,12 @@ import { assertServerVersion, findServer, type ServerProgram } from './server/fi
  *
  * @throws BackupError if the drill cannot start: there is nothing to restore, or no nats-server is available.
  */
-export function drill(request: DrillRequest, signal: AbortSignal): AsyncGenerator<RunEvent<DrillResult>, void> {
-  const { source, parallel, workerFile } = request;
-  return runEvents((emit) =>
-    withReadLock(
-      typeof source === 'string' ? source : [],
-      () => runDrill(request, { parallel, workerFile, emit, signal }),
-      signal,
-    ),
+export async function drill(request: DrillRequest, ctx: OperationContext): Promise<DrillResult> {
+  const { source, parallel } = request;
+  return await withReadLock(
+    typeof source === 'string' ? source : [],
+    () => runDrill(request, { ...ctx, parallel }),
+    ctx.signal,
   );
 }
 

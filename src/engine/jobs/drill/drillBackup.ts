@@ -17,28 +17,25 @@ export async function drillBackup(
   run: DrillRun,
 ): Promise<{ backup: DrilledBackup; streams: StreamDrillResult[] }> {
   const { source, manifest } = backup;
-  const { emit, signal } = run;
+  const { signal } = run;
   const recorded = manifest && { started: manifest.started, backupVersion: manifest.server.version };
   const drilled: DrilledBackup = { source, ...recorded, server: program, restoreSeconds: 0 };
   const isOtherVersion = manifest !== undefined && manifest.server.version !== program.version;
   let serverFailure: BackupError | undefined;
   const drillOn = (server: DrillServer) =>
-    withDownloads(
-      { report: (progress) => emit({ kind: 'progress', progress }), workerFile: run.workerFile, signal },
-      async (downloads) => {
-        try {
-          const startTime = performance.now();
-          await downloads.fetch(backup.streams);
-          const plan = await planIsolatedRestore(backup, server, run);
-          const restored = await runIsolatedRestore(backup, plan, server, run);
-          drilled.restoreSeconds = (performance.now() - startTime) / 1000;
-          return await checkStreams(plan, restored, { server, downloads }, run);
-        } finally {
-          serverFailure = server.findFailure();
-          await downloads.discard();
-        }
-      },
-    );
+    withDownloads(run, async (downloads) => {
+      try {
+        const startTime = performance.now();
+        await downloads.fetch(backup.streams);
+        const plan = await planIsolatedRestore(backup, server, run);
+        const restored = await runIsolatedRestore(backup, plan, server, run);
+        drilled.restoreSeconds = (performance.now() - startTime) / 1000;
+        return await checkStreams(plan, restored, { server, downloads }, run);
+      } finally {
+        serverFailure = server.findFailure();
+        await downloads.discard();
+      }
+    });
   const results = await withReadLock(source, () => withDrillServer(program.path, signal, drillOn), signal).then(
     (findings) => findings.map((each) => classifyFindings(each, { isOtherVersion, serverFailure })),
     (thrown: unknown) => {

@@ -1,5 +1,5 @@
 import type { StreamSelection } from '../../util/streamSelection';
-import type { InterimRunEvent } from '../run/forwardRunEvents';
+import type { OperationContext } from '../run/operationContext';
 import type { ServerChoice } from './server/findServer';
 
 export interface DrillRequest extends StreamSelection, ServerChoice {
@@ -10,11 +10,7 @@ export interface DrillRequest extends StreamSelection, ServerChoice {
   source: string | { location: string; context: string };
   /** Number of streams that are restored or compared concurrently. At least 1. */
   parallel: number;
-  workerFile: string;
 }
 
 /** The values that all steps of a running drill share. */
-export interface DrillRun extends Pick<DrillRequest, 'parallel' | 'workerFile'> {
-  emit: (event: InterimRunEvent) => void;
-  signal: AbortSignal;
-}
+export interface DrillRun extends OperationContext, Pick<DrillRequest, 'parallel'> {}

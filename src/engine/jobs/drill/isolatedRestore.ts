@@ -6,7 +6,7 @@ import { formatBytes } from '../../util/formatBytes';
 import { planRestore } from '../restore/plan/planRestore';
 import { discardRestorePlan, type RestorePlan, type RestoreRequest } from '../restore/plan/restorePlan';
 import { uploadStreams } from '../restore/upload/uploadStreams';
-import { forwardRunEvents, type InterimRunEvent } from '../run/forwardRunEvents';
+import { withoutMessages } from '../run/operationContext';
 import type { DrillRun } from './drillRequest';
 import { drillOverrides, isolatePlan } from './isolatePlan';
 import type { SelectedBackup } from './selectBackups';
@@ -18,8 +18,7 @@ export async function planIsolatedRestore(
   server: DrillServer,
   run: DrillRun,
 ): Promise<RestorePlan> {
-  const planning = planRestore(buildRequest(backup, server, run), run.signal);
-  return isolatePlan(await forwardRunEvents(planning, forwardProgressTo(run)));
+  return isolatePlan(await planRestore(buildRequest(backup, server, run), withoutMessages(run)));
 }
 
 /**
@@ -36,8 +35,7 @@ export async function runIsolatedRestore(
   const archives = plan.streams.flatMap(({ upload }) => upload?.source.archivePath ?? []);
   const { streams } = await withPlannedCopies(archives, async () => {
     await assertEnoughSpace(plan, server.folder);
-    const uploading = uploadStreams(buildRequest(backup, server, run), plan, run.signal);
-    return await forwardRunEvents(uploading, forwardProgressTo(run));
+    return await uploadStreams(buildRequest(backup, server, run), plan, withoutMessages(run));
   }).finally(() => discardRestorePlan(plan));
   return streams;
 }
@@ -45,17 +43,12 @@ export async function runIsolatedRestore(
 function buildRequest(
   { source, streams }: SelectedBackup,
   { settings }: DrillServer,
-  { parallel, workerFile }: DrillRun,
+  { parallel }: DrillRun,
 ): RestoreRequest {
   return {
-    ...{ settings, source, streams: streams.map(({ name }) => name), parallel, workerFile },
+    ...{ settings, source, streams: streams.map(({ name }) => name), parallel },
     ...{ existing: 'fail', overrides: drillOverrides, inactive: true, cleanUp: [] },
   };
-}
-
-/** Drops the restore's messages. The results repeat them, and their advice concerns a real server. */
-function forwardProgressTo({ emit }: DrillRun): (event: InterimRunEvent) => void {
-  return (event) => void (event.kind === 'progress' && emit(event));
 }
 
 /** @throws BackupError `diskFull` */

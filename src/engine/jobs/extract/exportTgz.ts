@@ -2,9 +2,8 @@ import { join } from 'node:path';
 import { archiveFileName } from '../../backupSet/layout/names';
 import { assertOutsideSets } from '../../backupSet/manifest/assertOutsideSets';
 import { createPrivateFolder } from '../../disk/privateFile';
-import type { RunEvent } from '../../progress';
 import type { ExportTgzResult } from '../../results/runResults';
-import { runEvents } from '../run/runEvents';
+import type { OperationContext } from '../run/operationContext';
 import type { ExportTgzRequest } from './extractRequest';
 import { extractStreams } from './extractStreams';
 
@@ -16,17 +15,12 @@ import { extractStreams } from './extractStreams';
  * @throws BackupError `invalidOption` if the target is inside a backup set; `notABackup`, `fileAccess`. Errors of
  * individual streams are reported in their results.
  */
-export function exportTgz(
-  request: ExportTgzRequest,
-  signal: AbortSignal,
-): AsyncGenerator<RunEvent<ExportTgzResult>, void> {
-  return runEvents(async (emit) => {
-    const startTime = performance.now();
-    await assertOutsideSets(request.target, 'target');
-    await createPrivateFolder(request.target);
-    const pathOf = ({ name }: { name: string }) => join(request.target, archiveFileName(name));
-    const streams = await extractStreams(request, { as: 'tgz', pathOf }, emit, signal);
-    const files = streams.flatMap(({ path }) => path ?? []);
-    return { files, streams, seconds: (performance.now() - startTime) / 1000 };
-  });
+export async function exportTgz(request: ExportTgzRequest, ctx: OperationContext): Promise<ExportTgzResult> {
+  const startTime = performance.now();
+  await assertOutsideSets(request.target, 'target');
+  await createPrivateFolder(request.target);
+  const pathOf = ({ name }: { name: string }) => join(request.target, archiveFileName(name));
+  const streams = await extractStreams(request, { as: 'tgz', pathOf }, ctx);
+  const files = streams.flatMap(({ path }) => path ?? []);
+  return { files, streams, seconds: (performance.now() - startTime) / 1000 };
 }

@@ -14,7 +14,6 @@ export interface ExtractRequest {
   serverVersion?: string;
   /** Maximum number of streams extracted concurrently. At least 1. */
   parallel: number;
-  workerFile: string;
 }
 
 export interface ExportTgzRequest extends Omit<ExtractRequest, 'config' | 'serverVersion'> {

@@ -24,6 +24,7 @@ import {
   type VerifiedSource,
 } from '../restore/plan/verifySources';
 import { RewrittenArchives } from '../restore/rewrite/rewrittenArchives';
+import { withoutMessages, type OperationContext } from '../run/operationContext';
 import { RunMeter } from '../run/runMeter';
 import type { ExtractRequest } from './extractRequest';
 import { buildStoredForm } from './storedForm';
@@ -70,28 +71,23 @@ interface Extraction {
 export async function extractStreams(
   request: ExtractRequest,
   destination: ExtractionTarget,
-  emit: (event: ExtractEvent) => void,
-  signal: AbortSignal,
+  ctx: OperationContext,
 ): Promise<ExtractedStream[]> {
   const extractWithWorkers = async (pool: WorkerPool) => {
-    const archives = new RewrittenArchives(pool, signal);
+    const archives = new RewrittenArchives(pool, ctx.signal);
     assertFieldSpelling('config', request.config);
-    const streams = await chooseStreams(request, signal);
+    const streams = await chooseStreams(request, ctx.signal);
     const copiedPaths = streams.chosen.flatMap((stream) => toCopiedArchive(stream)?.path ?? []);
     const releases = copiedPaths.map(holdDownload);
     try {
-      return await verifyAndExtract(request, streams, destination, { pool, archives }, emit, signal);
+      return await verifyAndExtract(request, streams, destination, { pool, archives }, ctx);
     } finally {
       await archives.close([]);
       for (const release of releases) release();
       await discardDownloads(copiedPaths);
     }
   };
-  return await withReadLock(
-    request.source,
-    () => withWorkers(request.workerFile, 'verify', extractWithWorkers),
-    signal,
-  );
+  return await withReadLock(request.source, () => withWorkers(ctx, 'verify', extractWithWorkers), ctx.signal);
 }
 
 const findConversion: Rewriting['findChanges'] = ({ manifestEntry }, summary) =>
@@ -102,18 +98,14 @@ async function verifyAndExtract(
   { chosen, absent, warnings }: ChosenStreams,
   destination: ExtractionTarget,
   { pool, archives }: { pool: WorkerPool; archives: RewrittenArchives },
-  emit: (event: ExtractEvent) => void,
-  signal: AbortSignal,
+  ctx: OperationContext,
 ): Promise<ExtractedStream[]> {
   const results = absent.map(({ name, error }) => toFailedResult(name, error));
-  const forwardProgress = (event: { kind: string; progress?: RunProgress }) => {
-    if (event.progress !== undefined) emit({ kind: 'progress', progress: event.progress });
-  };
   const overrides = request.config === undefined ? {} : { config: request.config };
   let verified: SourceVerification[];
   try {
     const rewriting = { archives, findChanges: findConversion };
-    verified = await verifySources(chosen, { ...request, overrides }, pool, forwardProgress, signal, rewriting);
+    verified = await verifySources(chosen, { ...request, overrides }, pool, withoutMessages(ctx), rewriting);
   } catch (error) {
     if (!isCancelled(error)) throw error;
     return [...chosen.map(({ name }) => toFailedResult(name, toPlainError(error))), ...results];
@@ -128,11 +120,12 @@ async function verifyAndExtract(
       results.push(toFailedResult(name, toPlainError(error)));
     }
   }
-  results.push(...(await new Extractor(pool, extractions, request, destination, emit, signal).run()));
+  results.push(...(await new Extractor(pool, extractions, request, destination, ctx).run()));
   for (const { name, path, warnings: notes, error } of results) {
-    if (error === undefined) emit({ kind: 'message', level: 'info', text: `Stream ${name} was extracted to ${path}` });
-    else emit({ kind: 'message', level: 'error', text: error.message });
-    for (const note of notes) emit({ kind: 'message', level: 'warning', text: `Stream ${name}: ${note}` });
+    if (error === undefined)
+      ctx.emit({ kind: 'message', level: 'info', text: `Stream ${name} was extracted to ${path}` });
+    else ctx.emit({ kind: 'message', level: 'error', text: error.message });
+    for (const note of notes) ctx.emit({ kind: 'message', level: 'warning', text: `Stream ${name}: ${note}` });
   }
   const order = new Map(chosen.map(({ name }, index) => [name, index]));
   return results.sort((a, b) => (order.get(a.name) ?? order.size) - (order.get(b.name) ?? order.size));
@@ -177,8 +170,7 @@ class Extractor {
     private readonly extractions: readonly Extraction[],
     private readonly request: ExtractRequest,
     private readonly destination: ExtractionTarget,
-    private readonly emit: (event: ExtractEvent) => void,
-    private readonly signal: AbortSignal,
+    private readonly ctx: OperationContext,
   ) {
     this.meter = new RunMeter(
       'extract',
@@ -194,10 +186,10 @@ class Extractor {
     const { path } = task;
     // The server removes or ignores entries whose names start with a dot.
     const tempPath = join(dirname(path), `.${randomBytes(6).toString('hex')}.tmp`);
-    const reportProgress = (progress: RunProgress) => this.emit({ kind: 'progress', progress });
+    const reportProgress = (progress: RunProgress) => this.ctx.emit({ kind: 'progress', progress });
     try {
       const onProgress = (progress: Parameters<RunMeter['report']>[0]) => reportProgress(this.meter.report(progress));
-      await this.pool.run({ ...task, path: tempPath }, onProgress, this.signal);
+      await this.pool.run({ ...task, path: tempPath }, onProgress, this.ctx.signal);
       await this.destination.assertStillFree?.();
       await assertPathAbsent(path);
       await withFileErrors('move the extracted stream into place', path, () => renameWithRetry(tempPath, path));

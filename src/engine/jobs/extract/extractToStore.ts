@@ -4,7 +4,6 @@ import { readFreeDiskBytes } from '../../disk/freeSpace';
 import { BackupError } from '../../errors';
 import type { ArchiveSummary, StreamConfig } from '../../model';
 import { minServerVersionForIndex } from '../../nats/api/serverRules';
-import type { RunEvent } from '../../progress';
 import type { ExtractToStoreResult } from '../../results/runResults';
 import { assertServerStopped } from '../../serverStore/assertServerStopped';
 import { findStore, type StoreOwner } from '../../serverStore/findStore';
@@ -12,9 +11,9 @@ import { readAccount } from '../../serverStore/readAccount';
 import { formatBytes } from '../../util/formatBytes';
 import { optionName } from '../../util/userTerms';
 import { checkSubjects } from '../restore/checks/checkSubjects';
-import { runEvents } from '../run/runEvents';
+import type { OperationContext } from '../run/operationContext';
 import type { ExtractToStoreRequest } from './extractRequest';
-import { extractStreams, type ExtractEvent } from './extractStreams';
+import { extractStreams } from './extractStreams';
 
 /**
  * Extracts streams of a backup into the data directory of a stopped server, which loads them at startup. Each stream is
@@ -23,17 +22,9 @@ import { extractStreams, type ExtractEvent } from './extractStreams';
  * @throws BackupError `invalidOption`, `notSupported` or `confirmationRequired` if the directory cannot be used;
  * `notABackup`, `fileAccess`. Errors of individual streams are reported in their results.
  */
-export function extractToStore(
+export async function extractToStore(
   request: ExtractToStoreRequest,
-  signal: AbortSignal,
-): AsyncGenerator<RunEvent<ExtractToStoreResult>, void> {
-  return runEvents((emit) => extract(request, emit, signal));
-}
-
-async function extract(
-  request: ExtractToStoreRequest,
-  emit: (event: ExtractEvent) => void,
-  signal: AbortSignal,
+  ctx: OperationContext,
 ): Promise<ExtractToStoreResult> {
   const startTime = performance.now();
   const store = await findStore(request.storeDirectory);
@@ -54,7 +45,7 @@ async function extract(
       ? ['The server encrypts its streams, but the extracted streams are stored unencrypted until it starts.']
       : []),
   ]) {
-    emit({ kind: 'message', level: 'info', text });
+    ctx.emit({ kind: 'message', level: 'info', text });
   }
   const streams = new AccountStreams(account.streams);
   let freeBytes = await readFreeDiskBytes(store.path);
@@ -72,7 +63,7 @@ async function extract(
     ...(isNewAccount ? { topmost: join(store.path, request.account) } : {}),
   };
   const versionedRequest = { ...request, ...(serverVersion === undefined ? {} : { serverVersion }) };
-  const extracted = await extractStreams(versionedRequest, destination, emit, signal);
+  const extracted = await extractStreams(versionedRequest, destination, ctx);
   const directories = extracted.flatMap(({ path }) => path ?? []);
   return { directories, streams: extracted, seconds: (performance.now() - startTime) / 1000 };
 }

@@ -1,8 +1,10 @@
+import { emptyKeyring } from '../../encryption/keyring';
 import { BackupError } from '../../errors';
 import { rememberSecrets } from '../../redact';
 import type { KeyTask } from '../../transfer/threads/keyTasks';
 import type { TransferResult } from '../../transfer/threads/transferTasks';
 import { withWorkers } from '../../transfer/threads/workerPool';
+import { WorkerThreads } from '../../transfer/threads/workerThreads';
 
 export interface GeneratedKey {
   /** The private key. */
@@ -16,16 +18,16 @@ export interface GeneratedKey {
 const stream = 'the encryption key';
 
 /** Creates a key pair. Stores nothing. */
-export async function generateKey(workerFile: string): Promise<GeneratedKey> {
-  const { identity, recipient } = await runInWorker(workerFile, { kind: 'generateKey', stream });
+export async function generateKey(threads: WorkerThreads): Promise<GeneratedKey> {
+  const { identity, recipient } = await runInWorker(threads, { kind: 'generateKey', stream });
   rememberSecrets([identity]);
   const created = new Date().toISOString().replace(/\.\d+Z$/, 'Z');
   return { identity, recipient, fileText: `# created: ${created}\n# public key: ${recipient}\n${identity}\n` };
 }
 
 /** Returns the public key of each private key, in the same order. */
-export async function recipientsOf(workerFile: string, identities: readonly string[]): Promise<string[]> {
-  return await runInWorker(workerFile, { kind: 'deriveRecipients', stream, identities });
+export async function recipientsOf(threads: WorkerThreads, identities: readonly string[]): Promise<string[]> {
+  return await runInWorker(threads, { kind: 'deriveRecipients', stream, identities });
 }
 
 /**
@@ -34,15 +36,15 @@ export async function recipientsOf(workerFile: string, identities: readonly stri
  * @throws BackupError `keyRequired` if none of the identities decrypts it.
  */
 export async function proveKey(
-  workerFile: string,
+  threads: WorkerThreads,
   identities: readonly string[],
   recipients: readonly string[],
 ): Promise<void> {
-  if (await runInWorker(workerFile, { kind: 'proveKey', stream, identities, recipients })) return;
+  if (await runInWorker(threads, { kind: 'proveKey', stream, identities, recipients })) return;
   const text = `The private key does not decrypt data that is encrypted to ${recipients.join(', ')}.`;
   throw new BackupError('keyRequired', `${text} Check that it is the right key.`);
 }
 
-function runInWorker<T extends KeyTask>(workerFile: string, task: T): Promise<TransferResult<T>> {
-  return withWorkers(workerFile, task.kind, (pool) => pool.run(task, () => undefined));
+function runInWorker<T extends KeyTask>(threads: WorkerThreads, task: T): Promise<TransferResult<T>> {
+  return withWorkers({ threads, keyring: emptyKeyring }, task.kind, (pool) => pool.run(task, () => undefined));
 }

@@ -1,9 +1,8 @@
 import type { SourceStream } from '../../backupSet/read/source';
 import { BackupError } from '../../errors';
 import type { MessageQuery } from '../../results/messageResults';
-import type { RunEvent, RunProgress } from '../../progress';
 import type { MessagesTask, MessagesTaskResult } from '../../transfer/threads/transferTasks';
-import { runEvents } from '../run/runEvents';
+import { reportProgress, type OperationContext } from '../run/operationContext';
 import { RunMeter } from '../run/runMeter';
 import { buildVerifyTask } from '../verify/archiveStatistics';
 import { IdleWorkerPool } from './idleWorkerPool';
@@ -19,16 +18,12 @@ export interface BackedUpStream {
 
 /** Reads pages of messages from backups, using a single worker that keeps the archive indexes in memory. */
 export class BackupMessageReader {
-  private readonly workers: IdleWorkerPool;
+  private readonly workers = new IdleWorkerPool();
   /**
    * The most recently used archive. It is cached because finding a stream among thousands takes longer than reading a
    * page.
    */
   private cachedArchive: (BackedUpStream & { found: SourceStream; stamp: string }) | undefined;
-
-  constructor(workerFile: string) {
-    this.workers = new IdleWorkerPool(workerFile);
-  }
 
   /**
    * Reads one page of messages. The first page of an archive takes as long as verifying the archive. No messages are
@@ -36,32 +31,27 @@ export class BackupMessageReader {
    *
    * @throws BackupError `streamNotFound`, `cancelled`, or the verification error of the backup
    */
-  read(
-    backedUpStream: BackedUpStream,
-    query: MessageQuery,
-    signal: AbortSignal,
-  ): AsyncGenerator<RunEvent<MessagesTaskResult>, void> {
-    return runEvents(async (emit) => {
-      const { stream } = backedUpStream;
-      const found = await this.findStream(backedUpStream, signal);
-      const meter = new RunMeter('verify', [[stream, 0]]);
-      const report = (progress: RunProgress) => emit({ kind: 'progress', progress });
-      try {
-        return await this.workers.withDownloads(report, signal, async (downloads) => {
-          await downloads.fetch([found]);
-          const task: MessagesTask = {
-            kind: 'messages',
-            stream,
-            archive: buildVerifyTask(downloads.toLocal(found)),
-            query,
-          };
-          return await this.workers.use((pool) => pool.run(task, (progress) => report(meter.report(progress)), signal));
-        });
-      } catch (error) {
-        this.cachedArchive = undefined;
-        throw error;
-      }
-    });
+  async read(backedUpStream: BackedUpStream, query: MessageQuery, ctx: OperationContext): Promise<MessagesTaskResult> {
+    const { stream } = backedUpStream;
+    const found = await this.findStream(backedUpStream, ctx.signal);
+    const meter = new RunMeter('verify', [[stream, 0]]);
+    try {
+      return await this.workers.withDownloads(ctx, async (downloads) => {
+        await downloads.fetch([found]);
+        const task: MessagesTask = {
+          kind: 'messages',
+          stream,
+          archive: buildVerifyTask(downloads.toLocal(found)),
+          query,
+        };
+        return await this.workers.use(ctx, (pool) =>
+          pool.run(task, (progress) => reportProgress(ctx, meter.report(progress)), ctx.signal),
+        );
+      });
+    } catch (error) {
+      this.cachedArchive = undefined;
+      throw error;
+    }
   }
 
   /** Stops the worker. The next read starts a new one. */

@@ -1,7 +1,7 @@
 import { discardDownloads } from '../../backupSet/remote/sharedDownloads';
-import type { RunProgress } from '../../progress';
-import { WorkerPool } from '../../transfer/threads/workerPool';
+import { WorkerPool, type Runtime } from '../../transfer/threads/workerPool';
 import { withDownloads, type Downloads } from '../run/downloads';
+import type { OperationContext } from '../run/operationContext';
 
 /** Idle time after the last use before the workers are stopped and their indexes are discarded. */
 const idleTimeoutMs = 15 * 60_000;
@@ -14,13 +14,12 @@ export class IdleWorkerPool {
   private readonly downloadedPaths = new Set<string>();
   private idleTimer: NodeJS.Timeout | undefined;
 
-  constructor(private readonly workerFile: string) {}
-
-  async use<T>(body: (pool: WorkerPool) => Promise<T>): Promise<T> {
+  /** Runs `body` with the pool. Every use must pass the same runtime. */
+  async use<T>(runtime: Runtime, body: (pool: WorkerPool) => Promise<T>): Promise<T> {
     clearTimeout(this.idleTimer);
     this.users += 1;
     try {
-      return await body((this.pool ??= new WorkerPool(this.workerFile)));
+      return await body((this.pool ??= new WorkerPool(runtime)));
     } finally {
       this.users -= 1;
       if (this.users === 0) this.idleTimer = setTimeout(() => void this.dispose(), idleTimeoutMs).unref();
@@ -28,12 +27,8 @@ export class IdleWorkerPool {
   }
 
   /** Runs `body` like {@link withDownloads}. The copies are kept at most as long as the workers and their indexes. */
-  async withDownloads<T>(
-    report: (progress: RunProgress) => void,
-    signal: AbortSignal,
-    body: (downloads: Downloads) => Promise<T>,
-  ): Promise<T> {
-    return await withDownloads({ report, workerFile: this.workerFile, signal }, (downloads) =>
+  async withDownloads<T>(ctx: OperationContext, body: (downloads: Downloads) => Promise<T>): Promise<T> {
+    return await withDownloads(ctx, (downloads) =>
       body(downloads).finally(() => {
         for (const path of downloads.paths) this.downloadedPaths.add(path);
       }),

@@ -5,18 +5,16 @@ import {
 import { BackupError } from '../../errors';
 import type { StreamConfig } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
-import type { RunEvent } from '../../progress';
 import { withWorkers } from '../../transfer/threads/workerPool';
 import { chooseStreams } from '../restore/plan/chooseStreams';
 import { planRestore } from '../restore/plan/planRestore';
-import type { PlanEvent, RestorePlan, RestoreRequest } from '../restore/plan/restorePlan';
+import type { RestorePlan, RestoreRequest } from '../restore/plan/restorePlan';
 import { verifySources } from '../restore/plan/verifySources';
 import { parseMessageFilter } from '../restore/rewrite/messageFilter';
-import { forwardRunEvents } from '../run/forwardRunEvents';
 import { assertSameServer, identifyServer, omitStreamFromIdentity, type KnownServer } from '../run/knownServer';
-import { runEvents } from '../run/runEvents';
 import { findStreamWithLeader } from '../delete/intake/intakePause';
 import { planIntakeWarnings } from '../delete/intake/intakeWarnings';
+import { withoutMessages, type OperationContext } from '../run/operationContext';
 import { readInterruptedOperation, type UnfinishedOperation } from './record/findOperations';
 import type { SafetyBackupRequest } from '../delete/createSafetyBackup';
 import { describeLeftover } from './uploadLeftover';
@@ -51,49 +49,39 @@ export interface ResolutionPlan {
  * @throws BackupError if the operation is still running, the context connects to a different server, or the restore is
  * rejected.
  */
-export function planResolution(
-  request: ResolutionRequest,
-  signal: AbortSignal,
-): AsyncGenerator<RunEvent<ResolutionPlan>, void> {
-  return runEvents(async (emit) => {
-    const { resolution } = request;
-    const operation = await readInterruptedOperation(request.folder);
-    if (!resolutionsOf(operation).includes(resolution)) throw noSafetyBackupError(operation);
-    const found = await withApi(request, signal, (api) => findOriginalStream(api, operation));
-    const originalField = found && { original: { server: found.server, isPaused: found.isPaused } };
-    if (found !== undefined && resolution === 'rollBack')
-      return { operation, ...originalField, deletesStream: false, warnings: [] };
-    const warnings = found?.warnings ?? [];
-    const restore = buildResolutionRestoreRequest(request, operation);
-    if (restore === undefined) return { operation, ...originalField, deletesStream: found !== undefined, warnings };
-    const leftover = operation.isDeleted ? await describeLeftover(request, operation.stream, signal) : undefined;
-    if (leftover !== undefined) {
-      await assertSourceReadable(restore, emit, signal);
-      return { operation, restore: { request: restore }, deletesStream: true, warnings: [leftover] };
-    }
-    const plan = await forwardRunEvents(planRestore(restore, signal), emit);
-    const [planned] = plan.streams;
-    if (planned?.error !== undefined) throw new BackupError(planned.error.code, planned.error.message, planned.error);
-    return {
-      ...{ operation, ...originalField, restore: { request: restore, plan } },
-      ...{ deletesStream: planned?.action === 'replace', warnings: [...(planned?.warnings ?? []), ...warnings] },
-    };
-  });
+export async function planResolution(request: ResolutionRequest, ctx: OperationContext): Promise<ResolutionPlan> {
+  const { resolution } = request;
+  const operation = await readInterruptedOperation(request.folder);
+  if (!resolutionsOf(operation).includes(resolution)) throw noSafetyBackupError(operation);
+  const found = await withApi(request, ctx.signal, (api) => findOriginalStream(api, operation));
+  const originalField = found && { original: { server: found.server, isPaused: found.isPaused } };
+  if (found !== undefined && resolution === 'rollBack')
+    return { operation, ...originalField, deletesStream: false, warnings: [] };
+  const warnings = found?.warnings ?? [];
+  const restore = buildResolutionRestoreRequest(request, operation);
+  if (restore === undefined) return { operation, ...originalField, deletesStream: found !== undefined, warnings };
+  const leftover = operation.isDeleted ? await describeLeftover(request, operation.stream, ctx) : undefined;
+  if (leftover !== undefined) {
+    await assertSourceReadable(restore, ctx);
+    return { operation, restore: { request: restore }, deletesStream: true, warnings: [leftover] };
+  }
+  const plan = await planRestore(restore, ctx);
+  const [planned] = plan.streams;
+  if (planned?.error !== undefined) throw new BackupError(planned.error.code, planned.error.message, planned.error);
+  return {
+    ...{ operation, ...originalField, restore: { request: restore, plan } },
+    ...{ deletesStream: planned?.action === 'replace', warnings: [...(planned?.warnings ?? []), ...warnings] },
+  };
 }
 
 /**
  * Verifies the backup of a restore that can be planned only after a leftover is deleted, so that nothing is deleted if
  * the backup is damaged or its private key is missing.
  */
-async function assertSourceReadable(
-  request: RestoreRequest,
-  emit: (event: RunEvent<never>) => void,
-  signal: AbortSignal,
-): Promise<void> {
-  const { chosen } = await chooseStreams(request, signal);
-  const forwardProgress = (event: PlanEvent) => event.kind === 'progress' && emit(event);
-  const [verified] = await withWorkers(request.workerFile, 'verify', (pool) =>
-    verifySources(chosen, request, pool, forwardProgress, signal),
+async function assertSourceReadable(request: RestoreRequest, ctx: OperationContext): Promise<void> {
+  const { chosen } = await chooseStreams(request, ctx.signal);
+  const [verified] = await withWorkers(ctx, 'verify', (pool) =>
+    verifySources(chosen, request, pool, withoutMessages(ctx)),
   );
   if (verified !== undefined && 'error' in verified) throw verified.error;
 }

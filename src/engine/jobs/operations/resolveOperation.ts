@@ -1,11 +1,9 @@
 import { BackupError } from '../../errors';
-import type { RunEvent } from '../../progress';
 import type { RemoveResult, RestoreResult } from '../../results/runResults';
 import { planRestore } from '../restore/plan/planRestore';
-import { forwardRunEvents } from '../run/forwardRunEvents';
 import { omitStreamFromIdentity } from '../run/knownServer';
-import { runEvents } from '../run/runEvents';
 import { restoreOriginalSubjects } from '../delete/intake/intakePause';
+import type { OperationContext } from '../run/operationContext';
 import type { ResolutionPlan, ResolutionRequest } from './planResolution';
 import { readInterruptedOperation } from './record/findOperations';
 import { removeRecord } from './record/recordedOperation';
@@ -31,39 +29,37 @@ export interface ResolutionResult {
  * @param request.confirmed Must contain the stream's name if the plan deletes it.
  * @throws BackupError `confirmationRequired`, or the error that prevented restoring the subjects.
  */
-export function resolveOperation(
+export async function resolveOperation(
   request: Omit<ResolutionRequest, 'folder' | 'resolution'> & { confirmed: readonly string[] },
   plan: ResolutionPlan,
-  signal: AbortSignal,
-): AsyncGenerator<RunEvent<ResolutionResult>, void> {
-  return runEvents(async (emit) => {
-    // Fails if another window has resolved the operation since it was planned.
-    const { stream, server, original, folder } = await readInterruptedOperation(plan.operation.folder);
-    if (plan.deletesStream && !request.confirmed.includes(stream)) {
-      const text = `Resolving this operation deletes stream ${stream}. Confirm the deletion by specifying the stream's name.`;
-      throw new BackupError('confirmationRequired', text, { option: 'confirm' });
+  ctx: OperationContext,
+): Promise<ResolutionResult> {
+  // Fails if another window has resolved the operation since it was planned.
+  const { stream, server, original, folder } = await readInterruptedOperation(plan.operation.folder);
+  if (plan.deletesStream && !request.confirmed.includes(stream)) {
+    const text = `Resolving this operation deletes stream ${stream}. Confirm the deletion by specifying the stream's name.`;
+    throw new BackupError('confirmationRequired', text, { option: 'confirm' });
+  }
+  const target = { ...request, ...(plan.original && { server: plan.original.server }) };
+  if (plan.original !== undefined && original !== undefined) {
+    await withApi(target, ctx.signal, (api) => restoreOriginalSubjects(api, original.config, original.pausedSubject));
+  }
+  let result: ResolutionResult = { isResolved: true };
+  if (plan.restore !== undefined) {
+    const replaceRequest = { ...request, ...plan.restore.request, settings: request.settings };
+    let restorePlan = plan.restore.plan;
+    if (restorePlan === undefined) {
+      await deleteLeftover({ ...request, server: omitStreamFromIdentity(server, stream) }, stream, ctx);
+      // The user confirmed the deletion of the leftover only, not of a stream that has taken its name since.
+      restorePlan = await planRestore({ ...plan.restore.request, existing: 'fail' }, ctx);
     }
-    const target = { ...request, ...(plan.original && { server: plan.original.server }) };
-    if (plan.original !== undefined && original !== undefined) {
-      await withApi(target, signal, (api) => restoreOriginalSubjects(api, original.config, original.pausedSubject));
-    }
-    let result: ResolutionResult = { isResolved: true };
-    if (plan.restore !== undefined) {
-      const replaceRequest = { ...request, ...plan.restore.request, settings: request.settings };
-      let restorePlan = plan.restore.plan;
-      if (restorePlan === undefined) {
-        await deleteLeftover({ ...request, server: omitStreamFromIdentity(server, stream) }, stream, signal);
-        // The user confirmed the deletion of the leftover only, not of a stream that has taken its name since.
-        restorePlan = await forwardRunEvents(planRestore({ ...plan.restore.request, existing: 'fail' }, signal), emit);
-      }
-      const restored = await forwardRunEvents(restore(replaceRequest, restorePlan, signal), emit);
-      result = { isResolved: restored.streams.every(({ outcome }) => outcome === 'restored'), restore: restored };
-    } else if (plan.deletesStream) {
-      const removeRequest = { ...target, streams: [stream], removal: { kind: 'stream' as const }, backUpFirst: true };
-      const removal = await forwardRunEvents(removeFromStreams(removeRequest, signal), emit);
-      result = { isResolved: removal.streams.every(({ outcome }) => outcome === 'removed'), removal };
-    }
-    if (result.isResolved) await removeRecord(folder);
-    return result;
-  });
+    const restored = await restore(replaceRequest, restorePlan, ctx);
+    result = { isResolved: restored.streams.every(({ outcome }) => outcome === 'restored'), restore: restored };
+  } else if (plan.deletesStream) {
+    const removeRequest = { ...target, streams: [stream], removal: { kind: 'stream' as const }, backUpFirst: true };
+    const removal = await removeFromStreams(removeRequest, ctx);
+    result = { isResolved: removal.streams.every(({ outcome }) => outcome === 'removed'), removal };
+  }
+  if (result.isResolved) await removeRecord(folder);
+  return result;
 }

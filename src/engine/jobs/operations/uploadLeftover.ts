@@ -5,17 +5,17 @@
 import { fromPlainError, toBackupError } from '../../errors';
 import { cleanUpRestore } from '../recovery/cleanUpRestore';
 import { describeRestoreLeftover } from '../recovery/restoreLeftovers';
-import { forwardRunEvents } from '../run/forwardRunEvents';
 import { withApi, type ServerTarget } from '../delete/withApi';
+import { withoutEvents, type OperationContext } from '../run/operationContext';
 
 /** Returns the plan's warning if a stream is the leftover of an interrupted upload. Changes nothing. */
 export async function describeLeftover(
   target: ServerTarget,
   stream: string,
-  signal: AbortSignal,
+  ctx: OperationContext,
 ): Promise<string | undefined> {
   try {
-    const left = (await runRestoreCleanup(target, stream, [], signal))?.left;
+    const left = (await runRestoreCleanup(target, stream, [], ctx))?.left;
     const warning = `The data left by the interrupted upload will be deleted without a safety backup.`;
     return left && `${warning} ${describeRestoreLeftover(stream, left)}`;
   } catch (error) {
@@ -26,12 +26,16 @@ export async function describeLeftover(
 }
 
 /** Deletes a stream if it is still the leftover of an interrupted upload. */
-export async function deleteLeftover(target: ServerTarget, stream: string, signal: AbortSignal): Promise<void> {
-  const result = await withApi(target, signal, () => runRestoreCleanup(target, stream, [stream], signal));
+export async function deleteLeftover(target: ServerTarget, stream: string, ctx: OperationContext): Promise<void> {
+  const result = await withApi(target, ctx.signal, () => runRestoreCleanup(target, stream, [stream], ctx));
   if (result?.error !== undefined) throw fromPlainError(result.error);
 }
 
-async function runRestoreCleanup({ settings }: ServerTarget, stream: string, confirmed: string[], signal: AbortSignal) {
-  const run = cleanUpRestore({ settings, streams: [stream], confirmed }, signal);
-  return (await forwardRunEvents(run, () => undefined)).streams[0];
+async function runRestoreCleanup(
+  { settings }: ServerTarget,
+  stream: string,
+  confirmed: string[],
+  ctx: OperationContext,
+) {
+  return (await cleanUpRestore({ settings, streams: [stream], confirmed }, withoutEvents(ctx))).streams[0];
 }

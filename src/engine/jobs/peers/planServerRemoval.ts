@@ -4,7 +4,7 @@ import type { ServerRemovalPlan } from '../../results/peerResults';
 import type { RecoveryReport } from '../../results/recoveryResults';
 import { assessRecovery } from '../recovery/assessRecovery';
 import type { RecoveryRequest } from '../recovery/recoveryRequest';
-import { forwardRunEvents } from '../run/forwardRunEvents';
+import { withoutEvents, type OperationContext } from '../run/operationContext';
 import { buildRemovalPlan } from './buildRemovalPlan';
 import { readServerAccounts, type ServerAccounts } from './readServerAccounts';
 
@@ -30,12 +30,13 @@ export interface ServerRemovalRequest extends AccountRequest {
  */
 export async function planServerRemoval(
   request: ServerRemovalRequest,
-  signal: AbortSignal,
+  ctx: OperationContext,
 ): Promise<ServerRemovalPlan> {
+  const { signal } = ctx;
   const { systemSettings, others = [], peer, force = false, confirmed } = request;
   const cluster = await readServerAccounts(request, signal);
   const assess = async (each: AccountRequest, { account }: ServerAccounts): Promise<RecoveryReport> => {
-    const report = await forwardRunEvents(assessRecovery({ ...each, systemSettings }, signal), () => undefined);
+    const report = await assessRecovery({ ...each, systemSettings }, withoutEvents(ctx));
     // The recovery assessment may have guessed the account from stream names. A guess must not suppress the warning
     // about an unchecked account.
     delete report.account;

@@ -8,6 +8,7 @@ import { inParallel } from '../../util/inParallel';
 import { mapYielding } from '../../util/eventLoopYielder';
 import { formatServerNames } from '../recovery/peerStates';
 import { ServerStatusTracker } from '../recovery/serverStatusTracker';
+import type { OperationContext } from '../run/operationContext';
 import type { ServerWatch } from '../run/serverWatch';
 import { countOf } from '../../util/countOf';
 import { poll } from '../../util/retry';
@@ -50,8 +51,7 @@ export async function pollReplicas(
   api: JetStreamApi,
   watch: ServerWatch,
   { names, removed, stuck = [] }: ReplicaPollTarget,
-  emit: (event: { kind: 'progress'; progress: RunProgress }) => void,
-  signal: AbortSignal,
+  ctx: OperationContext,
 ): Promise<ReplicaOutcome[]> {
   const startTime = performance.now();
   const trackedStatuses = new Map<string, TrackedReplicaStatus>();
@@ -81,7 +81,7 @@ export async function pollReplicas(
       ...{ streamsDone: statuses.length - active.length, streamsTotal: names.length },
       active: active.map(({ outcome }) => outcome.name),
     };
-    emit({ kind: 'progress', progress });
+    ctx.emit({ kind: 'progress', progress });
     const isStalled = active.every(
       ({ outcome: { name }, lacksServer, since }) =>
         (stuckStreams.has(name) && lacksServer) || performance.now() - since > stallTimeoutMs,
@@ -90,8 +90,8 @@ export async function pollReplicas(
     return { outcomes: statuses.map(({ outcome }) => outcome), shouldStop };
   };
   const isDone = ({ shouldStop }: { shouldStop: boolean }) =>
-    shouldStop || signal.aborted || watch.connection.lostReason !== undefined;
-  return (await poll(check, { delayMs: pollIntervalMs, wake: signal, isDone })).outcomes;
+    shouldStop || ctx.signal.aborted || watch.connection.lostReason !== undefined;
+  return (await poll(check, { delayMs: pollIntervalMs, wake: ctx.signal, isDone })).outcomes;
 }
 
 /** Returns the outcome for a stream that was changed but could not be checked afterward. */

@@ -6,10 +6,9 @@ import { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { isRecentlyActiveReplica } from '../../nats/api/replicaActivity';
 import { assertWritable } from '../../nats/connection/readOnly';
 import type { RemovePeerResult, ReplicaOutcome } from '../../results/peerResults';
-import type { RunEvent } from '../../progress';
 import { queryReplica } from '../recovery/discoverStreams';
 import { serverNameOf } from '../recovery/serverStatusTracker';
-import { runEvents } from '../run/runEvents';
+import type { OperationContext } from '../run/operationContext';
 import { ServerWatch } from '../run/serverWatch';
 import { pollReplicas } from './pollReplicas';
 import type { StreamRemoval } from './planStreamRemoval';
@@ -29,67 +28,56 @@ export interface RemovePeerRequest {
  * @throws BackupError if the server is unreachable. The outcome of each stream is in the result, even after
  * cancellation.
  */
-export function removePeer(
-  request: RemovePeerRequest,
-  signal: AbortSignal,
-): AsyncGenerator<RunEvent<RemovePeerResult>, void> {
-  return runEvents(async (emit) => {
-    const { settings, peer, streams } = request;
-    assertWritable(settings);
-    const startTime = performance.now();
-    const watch = await ServerWatch.connect({ settings }, signal, { changes: true });
-    try {
-      const api = await JetStreamApi.open(watch.connection);
-      const failures = new Map<string, ReplicaOutcome>();
-      // Removals that timed out. They may still have taken effect, which polling the replicas will show.
-      const timedOut = new Map<string, ReplicaOutcome>();
-      // Streams that lost the replica, although no server could replace it.
-      const shrunk: string[] = [];
-      // Remove sequentially, because each removal makes the cluster copy data.
-      for (const planned of streams) {
-        const { name, error, cautions } = planned;
-        for (const text of cautions) emit({ kind: 'message', level: 'warning', text });
-        try {
-          if (error !== undefined) throw error;
-          await watch.waitUntilReachable(`Removing ${peer} from stream ${name}`);
-          await assertRemovalMatchesPlan(api, planned, peer);
-          await removeStreamPeer(watch.connection, name, peer);
-          emit({ kind: 'message', level: 'info', text: `${peer} was removed from stream ${name}.` });
-        } catch (thrown) {
-          const plainError = withReplacementAdvice(toPlainError(thrown), peer, api);
-          emit({ kind: 'message', level: 'error', text: plainError.message });
-          if (hasLostReplica(plainError, api)) {
-            shrunk.push(name);
-            continue;
-          }
-          const failure = { name, outcome: 'failed', replicas: 0, current: 0, error: plainError } as const;
-          (plainError.code === 'timeout' ? timedOut : failures).set(name, failure);
+export async function removePeer(request: RemovePeerRequest, ctx: OperationContext): Promise<RemovePeerResult> {
+  const { settings, peer, streams } = request;
+  assertWritable(settings);
+  const startTime = performance.now();
+  const watch = await ServerWatch.connect({ settings }, ctx.signal, { changes: true });
+  try {
+    const api = await JetStreamApi.open(watch.connection);
+    const failures = new Map<string, ReplicaOutcome>();
+    // Removals that timed out. They may still have taken effect, which polling the replicas will show.
+    const timedOut = new Map<string, ReplicaOutcome>();
+    // Streams that lost the replica, although no server could replace it.
+    const shrunk: string[] = [];
+    // Remove sequentially, because each removal makes the cluster copy data.
+    for (const planned of streams) {
+      const { name, error, cautions } = planned;
+      for (const text of cautions) ctx.emit({ kind: 'message', level: 'warning', text });
+      try {
+        if (error !== undefined) throw error;
+        await watch.waitUntilReachable(`Removing ${peer} from stream ${name}`);
+        await assertRemovalMatchesPlan(api, planned, peer);
+        await removeStreamPeer(watch.connection, name, peer);
+        ctx.emit({ kind: 'message', level: 'info', text: `${peer} was removed from stream ${name}.` });
+      } catch (thrown) {
+        const plainError = withReplacementAdvice(toPlainError(thrown), peer, api);
+        ctx.emit({ kind: 'message', level: 'error', text: plainError.message });
+        if (hasLostReplica(plainError, api)) {
+          shrunk.push(name);
+          continue;
         }
+        const failure = { name, outcome: 'failed', replicas: 0, current: 0, error: plainError } as const;
+        (plainError.code === 'timeout' ? timedOut : failures).set(name, failure);
       }
-      const names = streams.map(({ name }) => name);
-      const changed = names.filter((name) => !failures.has(name));
-      const polledOutcomes = await pollReplicas(
-        api,
-        watch,
-        { names: changed, removed: peer, stuck: shrunk },
-        emit,
-        signal,
-      );
-      const outcomes = new Map(
-        polledOutcomes.map((polled) => [
-          polled.name,
-          polled.outcome === 'current' ? polled : (timedOut.get(polled.name) ?? polled),
-        ]),
-      );
-      return {
-        peer,
-        streams: names.flatMap((name) => failures.get(name) ?? outcomes.get(name) ?? []),
-        seconds: (performance.now() - startTime) / 1000,
-      };
-    } finally {
-      await watch.close();
     }
-  });
+    const names = streams.map(({ name }) => name);
+    const changed = names.filter((name) => !failures.has(name));
+    const polledOutcomes = await pollReplicas(api, watch, { names: changed, removed: peer, stuck: shrunk }, ctx);
+    const outcomes = new Map(
+      polledOutcomes.map((polled) => [
+        polled.name,
+        polled.outcome === 'current' ? polled : (timedOut.get(polled.name) ?? polled),
+      ]),
+    );
+    return {
+      peer,
+      streams: names.flatMap((name) => failures.get(name) ?? outcomes.get(name) ?? []),
+      seconds: (performance.now() - startTime) / 1000,
+    };
+  } finally {
+    await watch.close();
+  }
 }
 
 /** Checks that the stream is the planned one, and that a peer that was offline has not come back. */

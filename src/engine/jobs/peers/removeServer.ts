@@ -7,11 +7,10 @@ import { isRecentlyActiveReplica } from '../../nats/api/replicaActivity';
 import { assertWritable } from '../../nats/connection/readOnly';
 import type { ServerConnection } from '../../nats/connection/serverConnection';
 import type { RemovePeerResult, ReplicaOutcome, ServerRemovalPlan } from '../../results/peerResults';
-import type { RunEvent } from '../../progress';
 import { throwIfAborted } from '../../util/abort';
 import { inParallel } from '../../util/inParallel';
 import { serverNameOf } from '../recovery/serverStatusTracker';
-import { runEvents } from '../run/runEvents';
+import type { OperationContext } from '../run/operationContext';
 import { ServerWatch } from '../run/serverWatch';
 import { pollReplicas } from './pollReplicas';
 import { withSystemConnection, type PairedSettings } from './withSystemConnection';
@@ -30,36 +29,31 @@ export interface RemoveServerRequest extends PairedSettings {
  *
  * @throws BackupError if nothing was removed: `changedMeanwhile`, `readOnlyContext`, or the server's rejection.
  */
-export function removeServer(
-  request: RemoveServerRequest,
-  signal: AbortSignal,
-): AsyncGenerator<RunEvent<RemovePeerResult>, void> {
-  return runEvents(async (emit) => {
-    const { settings, systemSettings, plan } = request;
-    for (const each of [settings, systemSettings]) assertWritable(each);
-    const startTime = performance.now();
-    const watch = await ServerWatch.connect({ settings }, signal, { changes: true });
-    try {
-      const api = await JetStreamApi.open(watch.connection);
-      await watch.waitUntilReachable(`Removing ${plan.peer}`);
-      const removedAt = await removeServerIfPlanHolds(request, signal);
-      emit({ kind: 'message', level: 'info', text: `${plan.peer} was removed from the cluster.` });
-      const own = plan.atStake.filter(({ context }) => context === settings.context);
-      const atRisk = new Map(own.map(({ name, loses }) => [name, loses]));
-      const names = [...new Set([...plan.moved, ...plan.shrunk, ...atRisk.keys()])];
-      const pollTarget = { names, removed: plan.peer, stuck: plan.shrunk };
-      const polledOutcomes = await pollReplicas(api, watch, pollTarget, emit, signal);
-      const streams = await inParallel(polledOutcomes, maxConcurrentApiRequests, async (outcome) => {
-        const loses = atRisk.get(outcome.name);
-        const isLost =
-          loses === 'everything' || (loses !== undefined && (await hasLostAllMessages(api, outcome.name, removedAt)));
-        return isLost ? toEmptyOutcome(outcome) : outcome;
-      });
-      return { peer: plan.peer, streams, seconds: (performance.now() - startTime) / 1000 };
-    } finally {
-      await watch.close();
-    }
-  });
+export async function removeServer(request: RemoveServerRequest, ctx: OperationContext): Promise<RemovePeerResult> {
+  const { settings, systemSettings, plan } = request;
+  for (const each of [settings, systemSettings]) assertWritable(each);
+  const startTime = performance.now();
+  const watch = await ServerWatch.connect({ settings }, ctx.signal, { changes: true });
+  try {
+    const api = await JetStreamApi.open(watch.connection);
+    await watch.waitUntilReachable(`Removing ${plan.peer}`);
+    const removedAt = await removeServerIfPlanHolds(request, ctx.signal);
+    ctx.emit({ kind: 'message', level: 'info', text: `${plan.peer} was removed from the cluster.` });
+    const own = plan.atStake.filter(({ context }) => context === settings.context);
+    const atRisk = new Map(own.map(({ name, loses }) => [name, loses]));
+    const names = [...new Set([...plan.moved, ...plan.shrunk, ...atRisk.keys()])];
+    const pollTarget = { names, removed: plan.peer, stuck: plan.shrunk };
+    const polledOutcomes = await pollReplicas(api, watch, pollTarget, ctx);
+    const streams = await inParallel(polledOutcomes, maxConcurrentApiRequests, async (outcome) => {
+      const loses = atRisk.get(outcome.name);
+      const isLost =
+        loses === 'everything' || (loses !== undefined && (await hasLostAllMessages(api, outcome.name, removedAt)));
+      return isLost ? toEmptyOutcome(outcome) : outcome;
+    });
+    return { peer: plan.peer, streams, seconds: (performance.now() - startTime) / 1000 };
+  } finally {
+    await watch.close();
+  }
 }
 
 /**

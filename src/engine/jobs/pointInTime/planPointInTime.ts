@@ -1,15 +1,13 @@
 import { createTemporaryFolder } from '../../disk/temporaryFolder';
 import { BackupError } from '../../errors';
 import type { MessageFilter, StreamConfig } from '../../model';
-import type { RunEvent } from '../../progress';
 import { createSafetyBackup, type SafetyBackupRequest } from '../delete/createSafetyBackup';
 import { withApi } from '../delete/withApi';
 import type { ReplaceRequest } from '../replace/replaceStream';
 import { planRestore } from '../restore/plan/planRestore';
 import { discardRestorePlan, type PlannedStream, type RestorePlan } from '../restore/plan/restorePlan';
-import { forwardRunEvents } from '../run/forwardRunEvents';
 import { identifyServer, type KnownServer } from '../run/knownServer';
-import { runEvents } from '../run/runEvents';
+import type { OperationContext } from '../run/operationContext';
 import { assertCanRollBack } from './assertCanRollBack';
 
 /** A request to drop the messages of a live stream after a sequence or time. */
@@ -38,31 +36,24 @@ export interface PlannedCut {
 /** The stream exists and is unchanged, but the cut would drop no messages, or more than the user confirmed. */
 export class DeclinedCutError extends BackupError {}
 
-type Emit = (event: RunEvent<never>) => void;
-
 /**
  * Plans rolling a stream back to a point in time. Changes nothing on the server. Reads the stream into a temporary
  * backup, because a stream's state does not show how many messages precede a sequence.
  *
  * @throws BackupError if the stream cannot be rolled back, or has no message after the point.
  */
-export function planPointInTime(
-  request: PointInTimeRequest,
-  signal: AbortSignal,
-): AsyncGenerator<RunEvent<PointInTimePlan>, void> {
-  return runEvents(async (emit) => {
-    const server = await checkLiveStream(request, signal);
-    const folder = await createTemporaryFolder('rewritten', `write a temporary backup of stream ${request.stream}`);
-    try {
-      const temporary = { ...request, server, safetyFolder: folder.path };
-      const source = await createSafetyBackup(temporary, request.stream, 'copy', emit, signal);
-      const { plan, summary } = await planCut(request, source, emit, signal);
-      await discardRestorePlan(plan);
-      return summary;
-    } finally {
-      await folder.remove();
-    }
-  });
+export async function planPointInTime(request: PointInTimeRequest, ctx: OperationContext): Promise<PointInTimePlan> {
+  const server = await checkLiveStream(request, ctx.signal);
+  const folder = await createTemporaryFolder('rewritten', `write a temporary backup of stream ${request.stream}`);
+  try {
+    const temporary = { ...request, server, safetyFolder: folder.path };
+    const source = await createSafetyBackup(temporary, request.stream, 'copy', ctx);
+    const { plan, summary } = await planCut(request, source, ctx);
+    await discardRestorePlan(plan);
+    return summary;
+  } finally {
+    await folder.remove();
+  }
 }
 
 /** Checks that the stream is of a kind that can be rolled back, and returns the identity of its server. */
@@ -81,8 +72,7 @@ export async function checkLiveStream(request: PointInTimeRequest, signal: Abort
 export async function planCut(
   { stream, until, ...target }: PointInTimeRequest,
   source: string,
-  emit: Emit,
-  signal: AbortSignal,
+  ctx: OperationContext,
 ): Promise<PlannedCut> {
   const filter = { until };
   const request: ReplaceRequest = {
@@ -95,7 +85,7 @@ export async function planCut(
     filter,
     isRollback: true,
   };
-  const plan = await forwardRunEvents(planRestore(request, signal), emit);
+  const plan = await planRestore(request, ctx);
   try {
     const [planned] = plan.streams;
     if (planned?.error !== undefined) throw new BackupError(planned.error.code, planned.error.message, planned.error);

@@ -1,7 +1,6 @@
 import { removeSet } from '../../backupSet/write/removeSet';
 import { BackupError, toBackupError } from '../../errors';
 import { assertWritable } from '../../nats/connection/readOnly';
-import type { RunEvent } from '../../progress';
 import type { RestoreResult, StreamRestoreResult } from '../../results/runResults';
 import { countOf } from '../../util/countOf';
 import { SafeDeletion } from '../delete/safeDeletion';
@@ -15,7 +14,7 @@ import {
 } from '../replace/replaceStream';
 import { probePlacement } from '../restore/plan/probePlacement';
 import { createRejectedStream, discardRestorePlan } from '../restore/plan/restorePlan';
-import { runEvents } from '../run/runEvents';
+import type { OperationContext } from '../run/operationContext';
 import {
   checkLiveStream,
   DeclinedCutError,
@@ -43,50 +42,48 @@ export interface RollBackResult extends RestoreResult {
  *
  * @throws BackupError if the stream is not confirmed or cannot be rolled back. Later failures are in the result.
  */
-export function rollBackToPoint(
-  request: RollBackRequest,
-  signal: AbortSignal,
-): AsyncGenerator<RunEvent<RollBackResult>, void> {
-  return runEvents(async (emit) => {
-    const { stream, maxDropped = Infinity } = request;
-    const startTime = performance.now();
-    assertWritable(request.settings);
-    if (!request.confirmed.includes(stream)) throw notConfirmedError(stream);
-    const target = { ...request, server: await checkLiveStream(request, signal) };
-    let cut: PlannedCut | undefined;
-    const discardCut = () => discardRestorePlan({ streams: cut === undefined ? [] : [cut.planned] });
-    const awaitStableCluster = createStabilityCheck(target, emit, signal);
-    const planReplacement = async (savedIn: string) => {
-      await discardCut();
-      cut = await planCut(target, savedIn, emit, signal);
-      const { plan, planned, summary } = cut;
-      if (summary.dropped > maxDropped) throw moreMessagesError(stream, summary.dropped - maxDropped);
-      await awaitStableCluster(planned);
-      if (planned.needsPlacementProbe === true) await withApi(target, signal, (api) => probePlacement(api, planned));
-      return buildReplacement(plan, planned);
-    };
-    const deletion = new SafeDeletion(target, stream, planReplacement, emit, signal);
-    const toResult = (result: StreamRestoreResult) => ({
-      streams: [result],
-      seconds: (performance.now() - startTime) / 1000,
-    });
-    try {
-      await deletion.backUpAndDelete();
-    } catch (thrown) {
-      await discardCut();
-      // After any other failure, the server may have lost the stream, so its backup is kept.
-      if (thrown instanceof DeclinedCutError) await removeSafetyBackup(deletion);
-      const failed = reportFailedDeletion(deletion, createRejectedStream(stream, toBackupError(thrown)), thrown, emit);
-      const summary = cut?.summary;
-      const hasGrown = summary !== undefined && summary.dropped > maxDropped;
-      return { ...toResult(failed), ...(hasGrown && { newPlan: { ...summary, server: target.server } }) };
-    }
-    if (cut === undefined) throw new BackupError('internal', `Stream ${stream} was deleted without a plan.`);
-    const plan = { ...cut.plan, server: target.server };
-    return toResult(
-      await restoreDeletedStream(cut.request, plan, cut.planned, deletion, emit, signal).finally(discardCut),
-    );
+export async function rollBackToPoint(request: RollBackRequest, ctx: OperationContext): Promise<RollBackResult> {
+  const { stream, maxDropped = Infinity } = request;
+  const startTime = performance.now();
+  assertWritable(request.settings);
+  if (!request.confirmed.includes(stream)) throw notConfirmedError(stream);
+  const target = { ...request, server: await checkLiveStream(request, ctx.signal) };
+  let cut: PlannedCut | undefined;
+  const discardCut = () => discardRestorePlan({ streams: cut === undefined ? [] : [cut.planned] });
+  const awaitStableCluster = createStabilityCheck(target, ctx);
+  const planReplacement = async (savedIn: string) => {
+    await discardCut();
+    cut = await planCut(target, savedIn, ctx);
+    const { plan, planned, summary } = cut;
+    if (summary.dropped > maxDropped) throw moreMessagesError(stream, summary.dropped - maxDropped);
+    await awaitStableCluster(planned);
+    if (planned.needsPlacementProbe === true) await withApi(target, ctx.signal, (api) => probePlacement(api, planned));
+    return buildReplacement(plan, planned);
+  };
+  const deletion = new SafeDeletion(target, stream, planReplacement, ctx);
+  const toResult = (result: StreamRestoreResult) => ({
+    streams: [result],
+    seconds: (performance.now() - startTime) / 1000,
   });
+  try {
+    await deletion.backUpAndDelete();
+  } catch (thrown) {
+    await discardCut();
+    // After any other failure, the server may have lost the stream, so its backup is kept.
+    if (thrown instanceof DeclinedCutError) await removeSafetyBackup(deletion);
+    const failed = reportFailedDeletion(
+      deletion,
+      createRejectedStream(stream, toBackupError(thrown)),
+      thrown,
+      ctx.emit,
+    );
+    const summary = cut?.summary;
+    const hasGrown = summary !== undefined && summary.dropped > maxDropped;
+    return { ...toResult(failed), ...(hasGrown && { newPlan: { ...summary, server: target.server } }) };
+  }
+  if (cut === undefined) throw new BackupError('internal', `Stream ${stream} was deleted without a plan.`);
+  const plan = { ...cut.plan, server: target.server };
+  return toResult(await restoreDeletedStream(cut.request, plan, cut.planned, deletion, ctx).finally(discardCut));
 }
 
 /** Removes the safety backup of a stream that is unchanged, so that repeated attempts do not fill the disk. */

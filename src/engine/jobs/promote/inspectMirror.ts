@@ -5,12 +5,11 @@ import type { ConnectionSettings, StreamListing } from '../../model';
 import { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { readMirrorState } from '../../nats/api/mirrorState';
 import { textOf } from '../../nats/api/replies';
-import type { RunEvent } from '../../progress';
 import type { SeenMirror } from '../../results/recoveryResults';
 import { contentsOf } from '../recovery/buildObservedStreams';
 import { hasRestartedBehindMirror } from '../recovery/hasRestartedBehindMirror';
 import { identifyServer, type KnownServer } from '../run/knownServer';
-import { runEvents } from '../run/runEvents';
+import type { OperationContext } from '../run/operationContext';
 import { ServerWatch } from '../run/serverWatch';
 import { assignedStreamsOf } from '../run/streamAvailability';
 import { bucketOf, bucketSubjectsOf } from '../../util/bucketNames';
@@ -30,23 +29,18 @@ export type MirrorOnServer = SeenMirror & { server?: KnownServer };
  *
  * @throws BackupError `invalidOption` if the stream is not a mirror, or the error that prevented reading it.
  */
-export function inspectMirror(
-  request: MirrorRequest,
-  signal: AbortSignal,
-): AsyncGenerator<RunEvent<MirrorOnServer>, void> {
-  return runEvents(async () => {
-    const watch = await ServerWatch.connect(request, signal);
-    try {
-      const api = await JetStreamApi.open(watch.connection);
-      const listing = await api.listStreams();
-      return {
-        ...(await readMirrorStatus(api, request.stream, listing)),
-        server: identifyServer(api, assignedStreamsOf(listing)),
-      };
-    } finally {
-      await watch.close();
-    }
-  });
+export async function inspectMirror(request: MirrorRequest, ctx: OperationContext): Promise<MirrorOnServer> {
+  const watch = await ServerWatch.connect(request, ctx.signal);
+  try {
+    const api = await JetStreamApi.open(watch.connection);
+    const listing = await api.listStreams();
+    return {
+      ...(await readMirrorStatus(api, request.stream, listing)),
+      server: identifyServer(api, assignedStreamsOf(listing)),
+    };
+  } finally {
+    await watch.close();
+  }
 }
 
 /** Collects the information needed to promote a mirror, using an existing connection and stream listing. */

@@ -3,10 +3,9 @@ import { BackupError, toBackupError } from '../../errors';
 import type { StreamConfig, StreamInfo } from '../../model';
 import { dryRunStream } from '../../nats/api/dryRun';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
-import type { RunEvent } from '../../progress';
 import type { RestoreResult, StreamRestoreResult } from '../../results/runResults';
 import { withOverrides } from '../configuration/plan/overrides';
-import { runEvents } from '../run/runEvents';
+import type { OperationContext } from '../run/operationContext';
 import { statisticsOfState } from '../verify/archiveStatistics';
 import { deleteLostStream, type LossJustification } from '../delete/deleteLostStream';
 import { readMirrorStatus, indexAccountStreamsExcept, type MirrorRequest } from './inspectMirror';
@@ -21,11 +20,8 @@ type PromoteRequest = MirrorRequest & MirrorPromotionOptions & ServerTarget;
  *
  * @throws BackupError if `decidePromotion` or the server rejects the promotion. The mirror is then unchanged.
  */
-export function promoteInPlace(
-  request: PromoteRequest,
-  signal: AbortSignal,
-): AsyncGenerator<RunEvent<RestoreResult>, void> {
-  return runEvents(() => withApi(request, signal, (api) => promote(api, request, signal)));
+export async function promoteInPlace(request: PromoteRequest, ctx: OperationContext): Promise<RestoreResult> {
+  return await withApi(request, ctx.signal, (api) => promote(api, request, ctx.signal));
 }
 
 async function promote(api: JetStreamApi, request: PromoteRequest, signal: AbortSignal): Promise<RestoreResult> {

@@ -1,9 +1,7 @@
-import type { RunEvent } from '../../progress';
 import type { RestoreResult } from '../../results/runResults';
 import { copyStreams, type CopyStreamsRequest } from '../copy/copyStreams';
 import type { RestorePlan } from '../restore/plan/restorePlan';
-import { forwardRunEvents } from '../run/forwardRunEvents';
-import { runEvents } from '../run/runEvents';
+import type { OperationContext } from '../run/operationContext';
 import type { MirrorOnServer } from './inspectMirror';
 import { promoteInPlace } from './promoteInPlace';
 import {
@@ -24,19 +22,17 @@ export type PromoteMirrorRequest = MirrorPromotionOptions &
  *
  * @throws BackupError as `decidePromotion`, and if the operation cannot start.
  */
-export function promoteMirror(
+export async function promoteMirror(
   { mirror, ...request }: PromoteMirrorRequest,
-  signal: AbortSignal,
-): AsyncGenerator<RunEvent<RestoreResult>, void> {
-  return runEvents(async (emit) => {
-    const { name: stream, server } = mirror;
-    const { settings } = request;
-    const promotion = decidePromotion(mirror, request);
-    const checkPlan = (plan: RestorePlan) => assertPromotionPlanHolds(mirror, plan);
-    const run =
-      promotion.way === 'copy'
-        ? copyStreams({ ...request, ...promotion.restore, from: settings, streams: [stream], checkPlan }, signal)
-        : promoteInPlace({ ...request, stream, subjects: promotion.subjects, ...(server && { server }) }, signal);
-    return withPromotionWarnings(await forwardRunEvents(run, emit), mirror, request.as);
-  });
+  ctx: OperationContext,
+): Promise<RestoreResult> {
+  const { name: stream, server } = mirror;
+  const { settings } = request;
+  const promotion = decidePromotion(mirror, request);
+  const checkPlan = (plan: RestorePlan) => assertPromotionPlanHolds(mirror, plan);
+  const run =
+    promotion.way === 'copy'
+      ? copyStreams({ ...request, ...promotion.restore, from: settings, streams: [stream], checkPlan }, ctx)
+      : promoteInPlace({ ...request, stream, subjects: promotion.subjects, ...(server && { server }) }, ctx);
+  return withPromotionWarnings(await run, mirror, request.as);
 }

@@ -4,7 +4,6 @@ import type { StreamInfo, StreamListing } from '../../model';
 import { findReachableServers } from '../../nats/api/contextAccount';
 import { compareNames, JetStreamApi } from '../../nats/api/jetstreamApi';
 import type { ServerReport } from '../../nats/api/serverReports';
-import type { RunEvent } from '../../progress';
 import type {
   LeftByRestore,
   RecoveryPicture,
@@ -15,7 +14,7 @@ import type {
 import { throwIfAborted } from '../../util/abort';
 import { mapYielding } from '../../util/eventLoopYielder';
 import { deploymentOf, identifyServer } from '../run/knownServer';
-import { runEvents } from '../run/runEvents';
+import type { OperationContext } from '../run/operationContext';
 import { ServerWatch } from '../run/serverWatch';
 import { findDifferingReplicas } from './findDifferingReplicas';
 import { discoverStreams, listStreamsIfMetaLeader } from './discoverStreams';
@@ -40,11 +39,8 @@ import { joinNames } from '../../util/joinNames';
  * @throws BackupError if the account cannot be read or the run is canceled. Information that the system account cannot
  * provide is listed in the report instead.
  */
-export function assessRecovery(
-  request: RecoveryRequest,
-  signal: AbortSignal,
-): AsyncGenerator<RunEvent<RecoveryReport>, void> {
-  return runEvents(() => assess(request, signal));
+export async function assessRecovery(request: RecoveryRequest, ctx: OperationContext): Promise<RecoveryReport> {
+  return await assess(request, ctx.signal);
 }
 
 /** @param awaitsMetaLeader Whether to start again if the meta group turns out to have been electing a leader. */

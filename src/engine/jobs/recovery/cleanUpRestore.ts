@@ -2,7 +2,6 @@ import { BackupError, isBackupError, toPlainError } from '../../errors';
 import type { ConnectionSettings, StreamInfo } from '../../model';
 import { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { assertWritable } from '../../nats/connection/readOnly';
-import type { RunEvent } from '../../progress';
 import type {
   CleanedUpStream,
   CleanUpRestoreResult,
@@ -10,7 +9,7 @@ import type {
   LeftByRestore,
 } from '../../results/recoveryResults';
 import { throwIfAborted } from '../../util/abort';
-import { runEvents } from '../run/runEvents';
+import type { OperationContext } from '../run/operationContext';
 import { ServerWatch } from '../run/serverWatch';
 import { describeRestoreLeftover, findRestoreLeftovers, observeAccount } from './restoreLeftovers';
 import { querySystemAccount, type SystemAccount } from './systemAccount';
@@ -27,44 +26,35 @@ export interface CleanUpRestoreRequest {
   failures?: ReadonlyMap<string, FailedRestore>;
 }
 
-type Emit = (event: RunEvent<CleanUpRestoreResult>) => void;
-
 /**
  * Finds the leftovers of failed restores in a cluster and deletes the confirmed ones. Never deletes a stream that has
  * accepted a message, has a consumer or is still being restored.
  *
  * @throws BackupError if the account cannot be inspected. Errors for individual streams are in the result.
  */
-export function cleanUpRestore(
+export async function cleanUpRestore(
   request: CleanUpRestoreRequest,
-  signal: AbortSignal,
-): AsyncGenerator<RunEvent<CleanUpRestoreResult>, void> {
-  return runEvents((emit) => cleanUp(request, emit, signal));
-}
-
-async function cleanUp(
-  { settings, systemSettings, streams, confirmed, failures = new Map() }: CleanUpRestoreRequest,
-  emit: Emit,
-  signal: AbortSignal,
+  ctx: OperationContext,
 ): Promise<CleanUpRestoreResult> {
+  const { settings, systemSettings, streams, confirmed, failures = new Map() } = request;
   if (confirmed.length > 0) assertWritable(settings);
-  const watch = await ServerWatch.connect({ settings }, signal, { changes: true });
+  const watch = await ServerWatch.connect({ settings }, ctx.signal, { changes: true });
   let system: SystemAccount | undefined;
   try {
     const api = await JetStreamApi.open(watch.connection);
-    system = await querySystemAccount(api, systemSettings, signal);
+    system = await querySystemAccount(api, systemSettings, ctx.signal);
     const { own } = system;
     const filter = { failures, ...(streams && { names: new Set(streams) }) };
     const observe = () => observeAccount(api, own);
     const found = api.clustered
-      ? await findRestoreLeftovers(api, await observe(), observe, filter, signal)
+      ? await findRestoreLeftovers(api, await observe(), observe, filter, ctx.signal)
       : new Map<string, LeftByRestore>();
     const result: CleanedUpStream[] = [];
     for (const name of streams ?? found.keys()) {
       const leftover = found.get(name);
       if (leftover === undefined) result.push({ name, outcome: 'notFound' });
       else if (!confirmed.includes(name)) result.push({ name, outcome: 'found', left: leftover });
-      else result.push({ name, left: leftover, ...(await deleteLeftoverStream(api, name, leftover, emit, signal)) });
+      else result.push({ name, left: leftover, ...(await deleteLeftoverStream(api, name, leftover, ctx)) });
     }
     return { streams: result };
   } finally {
@@ -76,19 +66,18 @@ async function deleteLeftoverStream(
   api: JetStreamApi,
   stream: string,
   leftover: LeftByRestore,
-  emit: Emit,
-  signal: AbortSignal,
+  ctx: OperationContext,
 ): Promise<Pick<CleanedUpStream, 'outcome' | 'error'>> {
   try {
-    throwIfAborted(signal, `Cleaning up stream ${stream}`);
+    throwIfAborted(ctx.signal, `Cleaning up stream ${stream}`);
     await assertLeftoverUnchanged(api, stream, leftover);
     await deleteStreamAndConfirm(api, stream);
     const text = `${describeRestoreLeftover(stream, leftover)} The stream was deleted, as confirmed.`;
-    emit({ kind: 'message', level: 'info', text });
+    ctx.emit({ kind: 'message', level: 'info', text });
     return { outcome: 'removed' };
   } catch (thrown) {
     const error = toPlainError(thrown);
-    emit({ kind: 'message', level: 'error', text: error.message });
+    ctx.emit({ kind: 'message', level: 'error', text: error.message });
     return { outcome: error.code === 'cancelled' ? 'cancelled' : 'failed', error };
   }
 }

@@ -2,17 +2,15 @@ import type { StreamInfo } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { isRecentlyActiveReplica, offlineDetectionTimeoutMs } from '../../nats/api/replicaActivity';
 import { mayBeRestoreLeftover } from '../../nats/api/replicaProblem';
-import type { RunEvent } from '../../progress';
 import { joinNames } from '../../util/joinNames';
 import { poll } from '../../util/retry';
 import { withApi, type ServerTarget } from '../delete/withApi';
 import { probePlacement } from '../restore/plan/probePlacement';
 import type { PlannedStream } from '../restore/plan/restorePlan';
 import { awaitStreamLeader } from '../restore/plan/streamAvailability';
+import type { OperationContext } from '../run/operationContext';
 
 const pollIntervalMs = 500;
-
-type Emit = (event: RunEvent<never>) => void;
 
 /**
  * Returns a function that waits until each server of a stream that is to be replaced either responds or is reported
@@ -24,13 +22,12 @@ type Emit = (event: RunEvent<never>) => void;
  */
 export function createStabilityCheck(
   target: ServerTarget,
-  emit: Emit,
-  signal: AbortSignal,
+  ctx: OperationContext,
 ): (planned: PlannedStream) => Promise<void> {
   const silentSince = new Map<string, number>();
   return async (planned) => {
     if (planned.isReplicated !== true) return;
-    await withApi(target, signal, (api) => awaitStableReplicas(api, planned, silentSince, emit, signal));
+    await withApi(target, ctx.signal, (api) => awaitStableReplicas(api, planned, silentSince, ctx));
   };
 }
 
@@ -39,14 +36,13 @@ async function awaitStableReplicas(
   api: JetStreamApi,
   planned: PlannedStream,
   silentSince: Map<string, number>,
-  emit: Emit,
-  signal: AbortSignal,
+  ctx: OperationContext,
 ): Promise<void> {
   const { name } = planned;
   let hasWaited = false;
-  const last = await poll(() => awaitStreamLeader(api, name, signal), {
+  const last = await poll(() => awaitStreamLeader(api, name, ctx.signal), {
     delayMs: pollIntervalMs,
-    abort: { signal, what: `Replacing stream ${name}` },
+    abort: { signal: ctx.signal, what: `Replacing stream ${name}` },
     isDone: (availability) => {
       const silent = availability.kind === 'available' ? listSilentServers(availability.info) : [];
       const now = performance.now();
@@ -56,7 +52,7 @@ async function awaitStableReplicas(
       const text =
         `Waiting for ${joinNames(silent)} to respond or to be reported offline, which takes up to 4 minutes after a crash. ` +
         `Until then, the cluster could assign the restore of stream ${name} to a server that is down.`;
-      if (!hasWaited) emit({ kind: 'message', level: 'warning', text });
+      if (!hasWaited) ctx.emit({ kind: 'message', level: 'warning', text });
       hasWaited = true;
       return false;
     },

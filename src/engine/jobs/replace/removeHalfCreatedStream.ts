@@ -1,7 +1,6 @@
 import { BackupError } from '../../errors';
 import type { StreamConfig, StreamInfo } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
-import type { RunEvent } from '../../progress';
 import { neverAborted } from '../../util/abort';
 import { poll } from '../../util/retry';
 import type { SafetyBackupRequest } from '../delete/createSafetyBackup';
@@ -16,11 +15,10 @@ import { awaitStreamLeader } from '../restore/plan/streamAvailability';
 import { holdsOnlyArchiveData, startsWithArchiveData } from '../restore/upload/classifyLeftover';
 import { FinalStateDetector } from '../restore/upload/finalStateDetector';
 import type { KnownServer } from '../run/knownServer';
+import { withoutCancellation, type OperationContext } from '../run/operationContext';
 import { unavailableStreamError } from '../run/streamAvailability';
 
 type Target = SafetyBackupRequest & { server: KnownServer };
-type Emit = (event: RunEvent<never>) => void;
-
 /** The interval that {@link FinalStateDetector} expects. */
 const pollIntervalMs = 500;
 
@@ -40,32 +38,31 @@ export async function removeHalfCreatedStream(
   target: Target,
   upload: PlannedUpload,
   wasOriginalEmpty: boolean,
-  emit: Emit,
+  cancelableContext: OperationContext,
 ): Promise<string | undefined> {
+  const ctx = withoutCancellation(cancelableContext);
   const { name } = upload.config;
-  const found = await withDeleteLock(target, name, emit, neverAborted, (api) =>
-    deleteIfUnavailable(api, target, upload, emit),
-  );
+  const found = await withDeleteLock(target, name, ctx, (api) => deleteIfUnavailable(api, target, upload, ctx));
   if (found === undefined) return undefined;
-  if (isDisposable(found.info, upload) && (await pauseAndDelete(target, found, emit))) return undefined;
+  if (isDisposable(found.info, upload) && (await pauseAndDelete(target, found, ctx))) return undefined;
   const { config, state } = await withApi(target, neverAborted, (api) => api.streamInfo(name));
   const isPartialCopy = state.messages > 0 && startsWithArchiveData(state, upload);
   if (!isPartialCopy && (wasOriginalEmpty || !hasSubjectsOf(upload, config))) {
     const text = `Stream ${name} exists, and was kept because it has messages, consumers or subjects that are not from the backup.`;
     throw new BackupError('streamExists', text);
   }
-  const deletion = new SafeDeletion(target, name, undefined, emit, neverAborted);
+  const deletion = new SafeDeletion(target, name, undefined, ctx);
   await deletion.backUpAndDelete();
   await deletion.end();
   return deletion.report.savedIn;
 }
 
 /** Deletes a stream that can receive messages. Returns false if it has changed, and then leaves it with its own subjects. */
-async function pauseAndDelete(target: Target, before: StreamFingerprint, emit: Emit): Promise<boolean> {
+async function pauseAndDelete(target: Target, before: StreamFingerprint, ctx: OperationContext): Promise<boolean> {
   const pause = new IntakePause(before.info.config);
   let isDeleted = false;
   try {
-    isDeleted = await deleteStreamIfUnchanged(target, before, pause, emit, neverAborted);
+    isDeleted = await deleteStreamIfUnchanged(target, before, pause, ctx);
     return isDeleted;
   } finally {
     if (!isDeleted && pause.state !== 'open')
@@ -78,7 +75,7 @@ async function deleteIfUnavailable(
   api: JetStreamApi,
   target: Target,
   upload: PlannedUpload,
-  emit: Emit,
+  ctx: OperationContext,
 ): Promise<StreamFingerprint | undefined> {
   const { name } = upload.config;
   if (!api.clustered) await awaitEndOfRestore(api, upload);
@@ -92,7 +89,7 @@ async function deleteIfUnavailable(
   }
   // Only the reply "not found" shows that the name has no data. A stream that does not reply may have some.
   if (found.kind === 'noReply' && (await api.findStream(name)) !== undefined) throw unavailableStreamError(name);
-  await deleteStream(api, target, name, emit);
+  await deleteStream(api, target, name, ctx.emit);
   return undefined;
 }
 

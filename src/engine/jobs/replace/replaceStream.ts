@@ -1,5 +1,5 @@
 import { BackupError, toPlainError, type PlainError } from '../../errors';
-import type { RunEvent } from '../../progress';
+import { type Emit } from '../../progress';
 import type { ReplacedStream, StreamRestoreResult } from '../../results/runResults';
 import { findPackedFile } from '../../disk/packed/sharedCopies';
 import { isInsideFolder } from '../../util/isInsideFolder';
@@ -13,7 +13,6 @@ import {
   type RestorePlan,
   type RestoreRequest,
 } from '../restore/plan/restorePlan';
-import { forwardRunEvents } from '../run/forwardRunEvents';
 import { ServerMismatchError } from '../run/knownServer';
 import { withoutStreamIdentity } from '../delete/deleteStreamIfUnchanged';
 import type { Replacement } from '../operations/record/operationRecord';
@@ -23,12 +22,11 @@ import { withApi } from '../delete/withApi';
 import type { StreamObservation } from '../../catalog/judgement/records';
 import { createChangeObservations } from '../../catalog/recordObservations';
 import { encodeArchiveSample } from '../../catalog/streamSample';
+import type { OperationContext } from '../run/operationContext';
 import { createStabilityCheck } from './createStabilityCheck';
 import { rollBackReplacement } from './rollBackReplacement';
 
 export type ReplaceRequest = RestoreRequest & Omit<SafetyBackupRequest, 'server'>;
-
-type Emit = (event: RunEvent<never>) => void;
 
 /**
  * Replaces one stream: backs it up unless it is empty or lost, deletes it, restores it from the plan, and rolls it back
@@ -38,32 +36,31 @@ export async function replaceStream(
   request: ReplaceRequest,
   plan: RestorePlan,
   planned: PlannedStream,
-  emit: Emit,
-  signal: AbortSignal,
+  ctx: OperationContext,
 ): Promise<StreamRestoreResult> {
   const { name } = planned;
   const target = { ...request, server: plan.server };
   const replacement = buildReplacement(plan, planned);
-  const awaitStableCluster = createStabilityCheck(target, emit, signal);
+  const awaitStableCluster = createStabilityCheck(target, ctx);
   const planReplacement = async () => {
     // A server can crash during the safety backup too.
     await awaitStableCluster(planned);
     return replacement;
   };
-  const deletion = new SafeDeletion(target, name, planReplacement, emit, signal);
+  const deletion = new SafeDeletion(target, name, planReplacement, ctx);
   try {
     const isConfirmed = request.cleanUp.includes(name);
     if (needsConfirmation(planned) && !isConfirmed) throw notConfirmedError(name);
     await awaitStableCluster(planned);
-    if (planned.needsPlacementProbe === true) await withApi(target, signal, (api) => probePlacement(api, planned));
+    if (planned.needsPlacementProbe === true) await withApi(target, ctx.signal, (api) => probePlacement(api, planned));
     if (planned.unanswered === true) await deletion.deleteWithoutBackup(planned, replacement);
     else if (planned.emptyOriginal === undefined)
       await deletion.backUpAndDelete((copy) => isDamageAccepted(request, name, copy));
     else await deletion.deleteEmptyStream(planned.emptyOriginal.fingerprint, replacement, isConfirmed);
   } catch (thrown) {
-    return reportFailedDeletion(deletion, planned, thrown, emit);
+    return reportFailedDeletion(deletion, planned, thrown, ctx.emit);
   }
-  return await restoreDeletedStream(request, plan, planned, deletion, emit, signal);
+  return await restoreDeletedStream(request, plan, planned, deletion, ctx);
 }
 
 async function isDamageAccepted(request: ReplaceRequest, stream: string, copy: string): Promise<boolean> {
@@ -100,8 +97,7 @@ export async function restoreDeletedStream(
   plan: RestorePlan,
   planned: PlannedStream,
   deletion: SafeDeletion,
-  emit: Emit,
-  signal: AbortSignal,
+  ctx: OperationContext,
 ): Promise<StreamRestoreResult> {
   const { name } = planned;
   const deletionObservations = createChangeObservations(name, deletion.original);
@@ -112,7 +108,7 @@ export async function restoreDeletedStream(
     server: targetAfterDelete.server,
     streams: [{ ...planned, action: 'restore' as const }],
   };
-  const [result = createNotRestoredResult(planned)] = await tryRestore(request, singleStreamPlan, emit, signal);
+  const [result = createNotRestoredResult(planned)] = await tryRestore(request, singleStreamPlan, ctx);
   deletion.steps.push({ step: 'restore', ...(result.error === undefined ? {} : { error: result.error }) });
   // A stream that the server accepted is kept even if it differs from the backup. The result reports the differences.
   if (result.outcome === 'restored' || result.actual !== undefined) {
@@ -128,7 +124,7 @@ export async function restoreDeletedStream(
     planned,
     result,
     deletion,
-    emit,
+    ctx,
   );
   const { nextSteps: leftoverSteps = [], ...failure } = result;
   const nextSteps = now === 'putBack' ? rollbackSteps : [...leftoverSteps, ...rollbackSteps];
@@ -165,11 +161,10 @@ export function buildReplacement({ source }: RestorePlan, planned: PlannedStream
 async function tryRestore(
   request: ReplaceRequest,
   plan: RestorePlan,
-  emit: Emit,
-  signal: AbortSignal,
+  ctx: OperationContext,
 ): Promise<StreamRestoreResult[]> {
   try {
-    return (await forwardRunEvents(uploadStreams(request, plan, signal), emit)).streams;
+    return (await uploadStreams(request, plan, ctx)).streams;
   } catch (thrown) {
     const error = toPlainError(thrown instanceof ServerMismatchError ? changedAfterDeleteError(thrown) : thrown);
     return plan.streams.map((planned) => ({ ...createNotRestoredResult(planned), outcome: outcomeOf(error), error }));

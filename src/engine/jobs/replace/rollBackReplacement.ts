@@ -1,5 +1,4 @@
 import { toPlainError } from '../../errors';
-import type { RunEvent } from '../../progress';
 import type { ReplacedStream, StreamRestoreResult } from '../../results/runResults';
 import type { SafetyBackupRequest } from '../delete/createSafetyBackup';
 import { recreateEmptyStream, rollBackStream, type FailedUpload } from '../delete/rollback';
@@ -8,9 +7,8 @@ import type { ServerTarget } from '../delete/withApi';
 import { describeMqttRestart } from '../restore/plan/mqttWarnings';
 import type { EmptyOriginal, PlannedStream } from '../restore/plan/restorePlan';
 import type { KnownServer } from '../run/knownServer';
+import type { OperationContext } from '../run/operationContext';
 import { removeHalfCreatedStream } from './removeHalfCreatedStream';
-
-type Emit = (event: RunEvent<never>) => void;
 
 /**
  * Puts a deleted stream back after the restore of its replacement failed. Ends or interrupts `deletion`.
@@ -22,31 +20,31 @@ export async function rollBackReplacement(
   { name, upload, emptyOriginal }: PlannedStream,
   result: StreamRestoreResult,
   deletion: SafeDeletion,
-  emit: Emit,
+  ctx: OperationContext,
 ): Promise<{ now: ReplacedStream['now']; nextSteps: string[] }> {
   const nextSteps: string[] = [];
   const failed: FailedUpload = {
     upload: result.leftBehind === 'nothing' ? undefined : upload,
     removeLeftover: async (failedUpload) => {
-      const folder = await removeHalfCreatedStream(target, failedUpload, emptyOriginal !== undefined, emit);
+      const folder = await removeHalfCreatedStream(target, failedUpload, emptyOriginal !== undefined, ctx);
       if (folder === undefined) return;
       const text = `Stream ${name} was used after its restore failed, and the rollback does not include those changes. They are only in ${folder}`;
-      emit({ kind: 'message', level: 'warning', text });
+      ctx.emit({ kind: 'message', level: 'warning', text });
       nextSteps.push(text);
     },
   };
   if (emptyOriginal !== undefined)
-    return { now: await rollBackEmptyStream(target, emptyOriginal, result, failed, deletion, emit), nextSteps };
+    return { now: await rollBackEmptyStream(target, emptyOriginal, result, failed, deletion, ctx), nextSteps };
   const { savedIn } = deletion.report;
   if (savedIn !== undefined) {
     try {
-      const advice = await deletion.step('putBack', () => rollBackStream(target, savedIn, name, failed, emit));
+      const advice = await deletion.step('putBack', () => rollBackStream(target, savedIn, name, failed, ctx));
       await deletion.end();
-      emit({ kind: 'message', level: 'warning', text: `Stream ${name} was rolled back to its safety backup.` });
+      ctx.emit({ kind: 'message', level: 'warning', text: `Stream ${name} was rolled back to its safety backup.` });
       return { now: 'putBack', nextSteps: [...nextSteps, ...advice, ...describeMqttRestart(name)] };
     } catch (thrown) {
       const text = `The original stream ${name} was deleted and could not be rolled back. Restore it from ${savedIn}.`;
-      emit({ kind: 'message', level: 'error', text: `${text} ${toPlainError(thrown).message}` });
+      ctx.emit({ kind: 'message', level: 'error', text: `${text} ${toPlainError(thrown).message}` });
     }
   }
   await deletion.interrupt();
@@ -60,22 +58,26 @@ async function rollBackEmptyStream(
   { restoredAs: name, error }: StreamRestoreResult,
   { upload, removeLeftover }: FailedUpload,
   deletion: SafeDeletion,
-  emit: Emit,
+  ctx: OperationContext,
 ): Promise<ReplacedStream['now']> {
   let isNameTaken = error?.code === 'streamExists';
   if (!isNameTaken) {
     try {
       await deletion.step('putBack', async () => {
         if (upload !== undefined) await removeLeftover(upload);
-        await recreateEmptyStream(target, original, emit);
+        await recreateEmptyStream(target, original, ctx);
       });
       await deletion.end();
-      emit({ kind: 'message', level: 'warning', text: `The empty stream ${name} was created again.` });
+      ctx.emit({ kind: 'message', level: 'warning', text: `The empty stream ${name} was created again.` });
       return 'putBack';
     } catch (thrown) {
       const { code, message } = toPlainError(thrown);
       isNameTaken = code === 'streamExists' && upload === undefined;
-      emit({ kind: 'message', level: 'error', text: `The empty stream ${name} could not be rolled back. ${message}` });
+      ctx.emit({
+        kind: 'message',
+        level: 'error',
+        text: `The empty stream ${name} could not be rolled back. ${message}`,
+      });
     }
   }
   // If another client has created the stream, the server is in the same situation as before, and nothing is unfinished.

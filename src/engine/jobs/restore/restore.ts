@@ -1,19 +1,15 @@
 import { dirname } from 'node:path';
 import { withPlannedCopies } from '../../disk/packed/sharedCopies';
 import { withReadLock } from '../../backupSet/manifest/readLocks';
-import type { RunEvent } from '../../progress';
 import type { RestoreResult, StreamRestoreResult } from '../../results/runResults';
 import { isInsideFolder } from '../../util/isInsideFolder';
 import { recordStreamChanges } from '../delete/createSafetyBackup';
 import { buildRestoreObservations, replaceStream, type ReplaceRequest } from '../replace/replaceStream';
-import { forwardRunEvents } from '../run/forwardRunEvents';
 import { omitStreamFromIdentity } from '../run/knownServer';
-import { runEvents } from '../run/runEvents';
+import type { OperationContext } from '../run/operationContext';
 import { discardRestorePlan, type PlannedStream, type RestorePlan } from './plan/restorePlan';
 import { uploadStreams } from './upload/uploadStreams';
 import { withPlannedDownloads } from './withPlannedDownloads';
-
-type Emit = (event: RunEvent<RestoreResult>) => void;
 
 /**
  * Runs a restore plan. Each stream that the plan replaces is backed up, verified, deleted and then
@@ -25,24 +21,17 @@ type Emit = (event: RunEvent<RestoreResult>) => void;
  *
  * @throws BackupError if the run cannot start, in the same cases as {@link uploadStreams}.
  */
-export function restore(
+export async function restore(
   request: ReplaceRequest,
   plan: RestorePlan,
-  signal: AbortSignal,
-): AsyncGenerator<RunEvent<RestoreResult>, void> {
-  const run = (emit: Emit) =>
-    withPlannedDownloads(
-      plan,
-      { report: (progress) => emit({ kind: 'progress', progress }), workerFile: request.workerFile, signal },
-      (local) => executePlan(request, local, emit, signal),
-    );
+  ctx: OperationContext,
+): Promise<RestoreResult> {
+  const run = () => withPlannedDownloads(plan, ctx, (local) => executePlan(request, local, ctx));
   // Hold a read lock on the backup, because it may be the only copy of a stream that this run deletes.
-  return runEvents((emit) =>
-    withPlannedCopies(
-      plan.streams.flatMap(({ upload }) => upload?.source.archivePath ?? []),
-      () => withReadLock(listBackupPaths(plan), () => run(emit), signal),
-    ).finally(() => discardRestorePlan(plan)),
-  );
+  return await withPlannedCopies(
+    plan.streams.flatMap(({ upload }) => upload?.source.archivePath ?? []),
+    () => withReadLock(listBackupPaths(plan), run, ctx.signal),
+  ).finally(() => discardRestorePlan(plan));
 }
 
 /** Returns the backups that a plan reads. A plan can combine streams of several sets. */
@@ -52,12 +41,7 @@ function listBackupPaths({ source, streams }: RestorePlan): string[] {
   return [source, ...new Set(otherSets)];
 }
 
-async function executePlan(
-  request: ReplaceRequest,
-  plan: RestorePlan,
-  emit: Emit,
-  signal: AbortSignal,
-): Promise<RestoreResult> {
+async function executePlan(request: ReplaceRequest, plan: RestorePlan, ctx: OperationContext): Promise<RestoreResult> {
   const startTime = performance.now();
   const streams: StreamRestoreResult[] = [];
   let { server } = plan;
@@ -68,14 +52,12 @@ async function executePlan(
       // Take the time before the restore. These streams do not exist yet, so every backup of the restored streams will
       // be newer.
       const time = Date.now();
-      const results = (
-        await forwardRunEvents(uploadStreams(request, { ...plan, server, streams: batch }, signal), emit)
-      ).streams;
+      const results = (await uploadStreams(request, { ...plan, server, streams: batch }, ctx)).streams;
       await recordStreamChanges(request, plan, buildRestoreObservations(batch, results, time));
       streams.push(...results);
       continue;
     }
-    const result = await replaceStream(request, { ...plan, server }, first, emit, signal);
+    const result = await replaceStream(request, { ...plan, server }, first, ctx);
     streams.push(result);
     if (result.replaced?.now !== 'asItWas') server = omitStreamFromIdentity(server, first.name);
   }

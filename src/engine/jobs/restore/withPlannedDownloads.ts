@@ -1,4 +1,5 @@
-import { withDownloads, type DownloadOptions, type Downloads } from '../run/downloads';
+import { withDownloads, type Downloads } from '../run/downloads';
+import type { OperationContext } from '../run/operationContext';
 import type { PlannedStream, RestorePlan } from './plan/restorePlan';
 
 /**
@@ -9,7 +10,7 @@ import type { PlannedStream, RestorePlan } from './plan/restorePlan';
  */
 export async function withPlannedDownloads<T>(
   plan: RestorePlan,
-  options: DownloadOptions,
+  ctx: OperationContext,
   body: (plan: RestorePlan) => Promise<T>,
 ): Promise<T> {
   const needed = plan.streams.flatMap(({ action, upload }) => {
@@ -17,7 +18,7 @@ export async function withPlannedDownloads<T>(
     if (!isUploaded || upload?.download === undefined) return [];
     return upload.source.isIncrement === true ? upload.source : { ...upload.source, sha256: upload.download.sha256 };
   });
-  return await withDownloads(options, async (downloads) => {
+  return await withDownloads(ctx, async (downloads) => {
     try {
       await downloads.fetch(needed);
       return await body({ ...plan, streams: plan.streams.map((planned) => withCurrentCopy(planned, downloads)) });

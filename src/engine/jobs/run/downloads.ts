@@ -9,15 +9,16 @@ import {
   makeDownloadSpace,
 } from '../../backupSet/remote/sharedDownloads';
 import { VerificationLog } from '../../catalog/verificationLog';
-import { getKeyring } from '../../encryption/keyring';
+import type { Keyring } from '../../encryption/keyring';
 import { BackupError, isDamageCode, toBackupError } from '../../errors';
-import type { Phase, RunProgress } from '../../progress';
+import type { Phase } from '../../progress';
 import { isRemote } from '../../storage/address';
 import { WorkerPool } from '../../transfer/threads/workerPool';
 import { inParallel } from '../../util/inParallel';
 import { Semaphore } from '../../util/semaphore';
 import { maxSmallStreamBytes } from './inFlightLimiter';
 import { mergeChain } from './mergeChain';
+import { reportProgress, type OperationContext } from './operationContext';
 import { RunMeter } from './runMeter';
 import {
   toCopiedArchive,
@@ -26,18 +27,11 @@ import {
   type NamedArchive,
   type StreamArchive,
 } from './remoteArchive';
-import { requestKeys } from '../../encryption/keyRequests';
+import { readKeys } from '../../encryption/keyRequests';
 
 const maxConcurrentDownloads = 8;
 
 const maxConcurrentLargeMerges = 2;
-
-export interface DownloadOptions {
-  report: (progress: RunProgress) => void;
-  /** Script of the threads that merge increments. */
-  workerFile: string;
-  signal: AbortSignal;
-}
 
 /**
  * The temporary copies of the archives that one operation reads: downloads of remote archives, and increments that are
@@ -48,7 +42,7 @@ export class Downloads {
   private readonly outcomes = new Map<string, DownloadedArchive | BackupError>();
   private readonly releases = new Map<string, () => void>();
 
-  constructor(private readonly options: DownloadOptions) {}
+  constructor(private readonly ctx: OperationContext) {}
 
   /** Addresses of the archives that this operation holds. */
   get paths(): string[] {
@@ -62,25 +56,26 @@ export class Downloads {
    * @throws BackupError `diskFull`, `changedMeanwhile`, `cancelled`, or a failure of the store
    */
   async fetch(streams: readonly StreamArchive[]): Promise<void> {
-    const { report, workerFile, signal } = this.options;
+    const { ctx } = this;
+    const { signal } = ctx;
     const needed = await this.findNeeded(streams.flatMap((stream) => toCopiedArchive(stream) ?? []));
     await makeDownloadSpace(needed.reduce((sum, { size }) => sum + size, 0));
     const meter = new RunMeter(
       'download',
       needed.map(({ stream, size }) => [stream, size]),
     );
-    const mergeRun = { pool: new WorkerPool(workerFile), verifications: new VerificationLog(), signal };
+    const mergeRun = { pool: new WorkerPool(ctx), verifications: new VerificationLog(), signal };
     const largeMerges = new Semaphore(maxConcurrentLargeMerges);
     const fetchArchive = async (archive: NamedArchive) => {
       const { increment, path, size } = archive;
       const onProgress = (phase: Phase, bytes: number) =>
-        report(meter.report({ ...toDownloadProgress(archive, bytes), phase }));
+        reportProgress(ctx, meter.report({ ...toDownloadProgress(archive, bytes), phase }));
       onProgress(isRemote(path) ? 'download' : 'verify', 0);
       const merge = increment && (() => mergeChain(increment, { ...mergeRun, onProgress }));
       const create = merge && size > maxSmallStreamBytes ? () => largeMerges.run(merge) : merge;
       const options = { signal, onProgress: (bytes: number) => onProgress('download', bytes) };
       this.outcomes.set(path, await getSharedDownload(archive, options, create).catch(toArchiveProblem));
-      report(meter.end(archive.stream));
+      reportProgress(ctx, meter.end(archive.stream));
     };
     await inParallel(needed, maxConcurrentDownloads, fetchArchive).finally(() => mergeRun.pool.dispose());
   }
@@ -134,10 +129,11 @@ export class Downloads {
   private async findNeeded(archives: readonly NamedArchive[]): Promise<NamedArchive[]> {
     const isEncrypted = ({ path }: NamedArchive) => path.endsWith(encryptedSuffix);
     // Without a key, the download of an encrypted archive would be wasted.
-    const lacksKey = archives.some(isEncrypted) && (await requestKeys('identities')).keys.length === 0;
+    const lacksKey = archives.some(isEncrypted) && (await readKeys(this.ctx.keyring, 'identities')).keys.length === 0;
     for (const { path } of archives) if (!this.releases.has(path)) this.releases.set(path, holdDownload(path));
     await inParallel(archives, maxConcurrentDownloads, async (archive) => {
-      const outcome = lacksKey && isEncrypted(archive) ? noKeyError(archive) : await findSharedDownload(archive);
+      const outcome =
+        lacksKey && isEncrypted(archive) ? noKeyError(archive, this.ctx.keyring) : await findSharedDownload(archive);
       if (outcome !== undefined) this.outcomes.set(archive.path, outcome);
     });
     return archives.filter(({ path }) => !this.outcomes.has(path));
@@ -145,11 +141,8 @@ export class Downloads {
 }
 
 /** Runs `body` with the copies that it fetches. An error that it throws names the archives instead of their copies. */
-export async function withDownloads<T>(
-  options: DownloadOptions,
-  body: (downloads: Downloads) => Promise<T>,
-): Promise<T> {
-  const downloads = new Downloads(options);
+export async function withDownloads<T>(ctx: OperationContext, body: (downloads: Downloads) => Promise<T>): Promise<T> {
+  const downloads = new Downloads(ctx);
   try {
     return await body(downloads);
   } catch (error) {
@@ -166,9 +159,6 @@ function toArchiveProblem(thrown: unknown): BackupError {
   throw error;
 }
 
-function noKeyError({ path }: RemoteFile): BackupError {
-  return new BackupError(
-    'keyRequired',
-    `${path} is encrypted, and no private key is available. ${getKeyring().missingKeyHint}`,
-  );
+function noKeyError({ path }: RemoteFile, { missingKeyHint }: Keyring): BackupError {
+  return new BackupError('keyRequired', `${path} is encrypted, and no private key is available. ${missingKeyHint}`);
 }

@@ -5,9 +5,9 @@ import { hasLockWaiter, acquireLock } from '../../disk/lock';
 import { isCancelled, messageOf } from '../../errors';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import type { ServerFacts } from '../../nats/connection/serverConnection';
-import type { RunEvent } from '../../progress';
 import { throwIfAborted } from '../../util/abort';
 import { Semaphore } from '../../util/semaphore';
+import type { OperationContext } from './operationContext';
 
 /**
  * Minimum interval between checks for another run that is waiting for the lock. Between checks, a run passes the lock
@@ -45,8 +45,7 @@ export class ServerLock {
 
   constructor(
     private readonly api: JetStreamApi,
-    private readonly emit: (event: RunEvent<never>) => void,
-    private readonly signal: AbortSignal,
+    private readonly ctx: OperationContext,
     private readonly folder = serverLockFolder(),
   ) {}
 
@@ -85,7 +84,7 @@ export class ServerLock {
     if (!this.api.requiresExclusiveRestore) return () => Promise.resolve();
     const leaveQueue = await this.localQueue.acquire();
     try {
-      throwIfAborted(this.signal, description);
+      throwIfAborted(this.ctx.signal, description);
       this.heldLock ??= await this.acquireMachineLock(description, onWait);
       return () => this.handOver(leaveQueue);
     } catch (error) {
@@ -113,9 +112,9 @@ export class ServerLock {
     const key = createHash('sha256').update(`${info.serverId} ${settings.apiPrefix}`).digest('hex').slice(0, 16);
     const folder = join(this.folder, key);
     try {
-      const releaseLock = await acquireLock(folder, this.signal, () => {
+      const releaseLock = await acquireLock(folder, this.ctx.signal, () => {
         const text = `${description} is waiting for another operation on this computer that is restoring, creating or deleting streams on ${info.serverName}.`;
-        this.emit({ kind: 'message', level: 'info', text });
+        this.ctx.emit({ kind: 'message', level: 'info', text });
         onWait();
       });
       let lastCheckedAt = performance.now();
@@ -128,7 +127,7 @@ export class ServerLock {
     } catch (error) {
       if (isCancelled(error)) throw error;
       const text = `${description} is continuing without waiting for other operations on this computer: ${messageOf(error)}`;
-      this.emit({ kind: 'message', level: 'warning', text });
+      this.ctx.emit({ kind: 'message', level: 'warning', text });
       return { release: () => Promise.resolve(), shouldRelease: () => Promise.resolve(true) };
     }
   }

@@ -91,7 +91,7 @@ export class ScheduledBackup {
       await this.saveAttempt(outcome);
       // The Backups view offers to remove local leftovers, but does not show those in a bucket.
       if (isAccepted && isRemote(this.schedule.directory))
-        await removeLeftovers(this.location.contextFolder, () => undefined, signal);
+        await removeLeftovers(this.location.contextFolder, { emit: () => undefined, signal });
       // The signal is aborted if the user has changed or ended the schedule, in which case its retention rule may no
       // longer apply.
       return isAccepted && !signal.aborted ? { ...report, ...(await this.applyRetention(prune)) } : report;

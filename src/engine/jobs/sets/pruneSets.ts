@@ -2,12 +2,11 @@ import { dirname } from 'node:path';
 import { Catalog } from '../../catalog/catalog';
 import { CatalogReader } from '../../catalog/catalogReader';
 import type { RestorePoint } from '../../catalog/restorePoint';
-import type { RunEvent } from '../../progress';
 import type { PruneBackupsResult, PrunedSet } from '../../results/runResults';
 import { isRemote } from '../../storage/address';
 import { throwIfAborted } from '../../util/abort';
 import { groupBy } from '../../util/groupBy';
-import { runEvents } from '../run/runEvents';
+import type { OperationContext } from '../run/operationContext';
 import { cleanUpAfterPrune } from './cleanUpAfterPrune';
 import {
   findCatalogSets,
@@ -22,12 +21,9 @@ import { removePrunedSets, type RemovalOptions } from './removePrunedSets';
 import { findReplacementPoints, ReplacementChecker } from './replacementChecker';
 
 export interface PruneSetsRequest extends PruneRequest, RemovalOptions {
-  workerFile: string;
   /** Returns whether the user confirmed the removal of a set. Default: true for every set. */
   isConfirmed?: (directory: string) => boolean;
 }
-
-type Emit = (event: RunEvent<PruneBackupsResult>) => void;
 
 /**
  * Removes the sets that a retention rule does not keep. First hashes the kept restore points that supersede those sets,
@@ -39,41 +35,36 @@ type Emit = (event: RunEvent<PruneBackupsResult>) => void;
  *
  * @throws BackupError `cancelled` or an error of the storage, before anything is removed
  */
-export function pruneSets(
-  request: PruneSetsRequest,
-  signal: AbortSignal,
-): AsyncGenerator<RunEvent<PruneBackupsResult>, void> {
-  return runEvents(async (emit) => {
-    const locks = new PruneLocks();
-    const { reader = new CatalogReader() } = request;
-    const checker = new ReplacementChecker(reader.verifications, signal);
-    try {
-      return { sets: await prune({ ...request, reader, checker, locks }, emit, signal) };
-    } finally {
-      await locks.release();
-    }
-  });
+export async function pruneSets(request: PruneSetsRequest, ctx: OperationContext): Promise<PruneBackupsResult> {
+  const locks = new PruneLocks();
+  const { reader = new CatalogReader() } = request;
+  const checker = new ReplacementChecker(reader.verifications, ctx.signal);
+  try {
+    return { sets: await prune({ ...request, reader, checker, locks }, ctx) };
+  } finally {
+    await locks.release();
+  }
 }
 
 type PruneRun = PruneSetsRequest & { reader: CatalogReader; checker: ReplacementChecker; locks: PruneLocks };
 
-async function prune(request: PruneRun, emit: Emit, signal: AbortSignal): Promise<PrunedSet[]> {
-  const preview = await planPruningFromCatalogs(request, await readCatalogs(request, signal), request.checker);
+async function prune(request: PruneRun, ctx: OperationContext): Promise<PrunedSet[]> {
+  const preview = await planPruningFromCatalogs(request, await readCatalogs(request, ctx.signal), request.checker);
   const { isConfirmed = () => true } = request;
   const candidates = preview.sets.filter(({ action, directory }) => action === 'remove' && isConfirmed(directory));
   const folders = [...new Set(candidates.map(({ directory }) => dirname(directory)))].sort();
   if (folders.length === 0) return preview.sets;
   for (const folder of folders.filter((each) => !isRemote(each))) {
-    const onWait = () => emit({ kind: 'message', level: 'info', text: `Waiting for another prune of ${folder}.` });
-    await request.locks.lockFolder(folder, signal, onWait);
+    const onWait = () => ctx.emit({ kind: 'message', level: 'info', text: `Waiting for another prune of ${folder}.` });
+    await request.locks.lockFolder(folder, ctx.signal, onWait);
   }
   const shouldRemove = ({ action, directory }: PrunedSet) =>
     action === 'remove' && isConfirmed(directory) && folders.includes(dirname(directory));
   // A local folder may have changed while this prune waited for its lock.
-  const catalogs = folders.every(isRemote) ? preview.catalogs : await readCatalogs(request, signal);
-  const plan = await planWithVerifiedPoints(request, catalogs, shouldRemove, emit, signal);
-  throwIfAborted(signal, 'The prune');
-  const sets = await removePrunedSets(request, plan, shouldRemove, signal);
+  const catalogs = folders.every(isRemote) ? preview.catalogs : await readCatalogs(request, ctx.signal);
+  const plan = await planWithVerifiedPoints(request, catalogs, shouldRemove, ctx);
+  throwIfAborted(ctx.signal, 'The prune');
+  const sets = await removePrunedSets(request, plan, shouldRemove, ctx.signal);
   const removed = new Set(sets.filter(({ outcome = 'failed' }) => outcome !== 'failed').map((set) => set.directory));
   for (const catalog of plan.catalogs) await cleanUpAfterPrune(catalog, removed, request.reader);
   return sets;
@@ -87,8 +78,7 @@ async function planWithVerifiedPoints(
   request: PruneRun,
   initialCatalogs: Catalog[],
   shouldRemove: (set: PrunedSet) => boolean,
-  emit: Emit,
-  signal: AbortSignal,
+  ctx: OperationContext,
 ): Promise<PrunePlan> {
   const hashed = new Set<RestorePoint>();
   let catalogs = initialCatalogs;
@@ -99,7 +89,7 @@ async function planWithVerifiedPoints(
       .filter((point) => !hashed.has(point) && (request.rehashes === true || !isRemote(point.set.directory)));
     const bySet = groupBy(unhashed, ({ set }) => set.directory);
     for (const directory of bySet.keys()) await request.locks.lockSet(directory);
-    const failed = await rehashRestorePoints(bySet, request, emit, signal);
+    const failed = await rehashRestorePoints(bySet, request, ctx);
     if (failed.length === 0) return plan;
     for (const point of unhashed) hashed.add(point);
     const rebuildWithDamage = ({ input }: Catalog) =>

@@ -6,10 +6,11 @@ import { ignoreUnreadable } from '../../catalog/catalogFolder';
 import type { CatalogReader } from '../../catalog/catalogReader';
 import type { RestorePoint } from '../../catalog/restorePoint';
 import { isDamageCode, toBackupError, type PlainError } from '../../errors';
-import type { RunEvent, TransferProgress } from '../../progress';
+import type { TransferProgress } from '../../progress';
 import { isRemote } from '../../storage/address';
 import { withWorkers } from '../../transfer/threads/workerPool';
 import { mapYielding } from '../../util/eventLoopYielder';
+import { reportProgress, type OperationContext } from '../run/operationContext';
 import { RunMeter } from '../run/runMeter';
 import { rehashRemoteFiles } from './rehashRemoteFiles';
 import type { ReplacementChecker } from './replacementChecker';
@@ -23,15 +24,14 @@ import type { ReplacementChecker } from './replacementChecker';
  */
 export async function rehashRestorePoints(
   bySet: ReadonlyMap<string, readonly RestorePoint[]>,
-  { workerFile, reader, checker }: { workerFile: string; reader: CatalogReader; checker: ReplacementChecker },
-  emit: (event: RunEvent<never>) => void,
-  signal: AbortSignal,
+  { reader, checker }: { reader: CatalogReader; checker: ReplacementChecker },
+  ctx: OperationContext,
 ): Promise<RestorePoint[]> {
   if (bySet.size === 0) return [];
   const sizes = [...bySet].map(([directory, points]) => [basename(directory), points[0]?.set.bytes ?? 0] as const);
   const meter = new RunMeter('verify', sizes);
   const failed: RestorePoint[][] = [];
-  await withWorkers(workerFile, 'hash', async (pool) => {
+  await withWorkers(ctx, 'hash', async (pool) => {
     for (const [set, points] of bySet) {
       const manifest = await readManifest(set).catch(ignoreUnreadable);
       if (manifest === undefined) {
@@ -42,12 +42,12 @@ export async function rehashRestorePoints(
       const streams = new Set<string | undefined>(points.map(({ stream }) => stream));
       const files: ManifestFileEntry[] = [];
       await mapYielding(manifest.files, (file) => streams.has(streamOf(file.path)) && files.push(file));
-      const report = (progress: TransferProgress) => emit({ kind: 'progress', progress: meter.report(progress) });
+      const report = (progress: TransferProgress) => reportProgress(ctx, meter.report(progress));
       const problems = isRemote(set)
-        ? await rehashRemoteSet({ set, manifest, files }, checker, report, signal)
-        : await pool.run({ kind: 'hash', stream: basename(set), set, files }, report, signal);
-      emit({ kind: 'progress', progress: meter.end(basename(set)) });
-      for (const { error } of problems) emit({ kind: 'message', level: 'warning', text: error.message });
+        ? await rehashRemoteSet({ set, manifest, files }, checker, report, ctx.signal)
+        : await pool.run({ kind: 'hash', stream: basename(set), set, files }, report, ctx.signal);
+      reportProgress(ctx, meter.end(basename(set)));
+      for (const { error } of problems) ctx.emit({ kind: 'message', level: 'warning', text: error.message });
       const damage = problems.filter(({ error }) => isDamageCode(error.code));
       await reader.verifications.record(
         set,

@@ -7,32 +7,33 @@ import { ignoreDiskFull, systemErrorCodeOf } from '../../disk/fileError';
 import { isAbandoned, mayOwnerBeSuspended } from '../../disk/owner';
 import { removeWithRetry, renameWithRetry } from '../../disk/retryWhileFileBusy';
 import { isCancelled, messageOf, toBackupError } from '../../errors';
+import type { Emit } from '../../progress';
 import { isRemote } from '../../storage/address';
-import type { InterimRunEvent } from '../run/forwardRunEvents';
-
-type Emit = (event: InterimRunEvent) => void;
+import type { OperationContext } from '../run/operationContext';
 
 /** Removes the unfinished sets that killed runs left in a context's folder. Never throws. */
-export async function removeLeftovers(contextFolder: string, emit: Emit, signal?: AbortSignal): Promise<void> {
-  if (isRemote(contextFolder)) await removeAbandonedUploads(contextFolder, emit, signal);
-  else await removePartialFolders(contextFolder, emit);
+export async function removeLeftovers(
+  contextFolder: string,
+  ctx: Pick<OperationContext, 'emit' | 'signal'>,
+): Promise<void> {
+  if (isRemote(contextFolder)) await removeAbandonedUploads(contextFolder, ctx);
+  else await removePartialFolders(contextFolder, ctx.emit);
 }
 
 async function removeAbandonedUploads(
   contextFolder: string,
-  emit: Emit,
-  signal: AbortSignal | undefined,
+  ctx: Pick<OperationContext, 'emit' | 'signal'>,
 ): Promise<void> {
   // If the store is failing, the operation that follows reports that.
-  for (const prefix of await findAbandonedUploads(contextFolder, { signal }).catch(() => [])) {
+  for (const prefix of await findAbandonedUploads(contextFolder, { signal: ctx.signal }).catch(() => [])) {
     try {
       // A copy can have resumed the upload while earlier prefixes were being removed.
-      if (!(await isAbandonedUpload(prefix, { signal }))) continue;
-      await removeUpload(prefix, { signal });
-      reportRemoval(prefix, emit);
+      if (!(await isAbandonedUpload(prefix, { signal: ctx.signal }))) continue;
+      await removeUpload(prefix, { signal: ctx.signal });
+      reportRemoval(prefix, ctx.emit);
     } catch (error) {
       // Credentials that cannot delete are a deliberate choice. A prune with other credentials removes the prefix.
-      if (toBackupError(error).code !== 'storageDenied' && !isCancelled(error)) reportFailure(prefix, error, emit);
+      if (toBackupError(error).code !== 'storageDenied' && !isCancelled(error)) reportFailure(prefix, error, ctx.emit);
       return;
     }
   }

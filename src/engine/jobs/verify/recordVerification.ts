@@ -5,8 +5,8 @@ import type { FileVerificationResult, VerificationLog } from '../../catalog/veri
 import { isDiskFull } from '../../disk/fileError';
 import { isDamageCode, type BackupError } from '../../errors';
 import type { ArchiveSummary } from '../../model';
+import type { Emit } from '../../progress';
 import { describeOmittedBlock } from '../run/describeOmittedBlock';
-import type { InterimRunEvent } from '../run/forwardRunEvents';
 import { buildNotRestorableField } from '../run/notRestorable';
 import type { VerifyProblem, VerifyResult } from '../../results/runResults';
 import { recordDecryption } from '../../catalog/decryptionLog';
@@ -22,7 +22,7 @@ export async function recordVerification(
   source: BackupSource,
   { archives, problems }: VerifyResult,
   log: VerificationLog,
-  emit: (event: InterimRunEvent) => void,
+  emit: Emit,
 ): Promise<FileVerificationResult[]> {
   if (source.manifest === undefined) return [];
   const set = backupSetFolderOf(source);
@@ -109,7 +109,7 @@ export async function recordDecryptedStreams(streams: readonly SourceStream[]): 
 }
 
 /** Warns if a finding could not be stored because the disk is full. A read-only location needs no warning. */
-export function warnIfDiskFull(error: unknown, emit: (event: InterimRunEvent) => void): void {
+export function warnIfDiskFull(error: unknown, emit: Emit): void {
   if (!isDiskFull(error)) return;
   const text =
     'The disk is full, so this finding was not recorded for status, restore and prune. ' +

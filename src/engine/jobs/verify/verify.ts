@@ -8,10 +8,10 @@ import { isPackedBackup } from '../../backupSet/read/packedBackup';
 import { archiveFileNames, dataFolder, manifestName } from '../../backupSet/layout/layout';
 import { backupSetFolderOf, type BackupSource } from '../../backupSet/read/source';
 import { isCancelled, toBackupError } from '../../errors';
-import type { RunEvent } from '../../progress';
+import { type Emit } from '../../progress';
 import type { VerifiedArchive, VerifyProblem, VerifyResult } from '../../results/runResults';
+import type { OperationContext } from '../run/operationContext';
 import { toVerifyProblem } from '../run/toVerifyProblem';
-import { runEvents } from '../run/runEvents';
 import { verifyArchives } from './verifyArchives';
 import { verifyPackedBackup } from './verifyPackedBackup';
 import type { VerifyRequest } from './verifyRequest';
@@ -26,8 +26,6 @@ import { isStorageFailure } from '../../storage/storage';
 import { readFileStates } from '../../backupSet/manifest/readFileStates';
 import { recordObjectVersions } from '../../backupSet/manifest/recordObjectVersions';
 
-type Emit = (event: RunEvent<VerifyResult>) => void;
-
 /**
  * Verifies a backup without a server. Checks every archive to its last record, as during a backup; every file against
  * the size and SHA-256 in the manifest; and archive statistics against the manifest and `backup.json`. The result lists
@@ -37,33 +35,30 @@ type Emit = (event: RunEvent<VerifyResult>) => void;
  * @throws BackupError `notABackup` or `fileAccess` if there is nothing to verify. For object storage also `diskFull`,
  * `changedMeanwhile` if the set is deleted during the verification, or a failure of the store.
  */
-export function verifyBackup(
-  request: VerifyRequest,
-  signal: AbortSignal,
-): AsyncGenerator<RunEvent<VerifyResult>, void> {
-  return runEvents((emit) => withReadLock(request.source, () => verifyFolderOrFile(request, emit, signal), signal));
+export async function verifyBackup(request: VerifyRequest, ctx: OperationContext): Promise<VerifyResult> {
+  return await withReadLock(request.source, () => verifyFolderOrFile(request, ctx), ctx.signal);
 }
 
-async function verifyFolderOrFile(request: VerifyRequest, emit: Emit, signal: AbortSignal): Promise<VerifyResult> {
+async function verifyFolderOrFile(request: VerifyRequest, ctx: OperationContext): Promise<VerifyResult> {
   const path = resolvePath(request.source);
-  if (!(await isPackedBackup(path, signal))) return await verify(request, emit, signal);
+  if (!(await isPackedBackup(path, ctx.signal))) return await verify(request, ctx);
   // The temporary copy has no history, so its results stay out of the caller's log.
-  const verifyFolder = (source: string, emitRenamed: Emit) =>
-    verify({ ...request, source, verifications: new VerificationLog() }, emitRenamed, signal);
-  return await verifyPackedBackup(path, verifyFolder, emit, signal);
+  const verifyFolder = (source: string, emit: Emit) =>
+    verify({ ...request, source, verifications: new VerificationLog() }, { ...ctx, emit });
+  return await verifyPackedBackup(path, verifyFolder, ctx);
 }
 
-async function verify(request: VerifyRequest, emit: Emit, signal: AbortSignal): Promise<VerifyResult> {
-  const source = await inspectSource(request.source, isRemote(request.source) ? signal : undefined).catch(
+async function verify(request: VerifyRequest, ctx: OperationContext): Promise<VerifyResult> {
+  const source = await inspectSource(request.source, isRemote(request.source) ? ctx.signal : undefined).catch(
     (error: unknown) => readSetWithoutManifest(resolvePath(request.source), error),
   );
   const set = backupSetFolderOf(source);
   const isRemoteSet = isRemote(set) && source.manifest !== undefined;
   const objectStates = isRemoteSet && source.kind === 'set' ? await readFileStates(set) : undefined;
-  const archives = await verifyArchives(source, request, emit, signal);
-  const problems = [...(await findManifestProblems(source)), ...(await findStrayFolderProblems(source, emit))];
+  const archives = await verifyArchives(source, request, ctx);
+  const problems = [...(await findManifestProblems(source)), ...(await findStrayFolderProblems(source, ctx.emit))];
   const folders = new Map(source.streams.map(({ folder }, index) => [folder, archives[index]]));
-  for (const { path, problem } of await findFileProblems(source, archives, signal)) {
+  for (const { path, problem } of await findFileProblems(source, archives, ctx.signal)) {
     const list = folders.get(dirname(path))?.problems ?? problems;
     const verifyProblem = toVerifyProblem(source.path, path, problem);
     // A stream without an archive has been reported under its folder. Name the file instead.
@@ -77,15 +72,15 @@ async function verify(request: VerifyRequest, emit: Emit, signal: AbortSignal): 
   }
   const allProblems = [...archives.flatMap((archive) => archive.problems), ...problems];
   if (isRemoteSet && findDamage(allProblems).length > 0) await assertNotDeleted(set);
-  for (const { message } of allProblems) emit({ kind: 'message', level: 'error', text: message });
+  for (const { message } of allProblems) ctx.emit({ kind: 'message', level: 'error', text: message });
   const notBackedUp = source.kind === 'set' ? findStreamsNotBackedUp(source) : [];
   if (notBackedUp.length > 0)
-    emit({ kind: 'message', level: 'warning', text: describeIncompleteBackup(source, notBackedUp) });
+    ctx.emit({ kind: 'message', level: 'warning', text: describeIncompleteBackup(source, notBackedUp) });
   const recordedGaps = source.kind === 'set' ? describeBackupGaps(source) : [];
   const omissions = archives.flatMap(({ omitted }) => omitted ?? []);
   // If the backup itself noticed the omission, the manifest has the same sentence inside a longer error.
   const gaps = [...recordedGaps, ...omissions.filter((text) => !recordedGaps.some((gap) => gap.includes(text)))];
-  for (const text of gaps) emit({ kind: 'message', level: 'warning', text });
+  for (const text of gaps) ctx.emit({ kind: 'message', level: 'warning', text });
   const isIntact = allProblems.length === 0;
   const result = {
     whole: isIntact,
@@ -100,9 +95,9 @@ async function verify(request: VerifyRequest, emit: Emit, signal: AbortSignal): 
   const isDecrypted = (archive?: VerifiedArchive) => archive?.problems.length === 0 && archive.notDecrypted !== true;
   await recordDecryptedStreams(source.streams.filter((_, index) => isDecrypted(archives[index])));
   const { verifications = new VerificationLog() } = request;
-  for (const { problem } of await recordVerification(source, result, verifications, emit)) {
+  for (const { problem } of await recordVerification(source, result, verifications, ctx.emit)) {
     const text = `An earlier verification found damage, which only one with the private key can rule out: ${problem}`;
-    emit({ kind: 'message', level: 'warning', text });
+    ctx.emit({ kind: 'message', level: 'warning', text });
   }
   return result;
 }

@@ -3,9 +3,10 @@ import { backupSetFolderOf, type BackupSource, type SourceStream } from '../../b
 import { VerificationLog } from '../../catalog/verificationLog';
 import { BackupError, isCancelled, toBackupError } from '../../errors';
 import type { ArchiveSummary } from '../../model';
-import type { RunEvent, TransferProgress } from '../../progress';
-import type { VerifiedArchive, VerifyProblem, VerifyResult } from '../../results/runResults';
+import type { TransferProgress } from '../../progress';
+import type { VerifiedArchive, VerifyProblem } from '../../results/runResults';
 import { formatBytes } from '../../util/formatBytes';
+import type { OperationContext } from '../run/operationContext';
 import {
   checkAgainstDeclaredState,
   checkAgainstFileName,
@@ -28,9 +29,7 @@ import { buildVerifyTask, emptyStatistics, statisticsOfArchive, statisticsOfMani
 import { countOf } from '../../util/countOf';
 import { joinPath } from '../../storage/address';
 import { fitToFreeSpace, VerificationDownloads } from './verificationDownloads';
-import { requestKeys } from '../../encryption/keyRequests';
-
-type Emit = (event: RunEvent<VerifyResult>) => void;
+import { readKeys } from '../../encryption/keyRequests';
 
 /**
  * Verifies every archive of a source and returns the results in source order. A problem in one archive does not stop
@@ -38,19 +37,18 @@ type Emit = (event: RunEvent<VerifyResult>) => void;
  */
 export async function verifyArchives(
   source: BackupSource,
-  { parallel, workerFile, verifications = new VerificationLog() }: Omit<VerifyRequest, 'source'>,
-  emit: Emit,
-  signal: AbortSignal,
+  { parallel, verifications = new VerificationLog() }: Omit<VerifyRequest, 'source'>,
+  ctx: OperationContext,
 ): Promise<VerifiedArchive[]> {
   const limit = await fitToFreeSpace(source.streams, parallel);
   // Load the keys first, because a key file that cannot be read must not count as having no key.
   const isEncrypted = source.streams.some(({ archivePath }) => archivePath?.endsWith(encryptedSuffix));
-  const hasKeys = isEncrypted && (await requestKeys('identities')).keys.length > 0;
-  const pool = new WorkerPool(workerFile);
+  const hasKeys = isEncrypted && (await readKeys(ctx.keyring, 'identities')).keys.length > 0;
+  const pool = new WorkerPool(ctx);
   const sizes = source.streams.map((stream) => [stream.name, chainBytesOf(stream)] as const);
   const ancestors = new AncestorVerifier(verifications, hasKeys);
   const meter = new RunMeter('verify', sizes);
-  const verifier = new ArchivesVerifier(source, pool, ancestors, verifications, meter, hasKeys, emit, signal);
+  const verifier = new ArchivesVerifier(source, pool, ancestors, verifications, meter, hasKeys, ctx);
   try {
     return await scheduleVerification(source.streams, limit, (stream, isSmall) => verifier.verify(stream, isSmall));
   } finally {
@@ -69,10 +67,9 @@ class ArchivesVerifier {
     private readonly log: VerificationLog,
     private readonly meter: RunMeter,
     private readonly hasKeys: boolean,
-    private readonly emit: Emit,
-    private readonly signal: AbortSignal,
+    private readonly ctx: OperationContext,
   ) {
-    this.downloads = new VerificationDownloads(signal);
+    this.downloads = new VerificationDownloads(ctx.signal);
   }
 
   async verify(stream: SourceStream, isSmall: boolean): Promise<VerifiedArchive> {
@@ -81,12 +78,12 @@ class ArchivesVerifier {
     const total = chainBytesOf(stream);
     const verifyFile = (file: SourceStream, bytesDone: number) => {
       const onProgress = (progress: TransferProgress) =>
-        this.emit({
+        this.ctx.emit({
           kind: 'progress',
           progress: this.meter.report({ ...progress, bytes: bytesDone + progress.bytes, total }),
         });
       return this.downloads.read(file, onProgress, (local, report) =>
-        this.pool.run({ ...buildVerifyTask(local), isIncrement: false, isSmall }, report, this.signal),
+        this.pool.run({ ...buildVerifyTask(local), isIncrement: false, isSmall }, report, this.ctx.signal),
       );
     };
     let inherited: VerifyProblem[] = [];
@@ -100,7 +97,7 @@ class ArchivesVerifier {
       const problems = [...inherited, ...this.compareWithMetadata(stream, summary)];
       if (problems.length === 0) {
         this.reportIntact(stream, summary);
-        warnIfDiskFull(await recordGap(stream, summary, this.log), this.emit);
+        warnIfDiskFull(await recordGap(stream, summary, this.log), this.ctx.emit);
       }
       const statistics = { format: summary.format, messages, bytes, firstSeq, lastSeq, consumers };
       const [omitted] = describeOmittedBlock(archive);
@@ -117,13 +114,13 @@ class ArchivesVerifier {
       // The worker reports a missing key only after it has compared the file with the SHA-256 in the manifest.
       if (error.code === 'keyRequired' && !this.hasKeys && stream.manifestEntry !== undefined) {
         const text = `Stream ${stream.name} was not decrypted. Its archive has the size and SHA-256 that the manifest lists.`;
-        this.emit({ kind: 'message', level: 'info', text });
+        this.ctx.emit({ kind: 'message', level: 'info', text });
         return { ...base, ...statisticsOfManifestEntry(stream.manifestEntry), notDecrypted: true, problems: inherited };
       }
       const problems = [...inherited, toVerifyProblem(this.source.path, stream.problemPath ?? archiveLocation, error)];
       return { ...base, ...emptyStatistics, problems };
     } finally {
-      this.emit({ kind: 'progress', progress: this.meter.end(stream.name) });
+      this.ctx.emit({ kind: 'progress', progress: this.meter.end(stream.name) });
     }
   }
 
@@ -161,16 +158,16 @@ class ArchivesVerifier {
     const { messages, bytes, firstSeq, lastSeq, consumers } = summary;
     const statistics = `${countOf(messages, 'message')}, ${formatBytes(bytes)}, sequences ${firstSeq} to ${lastSeq}`;
     const text = `Stream ${name} is intact: ${statistics}, ${countOf(consumers.length, 'consumer')}`;
-    this.emit({ kind: 'message', level: 'info', text });
+    this.ctx.emit({ kind: 'message', level: 'info', text });
     const { notRestorable } = buildNotRestorableField(name, summary);
-    if (notRestorable !== undefined) this.emit({ kind: 'message', level: 'warning', text: notRestorable });
+    if (notRestorable !== undefined) this.ctx.emit({ kind: 'message', level: 'warning', text: notRestorable });
     const announced = state?.['messages'];
     // A backup with a manifest was already compared with the live stream. Backups from other tools were not.
     if (manifestEntry !== undefined || announced === messages || typeof announced !== 'number') return;
     const warning =
       `Stream ${name}: backup.json lists ${countOf(announced, 'message')}, but the archive contains ${messages}. ` +
       'Either the stream changed during the backup, or messages were removed from the backup.';
-    this.emit({ kind: 'message', level: 'warning', text: warning });
+    this.ctx.emit({ kind: 'message', level: 'warning', text: warning });
   }
 }
 

@@ -7,11 +7,10 @@ import {
   type UnpackedCopy,
 } from '../../disk/packed/unpackedCopy';
 import { isDamageCode, toBackupError } from '../../errors';
-import type { RunEvent } from '../../progress';
+import { type Emit } from '../../progress';
 import type { VerifyProblem, VerifyResult } from '../../results/runResults';
+import type { OperationContext } from '../run/operationContext';
 import { toVerifyProblem } from '../run/toVerifyProblem';
-
-type Emit = (event: RunEvent<VerifyResult>) => void;
 
 /**
  * Verifies a backup folder that was packed with tar, in a temporary copy that is removed afterward. Paths in the result
@@ -20,16 +19,15 @@ type Emit = (event: RunEvent<VerifyResult>) => void;
 export async function verifyPackedBackup(
   file: string,
   verifyFolder: (folder: string, emit: Emit) => Promise<VerifyResult>,
-  emit: Emit,
-  signal: AbortSignal,
+  ctx: OperationContext,
 ): Promise<VerifyResult> {
   let copy: UnpackedCopy;
   try {
-    copy = await createUnpackedCopy(file, signal);
+    copy = await createUnpackedCopy(file, ctx.signal);
   } catch (thrown) {
     const error = toBackupError(thrown);
     if (!isDamageCode(error.code)) throw error;
-    emit({ kind: 'message', level: 'error', text: error.message });
+    ctx.emit({ kind: 'message', level: 'error', text: error.message });
     return {
       whole: false,
       source: file,
@@ -42,7 +40,7 @@ export async function verifyPackedBackup(
   try {
     const folder = await findUnpackedBackup(copy);
     const result = await verifyFolder(folder, (event) =>
-      emit(event.kind === 'message' ? { ...event, text: rename(event.text) } : event),
+      ctx.emit(event.kind === 'message' ? { ...event, text: rename(event.text) } : event),
     );
     const prefix = relative(copy.folder, folder).replaceAll(sep, '/');
     const renameProblems = (problems: VerifyProblem[]) =>

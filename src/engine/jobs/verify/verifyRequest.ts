@@ -5,7 +5,6 @@ export interface VerifyRequest {
   source: string;
   /** Maximum number of archives read concurrently, at least 1. */
   parallel: number;
-  workerFile: string;
   /**
    * Log that records the verification outcome of a set. Pass a log to keep results in memory if a read-only location
    * cannot store them.

@@ -1,15 +1,16 @@
 import type { Worker } from 'node:worker_threads';
-import { requestKeys } from '../../encryption/keyRequests';
+import type { Keyring } from '../../encryption/keyring';
+import { readKeys } from '../../encryption/keyRequests';
 import { BackupError, fromPlainError, toBackupError, toPlainError } from '../../errors';
 import type { ConnectionSettings } from '../../model';
 import type { TransferProgress } from '../../progress';
 import { onAbort } from '../../util/abort';
 import { EventLoopYielder } from '../../util/eventLoopYielder';
 import { settledWithin } from '../../util/withTimeout';
-import { returnSpareThread, takeSpareThread } from './spareThread';
 import { startThread } from '../../util/startThread';
 import type { TransferResult, TransferTask } from './transferTasks';
 import type { FromWorkerMessage, ToWorkerMessage } from './workerProtocol';
+import type { WorkerThreads } from './workerThreads';
 
 /**
  * Grace period for a worker to finish its task after an abort. After that, the worker and its pending operation are
@@ -49,6 +50,12 @@ const indexedReadKinds: readonly TransferTask['kind'][] = [
 /** The error of a task whose worker was terminated after an abort, so that the task's effects are unknown. */
 export class WorkerAbandonedError extends BackupError {}
 
+/** The resources that a front end provides to all of its operations. */
+export interface Runtime {
+  threads: WorkerThreads;
+  keyring: Keyring;
+}
+
 interface PendingTask {
   task: TransferTask;
   resolve: (result: never) => void;
@@ -70,8 +77,7 @@ export class WorkerPool {
    */
   private readonly yielder = new EventLoopYielder();
 
-  /** @param workerFile The bundled worker, or the compiled `worker.js` next to the engine. */
-  constructor(private readonly workerFile: string) {}
+  constructor(private readonly runtime: Runtime) {}
 
   /**
    * Runs a task on a worker.
@@ -124,7 +130,7 @@ export class WorkerPool {
   }
 
   private spawn(): TransferWorker {
-    const worker = new TransferWorker(this.workerFile);
+    const worker = new TransferWorker(this.runtime);
     this.workers.add(worker);
     return worker;
   }
@@ -135,11 +141,11 @@ export class WorkerPool {
  * for tasks of the given kind.
  */
 export async function withWorkers<T>(
-  workerFile: string,
+  runtime: Runtime,
   kind: TransferTask['kind'],
   body: (pool: WorkerPool) => Promise<T>,
 ): Promise<T> {
-  const pool = new WorkerPool(workerFile);
+  const pool = new WorkerPool(runtime);
   pool.prepare(kind);
   try {
     return await body(pool);
@@ -159,10 +165,10 @@ class TransferWorker {
    */
   private isSpare: boolean;
 
-  constructor(private readonly file: string) {
-    const spare = takeSpareThread(file);
+  constructor(private readonly runtime: Runtime) {
+    const spare = runtime.threads.takeSpare();
     this.isSpare = spare !== undefined;
-    this.worker = spare ?? startThread(file);
+    this.worker = spare ?? startThread(runtime.threads.file);
     this.worker.on('message', (message: FromWorkerMessage) => this.handleMessage(message));
     this.worker.on('error', (cause) => this.failPendingTasks(() => workerFailedError(cause)));
     this.worker.on('exit', () =>
@@ -219,7 +225,8 @@ class TransferWorker {
   }
 
   async dispose(): Promise<void> {
-    const isKept = this.isAlive && this.isSpare && this.taskCount === 0 && returnSpareThread(this.file, this.worker);
+    const isKept =
+      this.isAlive && this.isSpare && this.taskCount === 0 && this.runtime.threads.returnSpare(this.worker);
     this.isAlive = false;
     if (isKept) return;
     await settledWithin(this.worker.terminate(), terminateGraceMs);
@@ -245,7 +252,7 @@ class TransferWorker {
         );
         break;
       case 'keys':
-        requestKeys(message.kind).then(
+        readKeys(this.runtime.keyring, message.kind).then(
           (keys) => this.post({ type: 'keys', id: message.id, keys }),
           (error: unknown) => this.post({ type: 'keys', id: message.id, error: toPlainError(error) }),
         );

@@ -1,5 +1,6 @@
-import { BackupError, type RestoreResult } from '../../../engine';
-import type { Copies } from '../../services/runs/copies';
+import { BackupError, consumeTemporaryBackup, temporaryBackupOptions, type RestoreResult } from '../../../engine';
+import { Transfers } from '../../services/runs/transfers';
+import { BackupDestinations } from '../../services/runs/undoFolders';
 import { t } from '../../ui/l10n';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { WritePrompts } from '../contexts/writePrompts';
@@ -11,7 +12,7 @@ import { formatStreamNameOrCount } from '../../ui/format';
 /** Prompts that precede copying streams. The plan, its confirmations and the result are the same as for a restore. */
 export class CopyPrompts {
   constructor(
-    private readonly copies: Copies,
+    private readonly services: { transfers: Transfers; undoFolders: BackupDestinations },
     private readonly contexts: ContextPrompts,
     private readonly writes: WritePrompts,
     private readonly restores: RestorePrompts,
@@ -56,7 +57,13 @@ export class CopyPrompts {
     streams: string[],
     restore: (source: RestoreSource) => Promise<RestoreResult | undefined>,
   ): Promise<RestoreResult | undefined> {
-    return await this.copies.withTemporaryBackup({ from, streams }, async ({ directory, streams: backupResults }) => {
+    const { transfers, undoFolders } = this.services;
+    const saved = await transfers.backup(
+      { context: from, streams, backupFolder: undoFolders.safetyFolder(), ...temporaryBackupOptions },
+      t('Reading {0} from {1}', formatStreamNameOrCount(streams), from),
+    );
+    return await consumeTemporaryBackup(saved, async () => {
+      const { directory, streams: backupResults } = saved;
       const failedStream = backupResults.find(({ outcome, error }) => outcome !== 'backedUp' || error !== undefined);
       if (directory === undefined || failedStream !== undefined) throw createUnreadableError(from, failedStream);
       return await restore({ source: directory, name: t('{0} (current state)', from), streams, passing: true });

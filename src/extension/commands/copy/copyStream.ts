@@ -1,5 +1,8 @@
+import { copyStreams, type CopyStreamsRequest } from '../../../engine';
 import type { ContextGuard } from '../../services/contexts/contextGuard';
-import type { Copies, CopyRequest } from '../../services/runs/copies';
+import { Contexts } from '../../services/contexts/contexts';
+import { Transfers } from '../../services/runs/transfers';
+import { formatStreamNameOrCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { readStreamsOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
@@ -35,8 +38,7 @@ const knownOptions = [
 
 /** Creates the command that copies streams and their consumers from one context to another without keeping a backup. */
 export function createCopyStreamCommand(
-  copies: Copies,
-  guard: ContextGuard,
+  { transfers, contexts, guard }: { transfers: Transfers; contexts: Contexts; guard: ContextGuard },
   prompts: CopyPrompts,
 ): Command<'copyStream'> {
   return {
@@ -46,8 +48,8 @@ export function createCopyStreamCommand(
       const streams = readStreamsOption(raw);
       if (streams === undefined) throw invalidOptionError('streams', t('is missing'));
       const renameTo = readRenameTo(raw['renameTo']);
+      const from = readRequiredString(raw, 'from');
       const request = {
-        from: readRequiredString(raw, 'from'),
         streams,
         existing: readExistingOption(raw),
         overrides: readOverrides(raw),
@@ -58,13 +60,19 @@ export function createCopyStreamCommand(
         inactive: readBooleanOption(raw, 'inactive', false),
         ...(renameTo === undefined ? {} : { renameTo }),
       };
-      return await copies.copy(readPermit(guard, options, 'to'), request, readToken(options));
+      const permit = readPermit(guard, options, 'to');
+      const token = readToken(options);
+      const fromSettings = await contexts.settingsOf(from);
+      const title = t('Copying {0} from {1} to {2}', formatStreamNameOrCount(streams), from, permit.context);
+      return await transfers.runRestore(permit, { title, token }, (target, ctx) =>
+        copyStreams({ ...request, ...target, from: fromSettings }, ctx),
+      );
     },
     prompt: (selection) => prompts.copy(selection),
   };
 }
 
-function readExistingOption(raw: RawOptions): CopyRequest['existing'] {
+function readExistingOption(raw: RawOptions): CopyStreamsRequest['existing'] {
   const value = readOptionalString(raw, 'existing') ?? 'fail';
   if (value === 'fail' || value === 'replace' || value === 'replace-empty') return value;
   throw invalidOptionError('existing', t('must be "fail", "replace" or "replace-empty"'));

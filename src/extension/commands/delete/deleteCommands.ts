@@ -1,7 +1,6 @@
 import { BackupError, type Removal } from '../../../engine';
 import type { ContextGuard } from '../../services/contexts/contextGuard';
 import type { MessagePages } from '../../services/documents/messagePages';
-import type { Removals } from '../../services/runs/removals';
 import { t } from '../../ui/l10n';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import { readStreamNamesOption, readToken } from '../options/backupOptions';
@@ -20,6 +19,7 @@ import { getSingleContext, type Selection } from '../options/selection';
 import { chooseMessage } from './chooseMessage';
 import type { DeletePrompts, RequestedDeletion } from './deletePrompts';
 import { titleOfRemoval } from './removalTexts';
+import { runRemoval, type RemovalServices } from './runRemoval';
 
 type DeleteCommandName = 'deleteStream' | 'purgeStream' | 'deleteConsumer' | 'deleteMessage';
 
@@ -33,7 +33,7 @@ interface DeleteCommandPrompts {
  * backup first.
  */
 export function createDeleteCommands(
-  removals: Removals,
+  services: RemovalServices,
   guard: ContextGuard,
   pages: MessagePages,
   ui: DeleteCommandPrompts,
@@ -47,7 +47,7 @@ export function createDeleteCommands(
       const permit = readPermit(guard, options);
       assertConfirmed(raw, request);
       const backUpFirst = readBooleanOption(raw, 'backup', true);
-      return await removals.remove(permit, { ...request, backUpFirst }, readToken(options));
+      return await runRemoval(services, permit, { ...request, backUpFirst }, readToken(options));
     };
   return {
     deleteStream: {

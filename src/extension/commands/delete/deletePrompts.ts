@@ -1,11 +1,13 @@
-import type { Removal, RemovalPlan } from '../../../engine';
-import type { Removals } from '../../services/runs/removals';
+import { planRemoval, type Removal, type RemovalPlan } from '../../../engine';
+import { Connections } from '../../services/contexts/connections';
+import { BackupDestinations } from '../../services/runs/undoFolders';
 import { runPromptSteps, pickOne, type TextStep } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
 import { createRemedyActions, type Notifier } from '../../ui/notify';
 import { createTypedConfirmationSteps } from '../../ui/questions/typedName';
 import type { WritePrompts } from '../contexts/writePrompts';
 import { listPlanWarnings, titleOfRemoval, describePendingRemoval, summarizeRemoval } from './removalTexts';
+import { runRemoval, type RemovalServices } from './runRemoval';
 
 /** A deletion that the user requested. */
 export interface RequestedDeletion {
@@ -17,7 +19,7 @@ export interface RequestedDeletion {
 /** Asks the user to confirm a deletion on a server and reports its result. */
 export class DeletePrompts {
   constructor(
-    private readonly removals: Removals,
+    private readonly services: RemovalServices & { connections: Connections; undoFolders: BackupDestinations },
     private readonly writes: WritePrompts,
     private readonly notifier: Notifier,
   ) {}
@@ -40,11 +42,14 @@ export class DeletePrompts {
       { label: t('Delete without a backup'), detail: t('This cannot be undone.'), value: false },
     ]);
     if (backUpFirst === undefined) return false;
-    const plan = await this.removals.plan(context, { streams, removal, backUpFirst });
+    const { connections, undoFolders } = this.services;
+    const request = { streams, removal, backUpFirst, safetyFolder: undoFolders.safetyFolder() };
+    // Use the connection of the views, so that the plan is for the server that the user sees.
+    const plan = await connections.use(context, (api) => planRemoval(api, request));
     if (!(await runPromptSteps(title, () => buildConfirmationSteps(deletion, backUpFirst, plan)))) return false;
     const permit = await this.writes.requestPermit(context, title);
     if (permit === undefined) return false;
-    const result = await this.removals.remove(permit, { streams, removal, backUpFirst, server: plan.server });
+    const result = await runRemoval(this.services, permit, { streams, removal, backUpFirst, server: plan.server });
     const removedCount = result.streams.filter(({ outcome }) => outcome === 'removed').length;
     const hasWarnings = result.streams.some(({ warnings }) => warnings !== undefined);
     if (removedCount === streams.length && !hasWarnings)

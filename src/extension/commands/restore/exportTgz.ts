@@ -1,8 +1,6 @@
 import type { CancellationToken } from 'vscode';
-import type { BackupSets } from '../../services/backups/backupSets';
-import type { Extractions } from '../../services/backups/extractions';
+import { exportTgz, type ExportTgzRequest } from '../../../engine';
 import { t } from '../../ui/l10n';
-import type { Notifier } from '../../ui/notify';
 import { chooseFolder } from '../backup/chooseBackup';
 import { readStreamsOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
@@ -10,14 +8,21 @@ import { asRawOptions, rejectUnknownOptions, readRequiredString } from '../optio
 import { resolveBackupPath, resolveWorkspacePath } from '../options/pathOptions';
 import { chooseRestoreSources } from './chooseSources';
 import type { RestoreSource } from './restoreSource';
-import { extractSequentially } from './extractSequentially';
+import { extractSequentially, type ExtractionServices } from './extractSequentially';
 
 /** Creates the command that exports streams from a backup as archives for a stopped server's data directory. */
-export function createExportTgzCommand(
-  extractions: Extractions,
-  sets: BackupSets,
-  notifier: Notifier,
-): Command<'exportTgz'> {
+export function createExportTgzCommand({
+  runner,
+  settings,
+  backupSets,
+  notifier,
+}: ExtractionServices): Command<'exportTgz'> {
+  const runExport = (request: Omit<ExportTgzRequest, 'parallel'>, token: CancellationToken | undefined) =>
+    runner.run(
+      t('Exporting streams as .tgz'),
+      (ctx) => exportTgz({ ...request, parallel: settings.maxParallelTransfers() }, ctx),
+      token,
+    );
   return {
     run: async (options) => {
       rejectUnknownOptions(options, ['source', 'target', 'streams']);
@@ -28,15 +33,15 @@ export function createExportTgzCommand(
         target: resolveWorkspacePath(readRequiredString(raw, 'target'), 'target'),
         ...(streams === undefined ? {} : { streams }),
       };
-      return await extractions.exportTgz(request, readToken(options));
+      return await runExport(request, readToken(options));
     },
     prompt: async (selection) => {
-      const sources = await chooseRestoreSources(selection, sets, 'export');
+      const sources = await chooseRestoreSources(selection, backupSets, 'export');
       if (sources === undefined) return;
       const target = await chooseFolder(t('Select the destination folder'), t('Export Here'));
       if (target === undefined) return;
       const extract = ({ source, streams }: RestoreSource, token: CancellationToken) =>
-        extractions.exportTgz({ source, streams, target }, token);
+        runExport({ source, streams, target }, token);
       const successMessages = {
         one: (stream: string) => t('{0} was exported to {1}.', stream, target),
         several: (streams: string) => t('{0} were exported to {1}.', streams, target),

@@ -1,11 +1,21 @@
 import type { CancellationToken } from 'vscode';
 import { BackupError, type ExtractedStream } from '../../../engine';
 import type { ApiCommandName } from '../../ids';
+import { BackupSets } from '../../services/backups/backupSets';
 import { runSequentially } from '../../services/runs/cancellation';
+import { Runner } from '../../services/runs/runner';
+import { Settings } from '../../services/settings';
 import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
 import type { RestoreSource } from './restoreSource';
+
+export interface ExtractionServices {
+  runner: Runner;
+  settings: Settings;
+  backupSets: BackupSets;
+  notifier: Notifier;
+}
 
 /** Success messages for one stream (`ORDERS`) and for several (`3 streams`). */
 interface SuccessMessages {

@@ -1,10 +1,15 @@
 import type { CancellationToken } from 'vscode';
-import { findStore, stoppedConfirmationText, detectFolderUsage, type ServerStore } from '../../../engine';
-import type { BackupSets } from '../../services/backups/backupSets';
-import type { Extractions } from '../../services/backups/extractions';
+import {
+  detectFolderUsage,
+  extractToStore,
+  findStore,
+  stoppedConfirmationText,
+  type ExtractToStoreRequest,
+  type ExtractToStoreResult,
+  type ServerStore,
+} from '../../../engine';
 import { runPromptSteps, pickOne } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
-import type { Notifier } from '../../ui/notify';
 import { createTypedConfirmationStep } from '../../ui/questions/typedName';
 import { chooseFolder } from '../backup/chooseBackup';
 import { readStreamsOption, readToken } from '../options/backupOptions';
@@ -15,17 +20,13 @@ import { readConfigOption } from '../options/restoreOptions';
 import type { Selection } from '../options/selection';
 import { chooseRestoreSources } from './chooseSources';
 import type { RestoreSource } from './restoreSource';
-import { extractSequentially } from './extractSequentially';
+import { extractSequentially, type ExtractionServices } from './extractSequentially';
 
 const knownOptions = ['source', 'storeDirectory', 'account', 'streams', 'config', 'serverVersion', 'confirm'];
 const title = t('Extract to Server Data Directory');
 
 /** Creates the command that extracts streams from a backup into a stopped server's data directory. */
-export function createExtractToStoreCommand(
-  extractions: Extractions,
-  sets: BackupSets,
-  notifier: Notifier,
-): Command<'extractToStore'> {
+export function createExtractToStoreCommand(services: ExtractionServices): Command<'extractToStore'> {
   return {
     run: async (options) => {
       rejectUnknownOptions(options, knownOptions);
@@ -43,19 +44,27 @@ export function createExtractToStoreCommand(
         ...(serverVersion === undefined ? {} : { serverVersion }),
         ...(confirm === undefined ? {} : { confirm }),
       };
-      return await extractions.extractToStore(request, readToken(options));
+      return await runExtraction(services, request, readToken(options));
     },
-    prompt: (selection) => promptAndExtract(selection, extractions, sets, notifier),
+    prompt: (selection) => promptAndExtract(selection, services),
   };
 }
 
-async function promptAndExtract(
-  selection: Selection,
-  extractions: Extractions,
-  sets: BackupSets,
-  notifier: Notifier,
-): Promise<void> {
-  const sources = await chooseRestoreSources(selection, sets, 'extract');
+async function runExtraction(
+  { runner, settings }: ExtractionServices,
+  options: Omit<ExtractToStoreRequest, 'parallel'>,
+  token: CancellationToken | undefined,
+): Promise<ExtractToStoreResult> {
+  const request = { ...options, parallel: settings.maxParallelTransfers() };
+  return await runner.run(
+    t('Extracting streams to {0}', options.storeDirectory),
+    (ctx) => extractToStore(request, ctx),
+    token,
+  );
+}
+
+async function promptAndExtract(selection: Selection, services: ExtractionServices): Promise<void> {
+  const sources = await chooseRestoreSources(selection, services.backupSets, 'extract');
   if (sources === undefined) return;
   const storeDirectory = await chooseFolder(
     t('Select the data directory (store_dir) of the stopped server'),
@@ -66,12 +75,12 @@ async function promptAndExtract(
   const account = await chooseAccount(store);
   if (account === undefined || !(await confirmServerStopped(store))) return;
   const extract = ({ source, streams }: RestoreSource, token: CancellationToken) =>
-    extractions.extractToStore({ source, streams, storeDirectory, account, confirm: stoppedConfirmationText }, token);
+    runExtraction(services, { source, streams, storeDirectory, account, confirm: stoppedConfirmationText }, token);
   const successMessages = {
     one: (stream: string) => t('{0} was extracted to {1}. Start the server to use it.', stream, store.path),
     several: (streams: string) => t('{0} were extracted to {1}. Start the server to use them.', streams, store.path),
   };
-  await extractSequentially('extractToStore', sources, extract, successMessages, notifier);
+  await extractSequentially('extractToStore', sources, extract, successMessages, services.notifier);
 }
 
 /**

@@ -1,9 +1,9 @@
 import { escapeInvisible, parseMessagePosition } from '../../../engine/helpers';
 import type { ShownMessages } from '../../services/documents/messagePages';
-import type { RollbackPoint } from '../../services/runs/rollbacks';
 import { t } from '../../ui/l10n';
 import { runPromptSteps } from '../../ui/questions/ask';
 import { chooseMessage } from '../delete/chooseMessage';
+import type { RollbackPoint } from './runRollback';
 
 type Until = RollbackPoint['until'];
 

@@ -1,5 +1,5 @@
 import type { ContextGuard } from '../../services/contexts/contextGuard';
-import type { Rollbacks } from '../../services/runs/rollbacks';
+import { Transfers } from '../../services/runs/transfers';
 import { t } from '../../ui/l10n';
 import { readStreamNamesOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
@@ -14,10 +14,11 @@ import {
 import { readPermit } from '../options/readPermit';
 import { readFilterOptions } from '../options/restoreOptions';
 import type { RollbackPrompts } from './rollbackPrompts';
+import { runRollback } from './runRollback';
 
 /** Creates the command that drops the messages of a live stream after a sequence or time. */
 export function createRollBackStreamCommand(
-  rollbacks: Rollbacks,
+  transfers: Transfers,
   guard: ContextGuard,
   prompts: RollbackPrompts,
 ): Command<'rollBackStream'> {
@@ -32,7 +33,12 @@ export function createRollBackStreamCommand(
       const maxDropped = readOptionalInteger(raw, 'maxDropped', { min: 1, max: Number.MAX_SAFE_INTEGER });
       const confirmed = readOptionalStrings(raw, 'confirm') ?? [];
       const request = { stream, until, confirmed, ...(maxDropped !== undefined && { maxDropped }) };
-      const { streams, seconds } = await rollbacks.run(readPermit(guard, options), request, readToken(options));
+      const { streams, seconds } = await runRollback(
+        transfers,
+        readPermit(guard, options),
+        request,
+        readToken(options),
+      );
       return { streams, seconds };
     },
     prompt: (selection) => prompts.rollBack(selection),

@@ -3,6 +3,7 @@ import {
   assertCanRollBack,
   BackupError,
   describeKnownServer,
+  planPointInTime,
   type PointInTimePlan,
   type RestoreResult,
   type StreamInfo,
@@ -11,7 +12,7 @@ import { bucketOf, escapeInvisible } from '../../../engine/helpers';
 import { commandId, type ApiCommandName } from '../../ids';
 import type { MessagePages, ShownMessages } from '../../services/documents/messagePages';
 import type { ContextAccess } from '../../services/runs/contextAccess';
-import type { RollbackPoint, Rollbacks } from '../../services/runs/rollbacks';
+import { Transfers } from '../../services/runs/transfers';
 import { createCommandTarget } from '../../ui/commandTarget';
 import { countOf, describeTimestamp } from '../../ui/format';
 import { t } from '../../ui/l10n';
@@ -24,9 +25,10 @@ import type { WritePrompts } from '../contexts/writePrompts';
 import { getSingleContext, type Selection } from '../options/selection';
 import { summarizeRestore } from '../restore/summarizeRestore';
 import { choosePointFromMessages, promptForPoint, titleOf } from './choosePoint';
+import { runRollback, type RollbackPoint } from './runRollback';
 
 interface RollbackServices {
-  rollbacks: Rollbacks;
+  transfers: Transfers;
   access: ContextAccess;
   messages: MessagePages;
   notifier: Notifier;
@@ -57,7 +59,11 @@ export class RollbackPrompts {
     const until = shown === undefined ? await promptForPoint(stream) : await choosePointFromMessages(shown);
     if (until === undefined) return;
     const point = { stream, until };
-    let plan = await this.confirmAndRun(context, point, await this.services.rollbacks.plan(context, point), false);
+    const title = t('Counting the messages of {0} in {1}', point.stream, context);
+    const firstPlan = await this.services.transfers.run(context, { title }, (target, ctx) =>
+      planPointInTime({ ...point, ...target }, ctx),
+    );
+    let plan = await this.confirmAndRun(context, point, firstPlan, false);
     // Start a new history of prompts, because the Back button would otherwise replay the confirmed attempt.
     while (plan !== undefined) {
       const newPlan = plan;
@@ -130,7 +136,7 @@ export class RollbackPrompts {
     const prompt = t('{0} will lose {1}. Type its name to confirm.', name, countOf(plan.dropped, 'message'));
     if (!(await runPromptSteps(titleOf(stream), () => [createTypedConfirmationStep(stream, prompt)]))) return undefined;
     const request = { ...point, confirmed: [stream], maxDropped: plan.dropped, server: plan.server };
-    const result = await this.services.rollbacks.run(permit, request);
+    const result = await runRollback(this.services.transfers, permit, request);
     if (result.newPlan === undefined) this.report(context, result);
     return result.newPlan;
   }

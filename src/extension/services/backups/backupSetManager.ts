@@ -36,7 +36,6 @@ export class BackupSetManager {
   constructor(
     private readonly sets: BackupSets,
     private readonly runner: Runner,
-    private readonly workerFile: string,
     private readonly destinations: BackupDestinations,
   ) {}
 
@@ -111,7 +110,7 @@ export class BackupSetManager {
     name: string,
     token?: CancellationToken,
   ): Promise<CopyBackupResult> {
-    const request = { source, target, workerFile: this.workerFile };
+    const request = { source, target };
     const result = await this.runner.run(
       t('Copying {0}', name),
       (signal) => (full ? copyStandaloneSet : copySet)(request, signal),
@@ -146,9 +145,9 @@ export class BackupSetManager {
       await this.sets.closeFolder(directory);
       return outcome;
     };
-    const request = { ...this.buildPruneRequest(parameters), isConfirmed, remove, workerFile: this.workerFile };
+    const request = { ...this.buildPruneRequest(parameters), isConfirmed, remove };
     try {
-      return await this.runner.run(t('Pruning backups'), (signal) => pruneSets(request, signal), token);
+      return await this.runner.run(t('Pruning backups'), (ctx) => pruneSets(request, ctx), token);
     } finally {
       this.sets.refresh(parameters.folders);
     }

@@ -19,7 +19,6 @@ export class Drills {
     private readonly settings: Settings,
     private readonly runner: Runner,
     private readonly requests: RefreshRequests,
-    private readonly workerFile: string,
   ) {}
 
   /** @throws BackupError if the drill cannot start. */
@@ -29,9 +28,8 @@ export class Drills {
       serverBinary: this.settings.drillServerPath(),
       approveDownload: download === 'prompt' ? confirmDownload : () => Promise.resolve(download),
       parallel: this.settings.maxParallelTransfers(),
-      workerFile: this.workerFile,
     };
-    const result = await this.runner.run(t('Running a restore drill'), (signal) => drill(request, signal), token);
+    const result = await this.runner.run(t('Running a restore drill'), (ctx) => drill(request, ctx), token);
     // A drill can change which restore points are good.
     this.requests.request();
     if (result.streams.some(({ outcome }) => outcome === 'passed')) completeWalkthroughStep('drill');

@@ -22,7 +22,6 @@ export class BackupVerifier {
     private readonly settings: Settings,
     private readonly runner: Runner,
     private readonly sets: BackupSets,
-    private readonly workerFile: string,
   ) {}
 
   /**
@@ -37,10 +36,9 @@ export class BackupVerifier {
       source,
       verifications,
       parallel: this.settings.maxParallelTransfers(),
-      workerFile: this.workerFile,
     };
     const title = t('Verifying backup {0}', basename(source));
-    const result = await this.runner.run(title, (signal) => verifyBackup(request, signal), token);
+    const result = await this.runner.run(title, (ctx) => verifyBackup(request, ctx), token);
     if (!isRemote(source) && (await identifySource(source)).set === undefined) await this.cacheResult(result);
     this.sets.refresh([source]);
     return result;

@@ -13,8 +13,8 @@ import {
   type EntryToRestore,
   type EntryValue,
   type LiveBucket,
+  type OperationContext,
   type ReadEntry,
-  type RunEvent,
 } from '../../../engine';
 import { isWithin, streamNameOf } from '../../../engine/helpers';
 import type { BucketTarget, EntryTarget } from '../../ids';
@@ -54,17 +54,14 @@ const maxSimilarNames = 1000;
 export class Buckets implements Disposable {
   private readonly client: BucketClient;
 
-  constructor(
-    private readonly services: BucketServices,
-    workerFile: string,
-  ) {
-    this.client = new BucketClient(workerFile);
+  constructor(private readonly services: BucketServices) {
+    this.client = new BucketClient();
   }
 
   async list(origin: BucketTarget, query: EntryQuery, options: ReadOptions = {}): Promise<EntryPage> {
     const location = await this.locate(origin, options);
     const title = t('Listing {0}', streamNameOf(origin.bucket));
-    return await this.run(title, (signal) => this.client.list(location, query, signal), options);
+    return await this.run(title, (ctx) => this.client.list(location, query, ctx), options);
   }
 
   /** Finds the latest revision of an entry without reading its content. */
@@ -77,13 +74,13 @@ export class Buckets implements Disposable {
   async read(entry: EntryTarget, options: ReadOptions = {}): Promise<EntryValue> {
     const location = await this.locate(entry, options);
     const title = t('Reading {0}', entry.name);
-    return await this.run(title, (signal) => this.client.read(location, selectorOf(entry), signal), options);
+    return await this.run(title, (ctx) => this.client.read(location, selectorOf(entry), ctx), options);
   }
 
   async save(entry: EntryTarget, path: string, options: ReadOptions = {}): Promise<ReadEntry> {
     const location = await this.locate(entry, options);
     const title = t('Saving {0}', entry.name);
-    return await this.run(title, (signal) => this.client.save(location, selectorOf(entry), path, signal), options);
+    return await this.run(title, (ctx) => this.client.save(location, selectorOf(entry), path, ctx), options);
   }
 
   /** Reads the revisions of an entry from its backup and from all backups of its context. */
@@ -94,7 +91,7 @@ export class Buckets implements Disposable {
       ...(context !== undefined && { catalog: { context, locations: this.listBackupLocations(context, unread) } }),
     };
     const title = t('Searching the backups for {0}', name);
-    const history = await this.run(title, (signal) => this.client.readHistory(request, signal), options);
+    const history = await this.run(title, (ctx) => this.client.readHistory(request, ctx), options);
     const skipped = unread.map(({ url, error }) => ({ source: url, error: toPlainError(error) }));
     return { ...history, unreadable: [...history.unreadable, ...skipped] };
   }
@@ -106,7 +103,7 @@ export class Buckets implements Disposable {
   ): Promise<BucketComparison> {
     const request = { ...(await this.connect(pair, options)), source: pair.source, ...query };
     const title = t('Comparing {0} with {1}', streamNameOf(pair.bucket), pair.context);
-    return await this.run(title, (signal) => this.client.compare(request, signal), options);
+    return await this.run(title, (ctx) => this.client.compare(request, ctx), options);
   }
 
   async planRestore(
@@ -116,7 +113,7 @@ export class Buckets implements Disposable {
   ): Promise<EntryRestorePlan> {
     const request = { ...(await this.connect(pair, options)), source: pair.source, entries };
     const title = t('Planning the restore of {0}', countEntries(pair.bucket, entries.length));
-    return await this.run(title, (signal) => this.client.planRestore(request, signal), options);
+    return await this.run(title, (ctx) => this.client.planRestore(request, ctx), options);
   }
 
   /** Runs a plan that was made for the permit's context, and then refreshes everything that shows the bucket. */
@@ -129,7 +126,7 @@ export class Buckets implements Disposable {
     const title = t('Restoring {0} into {1}', countEntries(bucket, plan.entries.length), context);
     const safetyFolder = this.safetyFolder();
     try {
-      return await this.run(title, (signal) => this.client.restore(plan, { safetyFolder }, signal), options);
+      return await this.run(title, (ctx) => this.client.restore(plan, { safetyFolder }, ctx), options);
     } finally {
       this.services.requests.request({ context, stream: streamNameOf(bucket) });
     }
@@ -169,7 +166,7 @@ export class Buckets implements Disposable {
 
   private run<Result>(
     title: string,
-    start: (signal: AbortSignal) => AsyncIterable<RunEvent<Result>>,
+    start: (ctx: OperationContext) => Promise<Result>,
     { token }: ReadOptions,
   ): Promise<Result> {
     return this.services.runner.run(title, start, token);

@@ -34,7 +34,6 @@ export class Comparisons {
     private readonly resolve: ResolveSettings,
     private readonly live: LiveDocuments,
     private readonly backups: BackupDocuments,
-    private readonly workerFile: string,
   ) {}
 
   /**
@@ -47,9 +46,9 @@ export class Comparisons {
     token?: CancellationToken,
     shouldOpenDiffs = true,
   ): Promise<LiveComparison> {
-    const request = { ...rest, settings: await this.resolve(context), workerFile: this.workerFile };
+    const request = { ...rest, settings: await this.resolve(context) };
     const title = t('Comparing configuration with {0}', context);
-    const comparison = await this.runner.run(title, (signal) => compareConfiguration(request, signal), token);
+    const comparison = await this.runner.run(title, (ctx) => compareConfiguration(request, ctx), token);
     if (shouldOpenDiffs) await this.openLiveDiffs(context, comparison);
     return comparison;
   }
@@ -60,14 +59,14 @@ export class Comparisons {
    * @throws BackupError if nothing can be compared.
    */
   async compareBackups(
-    sides: Omit<CompareBackupsRequest, 'workerFile'>,
+    sides: CompareBackupsRequest,
     token?: CancellationToken,
     shouldOpenDiffs = true,
   ): Promise<BackupComparison> {
-    const request = { ...sides, workerFile: this.workerFile };
+    const request = { ...sides };
     const comparison = await this.runner.run(
       t('Comparing configuration'),
-      (signal) => compareBackups(request, signal),
+      (ctx) => compareBackups(request, ctx),
       token,
     );
     if (shouldOpenDiffs) await this.openBackupDiffs(comparison);

@@ -39,7 +39,6 @@ export class Configurations {
     private readonly requests: RefreshRequests,
     private readonly resolve: ResolveSettings,
     private readonly backupFolder: () => string,
-    private readonly workerFile: string,
     private readonly undoFolders: BackupDestinations,
     private readonly settings: Settings,
   ) {}
@@ -64,7 +63,7 @@ export class Configurations {
   ): Promise<BackupConfigurationResult> {
     const request = { ...rest, settings: await this.resolve(context) };
     const title = t('Backing up the configuration of {0}', context);
-    const result = await this.runner.run(title, (signal) => backupConfiguration(request, signal), token);
+    const result = await this.runner.run(title, (ctx) => backupConfiguration(request, ctx), token);
     this.requests.request();
     return result;
   }
@@ -80,9 +79,9 @@ export class Configurations {
   ): Promise<ConfigurationPlan> {
     const settings = await this.resolve(context);
     const askServer = this.settings.askServer();
-    const request = { ...rest, settings, askServer, workerFile: this.workerFile };
+    const request = { ...rest, settings, askServer };
     const title = t('Comparing configuration with {0}', context);
-    return await this.runner.run(title, (signal) => planConfiguration(request, signal), token);
+    return await this.runner.run(title, (ctx) => planConfiguration(request, ctx), token);
   }
 
   /**
@@ -96,7 +95,7 @@ export class Configurations {
   ): Promise<ConfigurationPlan> {
     const request = { ...rest, settings: await this.resolve(context), askServer: this.settings.askServer() };
     const title = t('Planning stream changes in {0}', context);
-    return await this.runner.run(title, (signal) => planStreamChange(request, signal), token);
+    return await this.runner.run(title, (ctx) => planStreamChange(request, ctx), token);
   }
 
   /**
@@ -128,7 +127,7 @@ export class Configurations {
         : undoFolderOf(backupFolder, context);
     const request = { settings: await this.resolve(context), confirmed, undoFolder };
     const title = t('Applying configuration to {0}', context);
-    const result = await this.runner.run(title, (signal) => applyConfiguration(request, plan, signal), token);
+    const result = await this.runner.run(title, (ctx) => applyConfiguration(request, plan, ctx), token);
     this.requests.request({ context });
     return result;
   }
@@ -151,7 +150,7 @@ export class Configurations {
       undoFolder,
     };
     const title = t('Scaling replicas in {0}', context);
-    const result = await this.runner.run(title, (signal) => scaleReplicas(request, signal), token);
+    const result = await this.runner.run(title, (ctx) => scaleReplicas(request, ctx), token);
     this.requests.request({ context });
     return result;
   }

@@ -64,7 +64,7 @@ export class Peers {
   ): Promise<RemovePeerResult> {
     const request = { ...removal, settings: await this.resolve(context) };
     const title = t('Removing {0} from streams in {1}', removal.peer, context);
-    const result = await this.runner.run(title, (signal) => removePeer(request, signal), token);
+    const result = await this.runner.run(title, (ctx) => removePeer(request, ctx), token);
     this.requests.request({ context });
     return result;
   }
@@ -86,7 +86,7 @@ export class Peers {
     ]);
     const plan = await planServerRemoval(
       { ...own.request, ...removal, systemSettings, others: otherInputs.map(({ request }) => request) },
-      signalOf(token),
+      this.runner.createSilentContext(signalOf(token)),
     );
     const unreadLocations = [...new Set([own, ...otherInputs].flatMap(({ notes }) => notes))];
     return unreadLocations.length === 0 ? plan : { ...plan, unreadLocations };
@@ -129,7 +129,7 @@ export class Peers {
     const [settings, systemSettings] = await Promise.all([this.resolve(context), this.resolve(system.context)]);
     const request = { settings, systemSettings, plan };
     const title = t('Removing {0} from the cluster of {1}', plan.peer, context);
-    const result = await this.runner.run(title, (signal) => removeServer(request, signal), token);
+    const result = await this.runner.run(title, (ctx) => removeServer(request, ctx), token);
     this.requests.request({ context });
     return result;
   }
@@ -161,7 +161,7 @@ export class Peers {
   ): Promise<ScaleReplicasResult> {
     const request = { settings: await this.resolve(context), streams };
     const title = t('Waiting for replicas in {0}', context);
-    return await this.runner.run(title, (signal) => awaitReplicas(request, signal), token);
+    return await this.runner.run(title, (ctx) => awaitReplicas(request, ctx), token);
   }
 
   /**

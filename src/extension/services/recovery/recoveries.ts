@@ -1,7 +1,6 @@
 import { EventEmitter, type CancellationToken, type Disposable, type Event } from 'vscode';
 import {
   assessRecovery,
-  BackupError,
   toPlainError,
   type ConnectionSettings,
   type RecoveryReport,
@@ -14,6 +13,7 @@ import type { BackupSets } from '../backups/backupSets';
 import type { UnreadLocation } from '../backups/listedBackup';
 import { signalOf } from '../runs/cancellation';
 import type { FailedRestores } from '../runs/failedRestores';
+import { Runner } from '../runs/runner';
 import type { Settings } from '../settings';
 import { ContextRecovery, type ShownRecovery } from './contextRecovery';
 
@@ -38,6 +38,7 @@ export class Recoveries implements Disposable {
   order: StreamOrder = 'verdict';
 
   constructor(
+    private readonly runner: Runner,
     private readonly resolve: (context: string) => Promise<ConnectionSettings>,
     private readonly sets: BackupSets,
     private readonly settings: Settings,
@@ -56,14 +57,11 @@ export class Recoveries implements Disposable {
    * @throws BackupError If the account cannot be assessed.
    */
   async assess(context: string, system?: string, token?: CancellationToken): Promise<RecoveryReport> {
-    const signal = signalOf(token);
     const chosen = system ?? this.settings.systemContextOf(context);
     const { request, unread } = await this.readInputs(context, token);
     const systemSettings = chosen === undefined ? {} : { systemSettings: await this.resolve(chosen) };
-    for await (const event of assessRecovery({ ...request, ...systemSettings }, signal)) {
-      if (event.kind === 'finished') return withUnreadLocations(event.result, unread);
-    }
-    throw new BackupError('internal', t('The assessment ended without a report.'));
+    const ctx = this.runner.createSilentContext(signalOf(token));
+    return withUnreadLocations(await assessRecovery({ ...request, ...systemSettings }, ctx), unread);
   }
 
   /**

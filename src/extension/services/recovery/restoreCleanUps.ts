@@ -61,6 +61,6 @@ export class RestoreCleanUps {
     const systemSettings = system === undefined ? {} : { systemSettings: await this.resolve(system) };
     const failures = this.failedRestores.of(context);
     const request = { settings, ...systemSettings, confirmed, failures, ...(streams === undefined ? {} : { streams }) };
-    return await this.runner.run(title, (signal) => cleanUpRestore(request, signal), token);
+    return await this.runner.run(title, (ctx) => cleanUpRestore(request, ctx), token);
   }
 }

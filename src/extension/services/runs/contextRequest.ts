@@ -4,5 +4,5 @@
  */
 export type ContextRequest<Request> = Omit<
   Request,
-  'settings' | 'parallel' | 'workerFile' | 'toolVersion' | 'undoFolder' | 'askServer'
+  'settings' | 'parallel' | 'toolVersion' | 'undoFolder' | 'askServer'
 > & { context: string };

@@ -13,9 +13,8 @@ export class MessagePageReader implements Disposable {
   constructor(
     private readonly access: ContextAccess,
     private readonly runner: Runner,
-    workerFile: string,
   ) {
-    this.backups = new BackupMessageReader(workerFile);
+    this.backups = new BackupMessageReader();
   }
 
   /**
@@ -28,7 +27,7 @@ export class MessagePageReader implements Disposable {
     const title = t('Reading messages from {0}', origin.stream);
     if ('context' in origin)
       return await withWaitingIndicator(title, this.access.readMessages(origin.context, origin.stream, query));
-    return (await this.runner.run(title, (signal) => this.backups.read(origin, query, signal), token)).page;
+    return (await this.runner.run(title, (ctx) => this.backups.read(origin, query, ctx), token)).page;
   }
 
   dispose(): void {

@@ -15,7 +15,7 @@ import type { WritePermit } from '../contexts/contextGuard';
 import type { RefreshRequests } from '../refreshRequests';
 import type { Settings } from '../settings';
 import type { Runner } from './runner';
-import type { Installation, ResolveSettings } from './transfers';
+import type { ResolveSettings } from './transfers';
 import type { BackupDestinations } from './undoFolders';
 
 /** Interval in milliseconds between checks of a running operation, to detect when its process exits. */
@@ -41,7 +41,7 @@ export class Operations implements Disposable {
     private readonly runner: Runner,
     private readonly requests: RefreshRequests,
     private readonly resolveContext: ResolveSettings,
-    private readonly installation: Installation,
+    private readonly toolVersion: string,
     private readonly undoFolders: BackupDestinations,
   ) {
     this.subscription = requests.onDidRequest(() => void this.reload());
@@ -60,7 +60,7 @@ export class Operations implements Disposable {
   async plan({ context, stream, folder }: UnfinishedOperation, resolution: Resolution): Promise<ResolutionPlan> {
     const request = { ...(await this.buildRequest(context)), folder, resolution };
     const title = t('Checking stream {0} in {1}', stream, context);
-    return await this.runner.run(title, (signal) => planResolution(request, signal));
+    return await this.runner.run(title, (ctx) => planResolution(request, ctx));
   }
 
   /**
@@ -72,7 +72,7 @@ export class Operations implements Disposable {
     const request = { ...(await this.buildRequest(context)), confirmed };
     const title = t('Resolving the operation on stream {0} in {1}', plan.operation.stream, context);
     try {
-      return await this.runner.run(title, (signal) => resolveOperation(request, plan, signal));
+      return await this.runner.run(title, (ctx) => resolveOperation(request, plan, ctx));
     } finally {
       this.requests.request({ context, hasChangedMessages: true });
     }
@@ -114,9 +114,9 @@ export class Operations implements Disposable {
   }
 
   private async buildRequest(context: string) {
-    const { workerFile, version: toolVersion } = this.installation;
     return {
-      ...{ workerFile, toolVersion, settings: await this.resolveContext(context) },
+      toolVersion: this.toolVersion,
+      settings: await this.resolveContext(context),
       ...{ parallel: this.settings.maxParallelTransfers(), safetyFolder: this.undoFolders.safetyFolder() },
     };
   }

@@ -42,7 +42,7 @@ export class Promotions {
   async inspectMirror(context: string, stream: string, token?: CancellationToken): Promise<MirrorOnServer> {
     const settings = await this.resolve(context);
     const title = t('Checking mirror {0} in {1}', stream, context);
-    const inspected = await this.runner.run(title, (signal) => inspectMirror({ settings, stream }, signal), token);
+    const inspected = await this.runner.run(title, (ctx) => inspectMirror({ settings, stream }, ctx), token);
     if (inspected.subjectsAreKnown) return inspected;
     const subjects = await this.readSubjectsFromFile(context, inspected.origin);
     return subjects === undefined ? inspected : { ...inspected, subjects, subjectsAreKnown: true };
@@ -60,8 +60,8 @@ export class Promotions {
     token?: CancellationToken,
   ): Promise<RestoreResult> {
     const title = t('Promoting mirror {0} in {1}', mirror.name, permit.context);
-    return await this.transfers.runRestore(permit, { title, token }, (target, signal) =>
-      promoteMirror({ ...options, ...target, mirror }, signal),
+    return await this.transfers.runRestore(permit, { title, token }, (target, ctx) =>
+      promoteMirror({ ...options, ...target, mirror }, ctx),
     );
   }
 

@@ -1,7 +1,6 @@
 import type { CancellationToken, Disposable } from 'vscode';
-import { BackupError, type RunEvent } from '../../../engine';
+import { toBackupError, type Emit, type OperationContext, type Runtime } from '../../../engine';
 import { onAbort } from '../../../engine/helpers';
-import { t } from '../../ui/l10n';
 import type { Log } from '../../ui/log';
 import { setRunningContextKey, withRunProgress } from '../../ui/progress';
 import { endBackNavigation } from '../../ui/questions/backNavigation';
@@ -25,6 +24,7 @@ export class Runner implements Disposable {
   constructor(
     private readonly settings: Settings,
     private readonly log: Log,
+    readonly runtime: Runtime,
   ) {}
 
   /**
@@ -35,7 +35,7 @@ export class Runner implements Disposable {
    */
   async run<Result>(
     title: string,
-    start: (signal: AbortSignal) => AsyncIterable<RunEvent<Result>>,
+    start: (ctx: OperationContext) => Promise<Result>,
     token?: CancellationToken,
   ): Promise<Result> {
     endBackNavigation();
@@ -49,18 +49,27 @@ export class Runner implements Disposable {
       },
     };
     const ui = { log: this.log, cancel: run.cancel };
-    const result = withRunProgress(this.settings.progress(), title, ui, (report) =>
-      this.consumeEvents(start(controller.signal), report),
-    );
+    const result = withRunProgress(this.settings.progress(), title, ui, async (report) => {
+      const emit: Emit = (event) =>
+        event.kind === 'progress' ? report(event.progress) : this.logMessage(event.level, event.text);
+      return await start({ ...this.runtime, signal: controller.signal, emit });
+    });
     this.running.set(run, result);
     void setRunningContextKey(true);
     try {
       return await result;
+    } catch (error) {
+      throw toBackupError(error);
     } finally {
       stopListening();
       this.running.delete(run);
       void setRunningContextKey(this.running.size > 0);
     }
+  }
+
+  /** Returns the context for an operation that runs in the background, without progress or log messages. */
+  createSilentContext(signal: AbortSignal): OperationContext {
+    return { ...this.runtime, signal, emit: () => undefined };
   }
 
   /** Runs in progress, oldest first. */
@@ -81,25 +90,6 @@ export class Runner implements Disposable {
 
   dispose(): void {
     this.cancelAll();
-  }
-
-  private async consumeEvents<Result>(
-    events: AsyncIterable<RunEvent<Result>>,
-    report: (progress: Extract<RunEvent<Result>, { kind: 'progress' }>['progress']) => void,
-  ): Promise<Result> {
-    for await (const event of events) {
-      switch (event.kind) {
-        case 'progress':
-          report(event.progress);
-          break;
-        case 'message':
-          this.logMessage(event.level, event.text);
-          break;
-        case 'finished':
-          return event.result;
-      }
-    }
-    throw new BackupError('internal', t('The run ended without a result.'));
   }
 
   private logMessage(level: 'info' | 'warning' | 'error', text: string): void {

@@ -7,7 +7,6 @@ import {
   describeOperation,
   findOperations,
   planRestore,
-  prepareThread,
   restore,
   toPlainError,
   type AccountBackup,
@@ -15,10 +14,10 @@ import {
   type BackupResult,
   type ConnectionSettings,
   type CopyStreamsRequest,
+  type OperationContext,
   type RestorePlan,
   type RestoreRequest,
   type RestoreResult,
-  type RunEvent,
 } from '../../../engine';
 import { groupBy, isRemote, resolveUserPath } from '../../../engine/helpers';
 import { completeWalkthroughStep } from '../../ui/walkthrough';
@@ -33,21 +32,22 @@ import type { FailedRestores } from './failedRestores';
 import type { BackupDestinations } from './undoFolders';
 import { countOf } from '../../ui/format';
 
-/** Information about the installed extension bundle. */
-export interface Installation {
-  /** Absolute path of `dist/worker.js`. */
-  workerFile: string;
-  version: string;
-}
-
 /** Resolves a context name to its connection settings. Provided by the contexts service. */
 export type ResolveSettings = (context: string) => Promise<ConnectionSettings>;
 
 /** The values that this window adds to every operation that restores streams into a context. */
 type RestoreTarget = Pick<
   CopyStreamsRequest,
-  'settings' | 'parallel' | 'askServer' | 'workerFile' | 'toolVersion' | 'safetyFolder' | 'otherLocations'
+  'settings' | 'parallel' | 'askServer' | 'toolVersion' | 'safetyFolder' | 'otherLocations'
 >;
+
+interface RunOptions {
+  /** Title of the progress. */
+  title: string;
+  token?: CancellationToken | undefined;
+}
+
+type StartInContext<T> = (target: RestoreTarget, ctx: OperationContext) => Promise<T>;
 
 /** Runs backups and restores in the engine using this window's settings, and shows progress. */
 export class Transfers {
@@ -56,7 +56,7 @@ export class Transfers {
     private readonly runner: Runner,
     private readonly requests: RefreshRequests,
     private readonly resolve: ResolveSettings,
-    private readonly installation: Installation,
+    private readonly toolVersion: string,
     private readonly undoFolders: BackupDestinations,
     private readonly failedRestores: FailedRestores,
   ) {}
@@ -66,7 +66,7 @@ export class Transfers {
    * while the user responds.
    */
   prestartWorker(kind: 'backup' | 'restore'): void {
-    prepareThread(this.installation.workerFile, kind);
+    this.runner.runtime.threads.prepare(kind);
   }
 
   /**
@@ -80,7 +80,7 @@ export class Transfers {
     token?: CancellationToken,
   ): Promise<BackupResult> {
     const request = await this.buildBackupRequest(requested);
-    const result = await this.runner.run(title, (signal) => backup(request, signal), token);
+    const result = await this.runner.run(title, (ctx) => backup(request, ctx), token);
     this.notifyBackupFinished(result);
     return result;
   }
@@ -100,7 +100,7 @@ export class Transfers {
         unresolved.push({ context: each.context, error: toPlainError(error) });
       }
     }
-    const result = await this.runner.run(title, (signal) => backupAccounts(requests, signal), token);
+    const result = await this.runner.run(title, (ctx) => backupAccounts(requests, ctx), token);
     this.notifyBackupFinished(result);
     return { ...result, accounts: [...(result.accounts ?? []), ...unresolved] };
   }
@@ -111,9 +111,10 @@ export class Transfers {
    * @throws BackupError if the plan cannot be created.
    */
   async planRestore(requested: ContextRequest<RestoreRequest>, token?: CancellationToken): Promise<RestorePlan> {
-    const request = { ...requested, ...(await this.buildRestoreTarget(requested.context)) };
     const title = t('Verifying the backup to restore into {0}', requested.context);
-    return await this.runner.run(title, (signal) => planRestore(request, signal), token);
+    return await this.run(requested.context, { title, token }, (target, ctx) =>
+      planRestore({ ...requested, ...target }, ctx),
+    );
   }
 
   /** Describes the unfinished replaces and deletes in a context, by stream name. */
@@ -140,20 +141,29 @@ export class Transfers {
     const undoFolder = await this.undoFolders.findOrDefault(permit.context, [originalRequest.source]);
     const count = plan.streams.filter(({ action }) => action !== 'skip' && action !== 'refused').length;
     const title = t('Restoring {0} into {1}', countOf(count, 'stream'), context);
-    return await this.runRestore(permit, { title, token }, (target, signal) =>
-      restore({ ...originalRequest, ...target, undoFolder }, plan, signal),
+    return await this.runRestore(permit, { title, token }, (target, ctx) =>
+      restore({ ...originalRequest, ...target, undoFolder }, plan, ctx),
     );
+  }
+
+  /** Runs an operation in a context, with this window's settings for restores and safety backups. */
+  async run<T>(context: string, { title, token }: RunOptions, start: StartInContext<T>): Promise<T> {
+    const target = await this.buildRestoreTarget(context);
+    return await this.runner.run(title, (ctx) => start(target, ctx), token);
   }
 
   /** Runs an operation that restores streams into a context, and records what it left behind. */
   async runRestore<T extends RestoreResult>(
     { context }: WritePermit,
-    { title, token }: { title: string; token: CancellationToken | undefined },
-    start: (target: RestoreTarget, signal: AbortSignal) => AsyncIterable<RunEvent<T>>,
+    options: RunOptions,
+    start: StartInContext<T>,
   ): Promise<T> {
-    const target = await this.buildRestoreTarget(context);
-    const startedAt = new Date();
-    const result = await this.runner.run(title, (signal) => start(target, signal), token);
+    let startedAt = new Date();
+    const result = await this.run(context, options, (target, ctx) => {
+      // Resolving the settings can take minutes if it prompts the user.
+      startedAt = new Date();
+      return start(target, ctx);
+    });
     await this.failedRestores.record(context, startedAt, result);
     this.requests.request({ context, hasChangedMessages: true });
     if (result.streams.some(({ outcome }) => outcome === 'restored')) completeWalkthroughStep('restore');
@@ -202,19 +212,17 @@ export class Transfers {
       ...rest,
       settings: await this.resolve(context),
       parallel: this.settings.maxParallelTransfers(),
-      workerFile: this.installation.workerFile,
-      toolVersion: this.installation.version,
+      toolVersion: this.toolVersion,
     };
   }
 
   /** Returns the values that this window adds to an operation that restores streams into a context. */
-  async buildRestoreTarget(context: string): Promise<RestoreTarget> {
+  private async buildRestoreTarget(context: string): Promise<RestoreTarget> {
     return {
       settings: await this.resolve(context),
       parallel: this.settings.maxParallelTransfers(),
       askServer: this.settings.askServer(),
-      workerFile: this.installation.workerFile,
-      toolVersion: this.installation.version,
+      toolVersion: this.toolVersion,
       safetyFolder: this.undoFolders.safetyFolder(),
       otherLocations: this.undoFolders.backupLocations(context),
     };

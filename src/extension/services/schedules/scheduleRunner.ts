@@ -32,7 +32,6 @@ export interface ScheduleServices {
   undoFolders: BackupDestinations;
   runner: Runner;
   /** Absolute path of `dist/worker.js`. */
-  workerFile: string;
   notifier: Notifier;
   log: Log;
 }
@@ -143,12 +142,10 @@ export class ScheduleRunner implements Disposable {
   }
 
   private async prune(request: PruneRequest): Promise<PruneBackupsResult> {
-    const { runner, workerFile, undoFolders, notifier } = this.services;
+    const { runner, undoFolders, notifier } = this.services;
     const operationLocations = undoFolders.operationLocations();
     const title = t('Pruning the backups of {0}', this.schedule.context);
-    const result = await runner.run(title, (signal) =>
-      pruneSets({ ...request, workerFile, operationLocations }, signal),
-    );
+    const result = await runner.run(title, (ctx) => pruneSets({ ...request, operationLocations }, ctx));
     const released = listReleasedStreams(result.sets.filter(({ outcome = 'failed' }) => outcome !== 'failed'));
     if (released.length > 0)
       notifier.info(

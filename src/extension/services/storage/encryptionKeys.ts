@@ -8,6 +8,7 @@ import {
   proveKey,
   readIdentityFile,
   recipientsOf,
+  WorkerThreads,
   type Keyring,
 } from '../../../engine';
 import { expandUserPath, flush, rememberSecrets, writePrivateFile } from '../../../engine/helpers';
@@ -27,7 +28,7 @@ export class EncryptionKeys implements Keyring {
   readonly missingKeyHint = t('Run "Add Private Key…" to provide it.');
 
   constructor(
-    private readonly workerFile: string,
+    private readonly threads: WorkerThreads,
     private readonly secrets: CachedSecrets,
     private readonly requests: RefreshRequests,
     private readonly log: Log,
@@ -62,7 +63,7 @@ export class EncryptionKeys implements Keyring {
 
   /** Returns the public key of each private key, in the same order. */
   async recipientsOf(identities: readonly string[]): Promise<string[]> {
-    return identities.length === 0 ? [] : await recipientsOf(this.workerFile, identities);
+    return identities.length === 0 ? [] : await recipientsOf(this.threads, identities);
   }
 
   /**
@@ -72,7 +73,7 @@ export class EncryptionKeys implements Keyring {
    * @throws BackupError `fileAccess`, also if the file exists.
    */
   async createKeyFile(path: string): Promise<string> {
-    const { recipient, fileText } = await generateKey(this.workerFile);
+    const { recipient, fileText } = await generateKey(this.threads);
     await writePrivateFile(path, fileText);
     await flush(path, 'file');
     return recipient;
@@ -88,7 +89,7 @@ export class EncryptionKeys implements Keyring {
   async useKeyFile(path: string, recipient?: string): Promise<string> {
     const identities = await readIdentityFile(path);
     const recipients = recipient === undefined ? (await this.recipientsOf(identities)).slice(0, 1) : [recipient];
-    await proveKey(this.workerFile, identities, recipients);
+    await proveKey(this.threads, identities, recipients);
     await this.store(identities);
     await this.addRecipients(recipients);
     return recipients.join();

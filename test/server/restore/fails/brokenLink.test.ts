@@ -10,7 +10,6 @@ import { createBigStream } from '../../../support/streams/bigStream';
 import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
 
 const version = natsServerVersions.at(-1) ?? '';
-const neverAborted = new AbortController().signal;
 /** Transfer rate at which the archive's only chunk takes one second. */
 const bytesPerSecond = 200 * 1024;
 
@@ -35,10 +34,10 @@ describe('a restore with a brief connection loss', () => {
   it('waits for the server to abort the restore and then fails if the last chunk was in flight', async () => {
     await withClient(server.url, async (nc) => {
       const request = restoreRequest(plainSettings(relay.url), set);
-      const plan = (await finishRun(planRestore(request, neverAborted))).result;
+      const plan = (await finishRun((ctx) => planRestore(request, ctx))).result;
       void relay.waitForBytes(relay.sent + relay.received + 100 * 1024).then(() => relay.dropConnections());
       const infoRequests = nc.subscribe('$JS.API.STREAM.INFO.SMALL', { callback: () => undefined });
-      const [stream] = (await finishRun(uploadStreams(request, plan, neverAborted))).result.streams;
+      const [stream] = (await finishRun((ctx) => uploadStreams(request, plan, ctx))).result.streams;
       assert.equal(stream?.error?.code, 'connectionLost', stream?.error?.message);
       // The server is polled twice per second for up to one minute.
       assert.ok(infoRequests.getReceived() > 10, 'the server was polled until it aborted the restore');
@@ -52,14 +51,14 @@ describe('a restore with a brief connection loss', () => {
       const request = backupRequest(plainSettings(server.url), folder('tiny'), { streams: ['TINY'] });
       const source = (await runBackup(request)).result.directory ?? '';
       await jsm.streams.delete('TINY');
-      const plan = (await finishRun(planRestore(restoreRequest(plainSettings(server.url), source), neverAborted)))
+      const plan = (await finishRun((ctx) => planRestore(restoreRequest(plainSettings(server.url), source), ctx)))
         .result;
       // The reply is in flight when the connection drops.
       const slowRelay = await startRelay({ target: new URL(server.url).host, bytesPerSecond: 2000 });
       nc.subscribe('$JS.API.STREAM.INFO.TINY', { max: 1, callback: () => slowRelay.dropConnections() });
       await nc.flush();
       const [stream] = (
-        await finishRun(uploadStreams(restoreRequest(plainSettings(slowRelay.url), source), plan, neverAborted))
+        await finishRun((ctx) => uploadStreams(restoreRequest(plainSettings(slowRelay.url), source), plan, ctx))
       ).result.streams;
       await slowRelay.cut();
       assert.equal(stream?.outcome, 'restored', stream?.error?.message);

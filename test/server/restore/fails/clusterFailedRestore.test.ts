@@ -6,6 +6,7 @@ import type { ErrorCode } from '../../../../src/engine/errors';
 import { planRestore } from '../../../../src/engine/jobs/restore/plan/planRestore';
 import { uploadStreams } from '../../../../src/engine/jobs/restore/upload/uploadStreams';
 import type { RestoreRequest } from '../../../../src/engine/jobs/restore/plan/restorePlan';
+import type { RunEvent } from '../../../../src/engine/progress';
 import type { RestoreResult } from '../../../../src/engine/results/runResults';
 import { createBigStream } from '../../../support/streams/bigStream';
 import { eachCluster } from '../../../support/servers/cluster';
@@ -82,12 +83,9 @@ eachCluster('a restore that fails', (cluster, version) => {
   async function cancelImmediately(cleanUp: string[]): Promise<RestoreResult> {
     const cancel = new AbortController();
     const options = request({ cleanUp });
-    const plan = (await finishRun(planRestore(options, cancel.signal))).result;
-    for await (const event of uploadStreams(options, plan, cancel.signal)) {
-      if (event.kind === 'progress') cancel.abort();
-      if (event.kind === 'finished') return event.result;
-    }
-    throw new Error('the restore ended without a result');
+    const plan = (await finishRun((ctx) => planRestore(options, ctx), cancel.signal)).result;
+    const cancelAtFirstProgress = ({ kind }: RunEvent) => kind === 'progress' && cancel.abort();
+    return (await finishRun((ctx) => uploadStreams(options, plan, ctx), cancel.signal, cancelAtFirstProgress)).result;
   }
 
   async function stallUpload(cleanUp: string[]): Promise<RestoreResult> {

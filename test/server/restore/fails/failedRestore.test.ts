@@ -156,20 +156,19 @@ eachServerTiered(
 
     it('does not complete the upload of a file that changed after planning', async () => {
       const directRequest = { ...request(), settings: settings(server().url) };
-      const neverAborted = new AbortController().signal;
-      const plan = (await finishRun(planRestore(directRequest, neverAborted))).result;
+      const plan = (await finishRun((ctx) => planRestore(directRequest, ctx))).result;
       const planned = plan.streams[0];
       assert.ok(planned?.upload);
       const bytes = readFileSync(findArchivePath());
       // Corrupt the last chunk, which is not sent until the entire archive is verified.
       writeFileSync(findArchivePath(), flipBit(bytes, bytes.length - 1));
-      const { result } = await finishRun(uploadStreams(directRequest, plan, neverAborted));
+      const { result } = await finishRun((ctx) => uploadStreams(directRequest, plan, ctx));
       assertArchiveChangeDetected(result.streams[0], /changed after it was checked/);
 
       // Simulate a different file with the same size and timestamp, which only the hash can detect.
       const identity = await readFileIdentity(findArchivePath());
       const tamperedPlan = { ...plan, streams: [{ ...planned, upload: { ...planned.upload, identity } }] };
-      const second = await finishRun(uploadStreams({ ...directRequest, cleanUp: ['BIG'] }, tamperedPlan, neverAborted));
+      const second = await finishRun((ctx) => uploadStreams({ ...directRequest, cleanUp: ['BIG'] }, tamperedPlan, ctx));
       assertArchiveChangeDetected(second.result.streams[0], /changed after it was verified/);
       assert.deepEqual(await listStreamNames(), []);
     });

@@ -34,7 +34,7 @@ describe('a stream that exists after a failed restore', () => {
       const { result } = await runBackup(backupRequest(settings, temp()));
       const request = restoreRequest(settings, result.directory ?? '');
       await deleteStream(url, 'ORDERS');
-      const { upload } = (await finishRun(planRestore(request, neverAborted))).result.streams[0] ?? {};
+      const { upload } = (await finishRun((ctx) => planRestore(request, ctx))).result.streams[0] ?? {};
       assert.ok(upload);
 
       const restoreAndPublish = async () => {

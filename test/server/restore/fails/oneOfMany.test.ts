@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { planRestore } from '../../../../src/engine/jobs/restore/plan/planRestore';
 import { uploadStreams } from '../../../../src/engine/jobs/restore/upload/uploadStreams';
+import type { RunEvent } from '../../../../src/engine/progress';
 import type { RestoreResult } from '../../../../src/engine/results/runResults';
 import { inParallel } from '../../../../src/engine/util/inParallel';
 import { useTempDir } from '../../../support/disk/tempDir';
@@ -48,12 +49,9 @@ eachServer(
 
     async function restoreAsUser(user: string, signal: AbortSignal, onUpload: () => void): Promise<RestoreResult> {
       const request = restoreRequest(settings(user), set);
-      const plan = (await finishRun(planRestore(request, signal))).result;
-      for await (const event of uploadStreams(request, plan, signal)) {
-        if (event.kind === 'finished') return event.result;
-        if (event.kind === 'progress' && event.progress.phase === 'upload') onUpload();
-      }
-      throw new Error('the run ended without a result');
+      const plan = (await finishRun((ctx) => planRestore(request, ctx), signal)).result;
+      const onEvent = (event: RunEvent) => event.kind === 'progress' && event.progress.phase === 'upload' && onUpload();
+      return (await finishRun((ctx) => uploadStreams(request, plan, ctx), signal, onEvent)).result;
     }
 
     it('fails only for the streams that the user is not permitted to restore', async () => {

@@ -17,14 +17,12 @@ import {
   restoreRequest,
   runBackup,
   runRestore,
-  workerFile,
 } from '../../../support/engine/engineRun';
 import { waitTimeoutMs } from '../../../support/waitTimeout';
 import { withNatsServer } from '../../../support/servers/natsServer';
 import { natsServerVersions } from '../../../support/servers/tools';
 import { withClient } from '../../../support/streams/sampleStreams';
 
-const neverAborted = new AbortController().signal;
 const [oldestVersion = '', newestVersion = ''] = [natsServerVersions[0], natsServerVersions.at(-1)];
 
 /** Covers changes that the server itself makes to a stream during a backup and restore. */
@@ -51,7 +49,7 @@ describe('a stream that the server does not restore identically', () => {
     });
     assert.equal(backedUp.streams[0]?.outcome, 'backedUp', backedUp.streams[0]?.error?.message);
     const source = backedUp.directory ?? '';
-    const verified = await finishRun(verifyBackup({ source, workerFile, parallel: 1 }, neverAborted));
+    const verified = await finishRun((ctx) => verifyBackup({ source, parallel: 1 }, ctx));
     assert.deepEqual([verified.result.whole, verified.result.archives.flatMap((each) => each.problems)], [true, []]);
     return await withNatsServer({ version }, async ({ url }) => {
       const { plan, result } = await runRestore(restoreRequest(plainSettings(url), source));

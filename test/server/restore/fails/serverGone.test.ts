@@ -10,8 +10,8 @@ import { backup } from '../../../../src/engine/jobs/backup/backup';
 import { planRestore } from '../../../../src/engine/jobs/restore/plan/planRestore';
 import { uploadStreams } from '../../../../src/engine/jobs/restore/upload/uploadStreams';
 import type { RestorePlan } from '../../../../src/engine/jobs/restore/plan/restorePlan';
+import type { OperationContext } from '../../../../src/engine/jobs/run/operationContext';
 import { ServerWatch } from '../../../../src/engine/jobs/run/serverWatch';
-import type { RunEvent } from '../../../../src/engine/progress';
 import { inParallel } from '../../../../src/engine/util/inParallel';
 import { backupRequest, finishRun, plainSettings, restoreRequest, runBackup } from '../../../support/engine/engineRun';
 import { startNatsServer, withNatsServer, type NatsServer } from '../../../support/servers/natsServer';
@@ -43,12 +43,12 @@ describe('an operation on 40 streams', () => {
   afterEach(() => server.stop());
 
   const plan = async () =>
-    (await finishRun(planRestore(restoreRequest(plainSettings(server.url), set), neverAborted))).result;
-  const startRestore = (planned: RestorePlan, signal = neverAborted) =>
+    (await finishRun((ctx) => planRestore(restoreRequest(plainSettings(server.url), set), ctx))).result;
+  const startRestore = (planned: RestorePlan) => (ctx: OperationContext) =>
     uploadStreams(
       restoreRequest(plainSettings(server.url), set, { cleanUp: names, serverAwayMs: unreachableTimeoutMs }),
       planned,
-      signal,
+      ctx,
     );
 
   it('stops and reports each remaining stream as not started if the server is killed during a restore', async () => {
@@ -67,10 +67,14 @@ describe('an operation on 40 streams', () => {
   it('can be canceled during a restore if the server hangs', async () => {
     const planned = await plan();
     const cancel = new AbortController();
-    const runResult = await interruptAfterThreeStreams(startRestore(planned, cancel.signal), () => {
-      server.signal('SIGSTOP');
-      cancel.abort();
-    });
+    const runResult = await interruptAfterThreeStreams(
+      startRestore(planned),
+      () => {
+        server.signal('SIGSTOP');
+        cancel.abort();
+      },
+      cancel.signal,
+    );
     assert.equal(runResult.streams.at(-1)?.outcome, 'cancelled');
   });
 
@@ -79,11 +83,12 @@ describe('an operation on 40 streams', () => {
     await createStreams(server.url, 300_000);
     const cancel = new AbortController();
     const runResult = await interruptAfterThreeStreams(
-      backup(backupRequest(plainSettings(server.url), join(folder, 'more')), cancel.signal),
+      (ctx) => backup(backupRequest(plainSettings(server.url), join(folder, 'more')), ctx),
       () => {
         server.signal('SIGSTOP');
         cancel.abort();
       },
+      cancel.signal,
     );
     assert.equal(runResult.streams.at(-1)?.outcome, 'cancelled');
   });
@@ -135,15 +140,18 @@ describe('ServerWatch with an unresponsive server', () => {
 });
 
 /** Calls `action` once three streams are done, and returns the result of the run. */
-async function interruptAfterThreeStreams<T>(run: AsyncIterable<RunEvent<T>>, action: () => void): Promise<T> {
+async function interruptAfterThreeStreams<T>(
+  start: (ctx: OperationContext) => Promise<T>,
+  action: () => void,
+  signal?: AbortSignal,
+): Promise<T> {
   let hasTriggered = false;
-  for await (const event of run) {
-    if (event.kind === 'finished') return event.result;
-    if (hasTriggered || event.kind !== 'progress' || event.progress.streamsDone < 3) continue;
+  const { result } = await finishRun(start, signal, (event) => {
+    if (hasTriggered || event.kind !== 'progress' || event.progress.streamsDone < 3) return;
     hasTriggered = true;
     action();
-  }
-  throw new Error('the run ended without a result');
+  });
+  return result;
 }
 
 async function createStreams(url: string, bytes = 1): Promise<void> {

@@ -6,7 +6,15 @@ import { uploadStreams } from '../../../../src/engine/jobs/restore/upload/upload
 import { JetStreamApi } from '../../../../src/engine/nats/api/jetstreamApi';
 import type { RunEvent } from '../../../../src/engine/progress';
 import type { RestoreResult } from '../../../../src/engine/results/runResults';
-import { backupRequest, finishRun, plainSettings, restoreRequest, runBackup } from '../../../support/engine/engineRun';
+import {
+  backupRequest,
+  createContext,
+  finishRun,
+  plainSettings,
+  restoreRequest,
+  runBackup,
+  type CompletedRun,
+} from '../../../support/engine/engineRun';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { eventually } from '../../../support/eventually';
 import { withNatsServer } from '../../../support/servers/natsServer';
@@ -24,7 +32,7 @@ describe('a restore to a standalone server', () => {
       try {
         await server.stop();
         await eventually(() => assert.throws(() => api.connection.info, { code: 'connectionLost' }));
-        const lock = new ServerLock(api, () => undefined, neverAborted);
+        const lock = new ServerLock(api, createContext());
         assert.equal(
           await lock.runExclusive(
             'A run',
@@ -46,32 +54,26 @@ describe('a restore to a standalone server', () => {
       const { directory = '' } = (await runBackup(backupRequest(settings, temp()))).result;
       await deleteStream(url, 'ORDERS');
       const request = restoreRequest(settings, directory);
-      const plan = (await finishRun(planRestore(request, neverAborted))).result;
+      const plan = (await finishRun((ctx) => planRestore(request, ctx))).result;
       assert.match(plan.caution ?? '', /Do not create or delete streams/);
 
       const api = await JetStreamApi.open(await connectForRun(settings, neverAborted));
-      const events: RunEvent<RestoreResult>[] = [];
-      let run = Promise.resolve();
+      let run: Promise<CompletedRun<RestoreResult>> | undefined;
       const startOtherRun = () =>
         new Promise<void>((resolve) => {
-          run = (async () => {
-            for await (const event of uploadStreams(request, plan, neverAborted)) {
-              events.push(event);
-              if (event.kind === 'progress' && event.progress.phase === 'wait') resolve();
-            }
-          })().finally(resolve);
+          const onEvent = (event: RunEvent) =>
+            event.kind === 'progress' && event.progress.phase === 'wait' && resolve();
+          run = finishRun((ctx) => uploadStreams(request, plan, ctx), undefined, onEvent).finally(resolve);
         });
-      const lock = new ServerLock(api, () => undefined, neverAborted);
+      const lock = new ServerLock(api, createContext());
       await lock.runExclusive('Another run', () => undefined, startOtherRun);
-      await run;
+      const { result, messages } = await (run ?? assert.fail('the other run did not start'));
       await api.connection.close();
-      const messageTexts = events.flatMap((event) => (event.kind === 'message' ? [event.text] : []));
       assert.match(
-        messageTexts[0] ?? '',
+        messages[0] ?? '',
         /^The restore of stream ORDERS is waiting for another operation on this computer/,
       );
-      const last = events.at(-1);
-      assert.equal(last?.kind === 'finished' && last.result.streams[0]?.outcome, 'restored');
+      assert.equal(result.streams[0]?.outcome, 'restored');
     });
   });
 });

@@ -18,7 +18,6 @@ const readDelayMs = 7000;
  * read-ahead.
  */
 const megabytes = 16;
-const neverAborted = new AbortController().signal;
 
 describe(`a restore to nats-server ${version} from a disk`, () => {
   const folder = useSuiteTempDir();
@@ -29,9 +28,9 @@ describe(`a restore to nats-server ${version} from a disk`, () => {
       const set = (await runBackup(backupRequest(plainSettings(url), folder()))).result.directory ?? '';
       await deleteStream(url, 'BIG');
       const request = restoreRequest(plainSettings(url), set);
-      const { result: plan } = await finishRun(planRestore(request, neverAborted));
+      const { result: plan } = await finishRun((ctx) => planRestore(request, ctx));
       const fault = { calls: ['read'], place: set, nth: 11, everyPiece: true, effect: { lateMs: readDelayMs } };
-      const { value, hit } = await withFault(fault, () => finishRun(uploadStreams(request, plan, neverAborted)));
+      const { value, hit } = await withFault(fault, () => finishRun((ctx) => uploadStreams(request, plan, ctx)));
       assert.match(hit ?? '', /^read .*BIG/);
       const [stream] = value.result.streams;
       assert.deepEqual([stream?.outcome, stream?.compared, stream?.error], ['restored', 'equal', undefined]);

@@ -63,7 +63,7 @@ eachServer(
     }
 
     async function createRestorePlan(options: RestoreRequest): Promise<RestorePlan> {
-      return (await finishRun(planRestore(options, new AbortController().signal))).result;
+      return (await finishRun((ctx) => planRestore(options, ctx))).result;
     }
 
     async function assertRejected(options: RestoreRequest, text: RegExp, serverError: RegExp): Promise<void> {

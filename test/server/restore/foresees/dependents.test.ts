@@ -17,8 +17,6 @@ import { eachServer } from '../../../support/servers/eachServer';
 import { hasArchiveV2 } from '../../../support/servers/tools';
 import { deleteStream, readStream, withClient } from '../../../support/streams/sampleStreams';
 
-const neverAborted = new AbortController().signal;
-
 eachServer('the restore of a stream that is mirrored or sourced', (server, version) => {
   const folder = useTempDir();
   const settings = () => plainSettings(server().url);
@@ -50,7 +48,7 @@ eachServer('the restore of a stream that is mirrored or sourced', (server, versi
   const backUp = async (...streams: string[]) =>
     (await runBackup(backupRequest(settings(), folder('backups'), { streams }))).result.directory ?? '';
   const readPlanWarnings = async (source: string, stream: string) => {
-    const { streams } = (await finishRun(planRestore(restoreRequest(settings(), source), neverAborted))).result;
+    const { streams } = (await finishRun((ctx) => planRestore(restoreRequest(settings(), source), ctx))).result;
     return streams.find(({ name }) => name === stream)?.warnings ?? [];
   };
 
@@ -181,9 +179,9 @@ eachServer('the restore of a stream that is mirrored or sourced', (server, versi
     await Promise.all([waitForOrder('MIRROR', 8), waitForOrder('ALL', 8)]);
     const newer = await backUp('MIRROR', 'ALL');
     for (const name of ['ORDERS', 'MIRROR', 'ALL']) await deleteStream(server().url, name);
-    const first = (await finishRun(planRestore(restoreRequest(settings(), older), neverAborted))).result;
+    const first = (await finishRun((ctx) => planRestore(restoreRequest(settings(), older), ctx))).result;
     const request = restoreRequest(settings(), newer, { before: first.streams });
-    const { streams } = (await finishRun(planRestore(request, neverAborted))).result;
+    const { streams } = (await finishRun((ctx) => planRestore(request, ctx))).result;
     const warningsByStream = Object.fromEntries(streams.map(({ name, warnings }) => [name, warnings.join()]));
     assert.match(
       warningsByStream['MIRROR'] ?? '',
@@ -194,7 +192,7 @@ eachServer('the restore of a stream that is mirrored or sourced', (server, versi
     assert.match(warningsByStream['ALL'] ?? '', hasArchiveV2(version) ? /^$/ : missedMessagesPattern);
 
     const plan = { ...first, streams: [...streams, ...first.streams] };
-    await finishRun(uploadStreams(request, plan, neverAborted));
+    await finishRun((ctx) => uploadStreams(request, plan, ctx));
     if (!hasArchiveV2(version) && !isBefore210) {
       assert.match(
         warningsByStream['ALL'] ?? '',

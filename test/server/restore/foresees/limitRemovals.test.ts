@@ -19,7 +19,6 @@ import { hasArchiveV2 } from '../../../support/servers/tools';
 import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
 import { writeStreamFolder } from '../../../support/streams/streamFolder';
 
-const neverAborted = new AbortController().signal;
 const messageCount = 2000;
 const subjectCount = 40;
 const dayMs = 24 * 3_600_000;
@@ -83,7 +82,7 @@ eachServerTiered('limits on a restored stream', (server, version) => {
     await deleteStream(server().url, 'BIG');
     for (const config of [{ max_bytes: 150_000 }, { max_msgs_per_subject: 40 }]) {
       const createRestorePlan = async (set: string) =>
-        (await finishRun(planRestore(restoreRequest(settings(), set, { overrides: { config } }), neverAborted))).result;
+        (await finishRun((ctx) => planRestore(restoreRequest(settings(), set, { overrides: { config } }), ctx))).result;
       const plan = await createRestorePlan(fullSet);
       const [planned] = plan.streams;
       const sent = (await createRestorePlan(almostEmptySet)).streams[0]?.upload;
@@ -92,7 +91,7 @@ eachServerTiered('limits on a restored stream', (server, version) => {
       const { archiveBytes } = sent.summary;
       const upload: PlannedUpload = { ...sent, summary: { ...planned.upload.summary, archiveBytes } };
       const lossyPlan = { ...plan, streams: [{ ...planned, upload }] };
-      const { result } = await finishRun(uploadStreams(restoreRequest(settings(), fullSet), lossyPlan, neverAborted));
+      const { result } = await finishRun((ctx) => uploadStreams(restoreRequest(settings(), fullSet), lossyPlan, ctx));
       assert.equal(result.streams[0]?.actual?.messages, 1);
       assert.equal(result.streams[0].error?.code, 'restoredDiffers', JSON.stringify(config));
       await deleteStream(server().url, 'BIG');

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { planConfiguration } from '../../../../src/engine/jobs/configuration/plan/planSource';
-import { finishRun, plainSettings, restoreRequest, runRestore, workerFile } from '../../../support/engine/engineRun';
+import { finishRun, plainSettings, restoreRequest, runRestore } from '../../../support/engine/engineRun';
 import { eachServer } from '../../../support/servers/eachServer';
 import { hasArchiveV2 } from '../../../support/servers/tools';
 import { writeStreamFolder } from '../../../support/streams/streamFolder';
@@ -44,8 +44,8 @@ eachServer('an archive with null fields', (server, version) => {
     const [restored] = result.streams;
     assert.deepEqual([restored?.outcome, restored?.differences], ['restored', []], restored?.error?.message);
 
-    const request = { settings, source, updateStreams: true, workerFile };
-    const { items, problems } = (await finishRun(planConfiguration(request, new AbortController().signal))).result;
+    const request = { settings, source, updateStreams: true };
+    const { items, problems } = (await finishRun((ctx) => planConfiguration(request, ctx))).result;
     assert.deepEqual(problems, []);
     const planned = items.map(({ change }) => [change.consumer ?? change.stream, change.action, change.changes]);
     assert.deepEqual(planned, [

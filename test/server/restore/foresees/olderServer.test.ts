@@ -21,7 +21,6 @@ import { startNatsServer, withNatsServer, type NatsServer } from '../../../suppo
 import { withClient } from '../../../support/streams/sampleStreams';
 
 const newestWithV1 = '2.14.9';
-const neverAborted = new AbortController().signal;
 
 describe('a restore to an older server', () => {
   const folder = useSuiteTempDir();
@@ -44,7 +43,7 @@ describe('a restore to an older server', () => {
     assert.ok(result.directory);
     set = result.directory;
     await withClient(server.url, (_, jsm) => jsm.streams.delete('LIFTED'));
-    const plan = await finishRun(planRestore(restoreRequest(plainSettings(server.url), set), neverAborted));
+    const plan = await finishRun((ctx) => planRestore(restoreRequest(plainSettings(server.url), set), ctx));
     const planned = plan.result.streams[0];
     assert.ok(planned?.upload);
     assert.deepEqual(planned.warnings, []);
@@ -93,7 +92,7 @@ describe('a restore to an older server', () => {
     );
     await withNatsServer({ version: '2.9.10' }, async ({ url }) => {
       const request = restoreRequest(plainSettings(url), result.directory ?? '');
-      const plan = (await finishRun(planRestore(request, neverAborted))).result;
+      const plan = (await finishRun((ctx) => planRestore(request, ctx))).result;
       await forceRejectedRestore(request, plan);
       await withClient(url, async (_, jsm) => {
         assert.ok((await jsm.streams.info('LATEST')).state.messages > 60);

@@ -91,7 +91,7 @@ eachServerTiered('predicting server rejections', (server, version) => {
 
   it('reports each stream that the server would reject, with the cause @quick', async () => {
     const request = await writeBackupAndBuildRequest(folder('refused'), rejectedStreamCases);
-    const plan = (await finishRun(planRestore(request, new AbortController().signal))).result;
+    const plan = (await finishRun((ctx) => planRestore(request, ctx))).result;
     const forced = await forceRejectedRestore(request, plan);
     for (const [name, { serverError, plan: text }] of Object.entries(rejectedStreamCases)) {
       const result = forced.find((each) => each.name === name);
@@ -105,7 +105,7 @@ eachServerTiered('predicting server rejections', (server, version) => {
   it('rejects a consumer whose archived name differs from its configured name', async () => {
     const consumers = [{ ...createArchivedConsumer('OTHER'), name: 'OWN' }];
     const request = await writeBackupAndBuildRequest(folder('renamed'), { RENAMED: { config: {}, consumers } });
-    const plan = (await finishRun(planRestore(request, new AbortController().signal))).result;
+    const plan = (await finishRun((ctx) => planRestore(request, ctx))).result;
     assert.match(plan.streams[0]?.error?.message ?? '', /configuration of consumer OWN has a different name, "OTHER"/);
   });
 
@@ -116,7 +116,7 @@ eachServerTiered('predicting server rejections', (server, version) => {
       ...(await writeBackupAndBuildRequest(folder('crowded'), { CROWDED: { config: {}, consumers } })),
       cleanUp: ['CROWDED'],
     };
-    const plan = (await finishRun(planRestore(request, new AbortController().signal))).result;
+    const plan = (await finishRun((ctx) => planRestore(request, ctx))).result;
     const [planned] = plan.streams;
     assert.match(planned?.warnings.join() ?? '', /max_consumers 1,000,000.*has 1,001 consumers.*allows only 1,000/);
     assert.ok(planned?.upload);

@@ -98,7 +98,7 @@ eachServer('a restore plan', (server, version) => {
       await jsm.streams.update('SECOND', { subjects: ['FIRST.*'] });
     });
     const replaceRequest = request({ source: result.directory ?? '', existing: 'replace' });
-    const { streams } = (await finishRun(planRestore(replaceRequest, new AbortController().signal))).result;
+    const { streams } = (await finishRun((ctx) => planRestore(replaceRequest, ctx))).result;
     assert.deepEqual(
       streams.map(({ name, action }) => `${name} ${action}`),
       ['FIRST refused', 'SECOND replace'],
@@ -131,7 +131,7 @@ eachServer('a restore plan', (server, version) => {
       /delete all messages .* max_age is 100 ms /,
     );
     const rejected = request(createMaxAgeOverride(1e8));
-    const { result: planned } = await finishRun(planRestore(rejected, new AbortController().signal));
+    const { result: planned } = await finishRun((ctx) => planRestore(rejected, ctx));
     await forceRejectedRestore(rejected, planned);
     // With a V2 archive, the messages exist briefly after the server's success reply.
     await eventually(async () => {
@@ -217,7 +217,7 @@ eachServer('a restore plan', (server, version) => {
       /manifest cannot be read.*consumers that the snapshot omitted.*SHA-256.*manifest\.json is damaged/;
     writeFileSync(join(set, 'manifest.json'), '{"kind": "jetstream-backup-set", "version": 1, "streams": 7}');
     const planAndAssertWarning = async (source: string) => {
-      const plan = (await finishRun(planRestore({ ...request(), source }, new AbortController().signal))).result;
+      const plan = (await finishRun((ctx) => planRestore({ ...request(), source }, ctx))).result;
       assert.equal(plan.streams.length, 1);
       assert.equal(plan.streams[0]?.warnings.length, 1, plan.streams[0]?.warnings.join('\n'));
       assert.match(plan.streams[0].warnings[0] ?? '', damagedManifestWarning);
@@ -242,7 +242,7 @@ eachServer('a restore plan', (server, version) => {
     await addStream({ name: 'OTHER', subjects: ['ORDERS.1', 'OTHER.*'] });
     const { result } = await runBackup(backupRequest(plainSettings(server().url), folder('more')));
     await withServerClient((_, jsm) => jsm.streams.delete('OTHER'));
-    const before = (await finishRun(planRestore(request(), new AbortController().signal))).result.streams;
+    const before = (await finishRun((ctx) => planRestore(request(), ctx))).result.streams;
     const source = result.directory ?? '';
     await assertRestoreRejected(
       { source, before },
@@ -290,7 +290,10 @@ eachServer('a restore plan', (server, version) => {
   it('can be canceled before anything is sent', async () => {
     const cancel = new AbortController();
     cancel.abort();
-    await assert.rejects(finishRun(planRestore(request(), cancel.signal)), { code: 'cancelled' });
+    await assert.rejects(
+      finishRun((ctx) => planRestore(request(), ctx), cancel.signal),
+      { code: 'cancelled' },
+    );
     assert.deepEqual(await listStreamNames(), []);
   });
 });

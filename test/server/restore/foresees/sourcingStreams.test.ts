@@ -17,8 +17,6 @@ import { eachServer } from '../../../support/servers/eachServer';
 import { hasArchiveV2 } from '../../../support/servers/tools';
 import { deleteStream, readStream, withClient } from '../../../support/streams/sampleStreams';
 
-const neverAborted = new AbortController().signal;
-
 eachServer('a restored sourcing stream', (server, version) => {
   const folder = useTempDir();
   const settings = () => plainSettings(server().url);
@@ -186,7 +184,7 @@ eachServer('a restored sourcing stream', (server, version) => {
     const set = await backUp().finally(() => (isPublishing = false));
     await publishing;
     await deleteAllStreams();
-    const { streams } = (await finishRun(planRestore(restoreRequest(settings(), set), neverAborted))).result;
+    const { streams } = (await finishRun((ctx) => planRestore(restoreRequest(settings(), set), ctx))).result;
     const summaries = new Map(streams.map(({ name, upload }) => [name, upload?.summary]));
     const originLastSeq = summaries.get('ORDERS')?.lastSeq ?? 0n;
     const dependentPositions = [summaries.get('MIRROR')?.lastSeq, summaries.get('ODD')?.sources?.[0]?.seq];
@@ -199,7 +197,7 @@ eachServer('a restored sourcing stream', (server, version) => {
     await assertMessages('ALL', buildExpectedOrders(1, 5));
     const set = await backUp('ALL');
     await deleteAllStreams();
-    const { streams } = (await finishRun(planRestore(restoreRequest(settings(), set), neverAborted))).result;
+    const { streams } = (await finishRun((ctx) => planRestore(restoreRequest(settings(), set), ctx))).result;
     const warnings = streams[0]?.warnings.join() ?? '';
     if (!hasArchiveV2(version)) return assert.equal(warnings, '');
     assert.match(warnings, /^ALL reads ORDERS, which does not exist yet\. Restore ORDERS before or together with ALL/);

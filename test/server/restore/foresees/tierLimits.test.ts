@@ -42,8 +42,7 @@ eachServer('a restore into an account with tiered limits', (server, version) => 
     return await backUpStream(server().url, name, temp(name));
   }
 
-  const plan = async (request: RestoreRequest) =>
-    (await finishRun(planRestore(request, new AbortController().signal))).result;
+  const plan = async (request: RestoreRequest) => (await finishRun((ctx) => planRestore(request, ctx))).result;
   const rejectionOf = async (request: RestoreRequest) => (await plan(request)).streams[0]?.error?.message ?? '';
 
   async function assertRestored(request: RestoreRequest): Promise<void> {

@@ -13,7 +13,6 @@ import {
   restoreRequest,
   runBackup,
   runRestore,
-  workerFile,
 } from '../../../support/engine/engineRun';
 import { runNatsCliOrThrow } from '../../../support/servers/natsCli';
 import { startNatsServer, withNatsServer, type NatsServer } from '../../../support/servers/natsServer';
@@ -60,7 +59,7 @@ describe(`a single message that nats-server ${version} does not restore`, () => 
   }
 
   async function assertRejected(request: RestoreRequest, text: RegExp, serverError: RegExp): Promise<void> {
-    const plan = (await finishRun(planRestore(request, new AbortController().signal))).result;
+    const plan = (await finishRun((ctx) => planRestore(request, ctx))).result;
     const [forced] = await forceRejectedRestore({ ...request, cleanUp: plan.streams.map(({ name }) => name) }, plan);
     assert.match(forced?.error?.message ?? 'the server accepted the stream', serverError);
     assert.equal(plan.streams[0]?.action, 'refused');
@@ -85,10 +84,9 @@ describe(`a single message that nats-server ${version} does not restore`, () => 
       ...restoreRequest(plainSettings(server.url), source, options),
       ...{ toolVersion: '0.0.0', safetyFolder: folder('safe') },
     };
-    const neverAborted = new AbortController().signal;
-    const plan = (await finishRun(planRestore(request, neverAborted))).result;
+    const plan = (await finishRun((ctx) => planRestore(request, ctx))).result;
     assert.equal(plan.streams[0]?.action, 'replace');
-    const [stream] = (await finishRun(restore(request, plan, neverAborted))).result.streams;
+    const [stream] = (await finishRun((ctx) => restore(request, plan, ctx))).result.streams;
     assert.equal(stream?.replaced?.now, 'asItWas');
     assert.match(stream.error?.message ?? '', /is unchanged, because its safety backup would fail to restore/);
   }
@@ -123,9 +121,7 @@ describe(`a single message that nats-server ${version} does not restore`, () => 
     assert.ok(messages.some((text) => expectedWarning.test(text)));
     await assertNotReplaced('FLEETING');
     const set = await backUpAndDelete(server.url, 'FLEETING');
-    const verified = await finishRun(
-      verifyBackup({ source: set, parallel: 1, workerFile }, new AbortController().signal),
-    );
+    const verified = await finishRun((ctx) => verifyBackup({ source: set, parallel: 1 }, ctx));
     assert.equal(verified.result.whole, true);
     assert.match(verified.result.archives[0]?.notRestorable ?? '', expectedWarning);
     assert.ok(verified.messages.some((text) => expectedWarning.test(text)));

@@ -11,8 +11,6 @@ import { runNatsCliOrThrow } from '../../../support/servers/natsCli';
 import { createOrdersWithGarbage } from '../../../support/streams/ordersWithGarbage';
 import { deleteStream, readStream } from '../../../support/streams/sampleStreams';
 
-const neverAborted = new AbortController().signal;
-
 eachServerTiered('a filtered restore', (server) => {
   const { folder, run, runWithJson } = useTool();
   let source: string;
@@ -65,7 +63,7 @@ eachServerTiered('a filtered restore', (server) => {
 
   it('removes the temporary archive of a discarded plan', async () => {
     await deleteStream(server().url, 'ORDERS');
-    const { result: plan } = await finishRun(planRestore(request({ filter: { subjects: ['none'] } }), neverAborted));
+    const { result: plan } = await finishRun((ctx) => planRestore(request({ filter: { subjects: ['none'] } }), ctx));
     assert.match(
       plan.streams[0]?.warnings.join('\n') ?? '',
       /No message matches the filter.* The stream's subjects are orders\.\*/,

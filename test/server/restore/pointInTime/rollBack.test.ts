@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync } from 'node:fs';
-import { readCatalog, type StreamRestoreResult } from '../../../../src/engine';
+import { readCatalog } from '../../../../src/engine';
 import { findOperations } from '../../../../src/engine/jobs/operations/record/findOperations';
 import { planPointInTime } from '../../../../src/engine/jobs/pointInTime/planPointInTime';
 import { rollBackToPoint, type RollBackRequest } from '../../../../src/engine/jobs/pointInTime/rollBackToPoint';
+import type { OperationContext } from '../../../../src/engine/jobs/run/operationContext';
 import { useTempDir } from '../../../support/disk/tempDir';
 import {
   backupRequest,
@@ -12,7 +13,6 @@ import {
   restoreRequest,
   runBackup,
   runRestore,
-  workerFile,
 } from '../../../support/engine/engineRun';
 import { backUpStream } from '../../../support/engine/replaceRun';
 import { eventually } from '../../../support/eventually';
@@ -21,19 +21,17 @@ import { eachServerTiered } from '../../../support/servers/eachServer';
 import { createOrdersWithGarbage } from '../../../support/streams/ordersWithGarbage';
 import { deleteStream, readStream, withClient } from '../../../support/streams/sampleStreams';
 
-const neverAborted = new AbortController().signal;
-
 function useRollback(url: () => string) {
   const temp = useTempDir();
   const request = (extra: Partial<RollBackRequest>): RollBackRequest => ({
-    ...{ settings: plainSettings(url()), parallel: 1, workerFile, toolVersion: '0.0.0', safetyFolder: temp('sets') },
+    ...{ settings: plainSettings(url()), parallel: 1, toolVersion: '0.0.0', safetyFolder: temp('sets') },
     ...{ stream: 'ORDERS', until: { seq: 10n }, confirmed: ['ORDERS'], ...extra },
   });
   return {
     temp,
-    start: () => rollBackToPoint(request({}), neverAborted),
-    plan: async (extra = {}) => (await finishRun(planPointInTime(request(extra), neverAborted))).result,
-    run: async (extra = {}) => (await finishRun(rollBackToPoint(request(extra), neverAborted))).result,
+    start: (ctx: OperationContext) => rollBackToPoint(request({}), ctx),
+    plan: async (extra = {}) => (await finishRun((ctx) => planPointInTime(request(extra), ctx))).result,
+    run: async (extra = {}) => (await finishRun((ctx) => rollBackToPoint(request(extra), ctx))).result,
     publish: (body: string) => withClient(url(), (nc) => nc.jetstream().publish('orders.eu', body)),
     listSets: () =>
       (existsSync(temp('sets', 'test')) ? readdirSync(temp('sets', 'test')) : []).filter((name) => /^\d/.test(name)),
@@ -135,12 +133,11 @@ eachServerTiered('rolling a stream back', (server) => {
     it('keeps the safety backup if another client deletes the stream before the rollback does', async () => {
       const before = await readStream(url(), 'ORDERS');
       let deletion: Promise<unknown> | undefined;
-      let result: StreamRestoreResult | undefined;
-      for await (const event of start()) {
+      const run = await finishRun(start, undefined, (event) => {
         // The first verification follows the safety backup.
         if (event.kind === 'progress' && event.progress.phase === 'verify') deletion ??= deleteStream(url(), 'ORDERS');
-        if (event.kind === 'finished') [result] = event.result.streams;
-      }
+      });
+      const [result] = run.result.streams;
       await deletion;
       assert.deepEqual([result?.outcome, result?.replaced?.now], ['failed', 'unknown']);
       await runRestore(restoreRequest(plainSettings(url()), result?.replaced?.savedIn ?? ''));

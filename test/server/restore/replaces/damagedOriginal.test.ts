@@ -122,7 +122,7 @@ describe('replacing a stream that has a damaged record', () => {
   it('names the failed safety backup if the stream is to be deleted', async () => {
     const { url } = await startWithDamagedOrders(newestVersion);
     const request = buildDeleteStreamRequest(url, 'ORDERS', folder('safe'));
-    const { result } = await finishRun(removeFromStreams(request, new AbortController().signal));
+    const { result } = await finishRun((ctx) => removeFromStreams(request, ctx));
     assert.match(result.streams[0]?.error?.message ?? '', /its safety backup failed.*delete it without a backup/);
     assert.equal(await countMessages(url), 150);
   });

@@ -26,7 +26,7 @@ describe('a planned deletion of streams', () => {
           const { server } = await withApi(request, neverAborted, (api) => planRemoval(api, request));
           await jsm.streams.delete('A');
           await jsm.streams.add({ name: 'A' });
-          const [result] = (await finishRun(removeFromStreams({ ...request, server }, neverAborted))).result.streams;
+          const [result] = (await finishRun((ctx) => removeFromStreams({ ...request, server }, ctx))).result.streams;
           assert.match(result?.error?.message ?? '', /was recreated at .*, after the plan was created/);
           assert.deepEqual(await jsm.streams.names().next(), ['A']);
         }),
@@ -52,7 +52,7 @@ describe('a planned deletion of streams', () => {
           const request = { ...buildDeleteStreamRequest(relay.url, 'A', folder()), settings, streams: ['A', 'B'] };
           const { server } = await withApi(request, neverAborted, (api) => planRemoval(api, request));
           isArmed = true;
-          const { result, messages } = await finishRun(removeFromStreams({ ...request, server }, neverAborted));
+          const { result, messages } = await finishRun((ctx) => removeFromStreams({ ...request, server }, ctx));
           assert.deepEqual(
             result.streams.map(({ outcome }) => outcome),
             ['removed', 'removed'],

@@ -7,7 +7,7 @@ import { connectForRun } from '../../../../src/engine/jobs/run/connectForRun';
 import { verifyBackup } from '../../../../src/engine/jobs/verify/verify';
 import { JetStreamApi } from '../../../../src/engine/nats/api/jetstreamApi';
 import { useTempDir } from '../../../support/disk/tempDir';
-import { finishRun, plainSettings, workerFile } from '../../../support/engine/engineRun';
+import { finishRun, plainSettings } from '../../../support/engine/engineRun';
 import { backUpForReplace } from '../../../support/engine/replaceRun';
 import { eventually } from '../../../support/eventually';
 import { startCluster, type Cluster } from '../../../support/servers/cluster';
@@ -74,7 +74,7 @@ describe('replacing a stream that is listed as missing', () => {
       // The cluster may place a stream on the killed server for minutes, which is not the subject of this test.
       registerForCleanUp(await leader.restart());
       const source = (await run()).replaced?.savedIn ?? '';
-      const { result } = await finishRun(verifyBackup({ source, workerFile, parallel: 1 }, neverAborted));
+      const { result } = await finishRun((ctx) => verifyBackup({ source, parallel: 1 }, ctx));
       assert.equal(result.archives[0]?.messages, 100);
     });
 
@@ -132,7 +132,7 @@ describe('replacing a stream that is listed as missing', () => {
       withClient(url, async (nc) => (await nc.jetstreamManager({ timeout: 2000 })).getAccountInfo()),
     );
     const options = { stream: 'COPY', as: 'COPY', subjects: ['orders'], confirmed: ['COPY', 'ORDERS'] };
-    const promoted = finishRun(promoteInPlace({ settings: plainSettings(url), ...options }, neverAborted));
+    const promoted = finishRun((ctx) => promoteInPlace({ settings: plainSettings(url), ...options }, ctx));
     await assert.rejects(promoted, { code: 'confirmationRequired', option: 'assumeLost' });
     registerForCleanUp(await restartedServer.restart());
     assert.equal((await waitForStreamInfo(url)).state.messages, 100);

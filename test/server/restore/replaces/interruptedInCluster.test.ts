@@ -4,6 +4,7 @@ import { renameSync, rmSync } from 'node:fs';
 import { planResolution } from '../../../../src/engine/jobs/operations/planResolution';
 import { findOperations } from '../../../../src/engine/jobs/operations/record/findOperations';
 import { resolveOperation } from '../../../../src/engine/jobs/operations/resolveOperation';
+import type { OperationContext } from '../../../../src/engine/jobs/run/operationContext';
 import { useCleanUp } from '../../../support/disk/cleanUp';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { setKeys, testKey, useKeys } from '../../../support/encryption/testKeys';
@@ -20,8 +21,6 @@ import { eventually } from '../../../support/eventually';
 import { eachCluster } from '../../../support/servers/cluster';
 import { startRelay } from '../../../support/servers/relay';
 import { withClient } from '../../../support/streams/sampleStreams';
-
-const neverAborted = new AbortController().signal;
 
 eachCluster('an interrupted replace of a replicated stream', (cluster) => {
   const cleanUp = useCleanUp();
@@ -54,10 +53,10 @@ eachCluster('an interrupted replace of a replicated stream', (cluster) => {
     // The killed process had no keys, so its source becomes an encrypted one only now.
     rmSync(source, { recursive: true });
     renameSync(encryptedSource, source);
-    const finish = planResolution({ ...request, resolution: 'finish' }, neverAborted);
+    const finish = (ctx: OperationContext) => planResolution({ ...request, resolution: 'finish' }, ctx);
     await assert.rejects(finishRun(finish), { code: 'keyRequired' });
-    const plan = (await finishRun(planResolution(request, neverAborted))).result;
-    const { result } = await finishRun(resolveOperation(request, plan, neverAborted));
+    const plan = (await finishRun((ctx) => planResolution(request, ctx))).result;
+    const { result } = await finishRun((ctx) => resolveOperation(request, plan, ctx));
     assert.ok(result.isResolved, JSON.stringify(result));
     assert.deepEqual(await readPayloads(url, 'KILLED'), ['only on the server']);
   });

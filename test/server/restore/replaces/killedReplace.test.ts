@@ -25,8 +25,6 @@ import { withNatsServer } from '../../../support/servers/natsServer';
 import { startRelay, type Relay } from '../../../support/servers/relay';
 import { withClient } from '../../../support/streams/sampleStreams';
 
-const neverAborted = new AbortController().signal;
-
 eachServerTiered('an operation that is killed', (server, version) => {
   const temp = useTempDir();
   let relay: Relay;
@@ -75,8 +73,8 @@ eachServerTiered('an operation that is killed', (server, version) => {
       resolution,
       confirmed,
     };
-    const planned = (await finishRun(planResolution(request, neverAborted))).result;
-    const { result } = await finishRun(resolveOperation(request, planned, neverAborted));
+    const planned = (await finishRun((ctx) => planResolution(request, ctx))).result;
+    const { result } = await finishRun((ctx) => resolveOperation(request, planned, ctx));
     assert.ok(result.isResolved, JSON.stringify(result));
     assert.deepEqual(await listOperations(), []);
     return planned;

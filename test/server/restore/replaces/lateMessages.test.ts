@@ -18,8 +18,6 @@ import { eachServerTiered } from '../../../support/servers/eachServer';
 import { startRelay, type Relay } from '../../../support/servers/relay';
 import { withClient } from '../../../support/streams/sampleStreams';
 
-const neverAborted = new AbortController().signal;
-
 const config = `
   no_auth_user: all
   authorization { users: [
@@ -123,7 +121,7 @@ eachServerTiered(
       await stream.create();
       const isAcknowledged = stream.publishDuring('DELETE');
       const request = buildDeleteStreamRequest(stream.relayUrl(), stream.name(), stream.safetyFolder());
-      const [result] = (await finishRun(removeFromStreams(request, neverAborted))).result.streams;
+      const [result] = (await finishRun((ctx) => removeFromStreams(request, ctx))).result.streams;
       assert.deepEqual([result?.outcome, result?.warnings], ['removed', undefined]);
       assert.equal(await isAcknowledged, false);
     });

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { findOperations } from '../../../../src/engine/jobs/operations/record/findOperations';
 import { restore } from '../../../../src/engine/jobs/restore/restore';
-import { forwardRunEvents } from '../../../../src/engine/jobs/run/forwardRunEvents';
 import { useCleanUp } from '../../../support/disk/cleanUp';
 import { useTempDir } from '../../../support/disk/tempDir';
+import { createContext } from '../../../support/engine/engineRun';
 import { backUpStream, planReplace, readPayloads } from '../../../support/engine/replaceRun';
 import { eventually } from '../../../support/eventually';
 import { startCluster } from '../../../support/servers/cluster';
@@ -67,14 +67,18 @@ describe('a replace just after the leader dies', function () {
       const cancellation = new AbortController();
       const log: string[] = [];
       let restart: Promise<unknown> | undefined;
-      const { streams } = await forwardRunEvents(restore(request, plan, cancellation.signal), (event) => {
-        if (event.kind !== 'message') return;
-        log.push(event.text);
-        const isWaiting = event.text.startsWith(`Waiting for ${group?.leader}`);
-        if (scenario === 'canceled' && isWaiting) cancellation.abort();
-        if ((scenario === 'returns' && isWaiting) || (scenario === 'diesAfterDeletion' && event.level === 'error'))
-          restart ??= leader.restart().then((server) => cleanUp(server, (each) => each.stop()));
-      });
+      const { streams } = await restore(
+        request,
+        plan,
+        createContext(cancellation.signal, (event) => {
+          if (event.kind !== 'message') return;
+          log.push(event.text);
+          const isWaiting = event.text.startsWith(`Waiting for ${group?.leader}`);
+          if (scenario === 'canceled' && isWaiting) cancellation.abort();
+          if ((scenario === 'returns' && isWaiting) || (scenario === 'diesAfterDeletion' && event.level === 'error'))
+            restart ??= leader.restart().then((server) => cleanUp(server, (each) => each.stop()));
+        }),
+      );
       await restart;
 
       const now = streams[0]?.replaced?.now ?? 'not planned';

@@ -11,7 +11,7 @@ import { identifyServer } from '../../../../src/engine/jobs/run/knownServer';
 import { useCleanUp } from '../../../support/disk/cleanUp';
 import { flipBit } from '../../../support/disk/flipBit';
 import { useTempDir } from '../../../support/disk/tempDir';
-import { finishRun } from '../../../support/engine/engineRun';
+import { createContext, finishRun } from '../../../support/engine/engineRun';
 import { buildDeleteStreamRequest } from '../../../support/engine/replaceRun';
 import { eventually } from '../../../support/eventually';
 import { eachCluster } from '../../../support/servers/cluster';
@@ -33,7 +33,7 @@ eachCluster('finishing a replace whose upload left something in the cluster @qui
     );
     const source = temp('sets', 'shop', readdirSync(temp('sets', 'shop')).find((name) => !name.startsWith('.')) ?? '');
     const target = buildDeleteStreamRequest(url, 'SAVED', temp('safe'));
-    const hasLeftover = async () => (await describeLeftover(target, 'SAVED', signal)) !== undefined;
+    const hasLeftover = async () => (await describeLeftover(target, 'SAVED', createContext(signal))) !== undefined;
     await eventually(async () => assert.ok(await hasLeftover()));
     const server = await withApi(target, signal, async (api) => identifyServer(api, [await api.streamInfo('ORDERS')]));
     const recorded = await RecordedOperation.begin(temp('safe'), {
@@ -45,8 +45,8 @@ eachCluster('finishing a replace whose upload left something in the cluster @qui
     const folder = (await findOperations(temp('safe'))).operations[0]?.folder ?? '';
     const request = { ...target, folder, resolution: 'finish' as const, confirmed: ['SAVED'] };
     const finish = async () => {
-      const plan = (await finishRun(planResolution(request, signal))).result;
-      return (await finishRun(resolveOperation(request, plan, signal))).result;
+      const plan = (await finishRun((ctx) => planResolution(request, ctx), signal)).result;
+      return (await finishRun((ctx) => resolveOperation(request, plan, ctx), signal)).result;
     };
 
     flipBit(source, 'SAVED');

@@ -59,7 +59,7 @@ describe('a stream whose only server is lost', () => {
           assumeLost: isGraceful ? [] : ['LOST'],
           ...requestOverrides,
         });
-        return { request, plan: (await finishRun(planRestore(request, neverAborted))).result };
+        return { request, plan: (await finishRun((ctx) => planRestore(request, ctx))).result };
       };
       const overrides = { config: { placement: null } };
       const [withoutReplace, withOriginalPlacement, { request, plan: accepted }] = await Promise.all([
@@ -77,7 +77,7 @@ describe('a stream whose only server is lost', () => {
       );
       assert.match(accepted.streams[0]?.warnings[0] ?? '', /will be deleted without a safety backup/);
       const replaceOptions = { safetyFolder: folder('safe'), toolVersion: '0.0.0' };
-      const { result } = await finishRun(restore({ ...request, ...replaceOptions }, accepted, neverAborted));
+      const { result } = await finishRun((ctx) => restore({ ...request, ...replaceOptions }, accepted, ctx));
       const [stream] = result.streams;
       assert.deepEqual([stream?.outcome, stream?.compared], ['restored', 'equal'], stream?.error?.message);
       assert.deepEqual(stream?.replaced, { now: 'replaced', steps: [{ step: 'delete' }, { step: 'restore' }] });

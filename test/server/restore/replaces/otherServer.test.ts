@@ -5,6 +5,7 @@ import { planRemoval } from '../../../../src/engine/jobs/delete/planRemoval';
 import { promoteInPlace } from '../../../../src/engine/jobs/promote/promoteInPlace';
 import { removeFromStreams, type Removal } from '../../../../src/engine/jobs/delete/removeFromStreams';
 import { withApi } from '../../../../src/engine/jobs/delete/withApi';
+import type { OperationContext } from '../../../../src/engine/jobs/run/operationContext';
 import { useSuiteTempDir } from '../../../support/disk/tempDir';
 import { finishRun, plainSettings } from '../../../support/engine/engineRun';
 import { backUpStream, buildDeleteStreamRequest, planReplace, runReplace } from '../../../support/engine/replaceRun';
@@ -73,7 +74,7 @@ describe('an operation whose context points to a different server than it was pl
         };
         const { server } = await withApi(request, neverAborted, (api) => planRemoval(api, request));
         const redirectedRequest = { ...request, server, settings: plainSettings(otherServer.url) };
-        const [result] = (await finishRun(removeFromStreams(redirectedRequest, neverAborted))).result.streams;
+        const [result] = (await finishRun((ctx) => removeFromStreams(redirectedRequest, ctx))).result.streams;
         assert.equal(result?.error?.code, 'changedMeanwhile');
         assert.deepEqual(await readOtherServerStreams(), initialOtherStreams);
       });
@@ -86,13 +87,11 @@ describe('an operation whose context points to a different server than it was pl
     }
     initialOtherStreams = await readOtherServerStreams();
     const mirror = { settings: plainSettings(plannedServer.url), stream: 'MIRROR' };
-    const { server } = (await finishRun(inspectMirror(mirror, neverAborted))).result;
+    const { server } = (await finishRun((ctx) => inspectMirror(mirror, ctx))).result;
     assert.ok(server);
     const options = { as: 'MIRROR', subjects: ['gone'], confirmed: ['MIRROR'] };
-    const promotion = promoteInPlace(
-      { ...mirror, ...options, server, settings: plainSettings(otherServer.url) },
-      neverAborted,
-    );
+    const promotion = (ctx: OperationContext) =>
+      promoteInPlace({ ...mirror, ...options, server, settings: plainSettings(otherServer.url) }, ctx);
     await assert.rejects(finishRun(promotion), { code: 'changedMeanwhile' });
     assert.deepEqual(await readOtherServerStreams(), initialOtherStreams);
   });

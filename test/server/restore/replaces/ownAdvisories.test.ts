@@ -25,7 +25,7 @@ eachServer('a stream that receives messages because of our own requests', (serve
 
   async function deleteAfterBackup() {
     const request = buildDeleteStreamRequest(server().url, 'AUDIT', temp('safety'));
-    return (await finishRun(removeFromStreams(request, new AbortController().signal))).result.streams[0];
+    return (await finishRun((ctx) => removeFromStreams(request, ctx))).result.streams[0];
   }
 
   it('can be replaced if it stores advisories', async function () {

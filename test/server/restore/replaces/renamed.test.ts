@@ -15,8 +15,6 @@ import { natsServerVersions } from '../../../support/servers/tools';
 import { deleteStream, createSampleStreams, readStream, withClient } from '../../../support/streams/sampleStreams';
 import { tierSuffixFor } from '../../../support/tiers';
 
-const neverAborted = new AbortController().signal;
-
 for (const version of natsServerVersions) {
   describe(`a restore under a new name on nats-server ${version}${tierSuffixFor(version)}`, () => {
     const temp = useSuiteTempDir();
@@ -57,7 +55,7 @@ for (const version of natsServerVersions) {
     };
 
     it('is rejected by the plan for overlapping subjects if it keeps the original subjects', async () => {
-      const { result } = await finishRun(planRestore(request({ streams: ['ORDERS'], renameTo: 'TWIN' }), neverAborted));
+      const { result } = await finishRun((ctx) => planRestore(request({ streams: ['ORDERS'], renameTo: 'TWIN' }), ctx));
       const [planned] = result.streams;
       assert.deepEqual([planned?.name, planned?.renamedFrom, planned?.action], ['TWIN', 'ORDERS', 'refused']);
       assert.match(planned?.error?.message ?? '', /Stream TWIN uses subject .* overlaps .* of stream ORDERS/);

@@ -13,6 +13,7 @@ import type { StreamRestoreResult } from '../../../../src/engine/results/runResu
 import { useTempDir } from '../../../support/disk/tempDir';
 import {
   backupRequest,
+  createContext,
   finishRun,
   plainSettings,
   restoreRequest,
@@ -69,9 +70,9 @@ const defineReplaceTests = (server: () => NatsServer) => {
       safetyFolder: temp('safe'),
     };
     const request = { ...restoreRequest(settings(), source), ...options, ...overrides };
-    const plan = (await finishRun(planRestore(request, neverAborted))).result;
+    const plan = (await finishRun((ctx) => planRestore(request, ctx))).result;
     await before();
-    const { result } = await finishRun(restore(request, plan, signal));
+    const { result } = await finishRun((ctx) => restore(request, plan, ctx), signal);
     const [stream] = result.streams;
     assert.ok(stream);
     return { warnings: plan.streams[0]?.warnings ?? [], target: describeKnownServer(plan.server), result: stream };
@@ -139,7 +140,7 @@ const defineReplaceTests = (server: () => NatsServer) => {
       ];
       const readStreamFingerprint = () => withApi(request, neverAborted, (api) => readFingerprint(api, 'CHANGING'));
       const deleteIfUnchanged = (before: StreamFingerprint) =>
-        deleteStreamIfUnchanged(request, before, new IntakePause(before.info.config), () => undefined, neverAborted);
+        deleteStreamIfUnchanged(request, before, new IntakePause(before.info.config), createContext());
       for (const change of changes) {
         const before = await readStreamFingerprint();
         await change();

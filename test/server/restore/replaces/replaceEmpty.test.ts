@@ -19,8 +19,6 @@ import { eachServerTiered } from '../../../support/servers/eachServer';
 import { startRelay, type Relay } from '../../../support/servers/relay';
 import { withClient } from '../../../support/streams/sampleStreams';
 
-const neverAborted = new AbortController().signal;
-
 const config = `
   no_auth_user: all
   authorization { users: [
@@ -291,7 +289,7 @@ eachServerTiered(
       await stream.recreate();
       await stream.manage((jsm) => jsm.streams.add(mirror));
       const { request, plan } = await stream.plan({ source: result.directory ?? '', cleanUp: [mirror.name] });
-      const restored = (await finishRun(restore(request, plan, neverAborted))).result.streams;
+      const restored = (await finishRun((ctx) => restore(request, plan, ctx))).result.streams;
       assert.deepEqual(
         restored.map(({ error, replaced }) => [error?.message, replaced?.now, replaced?.savedIn !== undefined]),
         [
@@ -307,7 +305,7 @@ eachServerTiered(
       await stream.publish('copied', origin);
       const { request } = await stream.plan({ overrides: { config: { subjects: [stream.name()] } } });
       const copy = { ...request, from: request.settings, streams: [origin], renameTo: stream.name() };
-      const { result } = await finishRun(copyStreams({ ...copy, existing: 'replace-empty' }, neverAborted));
+      const { result } = await finishRun((ctx) => copyStreams({ ...copy, existing: 'replace-empty' }, ctx));
       assert.equal(result.streams[0]?.replaced?.wasEmpty, true, JSON.stringify(result));
       assert.deepEqual(await stream.readPayloads(), ['copied']);
     });
@@ -324,8 +322,8 @@ eachServerTiered(
         assert.ok(operation);
         return async (resolution: Resolution) => {
           const target = { ...request, folder: operation.folder, resolution, confirmed: [] };
-          const planned = (await finishRun(planResolution(target, neverAborted))).result;
-          assert.ok((await finishRun(resolveOperation(target, planned, neverAborted))).result.isResolved);
+          const planned = (await finishRun((ctx) => planResolution(target, ctx))).result;
+          assert.ok((await finishRun((ctx) => resolveOperation(target, planned, ctx))).result.isResolved);
         };
       }
 

@@ -4,7 +4,7 @@ import { planRestore } from '../../../../src/engine/jobs/restore/plan/planRestor
 import { restore } from '../../../../src/engine/jobs/restore/restore';
 import type { RestorePlan } from '../../../../src/engine/jobs/restore/plan/restorePlan';
 import type { RunEvent } from '../../../../src/engine/progress';
-import type { RestoreResult, StreamRestoreResult } from '../../../../src/engine/results/runResults';
+import type { StreamRestoreResult } from '../../../../src/engine/results/runResults';
 import { useSuiteTempDir } from '../../../support/disk/tempDir';
 import {
   backupRequest,
@@ -49,18 +49,14 @@ describe('a stream with concurrent events during a replace', () => {
   async function replace(
     url: string,
     signal: AbortSignal,
-    onEvent: (event: RunEvent<RestoreResult>) => Promise<void> = () => Promise.resolve(),
+    onEvent: (event: RunEvent) => Promise<void> = () => Promise.resolve(),
   ): Promise<StreamRestoreResult | undefined> {
     const request = {
       ...restoreRequest(plainSettings(url), source, { existing: 'replace', cleanUp: ['ORDERS'] }),
       ...{ toolVersion: '0.0.0', safetyFolder: folder('safe') },
     };
-    const plan = (await finishRun(planRestore(request, signal))).result;
-    for await (const event of restore(request, plan, signal)) {
-      if (event.kind === 'finished') return event.result.streams[0];
-      await onEvent(event);
-    }
-    return undefined;
+    const plan = (await finishRun((ctx) => planRestore(request, ctx), signal)).result;
+    return (await finishRun((ctx) => restore(request, plan, ctx), signal, onEvent)).result.streams[0];
   }
 
   it('is not replaced, and no safety backup is kept, if a client publishes after every backup attempt @quick', async () => {
@@ -107,13 +103,13 @@ describe('a stream with concurrent events during a replace', () => {
       ...{ cleanUp: names, toolVersion: '0.0.0', safetyFolder: folder('safe') },
     }));
     const plans: RestorePlan[] = [];
-    for (const request of requests) plans.push((await finishRun(planRestore(request, signal))).result);
+    for (const request of requests) plans.push((await finishRun((ctx) => planRestore(request, ctx), signal)).result);
     await server.stop();
     server = await server.restart();
     const [request, plan] = [requests[0], plans[0]];
     assert.ok(request && plan);
     const combinedPlan = { ...plan, streams: plans.flatMap(({ streams }) => streams) };
-    const { streams } = (await finishRun(restore(request, combinedPlan, signal))).result;
+    const { streams } = (await finishRun((ctx) => restore(request, combinedPlan, ctx), signal)).result;
     assert.deepEqual(
       streams.map(({ replaced, error }) => [replaced?.now, error?.message]),
       names.map(() => ['replaced', undefined]),

@@ -11,9 +11,8 @@ import { EventEmitter } from 'node:events';
 import type { NatsConnection } from 'nats';
 import { BackupMessageReader } from '../../../../src/engine/jobs/messages/backupMessageReader';
 import { restore } from '../../../../src/engine/jobs/restore/restore';
-import { forwardRunEvents } from '../../../../src/engine/jobs/run/forwardRunEvents';
 import { useTempDir } from '../../../support/disk/tempDir';
-import { finishRun, workerFile } from '../../../support/engine/engineRun';
+import { createContext, finishRun } from '../../../support/engine/engineRun';
 import { backUpStream, planReplace, readPayloads, type PlannedReplace } from '../../../support/engine/replaceRun';
 import { withNatsServer } from '../../../support/servers/natsServer';
 import { startRelay } from '../../../support/servers/relay';
@@ -79,24 +78,28 @@ describe('replaces under a slow publisher', () => {
       await publisher.publish();
       let retries = 0;
       relayEvents.once('delete', () => publisher.resume(0));
-      const { streams } = await forwardRunEvents(restore(request, plan, neverAborted), (event) => {
-        if (event.kind === 'progress' && event.progress.phase === 'verify' && retries < maxRetries) publisher.resume();
-        if (event.kind !== 'message') return;
-        const isRetry = event.text.includes('changed during its safety backup');
-        if (isRetry) retries += 1;
-        // Every backup starts by logging the server's version.
-        if (isRetry || event.text.startsWith('nats-server ')) publisher.pause();
-      }).finally(() => publisher.pause());
+      const { streams } = await restore(
+        request,
+        plan,
+        createContext(neverAborted, (event) => {
+          if (event.kind === 'progress' && event.progress.phase === 'verify' && retries < maxRetries)
+            publisher.resume();
+          if (event.kind !== 'message') return;
+          const isRetry = event.text.includes('changed during its safety backup');
+          if (isRetry) retries += 1;
+          // Every backup starts by logging the server's version.
+          if (isRetry || event.text.startsWith('nats-server ')) publisher.pause();
+        }),
+      ).finally(() => publisher.pause());
       counts.retries += retries;
       return [streams[0], await Promise.all(publisher.ackedPayloads)] as const;
     });
     const { outcome, error, replaced } = result ?? {};
     assert.equal(outcome, 'restored', error?.message);
     const survivingPayloads = new Set(await readPayloads(url, 'SLOW'));
-    if (replaced?.savedIn !== undefined) {
-      const page = await finishRun(
-        backupReader.read({ source: replaced.savedIn, stream: 'SLOW' }, { limit: 100 }, neverAborted),
-      );
+    const source = replaced?.savedIn;
+    if (source !== undefined) {
+      const page = await finishRun((ctx) => backupReader.read({ source, stream: 'SLOW' }, { limit: 100 }, ctx));
       for (const { body } of page.result.page.messages) survivingPayloads.add(Buffer.from(body).toString());
     }
     const acknowledged = sent.filter((payload) => payload !== undefined);
@@ -116,7 +119,7 @@ describe('replaces under a slow publisher', () => {
       return oneWayDelayMs;
     };
     const relay = await startRelay({ target: new URL(url).host, late: getDelayMs });
-    const backupReader = new BackupMessageReader(workerFile);
+    const backupReader = new BackupMessageReader();
     try {
       await withClient(url, async (nc, jsm) => {
         await jsm.streams.add({ name: 'SLOW', subjects: ['slow'] });

@@ -12,8 +12,6 @@ import { eachCluster } from '../../../support/servers/cluster';
 import { startRelay, type Relay } from '../../../support/servers/relay';
 import { withClient } from '../../../support/streams/sampleStreams';
 
-const neverAborted = new AbortController().signal;
-
 eachCluster('a delete without a reply', (cluster) => {
   const cleanUp = useCleanUp();
   const temp = useTempDir();
@@ -34,7 +32,7 @@ eachCluster('a delete without a reply', (cluster) => {
   ) {
     await withClient(cluster().url, (_, jsm) => jsm.streams.add({ name, ...config }));
     const [result] = (
-      await finishRun(removeFromStreams(buildDeleteStreamRequest(url, name, temp('safe')), neverAborted))
+      await finishRun((ctx) => removeFromStreams(buildDeleteStreamRequest(url, name, temp('safe')), ctx))
     ).result.streams;
     assert.deepEqual([result?.outcome, result?.unfinished], ['unknown', true], result?.error?.message);
     assert.ok(result?.savedIn);

@@ -5,12 +5,13 @@ import { readManifest, writeManifest } from '../../../../src/engine/backupSet/ma
 import { assertFilesFitManifest } from '../../../../src/engine/backupSet/manifest/manifestLimits';
 import { assessVerification } from '../../../../src/engine/jobs/report/assessVerification';
 import { readLocation } from '../../../../src/engine/catalog/readLocation';
+import type { OperationContext } from '../../../../src/engine/jobs/run/operationContext';
 import { planPruning } from '../../../../src/engine/jobs/sets/planPruning';
 import { readStatus } from '../../../../src/engine/jobs/status/readStatus';
 import { reportStatus } from '../../../../src/engine/jobs/status/reportStatus';
 import { createSampleSet } from '../../../support/disk/backupSetFixtures';
 import { verifyBackup } from '../../../../src/engine/jobs/verify/verify';
-import { finishRun, workerFile } from '../../../support/engine/engineRun';
+import { finishRun } from '../../../support/engine/engineRun';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { buildManifestContent, startSampleSet, writeStreamData } from '../sampleSet';
 
@@ -50,7 +51,7 @@ describe('the limits of a manifest', () => {
 
   it('make a verification fail without calling the set damaged', async () => {
     await writeManifestWith(listOf(750_001));
-    const run = verifyBackup({ source: temp(), parallel: 1, workerFile }, new AbortController().signal);
+    const run = (ctx: OperationContext) => verifyBackup({ source: temp(), parallel: 1 }, ctx);
     const { status, details } = assessVerification((await finishRun(run)).result);
     assert.equal(status, 'failed');
     assert.match(details.join(), /exceeds a limit/);

@@ -9,7 +9,7 @@ import type { ExtractToStoreRequest } from '../../../../src/engine/jobs/extract/
 import type { ExtractedStream } from '../../../../src/engine/results/runResults';
 import { detectFolderUsage } from '../../../../src/engine/serverStore/assertServerStopped';
 import { useTempDir } from '../../../support/disk/tempDir';
-import { finishRun, workerFile } from '../../../support/engine/engineRun';
+import { finishRun } from '../../../support/engine/engineRun';
 import { writeStreamFolder, type SyntheticBackup } from '../../../support/streams/streamFolder';
 import { encodeS2, buildStreamMetaFiles, buildTar } from '../../archive/makeArchive';
 
@@ -18,7 +18,7 @@ const neverAborted = new AbortController().signal;
 describe('extractToStore', () => {
   const temp = useTempDir();
   const streams = () => temp('store', 'jetstream', '$G', 'streams');
-  const commonOptions = { parallel: 1, workerFile };
+  const commonOptions = { parallel: 1 };
 
   beforeEach(() => mkdirSync(temp('store', 'jetstream'), { recursive: true }));
 
@@ -28,7 +28,10 @@ describe('extractToStore', () => {
   ): Promise<ExtractedStream[]> {
     const destination = { storeDirectory: temp('store'), account: '$G', confirm: 'stopped' };
     return (
-      await finishRun(extractToStore({ source: temp('S'), ...destination, ...commonOptions, ...overrides }, signal))
+      await finishRun(
+        (ctx) => extractToStore({ source: temp('S'), ...destination, ...commonOptions, ...overrides }, ctx),
+        signal,
+      )
     ).result.streams;
   }
 

@@ -16,7 +16,7 @@ import { shortages, withFillableDisk, type FillableDisk } from '../../../support
 import { restoreFileFunctions, wrapFileFunction } from '../../../support/disk/imitateVolumes';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { deletedSetDirectories, runPrune } from '../../../support/engine/catalogRun';
-import { workerFile } from '../../../support/engine/engineRun';
+import { createContext, finishRun } from '../../../support/engine/engineRun';
 import { createSystemError } from '../../../support/faults/injectFault';
 import { dayMs, writeSet } from '../../catalog/catalogSets';
 
@@ -71,13 +71,17 @@ for (const shortage of shortages) {
     itWithSets('makes a prune wait for the holder of the lock', async ({ folder, fill }, sets) => {
       const release = await acquireLock(lockOf(folder), neverAborted, () => undefined);
       fill();
-      const request = { folders: [join(folder, 'test')], rule: { keepLast: 1 }, workerFile };
+      const request = { folders: [join(folder, 'test')], rule: { keepLast: 1 } };
       let hasWaited = false;
-      for await (const event of pruneSets(request, neverAborted)) {
-        if (event.kind !== 'message' || !event.text.startsWith('Waiting')) continue;
-        hasWaited = sets.every(existsSync);
-        await release();
-      }
+      await finishRun(
+        (ctx) => pruneSets(request, ctx),
+        undefined,
+        async (event) => {
+          if (event.kind !== 'message' || !event.text.startsWith('Waiting')) return;
+          hasWaited = sets.every(existsSync);
+          await release();
+        },
+      );
       assert.deepEqual([hasWaited, ...sets.map(existsSync)], [true, false, false, true]);
     });
 
@@ -175,7 +179,7 @@ describe('a folder that has no room for another name', () => {
   it('allows removing the leftovers of a killed run', async () => {
     await createAbandonedSet(temp('backups'), temp('staging'));
     rejectRenames();
-    await removeLeftovers(temp('backups', 'local'), () => undefined);
+    await removeLeftovers(temp('backups', 'local'), createContext());
     assert.deepEqual(readdirSync(temp('backups', 'local')), []);
   });
 });

@@ -10,7 +10,7 @@ import { assertSetNotInUse, assessSetDeletion } from '../../../../src/engine/job
 import { resolveRenameTarget } from '../../../../src/engine/jobs/sets/findSetNameProblem';
 import { planPruning } from '../../../../src/engine/jobs/sets/planPruning';
 import { useTempDir } from '../../../support/disk/tempDir';
-import { finishRun, workerFile } from '../../../support/engine/engineRun';
+import { finishRun } from '../../../support/engine/engineRun';
 import { buildManifestContent, startSampleSet, writeStreamData } from '../../backupSet/sampleSet';
 
 const neverAborted = new AbortController().signal;
@@ -37,7 +37,7 @@ describe('backup set management', () => {
   }
 
   const copy = async (source: string, target: string, signal = neverAborted) =>
-    (await finishRun(copySet({ source, target, workerFile }, signal))).result;
+    (await finishRun((ctx) => copySet({ source, target }, ctx), signal)).result;
 
   it('copies a set with all its files, unchanged, and never overwrites a copy', async () => {
     const set = await createTestSet('2026-11-23T12:00:00Z', 'A', 'B');

@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { appendFileSync, writeFileSync } from 'node:fs';
 import type { Worker } from 'node:worker_threads';
-import { prepareThread, takeSpareThread } from '../../../../src/engine/transfer/threads/spareThread';
 import type { VerifyTask } from '../../../../src/engine/transfer/threads/transferTasks';
 import { WorkerPool } from '../../../../src/engine/transfer/threads/workerPool';
 import type { TransferProgress } from '../../../../src/engine/progress';
-import { plainSettings, workerFile } from '../../../support/engine/engineRun';
+import { WorkerThreads } from '../../../../src/engine/transfer/threads/workerThreads';
+import { plainSettings, runtime } from '../../../support/engine/engineRun';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { buildV2Archive, encodeS2, createStateEntry } from '../../archive/makeArchive';
 
@@ -23,12 +23,12 @@ describe('WorkerPool', () => {
   beforeEach(() => {
     workers = [];
     process.on('worker', collect);
-    pool = new WorkerPool(workerFile);
+    pool = new WorkerPool(runtime);
   });
   afterEach(async () => {
     process.off('worker', collect);
     await pool.dispose();
-    await takeSpareThread(workerFile)?.terminate();
+    await runtime.threads.takeSpare()?.terminate();
   });
 
   const task = (file: string): VerifyTask => ({ kind: 'verify', archivePath: temp(file), stream: 'S' });
@@ -116,8 +116,8 @@ describe('WorkerPool', () => {
   });
 
   it('gives the spare thread to the first task and starts a new worker for a second concurrent task', async () => {
-    prepareThread(workerFile, 'verify');
-    prepareThread(workerFile, 'verify');
+    runtime.threads.prepare('verify');
+    runtime.threads.prepare('verify');
     await pool.run(createSmallTask('a', 1), noop);
     assert.equal(workers.length, 1);
     await Promise.all([pool.run(createSmallTask('a', 1), noop), pool.run(createSmallTask('b', 1), noop)]);
@@ -125,31 +125,31 @@ describe('WorkerPool', () => {
   });
 
   it('keeps the spare thread for the next run if the thread has only run verifications', async () => {
-    prepareThread(workerFile, 'restore');
+    runtime.threads.prepare('restore');
     await pool.run(createSmallTask('a', 1), noop);
     await pool.dispose();
-    pool = new WorkerPool(workerFile);
+    pool = new WorkerPool(runtime);
     assert.equal((await pool.run(createSmallTask('a', 2), noop)).summary.messages, 2);
     assert.equal(workers.length, 1);
   });
 
   it('does not keep a thread that has received credentials', async () => {
-    prepareThread(workerFile, 'restore');
+    runtime.threads.prepare('restore');
     await pool.run(createSmallTask('a', 1), noop);
     pool.connect(plainSettings('nats://127.0.0.1:1'));
     await pool.dispose();
-    assert.equal(takeSpareThread(workerFile), undefined);
+    assert.equal(runtime.threads.takeSpare(), undefined);
   });
 
   it('starts a new thread if the spare thread has died', async () => {
-    prepareThread(workerFile, 'verify');
+    runtime.threads.prepare('verify');
     const [spare] = (await once(process, 'worker')) as [Worker];
     await spare.terminate();
     assert.equal((await pool.run(createSmallTask('a', 2), noop)).summary.messages, 2);
   });
 
   it('fails the task with the cause if the worker cannot start', async () => {
-    const broken = new WorkerPool(temp('no-worker.js'));
+    const broken = new WorkerPool({ ...runtime, threads: new WorkerThreads(temp('no-worker.js')) });
     await assert.rejects(broken.run(createSmallTask('a', 1), noop), { code: 'internal', message: /no-worker\.js/ });
     await broken.dispose();
   });

@@ -34,7 +34,6 @@ export interface BackupRequest {
   keepPartial: boolean;
   /** Maximum number of concurrent streams, at least 1. Small streams do not count toward this limit. */
   parallel: number;
-  workerFile: string;
   /** Idle timeout during a snapshot, in milliseconds. Default: 30,000. Intended for tests. */
   idleTimeoutMs?: number;
   /**

@@ -1,7 +1,6 @@
 import type { BackupSetWriter } from '../../../backupSet/write/writeSet';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
-import type { RunEvent } from '../../../progress';
-import type { BackupResult } from '../../../results/runResults';
+import { type Emit } from '../../../progress';
 import type { WorkerPool } from '../../../transfer/threads/workerPool';
 import type { RunMeter } from '../../run/runMeter';
 import type { ServerWatch } from '../../run/serverWatch';
@@ -17,6 +16,6 @@ export interface DataBackupRun {
   request: StartedBackupRequest;
   pool: WorkerPool;
   meter: RunMeter;
-  emit: (event: RunEvent<BackupResult>) => void;
+  emit: Emit;
   signal: AbortSignal;
 }

@@ -1,11 +1,10 @@
 import type { ConfigurationSource, SourceConfiguration } from '../../../backupSet/configuration/configurationSource';
 import { newestServerDefaults } from '../../../config/verdict/formatToMatch';
 import type { BackupState, ComparisonProblem } from '../../../results/configurationResults';
-import type { RunEvent } from '../../../progress';
+import type { OperationContext } from '../../run/operationContext';
 import { compareSides, comparePair, type ComparedPair, type StateNames } from './comparison';
 import { createCoverageCheck, createDamageCheck } from './coverage';
 import { toSourceProblems, readConfigurationSource } from '../read/readSource';
-import { runEvents } from '../../run/runEvents';
 
 /** One side of a comparison of two backups. */
 export interface ComparedBackup {
@@ -18,7 +17,6 @@ export interface ComparedBackup {
 export interface CompareBackupsRequest {
   left: ComparedBackup;
   right: ComparedBackup;
-  workerFile: string;
 }
 
 /** The result of comparing two backups. */
@@ -42,21 +40,12 @@ const backupStateNames: StateNames<BackupState> = {
  *
  * @throws BackupError `notABackup`, `fileAccess`, `cancelled`
  */
-export function compareBackups(
-  request: CompareBackupsRequest,
-  signal: AbortSignal,
-): AsyncGenerator<RunEvent<BackupComparison>, void> {
-  return runEvents((emit) => runBackupComparison(request, emit, signal));
-}
-
-async function runBackupComparison(
-  { left, right, workerFile }: CompareBackupsRequest,
-  emit: (event: RunEvent<BackupComparison>) => void,
-  signal: AbortSignal,
+export async function compareBackups(
+  { left, right }: CompareBackupsRequest,
+  ctx: OperationContext,
 ): Promise<BackupComparison> {
-  const read = (side: ComparedBackup) =>
-    readConfigurationSource({ ...side, workerFile }, (progress) => emit({ kind: 'progress', progress }), signal);
-  const [leftSide, rightSide] = [await read(left), await read(right)];
+  const leftSide = await readConfigurationSource(left, ctx);
+  const rightSide = await readConfigurationSource(right, ctx);
   const [leftConfigurations, rightConfigurations] = [
     selectConfigurations(leftSide, left),
     selectConfigurations(rightSide, right),

@@ -6,9 +6,9 @@ import type { ComparisonProblem, LiveState } from '../../../results/configuratio
 import { toPlainError } from '../../../errors';
 import type { ConnectionSettings, JsonObject, StreamConfig, StreamInfo } from '../../../model';
 import { JetStreamApi, maxConcurrentApiRequests } from '../../../nats/api/jetstreamApi';
-import type { RunEvent } from '../../../progress';
 import { throwIfAborted } from '../../../util/abort';
 import { inParallel } from '../../../util/inParallel';
+import type { OperationContext } from '../../run/operationContext';
 import { compareSides, type ComparedPair, type NamedConfiguration, type StateNames } from './comparison';
 import { createDamageCheck, mayAffectStreams } from './coverage';
 import { readServerDefaults } from './readServerDefaults';
@@ -16,7 +16,6 @@ import { ServerWatch } from '../../run/serverWatch';
 import { StreamCountMeter } from '../../run/streamCountMeter';
 import { readConfigurationSource, requestedStreams, type ConfigurationSourceRequest } from '../read/readSource';
 import { readConsumers } from '../read/readConsumers';
-import { runEvents } from '../../run/runEvents';
 import { unavailableStreamError, unavailableConsumerError } from '../../run/streamAvailability';
 
 export interface CompareConfigurationRequest extends ConfigurationSourceRequest {
@@ -32,8 +31,6 @@ export interface LiveComparison {
   problems: ComparisonProblem[];
 }
 
-type Emit = (event: RunEvent<LiveComparison>) => void;
-
 const liveStateNames: StateNames<LiveState> = {
   same: 'same',
   differs: 'differs',
@@ -47,36 +44,28 @@ const liveStateNames: StateNames<LiveState> = {
  *
  * @throws BackupError `notABackup`, `fileAccess`, or any error that prevents querying the server.
  */
-export function compareConfiguration(
+export async function compareConfiguration(
   request: CompareConfigurationRequest,
-  signal: AbortSignal,
-): AsyncGenerator<RunEvent<LiveComparison>, void> {
-  return runEvents((emit) => runLiveComparison(request, emit, signal));
-}
-
-async function runLiveComparison(
-  request: CompareConfigurationRequest,
-  emit: Emit,
-  signal: AbortSignal,
+  ctx: OperationContext,
 ): Promise<LiveComparison> {
-  const source = await readConfigurationSource(request, (progress) => emit({ kind: 'progress', progress }), signal);
+  const source = await readConfigurationSource(request, ctx);
   const streams = requestedStreams(request);
   const requested = streams === undefined ? undefined : new Set(streams);
   const isRequested = (each: NamedConfiguration) =>
     (requested === undefined || requested.has(each.stream)) &&
     (request.consumer === undefined || (each.kind === 'consumer' && each.consumer === request.consumer));
   const left = source.configurations.filter(isRequested);
-  const watch = await ServerWatch.connect(request, signal);
+  const watch = await ServerWatch.connect(request, ctx.signal);
   try {
     const api = await JetStreamApi.open(watch.connection);
     const scope = await determineScope(source, requested !== undefined);
-    const live = await readLiveConfigurations(api, scope, left, streams, emit, signal);
+    const live = await readLiveConfigurations(api, scope, left, streams, ctx);
     const unresponsive = new Set(live.problems.map(({ stream }) => stream));
     const account = await api.accountInfo().catch(() => undefined);
     const server = { ...(await readServerDefaults(api)), ...(account && { account }) };
     const hasResponded = ({ stream }: NamedConfiguration) => !unresponsive.has(stream);
     const right = live.found.filter((each) => isRequested(each) && hasResponded(each));
-    const related = await readRelatedStreams(api, live.streams, left, signal);
+    const related = await readRelatedStreams(api, live.streams, left, ctx.signal);
     const all = await compareSides(left.filter(hasResponded), right, liveStateNames, server, related);
     const isDamaged = createDamageCheck(source);
     const pairs = all.filter((pair) => pair.left !== undefined || pair.right === undefined || !isDamaged(pair.right));
@@ -133,16 +122,15 @@ async function readLiveConfigurations(
   scope: ComparisonScope,
   left: readonly SourceConfiguration[],
   requested: string[] | undefined,
-  emit: Emit,
-  signal: AbortSignal,
+  ctx: OperationContext,
 ): Promise<LiveConfigurations> {
   const names = requested ?? (scope.streams ? undefined : left.map(({ stream }) => stream));
   const { streams, problems } =
-    names === undefined ? await readAllStreams(api) : await readNamedStreams(api, names, signal);
+    names === undefined ? await readAllStreams(api) : await readNamedStreams(api, names, ctx.signal);
   const withConsumers = new Set(left.flatMap((each) => (each.kind === 'consumer' ? [each.stream] : [])));
   const selected = streams.filter(({ config }) => scope.consumers || withConsumers.has(config.name));
-  const meter = new StreamCountMeter('read', selected.length, (progress) => emit({ kind: 'progress', progress }));
-  const read = await readConsumers(api, selected, signal, () => meter.recordStreamDone());
+  const meter = new StreamCountMeter('read', selected.length, (progress) => ctx.emit({ kind: 'progress', progress }));
+  const read = await readConsumers(api, selected, ctx.signal, () => meter.recordStreamDone());
   const found: NamedConfiguration[] = streams.map(({ config }) => ({ kind: 'stream', stream: config.name, config }));
   for (const { info, consumers, missing, error } of read) {
     const stream = info.config.name;

@@ -3,7 +3,6 @@ import type { IdentifiedSource } from '../../../backupSet/manifest/identifySourc
 import type { ServerDefaults } from '../../../config/verdict/formatToMatch';
 import type { PlannedChange, SourceProblem } from '../../../results/configurationResults';
 import type { ConnectionSettings, ConsumerConfig, StreamConfig } from '../../../model';
-import type { RunEvent } from '../../../progress';
 import type { KnownServer } from '../../run/knownServer';
 import type { RestoreOverrides } from './overrides';
 import type { ConfigurationSourceRequest } from '../read/readSource';
@@ -87,8 +86,6 @@ export interface ConfigurationPlan {
   asked: ValidationSummary;
   problems: SourceProblem[];
 }
-
-export type ConfigurationPlanEvent = RunEvent<ConfigurationPlan>;
 
 /**
  * Returns the plan with `updateStreams` set to the given value, which determines whether existing items that differ are

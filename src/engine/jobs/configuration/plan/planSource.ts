@@ -4,17 +4,16 @@ import { AccountStreams } from '../../../config/verdict/server/accountStreams';
 import { BackupError } from '../../../errors';
 import type { AccountInfo, StreamInfo } from '../../../model';
 import { JetStreamApi } from '../../../nats/api/jetstreamApi';
-import type { RunProgress } from '../../../progress';
 import { optionName } from '../../../util/userTerms';
+import { reportProgress, type OperationContext } from '../../run/operationContext';
 import { ServerWatch } from '../../run/serverWatch';
 import { identifyServer } from '../../run/knownServer';
-import type { ConfigurationPlan, ConfigurationPlanEvent, ConfigurationRequest, PlannedConfiguration } from './plan';
+import type { ConfigurationPlan, ConfigurationRequest, PlannedConfiguration } from './plan';
 import { planWithAndWithoutUpdates } from './planWithAndWithoutUpdates';
 import { readLivePlanState } from './livePlanState';
 import { assertFieldSpelling, withOverrides } from './overrides';
 import { createRejectedItem, type PlannedServer } from './planner';
 import { sourceSelectionsOf, toSourceProblems, readConfigurationSource, requestedStreams } from '../read/readSource';
-import { runEvents } from '../../run/runEvents';
 import { assignedStreamsOf } from '../../run/streamAvailability';
 
 /**
@@ -23,22 +22,12 @@ import { assignedStreamsOf } from '../../run/streamAvailability';
  * @throws BackupError if the source is empty, `file` is not in the source, the connection fails, or the run is
  * canceled.
  */
-export function planConfiguration(
+export async function planConfiguration(
   request: ConfigurationRequest,
-  signal: AbortSignal,
-): AsyncGenerator<ConfigurationPlanEvent, void> {
-  return runEvents((emit) =>
-    createConfigurationPlan(request, (progress) => emit({ kind: 'progress', progress }), signal),
-  );
-}
-
-/** Creates a plan like {@link planConfiguration}, for use as a step of another job. */
-export async function createConfigurationPlan(
-  request: ConfigurationRequest,
-  report: (progress: RunProgress) => void,
-  signal: AbortSignal,
+  ctx: OperationContext,
 ): Promise<ConfigurationPlan> {
-  const source = await readConfigurationSource(request, report, signal);
+  const { signal } = ctx;
+  const source = await readConfigurationSource(request, ctx);
   assertNotServerOwned(source.serverOwned, request);
   const selected = selectConfigurations(source.configurations, request);
   const watch = await ServerWatch.connect(request, signal);
@@ -46,7 +35,7 @@ export async function createConfigurationPlan(
     const api = await JetStreamApi.open(watch.connection);
     const [account, listing] = await Promise.all([tryReadAccount(api), api.listStreams()]);
     await api.detectLeaderVersions(listing.streams);
-    const live = await readLivePlanState(api, listing, selected, report, signal);
+    const live = await readLivePlanState(api, listing, selected, (progress) => reportProgress(ctx, progress), signal);
     const createServer = () => buildPlannedServer(api, assignedStreamsOf(listing), account);
     const planned = await planWithAndWithoutUpdates(api, live, createServer, selected, request, signal);
     const absent = planMissingStreams(source.configurations, request);

@@ -4,15 +4,15 @@ import { BackupError } from '../../../errors';
 import type { ConnectionSettings, JsonObject, StreamConfig } from '../../../model';
 import { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { checkStreamNames } from '../../../util/existingName';
+import type { OperationContext } from '../../run/operationContext';
 import { ServerWatch } from '../../run/serverWatch';
 import { identifyServer } from '../../run/knownServer';
-import type { ConfigurationPlan, ConfigurationPlanEvent, PlannedConfiguration } from './plan';
+import type { ConfigurationPlan, PlannedConfiguration } from './plan';
 import { planWithAndWithoutUpdates } from './planWithAndWithoutUpdates';
 import { readLivePlanState } from './livePlanState';
 import { tryReadAccount, buildPlannedServer } from './planSource';
 import { assertFieldSpelling } from './overrides';
 import { createRejectedItem } from './planner';
-import { runEvents } from '../../run/runEvents';
 import { assignedStreamsOf } from '../../run/streamAvailability';
 
 type StreamSource = Extract<SourceConfiguration, { kind: 'stream' }>;
@@ -31,17 +31,12 @@ export interface StreamChangeRequest {
  *
  * @throws BackupError `invalidOption` if the change is empty or contains `name`; also if the plan cannot be created.
  */
-export function planStreamChange(
+export async function planStreamChange(
   request: StreamChangeRequest,
-  signal: AbortSignal,
-): AsyncGenerator<ConfigurationPlanEvent, void> {
-  return runEvents(() => createPlan(request, signal));
-}
-
-async function createPlan(
-  { settings, streams, change, askServer = true }: StreamChangeRequest,
-  signal: AbortSignal,
+  ctx: OperationContext,
 ): Promise<ConfigurationPlan> {
+  const { settings, streams, change, askServer = true } = request;
+  const { signal } = ctx;
   assertValidChange(change);
   checkStreamNames(streams);
   const watch = await ServerWatch.connect({ settings }, signal);

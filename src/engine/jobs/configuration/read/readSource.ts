@@ -11,8 +11,8 @@ import { isServerOwnedConsumer } from '../../../config/names/serverOwned';
 import type { SourceProblem } from '../../../results/configurationResults';
 import { BackupError, toPlainError } from '../../../errors';
 import type { ArchiveSummary } from '../../../model';
-import type { RunProgress } from '../../../progress';
 import { inParallel } from '../../../util/inParallel';
+import { reportProgress, type OperationContext } from '../../run/operationContext';
 import { RunMeter } from '../../run/runMeter';
 import { WorkerPool } from '../../../transfer/threads/workerPool';
 import { withDownloads, type Downloads } from '../../run/downloads';
@@ -33,18 +33,17 @@ export interface ConfigurationSourceRequest extends SourceSelection {
    * several backup sets.
    */
   also?: SourceSelection[];
-  workerFile: string;
 }
 
 const maxConcurrentArchives = 2;
 
 /** Returns the request's main source followed by its additional sources. */
-export function sourceSelectionsOf({ source, streams, also = [] }: Omit<ConfigurationSourceRequest, 'workerFile'>) {
+export function sourceSelectionsOf({ source, streams, also = [] }: ConfigurationSourceRequest) {
   return [{ source, ...(streams === undefined ? {} : { streams }) }, ...also];
 }
 
 /** Returns the names of all requested streams, or undefined if any source is requested in full. */
-export function requestedStreams(request: Omit<ConfigurationSourceRequest, 'workerFile'>): string[] | undefined {
+export function requestedStreams(request: ConfigurationSourceRequest): string[] | undefined {
   const requested = sourceSelectionsOf(request).map(({ streams }) => streams);
   return requested.includes(undefined) ? undefined : [...new Set(requested.flatMap((names = []) => names))];
 }
@@ -59,10 +58,9 @@ export function requestedStreams(request: Omit<ConfigurationSourceRequest, 'work
  */
 export async function readConfigurationSource(
   request: ConfigurationSourceRequest,
-  report: (progress: RunProgress) => void,
-  signal: AbortSignal,
+  ctx: OperationContext,
 ): Promise<ConfigurationSource & { serverOwned: SourceConfiguration[] }> {
-  const source = await readAllSources(request, report, signal);
+  const source = await readAllSources(request, ctx);
   const isOwned = ({ kind, config }: SourceConfiguration) => kind === 'consumer' && isServerOwnedConsumer(config);
   const configurations = source.configurations.filter((each) => !isOwned(each));
   return { ...source, configurations, serverOwned: source.configurations.filter(isOwned) };
@@ -70,19 +68,14 @@ export async function readConfigurationSource(
 
 async function readAllSources(
   request: ConfigurationSourceRequest,
-  report: (progress: RunProgress) => void,
-  signal: AbortSignal,
+  ctx: OperationContext,
 ): Promise<ConfigurationSource> {
   const choices = sourceSelectionsOf(request);
-  if (choices.length === 1) return await readSingleSource(request, report, signal);
+  if (choices.length === 1) return await readSingleSource(request, ctx);
   const found: FoundConfiguration[] = [];
   const problems: ConfigurationProblem[] = [];
   for (const { source, streams } of choices) {
-    const read = await readSingleSource(
-      { source, ...(streams && { streams }), workerFile: request.workerFile },
-      report,
-      signal,
-    );
+    const read = await readSingleSource({ source, ...(streams && { streams }) }, ctx);
     found.push(...read.configurations.filter(({ stream }) => streams?.includes(stream) ?? true));
     problems.push(...read.problems);
   }
@@ -101,18 +94,15 @@ function commonAncestor([first = '', ...others]: readonly string[]): string {
 
 async function readSingleSource(
   request: Omit<ConfigurationSourceRequest, 'also'>,
-  report: (progress: RunProgress) => void,
-  signal: AbortSignal,
+  ctx: OperationContext,
 ): Promise<ConfigurationSource> {
-  const source = await readConfigurations(request.source, signal);
-  const { streams, workerFile } = request;
+  const source = await readConfigurations(request.source, ctx.signal);
+  const { streams } = request;
   const selected = source.archives.filter(
     ({ stream, configurationKnown }) => streams === undefined || !configurationKnown || streams.includes(stream),
   );
   if (selected.length === 0) return source;
-  const read = await withDownloads({ report, workerFile, signal }, (downloads) =>
-    readArchives(selected, downloads, workerFile, report, signal),
-  );
+  const read = await withDownloads(ctx, (downloads) => readArchives(selected, downloads, ctx));
   const { configurations, problems } = await deduplicateConfigurations([
     ...source.configurations,
     ...read.flatMap(({ found }) => found),
@@ -133,9 +123,7 @@ interface ArchiveConfigurations {
 async function readArchives(
   archives: readonly ConfigurationArchive[],
   downloads: Downloads,
-  workerFile: string,
-  report: (progress: RunProgress) => void,
-  signal: AbortSignal,
+  ctx: OperationContext,
 ): Promise<ArchiveConfigurations[]> {
   await downloads.fetch(
     archives.map(({ stream, path, bytes, sha256 }) => ({
@@ -145,7 +133,7 @@ async function readArchives(
       sha256,
     })),
   );
-  const pool = new WorkerPool(workerFile);
+  const pool = new WorkerPool(ctx);
   const meter = new RunMeter(
     'verify',
     archives.map(({ stream, bytes }) => [stream, bytes]),
@@ -157,12 +145,12 @@ async function readArchives(
       try {
         const { summary } = await pool.run(
           downloads.toLocal(task),
-          (progress) => report(meter.report(progress)),
-          signal,
+          (progress) => reportProgress(ctx, meter.report(progress)),
+          ctx.signal,
         );
         return extractArchiveConfigurations(archive, summary);
       } catch (error) {
-        if (signal.aborted) throw error;
+        if (ctx.signal.aborted) throw error;
         const problem = {
           file: archivePath,
           stream,
@@ -170,7 +158,7 @@ async function readArchives(
         };
         return { found: [], problems: [problem] };
       } finally {
-        report(meter.end(stream));
+        reportProgress(ctx, meter.end(stream));
       }
     });
   } finally {

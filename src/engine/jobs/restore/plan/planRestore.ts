@@ -17,6 +17,7 @@ import {
 } from '../../configuration/plan/validateOnServer';
 import { assertFieldSpelling } from '../../configuration/plan/overrides';
 import { findOperationWarnings } from '../../operations/record/operationWarnings';
+import type { OperationContext } from '../../run/operationContext';
 import { checkAgainstServer } from '../checks/checkAgainstServer';
 import { checkMaxAge } from '../checks/checkMaxAge';
 import { replicasByPlacement } from '../checks/checkPlacement';
@@ -39,7 +40,6 @@ import { RewrittenArchives } from '../rewrite/rewrittenArchives';
 import { chooseStreams } from './chooseStreams';
 import {
   createRejectedStream,
-  type PlanEvent,
   type PlannedStream,
   type PlannedUpload,
   type RestorePlan,
@@ -47,8 +47,6 @@ import {
 } from './restorePlan';
 import { verifySources } from './verifySources';
 import { withWorkers, type WorkerPool } from '../../../transfer/threads/workerPool';
-import type { RunProgress } from '../../../progress';
-import { runEvents } from '../../run/runEvents';
 import { identifyServer } from '../../run/knownServer';
 import { planUpdates } from './updateExisting';
 import { statisticsOfArchive } from '../../verify/archiveStatistics';
@@ -62,8 +60,8 @@ import { toCopiedArchive } from '../../run/remoteArchive';
  * @throws BackupError if no plan can be created: the source is not a backup, the connection fails, or the run is
  * canceled.
  */
-export function planRestore(request: RestoreRequest, signal: AbortSignal): AsyncGenerator<PlanEvent, void> {
-  return runEvents((emit) => withReadLock(request.source, () => createPlan(request, emit, signal), signal));
+export async function planRestore(request: RestoreRequest, ctx: OperationContext): Promise<RestorePlan> {
+  return await withReadLock(request.source, () => createPlan(request, ctx), ctx.signal);
 }
 
 /**
@@ -76,9 +74,7 @@ const standaloneRestoreWarning =
 const filledByRunWarning =
   'The existing stream will copy messages from a stream that is restored before it, so it gets a safety backup.';
 
-type Emit = (event: PlanEvent) => void;
-
-async function createPlan(request: RestoreRequest, emit: Emit, signal: AbortSignal): Promise<RestorePlan> {
+async function createPlan(request: RestoreRequest, ctx: OperationContext): Promise<RestorePlan> {
   assertFieldSpelling('config', request.overrides.config);
   if (request.filter !== undefined && request.existing === 'update') {
     const text =
@@ -87,11 +83,11 @@ async function createPlan(request: RestoreRequest, emit: Emit, signal: AbortSign
       option: 'existing',
     });
   }
-  return await withWorkers(request.workerFile, 'verify', async (pool) => {
-    const archives = new RewrittenArchives(pool, signal);
+  return await withWorkers(ctx, 'verify', async (pool) => {
+    const archives = new RewrittenArchives(pool, ctx.signal);
     let plan: RestorePlan | undefined;
     try {
-      return (plan = await planWithWorkers(pool, archives, request, emit, signal));
+      return (plan = await planWithWorkers(pool, archives, request, ctx));
     } finally {
       await archives.close(uploadsOf(plan?.streams ?? []).flatMap(({ rewritten }) => rewritten?.path ?? []));
     }
@@ -102,30 +98,28 @@ async function planWithWorkers(
   pool: WorkerPool,
   archives: RewrittenArchives,
   request: RestoreRequest,
-  emit: Emit,
-  signal: AbortSignal,
+  ctx: OperationContext,
 ): Promise<RestorePlan> {
-  const { chosen, absent, warnings, nextSteps, context } = await chooseStreams(request, signal);
+  const { chosen, absent, warnings, nextSteps, context } = await chooseStreams(request, ctx.signal);
   const names = resolveNewNames(request, chosen);
   const restoredNameOf = ({ name }: SourceStream) => names.get(name) ?? name;
-  const connection = await connectServer(request.settings, { purpose: 'shared', signal });
+  const connection = await connectServer(request.settings, { purpose: 'shared', signal: ctx.signal });
   try {
     const api = await JetStreamApi.open(connection);
     const isEmptyOnly = request.existing === 'replace-empty';
     const toReplace = new Set(request.existing === 'replace' || isEmptyOnly ? chosen.map(restoredNameOf) : []);
     const origins = chosen.flatMap(({ config }) => (config === undefined ? [] : originStreamNamesOf(config)));
-    const found = await readTarget(api, { restored: chosen.map(restoredNameOf), origins }, toReplace, signal);
+    const found = await readTarget(api, { restored: chosen.map(restoredNameOf), origins }, toReplace, ctx.signal);
     const { account, listing } = found;
     await api.detectLeaderVersions(listing.streams);
     if (isEmptyOnly) for (const live of listing.streams) if (!isUnusedStream(live)) toReplace.delete(live.config.name);
     const { going, staying } = partitionReplacedStreams(toReplace, listing.streams);
     const listed = new Set(staying.map(({ config }) => config.name));
     const updates = request.existing === 'update' ? chosen.filter(({ name }) => listed.has(name)) : [];
-    const reportProgress = (progress: RunProgress) => emit({ kind: 'progress', progress });
-    const update = updates.length === 0 ? undefined : await planUpdates(request, updates, reportProgress, signal);
+    const update = updates.length === 0 ? undefined : await planUpdates(request, updates, ctx);
     const toVerify = chosen.filter((source) => !updates.includes(source));
     if (toVerify.some((source) => !listed.has(restoredNameOf(source)))) await assertOwnAccount(connection);
-    const verified = await verifySources(toVerify, request, pool, emit, signal, {
+    const verified = await verifySources(toVerify, request, pool, ctx, {
       archives,
       // A stream that exists and stays is skipped or rejected, so a copy of its archive would not be used.
       findChanges: (source, summary) =>
@@ -157,7 +151,7 @@ async function planWithWorkers(
     const validations =
       request.askServer === false
         ? server.validations
-        : await validateNewStreamsOnServer(api, preparedStreams, server, signal);
+        : await validateNewStreamsOnServer(api, preparedStreams, server, ctx.signal);
     const kept = new Map(staying.map((live) => [live.config.name, live]));
     const checked = await planStreams(preparedStreams, request, { ...server, validations }, kept);
     const streamsWithWarnings = await addDependentWarnings(api, checked, request.before ?? [], staying);

@@ -1,9 +1,8 @@
 import { sortOriginsFirst } from '../../../config/names/origins';
-import { forwardRunEvents } from '../../run/forwardRunEvents';
-import { runEvents } from '../../run/runEvents';
+import type { OperationContext } from '../../run/operationContext';
 import { mergeRestorePlans } from './mergeRestorePlans';
 import { planRestore } from './planRestore';
-import { discardRestorePlan, type PlanEvent, type RestorePlan, type RestoreRequest } from './restorePlan';
+import { discardRestorePlan, type RestorePlan, type RestoreRequest } from './restorePlan';
 import { inspectStreams } from '../../../backupSet/read/inspectStreams';
 
 export interface MultiSourceRestoreRequest extends Omit<RestoreRequest, 'source' | 'streams' | 'before'> {
@@ -17,23 +16,21 @@ export interface MultiSourceRestoreRequest extends Omit<RestoreRequest, 'source'
  *
  * @throws BackupError as {@link planRestore}
  */
-export function planRestoreFromSources(
+export async function planRestoreFromSources(
   { sources, ...request }: MultiSourceRestoreRequest,
-  signal: AbortSignal,
-): AsyncGenerator<PlanEvent, void> {
-  return runEvents(async (emit) => {
-    const plans: RestorePlan[] = [];
-    try {
-      for (const part of await splitIntoParts(sources, signal)) {
-        const before = plans.flatMap(({ streams }) => streams);
-        plans.push(await forwardRunEvents(planRestore({ ...request, ...part, before }, signal), emit));
-      }
-      return mergeRestorePlans(plans);
-    } catch (error) {
-      for (const plan of plans) await discardRestorePlan(plan);
-      throw error;
+  ctx: OperationContext,
+): Promise<RestorePlan> {
+  const plans: RestorePlan[] = [];
+  try {
+    for (const part of await splitIntoParts(sources, ctx.signal)) {
+      const before = plans.flatMap(({ streams }) => streams);
+      plans.push(await planRestore({ ...request, ...part, before }, ctx));
     }
-  });
+    return mergeRestorePlans(plans);
+  } catch (error) {
+    for (const plan of plans) await discardRestorePlan(plan);
+    throw error;
+  }
 }
 
 /** Returns runs of streams from the same backup, in the order in which to restore them. */

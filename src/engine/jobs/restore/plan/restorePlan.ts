@@ -12,7 +12,6 @@ import type {
   StreamState,
 } from '../../../model';
 import type { StreamFingerprint } from '../../delete/intake/streamFingerprint';
-import type { RunEvent } from '../../../progress';
 import type { StreamFigures, StreamRestoreResult } from '../../../results/runResults';
 import type { ConfigurationPlan } from '../../configuration/plan/plan';
 import type { RestoreOverrides } from '../../configuration/plan/overrides';
@@ -78,7 +77,6 @@ export interface RestoreRequest {
   askServer?: boolean;
   /** Number of streams that are restored concurrently. At least 1. */
   parallel: number;
-  workerFile: string;
   /**
    * Time in milliseconds that the server may be unresponsive during an upload. Default: 30 seconds. Intended for tests.
    */
@@ -248,8 +246,6 @@ export async function discardRestorePlan({ streams }: Pick<RestorePlan, 'streams
   for (const { upload } of streams)
     if (upload?.rewritten !== undefined) await discardRewrittenArchive(upload.rewritten);
 }
-
-export type PlanEvent = RunEvent<RestorePlan>;
 
 export function createRejectedStream(name: string, error: BackupError): PlannedStream {
   return {

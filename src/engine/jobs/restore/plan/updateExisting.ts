@@ -1,10 +1,10 @@
 import { toStreamState } from '../../../nats/api/replies';
 import type { SourceStream } from '../../../backupSet/read/source';
 import type { RestoreConfigurationResult } from '../../../results/configurationResults';
-import type { RunProgress } from '../../../progress';
 import type { StreamRestoreResult } from '../../../results/runResults';
 import type { ConfigurationPlan } from '../../configuration/plan/plan';
-import { createConfigurationPlan } from '../../configuration/plan/planSource';
+import { planConfiguration } from '../../configuration/plan/planSource';
+import type { OperationContext } from '../../run/operationContext';
 import { type PlannedStream, type RestoreRequest } from './restorePlan';
 import { statisticsOfState, emptyStatistics } from '../../verify/archiveStatistics';
 
@@ -15,13 +15,12 @@ import { statisticsOfState, emptyStatistics } from '../../verify/archiveStatisti
 export async function planUpdates(
   request: RestoreRequest,
   streams: readonly SourceStream[],
-  reportProgress: (progress: RunProgress) => void,
-  signal: AbortSignal,
+  ctx: OperationContext,
 ): Promise<{ configuration: ConfigurationPlan; planned: PlannedStream[] }> {
-  const { settings, source, overrides, workerFile, askServer = true } = request;
+  const { settings, source, overrides, askServer = true } = request;
   const names = streams.map(({ name }) => name);
-  const planRequest = { settings, source, streams: names, overrides, workerFile, askServer, updateStreams: true };
-  const configuration = await createConfigurationPlan(planRequest, reportProgress, signal);
+  const planRequest = { settings, source, streams: names, overrides, askServer, updateStreams: true };
+  const configuration = await planConfiguration(planRequest, ctx);
   return { configuration, planned: streams.map((stream) => buildPlannedUpdate(stream, configuration)) };
 }
 

@@ -8,6 +8,7 @@ import type { ArchiveChanges } from '../../../transfer/threads/rewriteTask';
 import type { VerifyTaskResult } from '../../../transfer/threads/transferTasks';
 import type { WorkerPool } from '../../../transfer/threads/workerPool';
 import { withOverrides } from '../../configuration/plan/overrides';
+import type { OperationContext } from '../../run/operationContext';
 import { chainBytesOf } from '../../run/remoteArchive';
 import { RunMeter } from '../../run/runMeter';
 import { buildVerifyTask } from '../../verify/archiveStatistics';
@@ -15,7 +16,6 @@ import { checkAgainstDeclaredState, checkAgainstFileName } from '../../verify/co
 import { scheduleVerification } from '../../verify/scheduleVerification';
 import {
   toReadableSource,
-  type PlanEvent,
   type PlannedUpload,
   type ReadableSource,
   type RestoreRequest,
@@ -64,16 +64,20 @@ interface VerificationRun {
  */
 export async function verifySources(
   chosen: SourceStream[],
-  request: Pick<RestoreRequest, 'overrides' | 'parallel' | 'workerFile'>,
+  request: Pick<RestoreRequest, 'overrides' | 'parallel'>,
   pool: WorkerPool,
-  emit: (event: PlanEvent) => void,
-  signal: AbortSignal,
+  ctx: OperationContext,
   rewriting?: Rewriting,
 ): Promise<SourceVerification[]> {
-  const reportProgress = (progress: RunProgress) => emit({ kind: 'progress', progress });
-  return await withDownloads({ report: reportProgress, workerFile: request.workerFile, signal }, async (downloads) => {
+  const reportProgress = (progress: RunProgress) => ctx.emit({ kind: 'progress', progress });
+  return await withDownloads(ctx, async (downloads) => {
     await downloads.fetch(chosen);
-    const verified = await verifyLocalCopies(chosen, request, { pool, downloads, reportProgress, signal }, rewriting);
+    const verified = await verifyLocalCopies(
+      chosen,
+      request,
+      { pool, downloads, reportProgress, signal: ctx.signal },
+      rewriting,
+    );
     await recordDecryptedStreams(verified.flatMap((each) => ('error' in each ? [] : each.source)));
     return verified;
   });

@@ -2,10 +2,10 @@ import { adaptConsumer } from '../../../config/fields/adaptConsumer';
 import { BackupError, fromPlainError, toBackupError, toPlainError, type PlainError } from '../../../errors';
 import type { StreamInfo, StreamState } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
-import type { RunEvent } from '../../../progress';
-import type { Compared, RestoreResult, StreamFigures, StreamRestoreResult } from '../../../results/runResults';
+import type { Compared, StreamFigures, StreamRestoreResult } from '../../../results/runResults';
 import { onAbort, throwIfAborted } from '../../../util/abort';
 import { formatBytes } from '../../../util/formatBytes';
+import type { OperationContext } from '../../run/operationContext';
 import {
   describeLimitToReset,
   findRelaxedLimits,
@@ -61,11 +61,10 @@ export class StreamRestorer {
     private readonly request: RestoreRequest,
     private readonly pool: WorkerPool,
     private readonly meter: RunMeter,
-    private readonly emit: (event: RunEvent<RestoreResult>) => void,
-    private readonly signal: AbortSignal,
+    private readonly ctx: OperationContext,
   ) {
-    this.querySignal = createDelayedSignal(signal, queryGraceMs);
-    this.cleanupSignal = createDelayedSignal(signal, cleanupGraceMs);
+    this.querySignal = createDelayedSignal(ctx.signal, queryGraceMs);
+    this.cleanupSignal = createDelayedSignal(ctx.signal, cleanupGraceMs);
   }
 
   /**
@@ -90,7 +89,7 @@ export class StreamRestorer {
       possibleLeftover === 'all' ? await this.awaitCompletedRestore(planned, upload, uploadResult) : undefined;
     if (completedState !== undefined) {
       const text = `${uploadResult.error.message} However, the server had already received all of stream ${name} and restored it.`;
-      this.emit({ kind: 'message', level: 'warning', text });
+      this.ctx.emit({ kind: 'message', level: 'warning', text });
       await lock.release();
       return await this.compareWithBackup(planned, upload, { state: completedState, clockAhead: 0, recoveryStartTime });
     }
@@ -109,13 +108,13 @@ export class StreamRestorer {
     const notRestored = { ...createNotRestoredResult(planned), ...(nextSteps.length > 0 && { nextSteps }) };
     if (typeof leftBehind !== 'string') {
       const error = loadedFromFilesError(leftBehind, planned.expected);
-      this.emit({ kind: 'message', level: 'error', text: error.message });
+      this.ctx.emit({ kind: 'message', level: 'error', text: error.message });
       return { ...notRestored, error };
     }
-    const error = this.signal.aborted ? canceledError(name) : explainTakenName(name, uploadResult.error);
+    const error = this.ctx.signal.aborted ? canceledError(name) : explainTakenName(name, uploadResult.error);
     // Error messages from the server do not end with a period.
     const reason = /[.!?]$/.test(error.message) ? error.message : `${error.message}.`;
-    this.emit({ kind: 'message', level: 'error', text: `${reason} ${describeLeftBehind(name, leftBehind)}` });
+    this.ctx.emit({ kind: 'message', level: 'error', text: `${reason} ${describeLeftBehind(name, leftBehind)}` });
     const outcome = error.code === 'cancelled' ? 'cancelled' : 'failed';
     return { ...notRestored, outcome, leftBehind, error };
   }
@@ -150,16 +149,16 @@ export class StreamRestorer {
     const isExclusive = this.api.requiresExclusiveRestore;
     const description = `The restore of stream ${stream}`;
     try {
-      throwIfAborted(this.signal, description);
+      throwIfAborted(this.ctx.signal, description);
       // The plan may be minutes old. A stream that was created since then must not be mistaken for the leftover of a
       // failure.
-      const existing = await retryRequest(this.api.connection, description, this.signal, () =>
+      const existing = await retryRequest(this.api.connection, description, this.ctx.signal, () =>
         this.api.findStream(stream),
       );
       if (existing !== undefined) {
         throw new BackupError('streamExists', `Stream ${stream} already exists`, { serverCode: 10058 });
       }
-      throwIfAborted(this.signal, description);
+      throwIfAborted(this.ctx.signal, description);
     } catch (error) {
       return { error: toPlainError(error) };
     }
@@ -175,8 +174,8 @@ export class StreamRestorer {
           alone: isExclusive,
           isSmall: isExclusive || isSmallUpload(planned),
         },
-        (progress) => this.emit({ kind: 'progress', progress: this.meter.report(progress) }),
-        this.signal,
+        (progress) => this.ctx.emit({ kind: 'progress', progress: this.meter.report(progress) }),
+        this.ctx.signal,
         async () => {
           await lock.acquire();
           mayHaveSent = true;
@@ -237,7 +236,12 @@ export class StreamRestorer {
       leftBehind: 'nothing' as const,
     };
     const withRetries = <T>(description: string, sendRequest: () => Promise<T>) =>
-      retryRequest(this.api.connection, description, this.signal.aborted ? this.querySignal : this.signal, sendRequest);
+      retryRequest(
+        this.api.connection,
+        description,
+        this.ctx.signal.aborted ? this.querySignal : this.ctx.signal,
+        sendRequest,
+      );
     const recreating = withRetries(`Creating the consumers of stream ${name}`, () =>
       recreateConsumers(this.api, upload.config, upload.source.missingConsumers),
     );
@@ -246,7 +250,7 @@ export class StreamRestorer {
     const unreset = await resetLimits(this.api, upload.config, this.findRelaxedLimits(upload), this.cleanupSignal);
     try {
       const notes = await recreating;
-      for (const text of notes) this.emit({ kind: 'message', level: 'warning', text });
+      for (const text of notes) this.ctx.emit({ kind: 'message', level: 'warning', text });
       const expired = await withRetries(`Reading stream ${name}`, () =>
         awaitExpiry(this.api, upload, Date.now() + reply.clockAhead),
       );
@@ -271,7 +275,7 @@ export class StreamRestorer {
       }
       if (!lost) return result;
       const error = restoredDiffersError(name, reply.state, expected);
-      this.emit({ kind: 'message', level: 'error', text: error.message });
+      this.ctx.emit({ kind: 'message', level: 'error', text: error.message });
       return { ...result, outcome: 'failed', leftBehind: 'partial', error };
     } catch (thrown) {
       // A cluster creates the consumers after its reply, and can lose their positions if a server fails in between.
@@ -307,7 +311,7 @@ export class StreamRestorer {
 
   private warnNotCompared(stream: string, reason: string): void {
     const text = `Stream ${stream} was restored, but not compared with the backup. ${reason}`;
-    this.emit({ kind: 'message', level: 'warning', text });
+    this.ctx.emit({ kind: 'message', level: 'warning', text });
   }
 
   private reportUpload(
@@ -317,7 +321,7 @@ export class StreamRestorer {
     const text =
       `Sent ${formatBytes(archiveBytes)} of compressed data in ${chunks} ${chunks === 1 ? 'chunk' : 'chunks'} for stream "${stream}" in ` +
       `${uploadSeconds.toFixed(1)} s; the server took ${recoverSeconds.toFixed(1)} s more to recover it`;
-    this.emit({ kind: 'message', level: 'info', text });
+    this.ctx.emit({ kind: 'message', level: 'info', text });
   }
 }
 

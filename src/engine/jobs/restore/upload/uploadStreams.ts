@@ -3,12 +3,13 @@ import { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { assertWritable } from '../../../nats/connection/readOnly';
 import { orDenial } from '../../../nats/api/orDenial';
 import { BackupError, isBackupError, toPlainError } from '../../../errors';
-import type { RunEvent } from '../../../progress';
+import { type Emit, type RunEvent } from '../../../progress';
 import type { RestoreResult, StreamRestoreResult } from '../../../results/runResults';
 import { EventLoopYielder } from '../../../util/eventLoopYielder';
-import { applyPlan } from '../../configuration/apply';
+import { applyConfiguration } from '../../configuration/apply';
 import type { ConfigurationPlan } from '../../configuration/plan/plan';
 import { assertSameServer } from '../../run/knownServer';
+import { reportProgress, type OperationContext } from '../../run/operationContext';
 import { deleteStaleConsumers } from './deleteStaleConsumers';
 import { RestoreScheduler } from './restoreScheduler';
 import {
@@ -20,7 +21,6 @@ import {
 import { restoreWithSourceStarts } from './sourceStarts';
 import { StreamRestorer } from './streamRestorer';
 import { RunMeter } from '../../run/runMeter';
-import { runEvents } from '../../run/runEvents';
 import { ServerLock } from '../../run/serverLock';
 import { ServerWatch } from '../../run/serverWatch';
 import { buildUpdateResult } from '../plan/updateExisting';
@@ -33,33 +33,26 @@ import { withWorkers, type WorkerPool } from '../../../transfer/threads/workerPo
  * @throws BackupError if the run cannot start, for example `readOnlyContext`, or `changedMeanwhile` if the settings
  * connect to a different server than the plan's.
  */
-export function uploadStreams(
+export async function uploadStreams(
   request: RestoreRequest,
   plan: RestorePlan,
-  signal: AbortSignal,
-): AsyncGenerator<RunEvent<RestoreResult>, void> {
-  return runEvents((emit) => withReadLock(request.source, () => runRestore(request, plan, emit, signal), signal));
+  ctx: OperationContext,
+): Promise<RestoreResult> {
+  return await withReadLock(request.source, () => runRestore(request, plan, ctx), ctx.signal);
 }
 
-async function runRestore(
-  request: RestoreRequest,
-  plan: RestorePlan,
-  emit: (event: RunEvent<RestoreResult>) => void,
-  signal: AbortSignal,
-): Promise<RestoreResult> {
+async function runRestore(request: RestoreRequest, plan: RestorePlan, ctx: OperationContext): Promise<RestoreResult> {
   assertWritable(request.settings);
   const startTime = performance.now();
   const toRestore = plan.streams.filter((planned) => planned.action === 'restore');
   const results = new Map(plan.streams.map((planned) => [planned.name, createNotRestoredResult(planned)]));
   const recordResult = (result: StreamRestoreResult) => void results.set(result.restoredAs, result);
   if (toRestore.length > 0) {
-    await withWorkers(request.workerFile, 'restore', (pool) =>
-      restoreAll(request, plan, toRestore, pool, recordResult, emit, signal),
-    );
+    await withWorkers(ctx, 'restore', (pool) => restoreAll(request, plan, toRestore, pool, recordResult, ctx));
   }
   const updates = plan.streams.filter((planned) => planned.action === 'update');
   if (plan.configuration !== undefined && updates.length > 0) {
-    for (const result of await applyUpdates(request, plan.configuration, updates, emit, signal)) {
+    for (const result of await applyUpdates(request, plan.configuration, updates, ctx)) {
       results.set(result.name, result);
     }
   }
@@ -72,23 +65,22 @@ async function restoreAll(
   toRestore: readonly PlannedStream[],
   pool: WorkerPool,
   recordResult: (result: StreamRestoreResult) => void,
-  emit: (event: RunEvent<RestoreResult>) => void,
-  signal: AbortSignal,
+  ctx: OperationContext,
 ): Promise<void> {
-  const server = await ServerWatch.connect(request, signal, { changes: request.cleanUp.length > 0 });
+  const server = await ServerWatch.connect(request, ctx.signal, { changes: request.cleanUp.length > 0 });
   const meter = new RunMeter(
     'upload',
     toRestore.map((planned) => [planned.name, planned.upload?.summary.archiveBytes ?? 0]),
   );
-  const onEvent = (event: RunEvent<RestoreResult>) => {
+  const onEvent = (event: RunEvent) => {
     if (event.kind === 'progress') server.recordActivity();
-    emit(event);
+    ctx.emit(event);
   };
   try {
     pool.connect(request.settings);
     const api = await JetStreamApi.open(server.connection);
-    const locks = new ServerLock(api, emit, signal);
-    const restorer = new StreamRestorer(api, request, pool, meter, onEvent, signal);
+    const locks = new ServerLock(api, ctx);
+    const restorer = new StreamRestorer(api, request, pool, meter, { ...ctx, emit: onEvent });
     const yielder = new EventLoopYielder();
     const restoreOne = async (planned: PlannedStream) => {
       // Yield to the event loop. After cancellation or loss of the server, thousands of streams can finish in a row
@@ -97,16 +89,16 @@ async function restoreAll(
       const { name: stream, upload } = planned;
       const total = upload?.summary.archiveBytes ?? 0;
       const waitProgress = () => meter.report({ stream, phase: 'wait', bytes: 0, total, archiveBytes: 0, chunks: 0 });
-      const onWait = () => emit({ kind: 'progress', progress: waitProgress() });
+      const onWait = () => ctx.emit({ kind: 'progress', progress: waitProgress() });
       const lock = locks.createHandle(`The restore of stream ${stream}`, onWait);
       const restoreStream = () =>
         restoreWithSourceStarts(api, planned, (adjustedStream) => restorer.restore(adjustedStream, lock));
-      const uploaded = await restoreIfReachable(planned, server, emit, restoreStream).finally(() => lock.release());
-      const result = await deleteStaleConsumers(api, planned, uploaded, signal);
-      for (const text of result.nextSteps ?? []) emit({ kind: 'message', level: 'warning', text });
+      const uploaded = await restoreIfReachable(planned, server, ctx.emit, restoreStream).finally(() => lock.release());
+      const result = await deleteStaleConsumers(api, planned, uploaded, ctx.signal);
+      for (const text of result.nextSteps ?? []) ctx.emit({ kind: 'message', level: 'warning', text });
       const { warnings } = planned;
       recordResult(result.outcome === 'restored' && warnings.length > 0 ? { ...result, warnings } : result);
-      emit({ kind: 'progress', progress: meter.end(stream) });
+      reportProgress(ctx, meter.end(stream));
       return result.outcome === 'restored';
     };
     await assertSameServer(plan, api);
@@ -127,7 +119,7 @@ async function restoreAll(
 async function restoreIfReachable(
   planned: PlannedStream,
   server: ServerWatch,
-  emit: (event: RunEvent<RestoreResult>) => void,
+  emit: Emit,
   restoreStream: () => Promise<StreamRestoreResult>,
 ): Promise<StreamRestoreResult> {
   try {
@@ -148,17 +140,16 @@ async function applyUpdates(
   { settings, cleanUp, undoFolder }: RestoreRequest,
   configuration: ConfigurationPlan,
   planned: PlannedStream[],
-  emit: (event: RunEvent<RestoreResult>) => void,
-  signal: AbortSignal,
+  ctx: OperationContext,
 ): Promise<StreamRestoreResult[]> {
   try {
     if (undoFolder === undefined)
       throw new BackupError('internal', 'No folder was specified for saving the current configuration.');
-    const applyResult = await applyPlan({ settings, confirmed: cleanUp, undoFolder }, configuration, emit, signal);
+    const applyResult = await applyConfiguration({ settings, confirmed: cleanUp, undoFolder }, configuration, ctx);
     return planned.map((each) => buildUpdateResult(each, applyResult));
   } catch (thrown) {
     const error = toPlainError(thrown);
-    emit({ kind: 'message', level: 'error', text: error.message });
+    ctx.emit({ kind: 'message', level: 'error', text: error.message });
     const outcome = error.code === 'cancelled' ? 'cancelled' : 'failed';
     return planned.map((each) => ({ ...createNotRestoredResult(each), outcome, error }));
   }

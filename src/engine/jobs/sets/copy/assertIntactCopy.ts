@@ -15,7 +15,8 @@ import type { SetCopy } from './setCopy';
  *
  * @throws BackupError `fileAccess` if they differ; `cancelled`, or an error of the storage.
  */
-export async function assertIntactCopy({ source, directory, files, signal }: SetCopy): Promise<void> {
+export async function assertIntactCopy({ source, directory, files, ctx }: SetCopy): Promise<void> {
+  const { signal } = ctx;
   const hashed = await inParallel(files, 8, async (file) => {
     return { ...file, sha256: file.sha256 ?? (await hashSourceFile(source, file, signal)) };
   });

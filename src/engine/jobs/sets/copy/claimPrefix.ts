@@ -16,7 +16,8 @@ import type { SetCopy } from './setCopy';
  * @returns False if the prefix has become a complete set.
  * @throws BackupError `fileAccess` if another tool or the copy of another set uses the prefix; an error of the storage.
  */
-export async function claimPrefix({ directory, started, files, signal }: SetCopy): Promise<boolean> {
+export async function claimPrefix({ directory, started, files, ctx }: SetCopy): Promise<boolean> {
+  const { signal } = ctx;
   const storage = storageOf(directory);
   const contentId = sha256Of(Buffer.from(JSON.stringify([started, files.flatMap(({ sha256 }) => sha256 ?? [])])));
   const ownPrefix = `${claimNamePrefix}${contentId.slice(0, 32)}-`;

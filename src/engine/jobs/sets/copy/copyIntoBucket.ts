@@ -20,7 +20,8 @@ import { maxBytesInFlight, transferFiles, type SetCopy } from './setCopy';
  * @throws BackupError `archiveMismatch`, `diskFull`, `fileAccess`, `cancelled`, or an error of the storage.
  */
 export async function copyIntoBucket(copy: SetCopy): Promise<void> {
-  const { source, directory, files, bytes, signal } = copy;
+  const { source, directory, files, bytes } = copy;
+  const { signal } = copy.ctx;
   if (isRemote(source))
     await assertDownloadSpace(files.reduce((max, { size }) => Math.max(max, size), Math.min(bytes, maxBytesInFlight)));
   const upload = new SetUpload(directory);

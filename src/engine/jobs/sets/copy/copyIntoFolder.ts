@@ -45,9 +45,9 @@ export async function copyIntoFolder(copy: SetCopy): Promise<void> {
   }
 }
 
-async function copyFiles({ source, files, workerFile, onProgress, signal }: SetCopy, folder: string): Promise<void> {
+async function copyFiles({ source, files, onProgress, ctx }: SetCopy, folder: string): Promise<void> {
   const task = { kind: 'copy', stream: basename(source), from: source, to: folder, files } as const;
-  await withWorkers(workerFile, 'copy', (pool) => pool.run(task, ({ bytes }) => onProgress(bytes), signal));
+  await withWorkers(ctx, 'copy', (pool) => pool.run(task, ({ bytes }) => onProgress(bytes), ctx.signal));
 }
 
 async function downloadFiles(copy: SetCopy, folder: string): Promise<void> {

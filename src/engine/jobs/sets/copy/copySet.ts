@@ -14,7 +14,6 @@ import { VerificationLog } from '../../../catalog/verificationLog';
 import { withFileErrors } from '../../../disk/fileError';
 import { ifExists } from '../../../disk/readJson';
 import { BackupError, toBackupError } from '../../../errors';
-import type { RunEvent } from '../../../progress';
 import type { CopyBackupResult } from '../../../results/runResults';
 import { isRemote, joinPath } from '../../../storage/address';
 import { storageOf } from '../../../storage/storageOf';
@@ -22,7 +21,7 @@ import type { CopiedFile } from '../../../transfer/threads/transferTasks';
 import { countOf } from '../../../util/countOf';
 import { formatBytes } from '../../../util/formatBytes';
 import { isDriveRoot } from '../../../util/isDriveRoot';
-import { runEvents } from '../../run/runEvents';
+import { reportProgress, type OperationContext } from '../../run/operationContext';
 import { RunMeter } from '../../run/runMeter';
 import { removeLeftovers } from '../removeLeftovers';
 import { assertIntactCopy } from './assertIntactCopy';
@@ -38,14 +37,11 @@ export interface CopySetRequest {
   source: string;
   /** Absolute path or address of a backup location. The copy is placed as if the backup had been created there. */
   target: string;
-  workerFile: string;
   /** Whether to remove the unfinished sets that killed runs left next to the copy. Default: false. */
   removesLeftovers?: boolean;
   /** Whether to succeed if the target already holds an intact copy of the set. Default: false. */
   acceptsExistingCopy?: boolean;
 }
-
-type Emit = (event: RunEvent<CopyBackupResult>) => void;
 
 /**
  * Copies a backup set atomically to `<target>/<context>/<set name>` and verifies every file. First copies the sets that
@@ -55,14 +51,11 @@ type Emit = (event: RunEvent<CopyBackupResult>) => void;
  * @throws BackupError `notABackup`; `archiveMismatch` or `archiveTruncated` if the set is damaged; `invalidOption` if
  * the target is inside a set; `diskFull`, `fileAccess`, `cancelled`, or an error of the storage.
  */
-export function copySet(
-  request: CopySetRequest,
-  signal: AbortSignal,
-): AsyncGenerator<RunEvent<CopyBackupResult>, void> {
-  return runEvents((emit) => withReadLock(request.source, () => copyWithAncestors(request, emit, signal), signal));
+export async function copySet(request: CopySetRequest, ctx: OperationContext): Promise<CopyBackupResult> {
+  return await withReadLock(request.source, () => copyWithAncestors(request, ctx), ctx.signal);
 }
 
-async function copyWithAncestors(request: CopySetRequest, emit: Emit, signal: AbortSignal): Promise<CopyBackupResult> {
+async function copyWithAncestors(request: CopySetRequest, ctx: OperationContext): Promise<CopyBackupResult> {
   const { source, target } = request;
   const manifest = await readCopySource(request);
   const findMissing = () =>
@@ -70,9 +63,9 @@ async function copyWithAncestors(request: CopySetRequest, emit: Emit, signal: Ab
   const ancestors: string[] = [];
   for (const ancestor of await findMissing()) {
     const ancestorRequest = { ...request, source: ancestor, acceptsExistingCopy: true };
-    ancestors.push((await copy(ancestorRequest, await readManifest(ancestor), emit, signal)).directory);
+    ancestors.push((await copy(ancestorRequest, await readManifest(ancestor), ctx)).directory);
   }
-  const result = await copy(request, manifest, emit, signal);
+  const result = await copy(request, manifest, ctx);
   await copyCatalogRecords(source, result.directory, manifest);
   const [removed] = await findMissing();
   if (removed === undefined) return { ...result, ...(ancestors.length > 0 && { ancestors }) };
@@ -92,10 +85,9 @@ export async function readCopySource({ source, target }: CopySetRequest): Promis
 }
 
 async function copy(
-  { source, target, workerFile, removesLeftovers = false, acceptsExistingCopy = false }: CopySetRequest,
+  { source, target, removesLeftovers = false, acceptsExistingCopy = false }: CopySetRequest,
   manifest: Manifest,
-  emit: Emit,
-  signal: AbortSignal,
+  ctx: OperationContext,
 ): Promise<CopyBackupResult> {
   const startTime = performance.now();
   const files = await listFilesToCopy(source, manifest);
@@ -106,9 +98,9 @@ async function copy(
   const meter = new RunMeter('copy', [[name, bytes]]);
   const onProgress = (copied: number) => {
     const transfer = { bytes: copied, total: bytes, archiveBytes: copied, chunks: 0 };
-    emit({ kind: 'progress', progress: meter.report({ stream: name, phase: 'copy', ...transfer }) });
+    ctx.emit({ kind: 'progress', progress: meter.report({ stream: name, phase: 'copy', ...transfer }) });
   };
-  const setCopy: SetCopy = { source, directory, started, files, bytes, workerFile, onProgress, signal };
+  const setCopy: SetCopy = { source, directory, started, files, bytes, onProgress, ctx };
   const buildResult = () => ({
     directory,
     files: files.length,
@@ -120,17 +112,17 @@ async function copy(
     throw error;
   };
   const isFree = !(await isTaken(directory));
-  if (isFree && removesLeftovers) await removeLeftovers(dirname(directory), emit, signal);
+  if (isFree && removesLeftovers) await removeLeftovers(dirname(directory), ctx);
   if (!isFree || (isRemote(directory) && !(await claimPrefix(setCopy)))) {
     if (!acceptsExistingCopy || (await isSameSet(directory, source))) throw alreadyExistsError(directory);
-    await withReadLock(directory, () => assertIntactCopy(setCopy), signal).catch(explainMissingFile);
+    await withReadLock(directory, () => assertIntactCopy(setCopy), ctx.signal).catch(explainMissingFile);
     return { ...buildResult(), wasAlreadyCopied: true };
   }
   await (isRemote(directory) ? copyIntoBucket : copyIntoFolder)(setCopy).catch(explainMissingFile);
   await clearEarlierFailures(directory);
-  emit({ kind: 'progress', progress: meter.end(name) });
+  reportProgress(ctx, meter.end(name));
   const text = `Copied ${source} to ${directory} and verified every file (${countOf(files.length, 'file')}, ${formatBytes(bytes)})`;
-  emit({ kind: 'message', level: 'info', text });
+  ctx.emit({ kind: 'message', level: 'info', text });
   return buildResult();
 }
 

@@ -8,19 +8,15 @@ import { createRemoteSet } from '../../../backupSet/write/writeRemoteSet';
 import { createSet } from '../../../backupSet/write/writeSet';
 import { ignoreUnreadable } from '../../../catalog/catalogFolder';
 import { BackupError } from '../../../errors';
-import type { RunEvent, RunProgress } from '../../../progress';
 import type { CopyBackupResult } from '../../../results/runResults';
 import { isRemote, joinPath, resolvePath } from '../../../storage/address';
 import { withWorkers, type WorkerPool } from '../../../transfer/threads/workerPool';
-import { forwardRunEvents, type InterimRunEvent } from '../../run/forwardRunEvents';
-import { runEvents } from '../../run/runEvents';
+import type { OperationContext } from '../../run/operationContext';
 import { verifyBackup } from '../../verify/verify';
 import { copyCatalogRecords } from './copyCatalogRecords';
 import { readCopySource, type CopySetRequest } from './copySet';
 import { alreadyExistsError } from './setCopy';
 import { writeStandaloneSet } from './writeStandaloneSet';
-
-type Emit = (event: InterimRunEvent) => void;
 
 /**
  * Writes a set's restore points as a new set of full, unencrypted archives, which the NATS CLI and every release can
@@ -28,16 +24,13 @@ type Emit = (event: InterimRunEvent) => void;
  *
  * @throws BackupError as `copySet`; `keyRequired`.
  */
-export function copyStandaloneSet(
-  request: CopySetRequest,
-  signal: AbortSignal,
-): AsyncGenerator<RunEvent<CopyBackupResult>, void> {
+export async function copyStandaloneSet(request: CopySetRequest, ctx: OperationContext): Promise<CopyBackupResult> {
   const paths = { source: resolvePath(request.source), target: resolvePath(request.target) };
-  return runEvents((emit) => withReadLock(paths.source, () => copy({ ...request, ...paths }, emit, signal), signal));
+  return await withReadLock(paths.source, () => copy({ ...request, ...paths }, ctx), ctx.signal);
 }
 
-async function copy(request: CopySetRequest, emit: Emit, signal: AbortSignal): Promise<CopyBackupResult> {
-  const { source, target, workerFile, acceptsExistingCopy = false } = request;
+async function copy(request: CopySetRequest, ctx: OperationContext): Promise<CopyBackupResult> {
+  const { source, target, acceptsExistingCopy = false } = request;
   const startTime = performance.now();
   const finish = async (directory: string) => {
     const written = await readManifest(directory);
@@ -52,10 +45,7 @@ async function copy(request: CopySetRequest, emit: Emit, signal: AbortSignal): P
   if (existing !== undefined) {
     const { directory, isStandalone } = existing;
     if (!acceptsExistingCopy || !isStandalone || directory === source) throw alreadyExistsError(directory);
-    const { whole } = await forwardRunEvents(
-      verifyBackup({ source: directory, parallel: 1, workerFile }, signal),
-      emit,
-    );
+    const { whole } = await verifyBackup({ source: directory, parallel: 1 }, ctx);
     if (whole) return { ...(await finish(directory)), wasAlreadyCopied: true };
     throw new BackupError('archiveMismatch', `${directory} already exists and is damaged. Remove it, then copy again.`);
   }
@@ -65,10 +55,9 @@ async function copy(request: CopySetRequest, emit: Emit, signal: AbortSignal): P
     startedAt: new Date(started),
     streams: streams.map(({ name }) => name),
   };
-  const set = await (isRemote(target) ? createRemoteSet(options, signal) : createSet(options));
-  const report = (progress: RunProgress) => emit({ kind: 'progress', progress });
-  const write = (pool: WorkerPool) => writeStandaloneSet(source, manifest, { set, pool, workerFile, report, signal });
-  const directory = await withWorkers(workerFile, 'export', write).catch(async (error: unknown) => {
+  const set = await (isRemote(target) ? createRemoteSet(options, ctx.signal) : createSet(options));
+  const write = (pool: WorkerPool) => writeStandaloneSet(source, manifest, { set, pool, ctx });
+  const directory = await withWorkers(ctx, 'export', write).catch(async (error: unknown) => {
     await set.discard();
     throw error;
   });

@@ -5,6 +5,7 @@ import type { FileTransferOptions } from '../../../storage/storage';
 import type { CopiedFile } from '../../../transfer/threads/transferTasks';
 import { inParallel } from '../../../util/inParallel';
 import { Semaphore } from '../../../util/semaphore';
+import type { OperationContext } from '../../run/operationContext';
 
 /** Total size of the files that are transferred concurrently. A larger file is transferred alone. */
 export const maxBytesInFlight = 64 * 1024 * 1024;
@@ -19,15 +20,14 @@ export interface SetCopy {
   /** The files to copy. The manifest is last, so that an incomplete copy never looks like a set. */
   files: CopiedFile[];
   bytes: number;
-  workerFile: string;
   /** Called with the number of bytes copied so far. */
   onProgress: (bytes: number) => void;
-  signal: AbortSignal;
+  ctx: OperationContext;
 }
 
 /** Transfers the files of a copy concurrently, and then the manifest. */
 export async function transferFiles(
-  { files, onProgress, signal }: SetCopy,
+  { files, onProgress, ctx }: SetCopy,
   transfer: (file: CopiedFile, options: FileTransferOptions) => Promise<void>,
 ): Promise<void> {
   const semaphore = new Semaphore(maxBytesInFlight);
@@ -39,7 +39,7 @@ export async function transferFiles(
       fileBytes = bytes;
       onProgress(totalBytes);
     };
-    return semaphore.run(() => transfer(file, { signal, onProgress: report }), file.size);
+    return semaphore.run(() => transfer(file, { signal: ctx.signal, onProgress: report }), file.size);
   };
   const isManifest = ({ path }: CopiedFile) => path === manifestName;
   await inParallel(

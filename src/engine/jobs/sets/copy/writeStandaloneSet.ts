@@ -5,10 +5,10 @@ import { readSetConfigurations } from '../../../backupSet/sources/fromSet';
 import type { BackupSetWriter } from '../../../backupSet/write/writeSet';
 import { BackupError } from '../../../errors';
 import type { StreamConfig } from '../../../model';
-import type { RunProgress } from '../../../progress';
 import type { WorkerPool } from '../../../transfer/threads/workerPool';
 import { groupBy } from '../../../util/groupBy';
 import { withDownloads } from '../../run/downloads';
+import { reportProgress, type OperationContext } from '../../run/operationContext';
 import { chainBytesOf } from '../../run/remoteArchive';
 import { RunMeter } from '../../run/runMeter';
 import { buildVerifyTask } from '../../verify/archiveStatistics';
@@ -17,9 +17,7 @@ import { recordDecryptedStreams } from '../../verify/recordVerification';
 interface StandaloneCopy {
   set: BackupSetWriter;
   pool: WorkerPool;
-  workerFile: string;
-  report: (progress: RunProgress) => void;
-  signal: AbortSignal;
+  ctx: OperationContext;
 }
 
 /** Writes the restore points of a set into an empty set as full, unencrypted archives, and finishes it. */
@@ -63,22 +61,22 @@ async function copyConfigurations(source: string, set: BackupSetWriter): Promise
 async function writeStream(
   stream: SourceStream,
   meter: RunMeter,
-  { set, pool, workerFile, report, signal }: StandaloneCopy,
+  { set, pool, ctx }: StandaloneCopy,
 ): Promise<Partial<ManifestStream>> {
   const { name } = stream;
   const folder = await set.createStreamFolder(name);
-  const { summary, files } = await withDownloads({ report, workerFile, signal }, async (downloads) => {
+  const { summary, files } = await withDownloads(ctx, async (downloads) => {
     await downloads.fetch([stream]);
     const local = downloads.toLocal(stream);
     const { config = { name }, state = {} } = local;
     const task = { kind: 'export', stream: name, archive: buildVerifyTask(local), folder, config, state } as const;
-    const result = await pool.run(task, (progress) => report(meter.report(progress)), signal);
+    const result = await pool.run(task, (progress) => reportProgress(ctx, meter.report(progress)), ctx.signal);
     await downloads.discard();
     return result;
   });
   for (const file of files) set.addDataFile(name, file);
   await set.uploadStream?.(name, () => undefined);
-  report(meter.end(name));
+  reportProgress(ctx, meter.end(name));
   const { messages, bytes, firstSeq, archiveBytes, uncompressedBytes } = summary;
   return stream.isIncrement === true
     ? { messages, bytes, firstSeq: String(firstSeq), archiveBytes, uncompressedBytes }

@@ -3,6 +3,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { readConfigurationSource } from '../../../../../src/engine/jobs/configuration/read/readSource';
 import { useTempDir } from '../../../../support/disk/tempDir';
+import { createContext } from '../../../../support/engine/engineRun';
 
 describe('readConfigurationSource with several sources', () => {
   const temp = useTempDir();
@@ -17,8 +18,8 @@ describe('readConfigurationSource with several sources', () => {
     write('account/C/backup.json', { config: { name: 'C' }, state: {} });
     const read = async (streams: string[]) => {
       const also = [{ source: temp('account'), streams }];
-      const request = { source: temp('files'), also, workerFile: '' };
-      return await readConfigurationSource(request, () => undefined, new AbortController().signal);
+      const request = { source: temp('files'), also };
+      return await readConfigurationSource(request, createContext());
     };
     const readStreamNames = async (streams: string[]) =>
       (await read(streams)).configurations.map(({ stream }) => stream);

@@ -1,23 +1,23 @@
-import { contextFolderName } from '../../backupSet/layout/names';
-import type { BackupScope } from '../../catalog/backupScope';
-import { folderExists } from '../../catalog/catalogFolder';
-import { recordJobRun, type JobRecord, type JobRun } from '../../catalog/jobs/jobLog';
-import { markRunInProgress } from '../../catalog/jobs/runMarkers';
-import { messageOf, toPlainError, type PlainError } from '../../errors';
-import type { ConnectionSettings } from '../../model';
-import { redact } from '../../redact';
-import type { BackupResult, StreamBackupResult } from '../../results/runResults';
-import { joinPath } from '../../storage/address';
-import { raceWithAbort } from '../../util/abort';
-import { describeUnmatchedPatterns, hasPatternsOrExclusions } from '../../util/streamSelection';
-import { settledWithin } from '../../util/withTimeout';
-import { backup } from '../backup/backup';
-import type { BackupRequest } from '../backup/common/backupRequest';
-import { exitCodes, reportError, type RunReport } from '../report/report';
-import { isCompleteBackup, assessBackup } from '../report/assessBackup';
-import { forwardRunEvents, type InterimRunEvent } from '../run/forwardRunEvents';
-import { removeLeftovers } from '../sets/removeLeftovers';
-import { addMetricsFailure, writeJobMetrics } from './metrics';
+import { contextFolderName } from '../../../backupSet/layout/names';
+import type { BackupScope } from '../../../catalog/backupScope';
+import { folderExists } from '../../../catalog/catalogFolder';
+import { recordJobRun, type JobRecord, type JobRun } from '../../../catalog/jobs/jobLog';
+import { markRunInProgress } from '../../../catalog/jobs/runMarkers';
+import { messageOf, toPlainError, type PlainError } from '../../../errors';
+import type { ConnectionSettings } from '../../../model';
+import { redact } from '../../../redact';
+import type { BackupResult, StreamBackupResult } from '../../../results/runResults';
+import { joinPath } from '../../../storage/address';
+import { raceWithAbort } from '../../../util/abort';
+import { describeUnmatchedPatterns, hasPatternsOrExclusions } from '../../../util/streamSelection';
+import { settledWithin } from '../../../util/withTimeout';
+import { backup } from '../backup';
+import type { BackupRequest } from '../common/backupRequest';
+import { exitCodes, reportError, type RunReport } from '../../report/report';
+import { isCompleteBackup, assessBackup } from '../../report/assessBackup';
+import type { OperationContext } from '../../run/operationContext';
+import { removeLeftovers } from '../../sets/removeLeftovers';
+import { addMetricsFailure, writeJobMetrics } from '../../status/metrics';
 
 export interface BackupJobRequest
   extends Omit<BackupRequest, 'settings' | 'streams' | 'selection' | 'safety'>, BackupScope {
@@ -31,8 +31,6 @@ export interface BackupJobRequest
 
 export type BackupJobOutcome = RunReport & ({ result: BackupResult } | { error: PlainError });
 
-type Emit = (event: InterimRunEvent) => void;
-
 /**
  * Times to wait for the record and the metrics file of a canceled run, in milliseconds. A hung disk or bucket must not
  * block the cancellation.
@@ -44,11 +42,7 @@ const maxSummaryLength = 2000;
  * Runs an unattended backup: removes the leftovers of killed runs, backs up, and records the outcome in the location and
  * in the metrics file. Never throws.
  */
-export async function runBackupJob(
-  request: BackupJobRequest,
-  emit: Emit,
-  signal: AbortSignal,
-): Promise<BackupJobOutcome> {
+export async function runBackupJob(request: BackupJobRequest, ctx: OperationContext): Promise<BackupJobOutcome> {
   const [started, startTime] = [Date.now(), performance.now()];
   const { context, streams, exclude, data, consumers, metricsFile } = request;
   const scope = { ...(streams && { streams }), ...(exclude && { exclude }), data, consumers };
@@ -58,11 +52,11 @@ export async function runBackupJob(
   try {
     const settings = await request.resolveSettings();
     // If the location is not writable, the backup reports that.
-    marked = removeLeftovers(contextFolder, emit, signal)
+    marked = removeLeftovers(contextFolder, ctx)
       .then(() => markRunInProgress(contextFolder, context, scope))
       .catch(() => undefined);
-    await raceWithAbort(marked, signal, 'The backup');
-    outcome = await backUpScope(request, settings, emit, signal);
+    await raceWithAbort(marked, ctx.signal, 'The backup');
+    outcome = await backUpScope(request, settings, ctx);
   } catch (error) {
     outcome = { ...reportError(error), error: toPlainError(error) };
   }
@@ -81,16 +75,20 @@ export async function runBackupJob(
     // A misspelled context, whose settings cannot be resolved, gets no folder.
     if (marked === undefined && !(await folderExists(contextFolder).catch(() => false))) return;
     const warn = (error: unknown) =>
-      emit({ kind: 'message', level: 'warning', text: `Could not record this run for status: ${messageOf(error)}` });
+      ctx.emit({
+        kind: 'message',
+        level: 'warning',
+        text: `Could not record this run for status: ${messageOf(error)}`,
+      });
     job = await recordJobRun(contextFolder, context, { scope, lastRun, lastSet, deleted }, warn);
     await removeMarker?.();
   };
-  await waitUnlessCanceled(record(), signal, canceledRecordTimeoutMs);
+  await waitUnlessCanceled(record(), ctx.signal, canceledRecordTimeoutMs);
   if (metricsFile === undefined) return outcome;
   const written = writeJobMetrics(metricsFile, context, job).catch((error: unknown) => {
-    if (!signal.aborted) outcome = addMetricsFailure(outcome, error);
+    if (!ctx.signal.aborted) outcome = addMetricsFailure(outcome, error);
   });
-  await waitUnlessCanceled(written, signal, canceledMetricsTimeoutMs);
+  await waitUnlessCanceled(written, ctx.signal, canceledMetricsTimeoutMs);
   return outcome;
 }
 
@@ -102,18 +100,17 @@ async function waitUnlessCanceled(work: Promise<void>, signal: AbortSignal, grac
 async function backUpScope(
   { streams, exclude, ...request }: BackupJobRequest,
   settings: ConnectionSettings,
-  emit: Emit,
-  signal: AbortSignal,
+  ctx: OperationContext,
 ): Promise<BackupJobOutcome> {
   const selection = { ...(streams && { streams: [...streams] }), ...(exclude && { exclude: [...exclude] }) };
   const needsListing = hasPatternsOrExclusions(selection);
   const choice = needsListing ? { selection } : selection;
-  const result = await forwardRunEvents(backup({ ...request, settings, ...choice }, signal), emit);
+  const result = await backup({ ...request, settings, ...choice }, ctx);
   const report = { ...assessBackup(result), result };
   if (needsListing && result.streams.length === 0)
     return { ...report, summary: 'No stream matches --stream and --exclude. No backup was created.' };
   const names = result.streams.map(({ name }) => name);
-  for (const text of describeUnmatchedPatterns(selection, names)) emit({ kind: 'message', level: 'warning', text });
+  for (const text of describeUnmatchedPatterns(selection, names)) ctx.emit({ kind: 'message', level: 'warning', text });
   return report;
 }
 

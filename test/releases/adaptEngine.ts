@@ -1,0 +1,49 @@
+import type * as Engine from '../../src/engine';
+import type { Keyring, OperationContext, RunEvent } from '../../src/engine';
+
+const operationNames = [
+  'applyConfiguration',
+  'backup',
+  'backupConfiguration',
+  'exportTgz',
+  'planConfiguration',
+  'planRestore',
+  'pruneSets',
+  'removeFromStreams',
+  'runBackupJob',
+  'verifyBackup',
+] as const;
+
+type Operation = (...args: unknown[]) => unknown;
+type OldEvent = RunEvent | { kind: 'finished'; result: unknown };
+
+/** The exports of a release's engine, in any of its forms. */
+export type BuiltEngine = Partial<Record<(typeof operationNames)[number], Operation>> & {
+  WorkerThreads?: typeof Engine.WorkerThreads;
+  configureKeyring?: (keyring: Keyring) => void;
+};
+
+/**
+ * Makes the operations of a release take the current `OperationContext`, and run them with the release's own worker.
+ * Releases up to fe4dc63 take the worker in the request and the keys from a global, and yield their events.
+ */
+export function adaptEngine(engine: BuiltEngine, workerFile: string): object {
+  const run = async (name: string, operation: Operation, [request, ...args]: unknown[]): Promise<unknown> => {
+    const ctx = args.pop() as OperationContext;
+    if (engine.WorkerThreads !== undefined)
+      return await operation(request, ...args, { ...ctx, threads: new engine.WorkerThreads(workerFile) });
+    engine.configureKeyring?.(ctx.keyring);
+    const oldRequest = { ...(request as object), workerFile };
+    if (name === 'runBackupJob') return await operation(oldRequest, ctx.emit, ctx.signal);
+    for await (const event of operation(oldRequest, ...args, ctx.signal) as AsyncIterable<OldEvent>) {
+      if (event.kind === 'finished') return event.result;
+      ctx.emit(event);
+    }
+    throw new Error(`${name} ended without a result`);
+  };
+  const adapted = operationNames.flatMap((name) => {
+    const operation = engine[name];
+    return operation === undefined ? [] : [[name, (...args: unknown[]) => run(name, operation, args)] as const];
+  });
+  return { ...engine, ...Object.fromEntries(adapted) };
+}
