@@ -42,7 +42,18 @@ const noLocale = {
   selector: 'CallExpression[callee.property.name="toLocaleString"]',
   message: 'The first call blocks the thread for 20 to 70 ms. Use groupDigits.',
 };
-const syntax = [noDefaultExport, noEnum, noCastToSubject, noHiddenNats, noLocale];
+const noCompression = [
+  {
+    selector:
+      'VariableDeclarator[id.type="ArrayPattern"][init.type="ArrayExpression"]:not([init.elements.0.type="SpreadElement"])',
+    message: 'Write one declaration per statement.',
+  },
+  {
+    selector: 'ObjectExpression > SpreadElement > ObjectExpression',
+    message: "List the object's properties directly.",
+  },
+];
+const syntax = [noDefaultExport, noEnum, noCastToSubject, noHiddenNats, noLocale, ...noCompression];
 /** Rules that route all displayed content through src/extension/ui, which redacts secrets. */
 const shownElsewhere = [
   "CallExpression[callee.object.name='window'][callee.property.name=/^(show(?!TextDocument$)|create|set|with)/]",

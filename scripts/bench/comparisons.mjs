@@ -75,7 +75,8 @@ export async function compareIncrements(comparison) {
       );
     }
   }
-  const [ours, theirs] = [(sumFileSizes(folderOf(tool)) - baseBytes) / increments, sumFileSizes(folderOf(nats))];
+  const ours = (sumFileSizes(folderOf(tool)) - baseBytes) / increments;
+  const theirs = sumFileSizes(folderOf(nats));
   logStatus(
     topic,
     `an increment has ${Math.round(ours)} bytes, ${((100 * ours) / theirs).toFixed(2)}% of a full backup`,

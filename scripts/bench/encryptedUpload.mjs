@@ -99,14 +99,17 @@ export async function benchEncryptedUpload(workload, version, runs) {
  */
 function buildEnvironment(home, endpoint, { accessKeyId, secretAccessKey }) {
   return {
-    ...{ HOME: home, TMPDIR: home, AWS_EC2_METADATA_DISABLED: 'true' },
-    ...{ AWS_ENDPOINT_URL_S3: endpoint, AWS_ACCESS_KEY_ID: accessKeyId, AWS_SECRET_ACCESS_KEY: secretAccessKey },
-    ...{
-      RCLONE_S3_ENDPOINT: endpoint,
-      RCLONE_S3_ACCESS_KEY_ID: accessKeyId,
-      RCLONE_S3_SECRET_ACCESS_KEY: secretAccessKey,
-    },
-    ...{ RCLONE_S3_PROVIDER: 'SeaweedFS', RCLONE_S3_NO_CHECK_BUCKET: 'true' },
+    HOME: home,
+    TMPDIR: home,
+    AWS_EC2_METADATA_DISABLED: 'true',
+    AWS_ENDPOINT_URL_S3: endpoint,
+    AWS_ACCESS_KEY_ID: accessKeyId,
+    AWS_SECRET_ACCESS_KEY: secretAccessKey,
+    RCLONE_S3_ENDPOINT: endpoint,
+    RCLONE_S3_ACCESS_KEY_ID: accessKeyId,
+    RCLONE_S3_SECRET_ACCESS_KEY: secretAccessKey,
+    RCLONE_S3_PROVIDER: 'SeaweedFS',
+    RCLONE_S3_NO_CHECK_BUCKET: 'true',
   };
 }
 

@@ -74,11 +74,9 @@ export function createNatsCliImplementation(program, canVerify) {
  * @returns {Promise<Cost>}
  */
 export async function measureProcess(program, args, env) {
-  const [startTime, cpuSecondsBefore, ownCpuUsage] = [
-    performance.now(),
-    readCpuSeconds([process.pid]),
-    process.cpuUsage(),
-  ];
+  const startTime = performance.now();
+  const cpuSecondsBefore = readCpuSeconds([process.pid]);
+  const ownCpuUsage = process.cpuUsage();
   const child = spawn(program, args, { env, stdio: ['ignore', 'pipe', 'pipe'] });
   const stopWatchingMemory = watchPeakMemory(child.pid);
   /** @type {Buffer[]} */

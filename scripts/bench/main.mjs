@@ -49,7 +49,8 @@ try {
  */
 async function benchWorkload(workload, version, { runs, parallel }) {
   const topic = `${workload.id}, nats-server ${version}`;
-  const [program, cli] = [await getNatsServer(version), await getNatsCli()];
+  const program = await getNatsServer(version);
+  const cli = await getNatsCli();
   const tool = await createToolImplementation(parallel);
   const nats = createNatsCliImplementation(cli, workload.streams === 1 && Number(version.split('.')[1]) >= 15);
   const folder = mkdtempSync(join(tmpdir(), 'jetstream-bench-'));
@@ -60,7 +61,14 @@ async function benchWorkload(workload, version, { runs, parallel }) {
     const bytes = await runTimed(topic, `creating ${workload.title}`, () => createStreams(nc, workload));
     /** @type {import('./comparisons.mjs').Comparison} */
     const comparison = {
-      ...{ workload, runs, topic, nc, url: relay.url, folder, tool, nats },
+      workload,
+      runs,
+      topic,
+      nc,
+      url: relay.url,
+      folder,
+      tool,
+      nats,
       async measure(operation, { name: who }, work) {
         // Flush earlier writes and deletions now, or the next operation that flushes would pay for them.
         spawnSync('sync');

@@ -28,7 +28,8 @@ import { linkExtension, writeUserSettings } from '../vscode/userData.mjs';
  * @returns {Promise<OpenedVscode>}
  */
 export async function openVscode(opening) {
-  const [userDataDir, extensionsDir] = [join(opening.folder, 'user-data'), join(opening.folder, 'extensions')];
+  const userDataDir = join(opening.folder, 'user-data');
+  const extensionsDir = join(opening.folder, 'extensions');
   writeUserSettings(userDataDir, { 'workbench.startupEditor': 'readme' });
   linkExtension(extensionsDir);
   linkExtension(extensionsDir, join(import.meta.dirname, 'driver'), 'jetstream-backup.demo-driver-0.0.0');

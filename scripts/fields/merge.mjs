@@ -45,7 +45,8 @@ function mergeField(name, declared) {
     const field = fields.find((each) => each.name === name);
     return field === undefined ? [] : [{ minor, field }];
   });
-  const [oldest, newest] = [occurrences[0], occurrences.at(-1)];
+  const oldest = occurrences[0];
+  const newest = occurrences.at(-1);
   if (oldest === undefined || newest === undefined) throw new Error(`no version has ${name}`);
   for (const { minor, field } of occurrences) {
     if (isDeepStrictEqual(withoutEnumValues(field), withoutEnumValues(newest.field))) continue;

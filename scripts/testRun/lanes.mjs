@@ -86,7 +86,8 @@ function createIdleSampler() {
   let before = readCpuTimes();
   return () => {
     const now = readCpuTimes();
-    const [idle, total] = [now.idle - before.idle, now.total - before.total];
+    const idle = now.idle - before.idle;
+    const total = now.total - before.total;
     before = now;
     return total === 0 ? 0 : idle / total;
   };

@@ -23,7 +23,8 @@ const logFile = join(root, 'test-results', 'served-vscode.log');
 export async function runInExtensionHost(entry, { vsix, env = {}, inactive = false } = {}) {
   const folder = mkdtempSync(join(tmpdir(), 'vsc'));
   try {
-    const [userDataDir, extensionsDir] = [join(folder, 'user-data'), join(folder, 'extensions')];
+    const userDataDir = join(folder, 'user-data');
+    const extensionsDir = join(folder, 'extensions');
     const workspace = join(folder, 'workspace');
     cpSync(join(root, 'test', 'fixtures', 'workspace'), workspace, { recursive: true });
     writeUserSettings(userDataDir);

@@ -1,7 +1,9 @@
 /** Entry point of `dist/cli.js`. Loads the engine only if a command runs, so that the help starts quickly. */
 import { findRequestedText, formatOverview } from './help';
 
-const [okExitCode, failedExitCode, invalidExitCode] = [0, 1, 2];
+const okExitCode = 0;
+const failedExitCode = 1;
+const invalidExitCode = 2;
 
 async function main(args: string[]): Promise<number> {
   if (args.length === 0) {

@@ -4,9 +4,11 @@ import type { ListMessage, ListView } from './protocol/list';
 /** Creates the search field and the paging buttons of a long list. */
 export function createListControls(send: (message: ListMessage) => void): Component<ListView | undefined> {
   const query = element('input', { type: 'text', spellcheck: 'false' });
-  const [onlyWarnings, onlyWarningsText] = [element('input', { type: 'checkbox' }), element('span')];
+  const onlyWarnings = element('input', { type: 'checkbox' });
+  const onlyWarningsText = element('span');
   const range = element('span', { class: 'range', role: 'status' });
-  const [previous, next] = [element('button', { class: 'secondary' }), element('button', { class: 'secondary' })];
+  const previous = element('button', { class: 'secondary' });
+  const next = element('button', { class: 'secondary' });
   const onlyWarningsLabel = element('label', {}, onlyWarnings, onlyWarningsText);
   const root = element('div', { class: 'list-controls' }, query, onlyWarningsLabel, range, previous, next);
   let currentPage = 0;

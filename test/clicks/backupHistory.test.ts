@@ -32,11 +32,9 @@ describe('the backup history screen', () => {
   it('follows new runs, shows HTML as text, and browses, compares and restores an older point', async () => {
     const version = natsServerVersions.at(-1) ?? '';
     const { url } = cleanUp(await startNatsServer({ version }), (each) => each.stop());
-    const [context, stream, problem] = [
-      '<i>shop',
-      '<img_src=x&amp;onerror="alert(1)"',
-      '<b>No route</b> to the server.',
-    ];
+    const context = '<i>shop';
+    const stream = '<img_src=x&amp;onerror="alert(1)"';
+    const problem = '<b>No route</b> to the server.';
     const publish = (text: string) => withClient(url, (nc) => nc.jetstream().publish('orders', text));
     await withClient(url, (_, jsm) => jsm.streams.add({ name: stream, subjects: ['orders'] }));
     await publish('first order');
@@ -87,7 +85,8 @@ describe('the backup history screen', () => {
   async function writeEventfulHistory(): Promise<void> {
     const context = 'shop';
     for (let day = 35; day > 0; day--) {
-      const [time, run] = [daysAgo(day - 0.7), 36 - day];
+      const time = daysAgo(day - 0.7);
+      const run = 36 - day;
       if (day === 9)
         await recordRun(location(), time, 1, 'Could not connect to the server: connection refused.', context);
       if (day === 9 || day === 15) continue;

@@ -24,7 +24,8 @@ describe('backup and restore in the workbench', () => {
   it('backs up an account, restores a deleted stream, and replaces a stream after its name is typed @quick', async () => {
     const { url } = server;
     await createSampleStreams(url);
-    const [orders, events] = [await readStream(url, 'ORDERS'), await readStream(url, 'EVENTS')];
+    const orders = await readStream(url, 'ORDERS');
+    const events = await readStream(url, 'EVENTS');
     const vscode = cleanUp(await openWithContexts(temp(), { local: { url }, other: { url } }), (each) => each.close());
     const beginRestore = async () => {
       await vscode.runCommand('JetStream: Restore Streams…');

@@ -68,7 +68,9 @@ describe('the Backups view in the workbench', () => {
     await runNatsCliOrThrow(['--server', url, 'account', 'backup', account, '--force']);
     const vscode = await openBackupsView();
     const menuOf = (row: RegExp) => vscode.readMenuEntries('Backups', row);
-    const [setRow, oldRow, accountRow] = [/^\d{4}-.* · 3 streams/, /^old.* · data/, /^account.* · 3 streams/];
+    const setRow = /^\d{4}-.* · 3 streams/;
+    const oldRow = /^old.* · data/;
+    const accountRow = /^account.* · 3 streams/;
 
     assert.deepEqual(await menuOf(setRow), setMenu);
     assert.deepEqual(await menuOf(/being written$/), fileMenu);
@@ -139,7 +141,8 @@ describe('the Backups view in the workbench', () => {
     truncateSync(join(damaged, 'data', 'EVENTS', 'stream.tar.s2'), 5);
     const kept = await createSampleSet(backups(), ['A', 'B', 'C'], ['C']);
     const abandoned = await createAbandonedSet(backups(), temp('staging'));
-    const [damagedRow, keptRow] = [/^2026-01-0.* days ago · 1 stream/, / · 2 of 3 streams/];
+    const damagedRow = /^2026-01-0.* days ago · 1 stream/;
+    const keptRow = / · 2 of 3 streams/;
     await vscode
       .view('Backups')
       .getByRole('treeitem', { name: /^2026-01-0.*, damaged, .* · 1 stream/ })

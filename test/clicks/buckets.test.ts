@@ -13,7 +13,8 @@ import { openWithContexts } from '../support/vscode/openWithContexts';
 import { anySetRow } from '../support/vscode/rowText';
 import type { VscodeOptions } from '../support/vscode/servedVscode';
 
-const [goodFlags, badFlags] = ['{"checkout":true,"limit":100}', '{"checkout":false}'];
+const goodFlags = '{"checkout":true,"limit":100}';
+const badFlags = '{"checkout":false}';
 
 describe('Keys and objects in the workbench', () => {
   // Register cleanup first. Hooks run in registration order, so VS Code closes before its folder is removed.

@@ -9,7 +9,8 @@ import { natsServerVersions } from '../support/servers/tools';
 import { openVscode } from '../support/vscode/servedVscode';
 import type { VscodePage } from '../support/vscode/vscodePage';
 
-const [password, wrongPassword] = ['right-pa55', 'wrong-pa55'];
+const password = 'right-pa55';
+const wrongPassword = 'wrong-pa55';
 const accounts = `accounts { SHOP { jetstream: enabled, users [ { user: anna, password: "${password}" } ] } }`;
 
 describe('the context form', () => {

@@ -26,7 +26,8 @@ describe('the steps of the README in a new profile', () => {
   let vscode: VscodePage;
 
   it('recover a lost server from a scheduled, encrypted backup in a bucket', async () => {
-    const [original, location] = [await startServer(), await s3.newLocation()];
+    const original = await startServer();
+    const location = await s3.newLocation();
     await createSampleStreams(original.url);
     const expected = await readStreams(original.url);
 

@@ -23,7 +23,8 @@ describe('incremental backups in the workbench', () => {
     await withClient(url, (nc) => nc.jetstream().publish('events.late', 'after the base'));
     await runBackup(request);
     const events = await readStream(url, 'EVENTS');
-    const [incrementRow, baseRow] = [/incremental · 3 streams/, /^(?!.*incremental).*3 streams/];
+    const incrementRow = /incremental · 3 streams/;
+    const baseRow = /^(?!.*incremental).*3 streams/;
 
     const vscode = cleanUp(await openWithContexts(temp(), { prod: { url } }), (each) => each.close());
     await vscode.openContainer('JetStream');

@@ -10,7 +10,8 @@ describe('a stream behind a leaf node in the workbench', () => {
     acrossLeafNode({ version: '2.15.2', streamsOn: 'hub' }, async ({ settings, nc, jsm }) => {
       await jsm.streams.add({ name: 'PHOTOS' });
       for (let id = 0; id < 30; id += 1) await nc.jetstream().publish('PHOTOS', new Uint8Array(30_000));
-      const [workspace, contexts] = [temp('workspace'), temp('config', 'nats', 'context')];
+      const workspace = temp('workspace');
+      const contexts = temp('config', 'nats', 'context');
       for (const folder of [workspace, contexts]) mkdirSync(folder, { recursive: true });
       const context = { url: `nats://${settings.servers[0]}`, jetstream_domain: 'hub' };
       writeFileSync(temp('config', 'nats', 'context', 'edge.json'), JSON.stringify(context));

@@ -30,9 +30,11 @@ describe('an encrypted backup in a bucket', () => {
     cleanUp(await startNatsServer({ version: natsServerVersions.at(-1) ?? '' }), (each) => each.stop());
 
   it("is restored in a new profile that has only the private key and the bucket's credentials", async () => {
-    const [original, replacement] = [await startServer(), await startServer()];
+    const original = await startServer();
+    const replacement = await startServer();
     await createSampleStreams(original.url);
-    const [url, key] = [await s3.newLocation(), await generateKey(runtime.threads)];
+    const url = await s3.newLocation();
+    const key = await generateKey(runtime.threads);
     writeContextFiles(tool.folder(), { shop: { url: original.url } });
     Object.assign(tool.env, s3.env);
     const destination = ['--directory', url, '--s3-endpoint', s3.endpoint];

@@ -16,7 +16,8 @@ import type { VscodeOptions } from '../support/vscode/servedVscode';
 const version = natsServerVersions.at(-1) ?? '';
 
 /** Names that a page or a Markdown preview would render as elements if it did not escape them. */
-const [markupStream, markupServer] = ['<img_src=x&amp;onerror="alert(1)"|`A`', 'n3<b>*x*</b>'];
+const markupStream = '<img_src=x&amp;onerror="alert(1)"|`A`';
+const markupServer = 'n3<b>*x*</b>';
 
 describe('the Recovery map', () => {
   // Register cleanup first. Hooks run in registration order, so VS Code closes before its folder is removed.

@@ -20,7 +20,8 @@ describe('the backup history of a bucket', () => {
   it("shows encrypted sets without a key, the tool's failed run, and an unreachable bucket as an error", async () => {
     const server = cleanUp(await startNatsServer({ version: natsServerVersions.at(-1) ?? '' }), (each) => each.stop());
     await createSampleStreams(server.url);
-    const [url, { recipient }] = [await s3.newLocation(), await generateKey(runtime.threads)];
+    const url = await s3.newLocation();
+    const { recipient } = await generateKey(runtime.threads);
     writeContextFiles(tool.folder(), { shop: { url: server.url } });
     Object.assign(tool.env, s3.env);
     const options = ['--context', 'shop', '--directory', url, '--s3-endpoint', s3.endpoint];

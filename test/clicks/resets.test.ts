@@ -117,7 +117,8 @@ describe('Stream resets and pruning in the workbench', () => {
     mkdirSync(backupFolder(), { recursive: true });
     symlinkSync(temp('disk'), temp('workspace', 'jetstream-backups', 'shop'), 'junction');
     await recreateStream('ORDERS', 500);
-    const [oldest, intact] = [backdateSet(await backUp(), '2026-01-01'), backdateSet(await backUp(), '2026-01-02')];
+    const oldest = backdateSet(await backUp(), '2026-01-01');
+    const intact = backdateSet(await backUp(), '2026-01-02');
     const damaged = backdateSet(await backUp(), '2026-01-03');
     const lessComplete = await writeSet(
       backupFolder(),

@@ -34,7 +34,8 @@ describe('the restore review screen', () => {
     await createSampleStreams(url);
     await backUp();
     await withClient(url, (nc) => nc.jetstream().publish('events.late', 'after the backup'));
-    const [orders, events] = [await readStream(url, 'ORDERS'), await readStream(url, 'EVENTS')];
+    const orders = await readStream(url, 'ORDERS');
+    const events = await readStream(url, 'EVENTS');
     await deleteStream(url, 'ORDERS');
 
     const contexts = { shop: { url }, other: { url } };
@@ -118,7 +119,8 @@ describe('the restore review screen', () => {
   });
 
   it('shows names that contain HTML or invisible characters as text', async () => {
-    const [markup, reversed] = ['<img_src=x&amp;onerror="alert(1)"', 'A\u202eB'];
+    const markup = '<img_src=x&amp;onerror="alert(1)"';
+    const reversed = 'A\u202eB';
     await withClient(url, async (_, jsm) => {
       await jsm.streams.add({ name: markup, subjects: ['<b>bold</b>'] });
       await jsm.streams.add({ name: reversed, subjects: ['reversed'] });

@@ -158,7 +158,8 @@ describe('the rows of the Backups view', () => {
         assert.deepEqual(await readLabels(), [setLabel]);
         assert.deepEqual(await readLabels(anySetRow), streams);
       });
-    const [orders, events] = ['ORDERS, verified, 3 messages · 120 B', 'EVENTS, verified, 3 messages · 120 B'];
+    const orders = 'ORDERS, verified, 3 messages · 120 B';
+    const events = 'EVENTS, verified, 3 messages · 120 B';
     await expectLabels('TIME, verified, 2 streams · 240 B', orders, events);
 
     // The row must report the damage even though the set has not been expanded or verified.

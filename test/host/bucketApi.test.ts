@@ -7,7 +7,8 @@ import { useBucketServer } from '../support/buckets/useBucketServer';
 import { useTempDir } from '../support/disk/tempDir';
 
 const context = 'bucket-api';
-const [keys, objects] = [{ stream: 'KV_config' }, { stream: 'OBJ_files' }];
+const keys = { stream: 'KV_config' };
+const objects = { stream: 'OBJ_files' };
 
 /** Runs a command and checks that its result is plain JSON. */
 async function run<V extends ApiCommandName>(command: V, options: OptionsOf<V>): Promise<ResultOf<V>> {

@@ -9,7 +9,8 @@ import { natsServerVersions } from '../support/servers/tools';
 import { deleteStream, createSampleStreams, readStream, withClient } from '../support/streams/sampleStreams';
 import { writeContext } from '../support/vscode/hostContext';
 
-const [oldest = '', newest = ''] = [natsServerVersions[0], natsServerVersions.at(-1)];
+const oldest = natsServerVersions[0] ?? '';
+const newest = natsServerVersions.at(-1) ?? '';
 
 describe('commands that use two contexts', () => {
   let from: NatsServer;

@@ -9,7 +9,8 @@ import { natsServerVersions } from '../support/servers/tools';
 import { withClient } from '../support/streams/sampleStreams';
 import { writeContext } from '../support/vscode/hostContext';
 
-const [context, stream] = ['messages-host', 'LOG'];
+const context = 'messages-host';
+const stream = 'LOG';
 const run = async <T>(command: string, options?: object) =>
   await commands.executeCommand<T>(`jetstream.${command}`, options);
 
@@ -77,10 +78,8 @@ describe('the message and deletion commands @quick', () => {
 
   it('delete nothing if an option is invalid or a name is not confirmed', async () => {
     const before = await readStreamState();
-    const [one, all] = [
-      { stream, confirm: stream },
-      { streams: stream, confirm: stream },
-    ];
+    const one = { stream, confirm: stream };
+    const all = { streams: stream, confirm: stream };
     const invalidCalls: [verb: string, option: string, options: object][] = [
       ['showMessages', 'context', { stream, source: backups }],
       ['showMessages', 'source', { stream, context: undefined, source: 'relative' }],

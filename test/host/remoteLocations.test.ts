@@ -57,7 +57,9 @@ describe('a remote backup location', () => {
 
   it('loses a set only to a deletion or prune that is confirmed as permanent @quick', async () => {
     await addLocation(prompts, url, s3);
-    const [first, second, newest] = [await backUp(url), await backUp(url), await backUp(url)];
+    const first = await backUp(url);
+    const second = await backUp(url);
+    const newest = await backUp(url);
     const kept = await runCommand<DeleteBackupResult>('deleteBackup', { source: first, confirm: first });
     assert.equal(kept.sets[0]?.error?.code, 'confirmationRequired');
     assert.ok(await hasManifest(first));
@@ -214,7 +216,9 @@ describe('a remote backup location', () => {
 
     it('shows the configuration, messages and keys of a set', async () => {
       const { directory: source = '' } = await runCommand<BackupResult>('backupAccount', {
-        ...{ context, data: true, directory: url },
+        context,
+        data: true,
+        directory: url,
       });
       const activeText = () => window.activeTextEditor?.document.getText() ?? '';
       await prompts.run('openBackupConfiguration', { source, stream: 'ORDERS' });
@@ -273,7 +277,8 @@ describe('a remote backup location', () => {
   it('is reported by Recovery and the restore picker if it is unreachable, next to the local backups', async () => {
     const { relay, endpoint } = await startBucketRelay();
     await addLocation(prompts, url, { endpoint, credentials: s3.credentials });
-    const [local, remote] = [await backUp(), await backUp(url)];
+    const local = await backUp();
+    const remote = await backUp(url);
     const assess = async () => {
       const { streams, unreadLocations = [] } = await runCommand<RecoveryReport>('assessRecovery', { context });
       const orders = streams.find(({ name }) => name === 'ORDERS');

@@ -12,7 +12,8 @@ import { writeContext } from '../support/vscode/hostContext';
 import { pressPageButton } from '../support/vscode/pageButtons';
 import { useScriptedPrompts } from '../support/vscode/scriptedPrompts';
 
-const [context, stream] = ['roll-back-host', 'ORDERS'];
+const context = 'roll-back-host';
+const stream = 'ORDERS';
 const run = async (command: string, options: object) =>
   await commands.executeCommand<RestoreResult>(`jetstream.${command}`, options);
 

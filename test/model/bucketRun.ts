@@ -22,7 +22,8 @@ export interface BusyBucketOptions {
  */
 export async function runBusyBucket({ seed, origin, target, folder }: BusyBucketOptions): Promise<ModelReport> {
   const random = new Random(seed);
-  const [stream, prefix] = [`KV_B${seed}`, `$KV.B${seed}`];
+  const stream = `KV_B${seed}`;
+  const prefix = `$KV.B${seed}`;
   const workload = {
     keys: random.between(3000, 12_000),
     hotKeys: random.pick(1, 10, 50),
@@ -30,11 +31,13 @@ export async function runBusyBucket({ seed, origin, target, folder }: BusyBucket
     rollupPercent: random.pick(0, 0, 50),
     writeIntervalMs: random.pick(0, 1, 5),
   };
-  const [client, targetClient] = [await PlainClient.connect(origin.url), await PlainClient.connect(target.url)];
+  const client = await PlainClient.connect(origin.url);
+  const targetClient = await PlainClient.connect(target.url);
   const writtenBySeq = new Map<number, string>();
   const latestSeqBySubject = new Map<string, number>();
   const put = async (key: number, isRollup = false) => {
-    const [subject, value] = [`${prefix}.key-${key}`, random.bytes(100)];
+    const subject = `${prefix}.key-${key}`;
+    const value = random.bytes(100);
     const rollup = headers();
     rollup.set('Nats-Rollup', 'sub');
     const { seq, error } = await client.publish(subject, value, isRollup ? rollup : undefined);

@@ -48,7 +48,8 @@ export async function runBackupWithOfflineConsumer(run: ClusterRunOptions): Prom
   return await withClusterStream(run, async ({ stream, place: deployment, client, random, history }) => {
     const server = await addR1Consumer(deployment.url, stream);
     const before = await readObservedStream(client, stream);
-    const [isGraceful, data] = [random.chancePercent(50), random.chancePercent(70)];
+    const isGraceful = random.chancePercent(50);
+    const data = random.chancePercent(70);
     history.push(`${isGraceful ? 'stop' : 'kill'} the server of ${r1ConsumerName}`, `back up with data: ${data}`);
     await deployment.takeDown(server, isGraceful);
     await findLeader(deployment.url, stream);
@@ -79,7 +80,8 @@ export async function runReplaceDuringElection(run: ClusterRunOptions): Promise<
     await killStreamLeader(deployment, stream);
     const request = {
       ...restoreRequest(settings, directory, { existing: 'replace', cleanUp: [stream] }),
-      ...{ safetyFolder: join(run.folder, 'safety'), toolVersion: '0.0.0' },
+      safetyFolder: join(run.folder, 'safety'),
+      toolVersion: '0.0.0',
     };
     const { signal } = new AbortController();
     let recovery: Promise<void> | undefined;
@@ -113,7 +115,8 @@ async function withClusterStream(
   { seed, target: { version } }: ClusterRunOptions,
   check: (stream: ClusterStream) => Promise<string[]>,
 ): Promise<ModelReport> {
-  const [random, stream] = [new Random(seed), `C${seed}`];
+  const random = new Random(seed);
+  const stream = `C${seed}`;
   const deployment = await Deployment.start({ version, clustered: true });
   let client: PlainClient | undefined;
   try {

@@ -159,7 +159,8 @@ export function isAckFloorSafe(
 /** Returns how many of the messages that a consumer may still list as pending no longer exist. */
 function countRemovedDeliveries(consumer: ObservedConsumer, stream: ObservedStream): number {
   if (consumer.num_ack_pending === 0) return 0;
-  const [floor, delivered] = [consumer.ack_floor.stream_seq, consumer.delivered.stream_seq];
+  const floor = consumer.ack_floor.stream_seq;
+  const delivered = consumer.delivered.stream_seq;
   const existing = [...stream.messages.keys()].filter((seq) => seq > floor && seq <= delivered);
   return delivered - floor - existing.length;
 }

@@ -156,7 +156,8 @@ export async function backUp(
   const backedUp = new Map<string, StreamBackupStates>();
   for (const [index, stream] of streams.entries()) {
     const reported = result.streams.find(({ name }) => name === stream.stream);
-    const [stateBefore, stateAfter] = [before[index], after[index]];
+    const stateBefore = before[index];
+    const stateAfter = after[index];
     if (reported === undefined || stateBefore === undefined || stateAfter === undefined)
       throw new Error(`${stream.stream} does not exist`);
     const stored = new Set([...(storedBefore[index] ?? []), ...(storedAfter[index] ?? [])]);

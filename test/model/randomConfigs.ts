@@ -1,6 +1,7 @@
 import type { Random } from './random';
 
-const [nanosPerSecond, nanosPerHour] = [1_000_000_000, 3600 * 1_000_000_000];
+const nanosPerSecond = 1_000_000_000;
+const nanosPerHour = 3600 * 1_000_000_000;
 
 /** Suffixes that follow the stream name in published subjects. */
 export const subjectSuffixes = ['a', 'b', 'c', 'ü', '日本.語', 'deep.er.and.deeper'] as const;

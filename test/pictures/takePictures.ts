@@ -85,7 +85,8 @@ async function showRecovery(vscode: VscodePage, cluster: Cluster): Promise<void>
 async function showHistory(vscode: VscodePage, location: string): Promise<void> {
   const context = 'prod';
   for (let day = 30; day > 0; day--) {
-    const [time, run] = [daysAgo(day - 0.7), 31 - day];
+    const time = daysAgo(day - 0.7);
+    const run = 31 - day;
     if (day === 5) {
       await recordRun(location, time, 1, 'Could not connect to the server: connection refused.', context);
       continue;

@@ -32,7 +32,9 @@ const omitSnappy: Plugin = {
 export async function buildRelease(revision: string, folder: string): Promise<Release> {
   const git = (...args: string[]): string => execFileSync('git', args, { cwd: repositoryRoot, encoding: 'utf8' });
   const commit = git('rev-parse', '--short=7', '--verify', `${revision}^{commit}`).trim();
-  const [file, source, outdir] = [join(folder, 'source.tar'), join(folder, 'source'), join(folder, 'dist')];
+  const file = join(folder, 'source.tar');
+  const source = join(folder, 'source');
+  const outdir = join(folder, 'dist');
   git('archive', '--output', file, commit, 'src', 'package.json', 'tsconfig.base.json');
   mkdirSync(source);
   await extract({ file, cwd: source });

@@ -21,7 +21,8 @@ export async function writeSet(run: FixtureRun, streams: string[]): Promise<Writ
 /** Backs up the account with encryption to the test key, if the release supports that. */
 export async function writeEncryptedSet(run: FixtureRun, streams: string[]): Promise<WrittenItem[]> {
   if (!run.release.supportsEncryption) return [];
-  const [recipients, identities] = [() => Promise.resolve([testKey.recipient]), () => Promise.resolve([])];
+  const recipients = () => Promise.resolve([testKey.recipient]);
+  const identities = () => Promise.resolve([]);
   setKeyring({ ...createKeyring(), recipients, identities });
   try {
     return [{ ...(await writeSet(run, streams)), title: 'encrypted set' }];

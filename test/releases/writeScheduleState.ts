@@ -12,7 +12,8 @@ export async function writeScheduleState(run: FixtureRun): Promise<StoredSchedul
   if (ScheduledBackup === undefined) return undefined;
   // The state file is named after a hash of the directory, so the directory must be the same on every machine.
   const schedule = { context: run.settings.context, hours: 24, directory: '/nonexistent/backups', data: true };
-  const [path, problem] = ['schedules', 'The server is unreachable.'];
+  const path = 'schedules';
+  const problem = 'The server is unreachable.';
   mkdirSync(join(run.folder, path));
   const scheduled = new ScheduledBackup(schedule, join(run.folder, path));
   await scheduled.runIfDue(() => Promise.reject(new Error(problem)), run.signal);

@@ -117,7 +117,8 @@ export function generateScenario(seed: number, forcedHazard?: HazardKind, forces
 
 function generateWithHazard(seed: number, random: Random, forcedHazard: HazardKind | undefined): Scenario {
   const scenario = generatePlainScenario(seed, random);
-  const [hasHazard, randomHazard] = [random.chance(0.3), random.pick(hazardKinds)];
+  const hasHazard = random.chance(0.3);
+  const randomHazard = random.pick(hazardKinds);
   if (forcedHazard === undefined && !hasHazard) return scenario;
   const changed =
     (forcedHazard ?? randomHazard) === 'busy-bucket'

@@ -10,7 +10,8 @@ const maxWindowBytes = 1024 ** 3;
 export async function runBackup(invocation: Invocation, ctx: OperationContext): Promise<Outcome> {
   const { directory, streams, exclude, data, consumers, parallel, flags } = invocation;
   const { 'window-size': windowSize, 'metrics-file': metricsFile } = flags;
-  const [incremental, memoryStreams] = [flags.incremental === true, flags['memory-streams'] === true];
+  const incremental = flags.incremental === true;
+  const memoryStreams = flags['memory-streams'] === true;
   if (!data && (incremental || memoryStreams))
     throw usageError(
       `--${incremental ? 'incremental' : 'memory-streams'} saves messages, so it cannot be combined with --no-data.`,
@@ -28,7 +29,14 @@ export async function runBackup(invocation: Invocation, ctx: OperationContext): 
     metricsFile: metricsFile && resolveLocalPath(metricsFile, 'write', '--metrics-file'),
     context: await resolveBackupName(invocation),
     backupFolder: directory,
-    ...{ streams, exclude, data, consumers, parallel, incremental, memoryStreams, resolveSettings },
+    streams,
+    exclude,
+    data,
+    consumers,
+    parallel,
+    incremental,
+    memoryStreams,
+    resolveSettings,
     expectResets: flags['expect-resets'],
     checkMessages: flags.check === true,
     keepPartial: true,

@@ -16,7 +16,9 @@ export async function runDrill(invocation: Invocation, ctx: OperationContext): P
   const { flags, directory, streams, exclude, parallel } = invocation;
   const reportFile = flags.report && resolveLocalPath(flags.report, 'write', '--report');
   const request: DrillRequest = {
-    ...{ streams, exclude, parallel },
+    streams,
+    exclude,
+    parallel,
     source: invocation.source ?? { location: directory, context: await resolveBackupName(invocation) },
     serverVersion: flags['server-version'],
     serverBinary: flags['server-binary'] && resolveLocalPath(flags['server-binary'], 'read', '--server-binary'),

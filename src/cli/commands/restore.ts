@@ -24,7 +24,8 @@ const existingModes = ['fail', 'skip', 'update', 'replace', 'replace-empty'] as 
 export async function runRestore(invocation: Invocation, ctx: OperationContext): Promise<Outcome> {
   const { flags, parallel } = invocation;
   if (flags.resolve !== undefined) return await runResolve(invocation, ctx);
-  const [existing, overrides] = [readExistingMode(invocation), await readOverrides(invocation)];
+  const existing = readExistingMode(invocation);
+  const overrides = await readOverrides(invocation);
   const filter = parseMessageFilter(flags.until, flags.subject, { until: '--until', subjects: '--subject' });
   const source = invocation.source === undefined ? undefined : await identifySource(invocation.source);
   const settings = await resolveWritableSettings(
@@ -34,8 +35,13 @@ export async function runRestore(invocation: Invocation, ctx: OperationContext):
   );
   const safetyFolder = findSafetyLocation(invocation, source);
   const request = {
-    ...{ settings, existing, overrides, parallel, safetyFolder },
-    ...{ cleanUp: flags.confirm ?? [], assumeLost: flags['assume-lost'] ?? [] },
+    settings,
+    existing,
+    overrides,
+    parallel,
+    safetyFolder,
+    cleanUp: flags.confirm ?? [],
+    assumeLost: flags['assume-lost'] ?? [],
     acceptDamaged: flags['accept-damaged'] ?? [],
     otherLocations: [findBackupLocation(invocation, source)],
     inactive: flags['keep-outputs'] ? false : ('copiesInSameAccount' as const),

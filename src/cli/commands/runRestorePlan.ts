@@ -76,7 +76,9 @@ export async function runRestorePlan(
   }
   const approved = {
     ...request,
-    ...{ source: plan.source, cleanUp: [...request.cleanUp, ...destroyed], toolVersion: readVersion() },
+    source: plan.source,
+    cleanUp: [...request.cleanUp, ...destroyed],
+    toolVersion: readVersion(),
     undoFolder: undoFolderOf(request.safetyFolder, plan.context),
   };
   const result = await restore(approved, plan, ctx);

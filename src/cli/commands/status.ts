@@ -9,7 +9,10 @@ export async function runStatus(invocation: Invocation, ctx: OperationContext): 
   const { directory: location, streams, exclude, flags } = invocation;
   const { 'max-age': maxAge, 'metrics-file': metricsFile, 'accept-reset': acceptResets } = flags;
   const request = {
-    ...{ location, streams, exclude, acceptResets },
+    location,
+    streams,
+    exclude,
+    acceptResets,
     maxAgeMs: maxAge === undefined ? undefined : readDuration('max-age', maxAge),
     metricsFile: metricsFile && resolveLocalPath(metricsFile, 'write', '--metrics-file'),
     context: await resolveBackupName(invocation),

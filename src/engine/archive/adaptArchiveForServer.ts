@@ -69,7 +69,8 @@ async function* rewriteFiles(
   const decoder = new S2Decoder((plain) => {
     const clampOffset = (at: number) => Math.max(0, Math.min(plain.length, at - plainBytes));
     for (const file of files) {
-      const [begin, end] = [clampOffset(file.place.at), clampOffset(file.place.at + file.place.size)];
+      const begin = clampOffset(file.place.at);
+      const end = clampOffset(file.place.at + file.place.size);
       if (begin < end) file.write(plain.subarray(begin, end));
     }
     plainBytes += plain.length;
@@ -79,7 +80,8 @@ async function* rewriteFiles(
   let position = 0;
   for await (const chunk of chunks) {
     const clampOffset = (at: number) => Math.max(0, Math.min(chunk.length, at - position));
-    const [begin, end] = [clampOffset(first.begin), clampOffset(lastChunkEnd)];
+    const begin = clampOffset(first.begin);
+    const end = clampOffset(lastChunkEnd);
     position += chunk.length;
     if (begin > 0) yield chunk.subarray(0, begin);
     for (const slice of splitIntoSlices(chunk.subarray(begin, end))) {

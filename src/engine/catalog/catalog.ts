@@ -73,7 +73,8 @@ export class Catalog {
   static async merge(context: string, catalogs: readonly Catalog[], now: number): Promise<Catalog> {
     const inputs = catalogs.map(({ input }) => input);
     return await Catalog.build({
-      ...{ context, now },
+      context,
+      now,
       sets: inputs.flatMap(({ sets }) => sets),
       log: mergeHistoryLogs(inputs.map(({ log }) => log)),
       damaged: new Set(inputs.flatMap(({ damaged }) => [...damaged])),

@@ -9,7 +9,8 @@ import { contextFolderName } from '../backupSet/layout/names';
 import { catalogPath, listCatalogFolder, readCatalogFile, writeCatalogFile } from './catalogFolder';
 import type { CatalogSet, RestorePoint } from './restorePoint';
 
-const [recordsFolderName, failuresFolderName] = ['drills', 'failed-drills'];
+const recordsFolderName = 'drills';
+const failuresFolderName = 'failed-drills';
 const maxRecords = 200;
 const maxFileBytes = 64 * 1024 * 1024;
 
@@ -83,7 +84,8 @@ export async function updateDrillFailures(
   const cleared = passed.filter((stream) => problems.delete(stream));
   if (cleared.length + failed.size === 0) return;
   const streams = [...new Map([...problems, ...failed])].map(([name, problem]) => ({ name, problem }));
-  const [folder, names] = [dirname(set.directory), [failuresFolderName, failuresFileNameOf(set)]];
+  const folder = dirname(set.directory);
+  const names = [failuresFolderName, failuresFileNameOf(set)];
   if (streams.length > 0) await writeCatalogFile(folder, names, { streams });
   else await storageOf(folder).remove(catalogPath(folder, ...names));
 }

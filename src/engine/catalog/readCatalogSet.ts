@@ -26,7 +26,11 @@ const filesPerStream = 2;
 export async function readCatalogSet(directory: string, manifest: Manifest): Promise<CatalogSet> {
   const { context, started, finished, safety, files, options, encryption } = manifest;
   const set: CatalogSet = {
-    ...{ directory, context, safety, started: Date.parse(started), finished: Date.parse(finished) },
+    directory,
+    context,
+    safety,
+    started: Date.parse(started),
+    finished: Date.parse(finished),
     bytes: files.reduce((sum, { size }) => sum + size, 0),
     recipientsId: encryption && recipientsIdOf(encryption),
     account: accountContentOf(manifest),
@@ -51,7 +55,10 @@ export async function readCatalogSet(directory: string, manifest: Manifest): Pro
     const reference = chainPoints.get(stream)?.reference;
     const isListed = fileCounts.get(`${dataFolder}/${folder}`) === filesPerStream;
     return {
-      ...{ set, stream, takenAt, time: Date.parse(takenAt) },
+      set,
+      stream,
+      takenAt,
+      time: Date.parse(takenAt),
       sample: folder === undefined ? undefined : decodeSample(await readSample(directory, entry), entry),
       ...(folder === undefined && sample && { listedState: decodeSample(sample) }),
       ...(verdict && { verdict: decodeStreamVerdict(verdict) }),

@@ -76,7 +76,9 @@ export function isDataRestorePoint(point: RestorePoint): point is DataRestorePoi
 /** Converts a restore point to the form that Recovery reports. */
 export function toVerifiedBackup({ set, takenAt, sample, consumers }: DataRestorePoint): VerifiedBackup {
   return {
-    ...{ directory: set.directory, takenAt, ...messageRangeOf(sample) },
+    directory: set.directory,
+    takenAt,
+    ...messageRangeOf(sample),
     replicas: numberOf(sample.config['num_replicas']) || 1,
     ...(consumers === undefined && { withoutConsumers: true }),
     ...(set.safety !== undefined && { safety: set.safety }),

@@ -73,7 +73,8 @@ export class RetentionSlots {
     if (usedSlots.reasons.has(started)) return usedSlots.reasons.get(started);
     let reason: SlotReason | undefined;
     for (const name of Object.keys(periods) as Period[]) {
-      const [used, period] = [usedSlots.periods[name], periods[name](started)];
+      const used = usedSlots.periods[name];
+      const period = periods[name](started);
       if (used.has(period) || used.size >= (this.rule[name] ?? 0)) continue;
       used.add(period);
       reason = name;

@@ -308,7 +308,8 @@ function noRestorePointError(catalog: Catalog, stream: string, before = Infinity
     const text = `${reset}Every backup of stream ${stream} ${catalog.input.drillFailures.has(withData) ? 'failed a drill or is damaged' : 'is damaged or incomplete'}. To use what is left, specify the source ${withData.set.directory}`;
     return new BackupError('archiveDamaged', text);
   }
-  const [newest, failure] = [points.at(-1), catalog.findLastFailedSet(stream)?.failures.get(stream)];
+  const newest = points.at(-1);
+  const failure = catalog.findLastFailedSet(stream)?.failures.get(stream);
   if (newest !== undefined) {
     return new BackupError(
       'notABackup',

@@ -97,11 +97,13 @@ export function toLiveSample(info: StreamInfo): StreamSample {
  * it reads the stream, so the archive can start and end later.
  */
 export function decodeSample(stored: JsonObject, archived?: HeldMessages & { bytes: number }): StreamSample {
-  const [announcedFirstSeq, announcedLastSeq] = [sequenceOf(stored['first_seq']), sequenceOf(stored['last_seq'])];
+  const announcedFirstSeq = sequenceOf(stored['first_seq']);
+  const announcedLastSeq = sequenceOf(stored['last_seq']);
   const firstSeq = max(announcedFirstSeq, BigInt(archived?.firstSeq ?? 0));
   const lastSeq = max(announcedLastSeq, BigInt(archived?.lastSeq ?? sequenceOf(stored['archive_last_seq'])));
   const hasFirstTime = numberOf(stored['messages']) > 0 && firstSeq === announcedFirstSeq;
-  const [firstTime, lastTime] = [textOf(stored['first_ts']), textOf(stored['last_ts'])];
+  const firstTime = textOf(stored['first_ts']);
+  const lastTime = textOf(stored['last_ts']);
   const created = textOf(stored['created']);
   return {
     messages: archived?.messages ?? numberOf(stored['messages']),

@@ -158,7 +158,9 @@ async function readStamps(set: string, results: readonly FileVerificationResult[
 
 function toStoredVerification({ file, problem, time, modified, version }: JsonObject): StoredVerification {
   return {
-    ...{ file: textOf(file), time: numberOf(time), modified: numberOf(modified) },
+    file: textOf(file),
+    time: numberOf(time),
+    modified: numberOf(modified),
     ...(version !== undefined && { version: textOf(version) }),
     ...(problem !== undefined && { problem: textOf(problem) }),
   };

@@ -56,7 +56,8 @@ function findCreatedAncestor(path: string, created: string): string {
  * dangling link as a file. Returns undefined if the original error is accurate.
  */
 async function diagnoseMkdirFailure(action: string, path: string): Promise<unknown> {
-  let [existingAncestor, firstMissing] = [path, path];
+  let existingAncestor = path;
+  let firstMissing = path;
   while ((await ifExists(lstat(existingAncestor))) === undefined && dirname(existingAncestor) !== existingAncestor)
     [existingAncestor, firstMissing] = [dirname(existingAncestor), existingAncestor];
   if ((await ifExists(stat(existingAncestor))) === undefined) {

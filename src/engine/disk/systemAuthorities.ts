@@ -48,7 +48,8 @@ export async function reloadSystemAuthorities(): Promise<SystemAuthorities> {
 
 async function readAuthorities(includesSlowSources: boolean): Promise<SystemAuthorities> {
   const { SSL_CERT_FILE: file, SSL_CERT_DIR: folders, NODE_EXTRA_CA_CERTS: nodeFile } = process.env;
-  const [certificates, problems]: [Set<string>, string[]] = [new Set(), []];
+  const certificates: Set<string> = new Set();
+  const problems: string[] = [];
   /** Adds the certificates that `read` returns. Returns whether there were any. */
   const add = async (read: (path: string) => Promise<string[]>, path: string, variable?: string) => {
     try {

@@ -109,7 +109,8 @@ function removeOwnFolders(): void {
 }
 
 async function removeAbandonedFolders(): Promise<void> {
-  const [folder, prefixes] = [tmpdir(), purposes.map(pathPrefixOf)];
+  const folder = tmpdir();
+  const prefixes = purposes.map(pathPrefixOf);
   for (const name of await readdir(folder).catch(() => [])) {
     const path = join(folder, name);
     if (!prefixes.some((prefix) => path.startsWith(prefix)) || ownFolders.has(path)) continue;

@@ -53,7 +53,8 @@ async function loadMemoryKey(): Promise<Recipient & Identity> {
   const nonce = new Uint8Array(12);
   return {
     wrapFileKey(fileKey) {
-      const [salt, body] = [randomBytes(16).toString('hex'), new Uint8Array(fileKeyBytes + tagBytes)];
+      const salt = randomBytes(16).toString('hex');
+      const body = new Uint8Array(fileKeyBytes + tagBytes);
       cipher.seal(deriveKey(salt), nonce, fileKey, body);
       return [{ args: [memoryStanzaType, salt], body }];
     },

@@ -36,7 +36,8 @@ export class StorageThread {
     });
     rememberSecrets([settings.credentials?.secretAccessKey, settings.credentials?.sessionToken]);
     throwIfAborted(this.isEnded ? AbortSignal.abort() : signal, operation);
-    const [id, worker] = [this.nextId++, (this.worker ??= this.start(path))];
+    const id = this.nextId++;
+    const worker = (this.worker ??= this.start(path));
     const result = new Promise((resolve, reject) => this.pending.set(id, { path, resolve, reject, onProgress }));
     worker.ref();
     post(worker, { type: 'call', id, call, settings });

@@ -21,7 +21,8 @@ export function serveTransfers(port: MessagePort, workerFile: string): void {
   const runningTasks = new Map<number, AbortController>();
   /** Callbacks that continue the tasks that are waiting for a reply from the main thread. */
   const waiters = new Map<number, () => void>();
-  const [connections, spool] = [new TransferConnectionPool(), new SpoolThread(workerFile)];
+  const connections = new TransferConnectionPool();
+  const spool = new SpoolThread(workerFile);
   const thread = {
     workerFile,
     connections,

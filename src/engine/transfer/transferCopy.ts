@@ -35,7 +35,8 @@ export async function transferCopy(
   };
   const folders = new Set<string>();
   for (const file of files) {
-    const [source, target] = [join(from, file.path), join(to, file.path)];
+    const source = join(from, file.path);
+    const target = join(to, file.path);
     await assertInsideFolder(from, source);
     if (!folders.has(dirname(target))) await createPrivateFolder(dirname(target));
     folders.add(dirname(target));

@@ -42,7 +42,9 @@ export async function transferMerge(
       yield* selectRanges(original.readMessages(countPasses(format), range), links[index]!.ranges);
   }
   const content: StreamContent = {
-    ...{ config, created, messages: readMergedMessages },
+    config,
+    created,
+    messages: readMergedMessages,
     reusableBlocks: originals[0]!.reusableBlocks.filter(({ firstSeq, lastSeq }) =>
       containsRange(links[0]!.ranges, Number(firstSeq), Number(lastSeq)),
     ),
@@ -51,7 +53,8 @@ export async function transferMerge(
   };
   const inputBytes = originals.reduce((sum, { summary }) => sum + summary.uncompressedBytes, 0);
   const merged = await writeStreamCopy({ ...task, inputBytes }, content, workerFile);
-  const [expected, actual] = [countSequences(links.flatMap(({ ranges }) => ranges)), merged.copy.summary.messages];
+  const expected = countSequences(links.flatMap(({ ranges }) => ranges));
+  const actual = merged.copy.summary.messages;
   if (actual === expected && actual === toStreamState(task.state).messages) return merged;
   const text = `The increments of stream ${stream} and their base do not have all ${expected} messages of the backup.`;
   throw new BackupError('archiveMismatch', `${text} Use another backup.`);

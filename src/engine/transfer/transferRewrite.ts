@@ -84,7 +84,8 @@ function chooseConfig({ stream, config, sent }: RewriteTask, summary: ArchiveSum
  */
 async function findLastMessage({ state }: RewriteTask, original: OriginalArchive): Promise<LastMessage> {
   const { lastSeq, declared = state ?? {} } = original.summary;
-  const [announcedSeq, time] = [bigintOf(declared['last_seq']), textOf(declared['last_ts'])];
+  const announcedSeq = bigintOf(declared['last_seq']);
+  const time = textOf(declared['last_ts']);
   const isCurrent = announcedSeq >= lastSeq && announcedSeq <= highestSequence;
   const nanoseconds = isCurrent && isServerTime(time) ? parseTimeToNanoseconds(time) : 0n;
   return {

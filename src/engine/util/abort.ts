@@ -57,7 +57,8 @@ export async function raceWithAbort<T>(
  * Interval and timeout of the probe that detects a hung resource after an abort. With these values, a canceled run on a
  * hung disk returns within 2 seconds, including its cleanup.
  */
-const [probeIntervalMs, probeTimeoutMs] = [1000, 300];
+const probeIntervalMs = 1000;
+const probeTimeoutMs = 300;
 
 /**
  * Settles like `work`, unless the work is stuck on a hung resource after an abort. In that case the work is abandoned

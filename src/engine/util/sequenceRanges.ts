@@ -21,7 +21,8 @@ export function clipRanges(ranges: readonly SequenceRange[], from: number, to = 
 
 /** Returns whether all sequences from `first` to `last` are in `ranges`. */
 export function containsRange(ranges: readonly SequenceRange[], first: number, last = first): boolean {
-  let [low, high] = [0, ranges.length];
+  let low = 0;
+  let high = ranges.length;
   while (low < high) {
     const middle = (low + high) >>> 1;
     if (ranges[middle]![1] < last) low = middle + 1;

@@ -233,7 +233,9 @@ export function createCommands(services: CommandServices): {
       notifier,
     }),
     scaleReplicas: createScaleReplicasCommand(configurations, peers, guard, {
-      ...{ contexts: contextPrompts, plans: configurationPrompts, notifier },
+      contexts: contextPrompts,
+      plans: configurationPrompts,
+      notifier,
     }),
     exportTgz: createExportTgzCommand(services),
     extractToStore: createExtractToStoreCommand(services),

@@ -39,7 +39,8 @@ export function formatPlanValue(value: PlainValue): string {
  * values.
  */
 export function formatValueChange({ from, to }: Pick<FieldChange, 'from' | 'to'>): string {
-  const [before, after] = [stringifyValue(from), stringifyValue(to)];
+  const before = stringifyValue(from);
+  const after = stringifyValue(to);
   if (before.length <= maxValueLength && after.length <= maxValueLength) return `${before} → ${after}`;
   if (Array.isArray(from) && Array.isArray(to)) return formatListChange(from, to);
   const start = Math.max(0, commonPrefixLength(before, after) - leadingContextLength);
@@ -47,7 +48,8 @@ export function formatValueChange({ from, to }: Pick<FieldChange, 'from' | 'to'>
 }
 
 function formatListChange(from: PlainValue[], to: PlainValue[]): string {
-  const [before, after] = [new Set(from.map(stringifyValue)), new Set(to.map(stringifyValue))];
+  const before = new Set(from.map(stringifyValue));
+  const after = new Set(to.map(stringifyValue));
   const added = [...after].filter((text) => !before.has(text));
   const removed = [...before].filter((text) => !after.has(text));
   const parts = [

@@ -48,7 +48,8 @@ export function registerQuantityHelp(): Disposable {
 type LocatedQuantity = WrittenQuantity & { range: Range };
 
 function findQuantities(document: TextDocument, within: Range): LocatedQuantity[] {
-  const [start, end] = [document.offsetAt(within.start), document.offsetAt(within.end)];
+  const start = document.offsetAt(within.start);
+  const end = document.offsetAt(within.end);
   return listQuantities(document.getText(), languages.match(configurationSelector, document) > 0)
     .filter(({ offset, length }) => offset <= end && offset + length >= start)
     .map((each) => ({

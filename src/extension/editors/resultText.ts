@@ -86,7 +86,8 @@ function renderComparison(result: StreamRestoreResult): PageLine[] {
 
 function describeFilter({ filtered }: StreamRestoreResult): string[] {
   if (filtered === undefined) return [];
-  const [kept, dropped] = [countOf(filtered.kept, 'message'), countOf(filtered.dropped, 'message')];
+  const kept = countOf(filtered.kept, 'message');
+  const dropped = countOf(filtered.dropped, 'message');
   return [t('The filter kept {0} and dropped {1}. The comparison applies to the kept messages.', kept, dropped)];
 }
 

@@ -67,7 +67,8 @@ export class Notifier {
     message: string,
     offeredActions: readonly NotificationAction[],
   ): void {
-    const [fullText, log] = [sanitizeLine(withLocalTimes(message)), this.showLogAction()];
+    const fullText = sanitizeLine(withLocalTimes(message));
+    const log = this.showLogAction();
     const text = shortenNotification(fullText);
     const actions =
       text === fullText ? offeredActions : [...offeredActions.filter(({ title }) => title !== log.title), log];

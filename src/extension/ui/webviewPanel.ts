@@ -33,7 +33,8 @@ const extensionUri = Uri.file(dirname(__dirname));
 /** Opens a page in an editor tab. The extension owns the state, and the page only renders it. */
 export function openWebviewPanel<View>(options: WebviewOptions<View>): WebviewHandle {
   const { page, title, buildView, onMessage, onViewState, onClose } = options;
-  const [scripts, styles] = [Uri.joinPath(extensionUri, 'dist'), Uri.joinPath(extensionUri, 'media', 'webview')];
+  const scripts = Uri.joinPath(extensionUri, 'dist');
+  const styles = Uri.joinPath(extensionUri, 'media', 'webview');
   const panel = window.createWebviewPanel(`jetstream.${page}`, sanitizeLine(title), ViewColumn.Active, {
     enableScripts: true,
     enableForms: false,

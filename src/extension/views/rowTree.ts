@@ -27,7 +27,9 @@ export function createRowView(
 ): TreeView<Row> {
   const dragging = dragAndDropController === undefined ? {} : { dragAndDropController };
   const view = window.createTreeView(id, {
-    ...{ treeDataProvider: tree, canSelectMany: true, showCollapseAll: true },
+    treeDataProvider: tree,
+    canSelectMany: true,
+    showCollapseAll: true,
     ...dragging,
   });
   // Track the selection separately, because the view's own list is incomplete while VS Code reloads the rows.

@@ -6,7 +6,9 @@ import { bindChildren, type Send } from './selectable';
 
 /** Creates the area that describes the selected point and has its actions. */
 export function createDetails(send: Send): Component<DetailsView | undefined> {
-  const [title, lines, notes] = [element('h2'), element('p', { class: 'lines' }), element('ul', { class: 'notes' })];
+  const title = element('h2');
+  const lines = element('p', { class: 'lines' });
+  const notes = element('ul', { class: 'notes' });
   const actions = element('div', { class: 'actions' });
   const root = element('section', { class: 'details' }, element('div', {}, title, lines, notes), actions);
   let displayed: DetailsView | undefined;

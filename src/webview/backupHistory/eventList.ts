@@ -20,8 +20,10 @@ export function createEventList(send: Send): Component<{ events: EventView[]; po
   };
   const setOptions = bindChildren<EventView[]>(root, (events) => events.map(createOption).reverse());
   bindKeys(root, send, () => ({
-    ...{ ArrowUp: [1, -toEnd], ArrowDown: [-1, -toEnd] },
-    ...{ Home: [toEnd, -toEnd], End: [-toEnd, -toEnd] },
+    ArrowUp: [1, -toEnd],
+    ArrowDown: [-1, -toEnd],
+    Home: [toEnd, -toEnd],
+    End: [-toEnd, -toEnd],
   }));
   return {
     root,

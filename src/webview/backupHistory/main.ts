@@ -13,15 +13,23 @@ import { createTimeline } from './timeline';
 const send = connect<HistoryView, HistoryMessage>(render);
 let displayed: TimelineView | undefined;
 
-const [title, status] = [element('h1'), element('span', { class: 'status' })];
-const [refresh, progress] = [element('button', { class: 'link' }), element('div', { class: 'progress' })];
+const title = element('h1');
+const status = element('span', { class: 'status' });
+const refresh = element('button', { class: 'link' });
+const progress = element('div', { class: 'progress' });
 const headline = element('p', { class: 'headline', role: 'status' });
-const [facts, notes] = [element('div', { class: 'facts' }), element('ul', { class: 'notes' })];
-const [timelineTitle, eventsTitle] = [element('h2', { id: 'timeline' }), element('h2', { id: 'events' })];
-const [legend, range] = [element('ul', { class: 'legend' }), element('span', { class: 'range' })];
-const [older, newer] = [element('button', { class: 'secondary' }), element('button', { class: 'secondary' })];
-const [timeline, eventList] = [createTimeline(send), createEventList(send)];
-const [listControls, details] = [createListControls(send), createDetails(send)];
+const facts = element('div', { class: 'facts' });
+const notes = element('ul', { class: 'notes' });
+const timelineTitle = element('h2', { id: 'timeline' });
+const eventsTitle = element('h2', { id: 'events' });
+const legend = element('ul', { class: 'legend' });
+const range = element('span', { class: 'range' });
+const older = element('button', { class: 'secondary' });
+const newer = element('button', { class: 'secondary' });
+const timeline = createTimeline(send);
+const eventList = createEventList(send);
+const listControls = createListControls(send);
+const details = createDetails(send);
 const history = element(
   'section',
   { class: 'history' },

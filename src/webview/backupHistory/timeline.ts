@@ -44,8 +44,14 @@ export function createTimeline(send: Send): Component<{ timeline: TimelineView; 
   });
 
   bindKeys(root, send, () => ({
-    ...{ ArrowLeft: [-1, 0], ArrowRight: [1, 0], ArrowUp: [0, -1], ArrowDown: [0, 1] },
-    ...{ PageUp: [-pageSize, 0], PageDown: [pageSize, 0], Home: [-toEnd, 0], End: [toEnd, 0] },
+    ArrowLeft: [-1, 0],
+    ArrowRight: [1, 0],
+    ArrowUp: [0, -1],
+    ArrowDown: [0, 1],
+    PageUp: [-pageSize, 0],
+    PageDown: [pageSize, 0],
+    Home: [-toEnd, 0],
+    End: [toEnd, 0],
   }));
   new ResizeObserver(() => {
     const columns = Math.floor((root.querySelector('.cells')?.clientWidth ?? 0) / minColumnWidth);

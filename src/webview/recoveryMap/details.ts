@@ -7,7 +7,8 @@ type Section = DetailsView['sections'][number];
 /** Creates the full sentences and the actions of the selected stream. */
 export function createDetails(run: (action: string) => void): Component<DetailsView> {
   const text = element('p');
-  const [actions, sections] = [element('div', { class: 'actions' }), element('div', { class: 'sections' })];
+  const actions = element('div', { class: 'actions' });
+  const sections = element('div', { class: 'sections' });
   const setActions = bindActions(actions, 'secondary', run);
   const setSections = createList<Section>(sections, ({ title }) => title, createSection);
   return {
@@ -28,7 +29,8 @@ function createSection({ title }: Section): Component<Section> {
 }
 
 function createLine({ term }: DetailLine): Component<DetailLine> {
-  const [mark, text] = [createMark(), element('dd')];
+  const mark = createMark();
+  const text = element('dd');
   return {
     root: element('div', {}, element('dt', {}, mark.root, term), text),
     update(view) {

@@ -8,15 +8,18 @@ import { createStreamRow } from './streamRow';
 /** Number of servers above which a cluster is large, and its servers and the table scroll separately. */
 const maxSmallCluster = 9;
 
-/** Approximate widths in pixels of a server's column with text, and of all other columns. */
-const [labeledColumnWidth, otherColumnsWidth] = [100, 560];
+/** Approximate width in pixels of a server's column with text. */
+const labeledColumnWidth = 100;
+/** Approximate total width in pixels of all other columns. */
+const otherColumnsWidth = 560;
 
 /** Creates the servers, and the table of streams against servers. */
 export function createGrid(first: GridView, send: (message: MapMessage) => void): Component<GridView> {
   const { labels, conditions } = first;
   let grid = first;
   let revealCount = 0;
-  const [hint, cards] = [element('p', { class: 'hint' }), element('div', { class: 'servers' })];
+  const hint = element('p', { class: 'hint' });
+  const cards = element('div', { class: 'servers' });
   const listControls = createListControls(send);
   const legend = element('ul', { class: 'marks legend' });
   const replicasHeading = element('th', { scope: 'colgroup', class: 'replica' }, labels.replicas);

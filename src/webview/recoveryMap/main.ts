@@ -8,14 +8,17 @@ import { bindActions, bindMarks, createMark } from './marks';
 const send = connect<MapView, MapMessage>(render);
 const run = (action: string) => send({ kind: 'action', action });
 
-const [simulationTitle, simulationText] = [element('strong'), element('span')];
+const simulationTitle = element('strong');
+const simulationText = element('span');
 const simulationActions = element('div', { class: 'actions' });
 const banner = element('div', { class: 'banner', hidden: '' }, simulationTitle, simulationText, simulationActions);
 const progress = element('div', { class: 'progress' });
-const [title, subtitle] = [element('h1'), element('p', { class: 'hint' })];
+const title = element('h1');
+const subtitle = element('p', { class: 'hint' });
 const actions = element('div', { class: 'actions' });
 const headline = createMark();
-const [counts, notes] = [element('ul', { class: 'marks counts' }), element('ul', { class: 'notes' })];
+const counts = element('ul', { class: 'marks counts' });
+const notes = element('ul', { class: 'notes' });
 const main = element(
   'main',
   {},
@@ -31,7 +34,9 @@ const main = element(
 document.body.append(progress, main, banner);
 
 const setSimulationActions = bindActions(simulationActions, 'secondary', run);
-const [setActions, setCounts, setNotes] = [bindActions(actions, 'link', run), bindMarks(counts), bindNotes(notes)];
+const setActions = bindActions(actions, 'link', run);
+const setCounts = bindMarks(counts);
+const setNotes = bindNotes(notes);
 let grid: Component<GridView> | undefined;
 
 function render(view: MapView): void {

@@ -5,7 +5,8 @@ import { createMark } from './marks';
 /** Creates the card of a server, with the checkbox that simulates its loss. */
 export function createServerCard(id: string, send: (message: MapMessage) => void): Component<ServerView> {
   const checkbox = element('input', { type: 'checkbox' });
-  const [name, detail] = [element('span', { class: 'name' }), element('span', { class: 'detail' })];
+  const name = element('span', { class: 'name' });
+  const detail = element('span', { class: 'detail' });
   const state = createMark();
   const root = element('label', { class: 'server' }, checkbox, name, state.root, detail);
   checkbox.addEventListener('change', () => send({ kind: 'server', id, isLost: checkbox.checked }));

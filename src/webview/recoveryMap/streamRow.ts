@@ -9,7 +9,9 @@ export function createStreamRow(
   getGrid: () => GridView,
   send: (message: MapMessage) => void,
 ): Component<StreamView> {
-  const [name, status, backup] = [element('button', { class: 'name' }), createMark(), element('td')];
+  const name = element('button', { class: 'name' });
+  const status = createMark();
+  const backup = element('td');
   const heading = element('th', { scope: 'row' }, name, status.root);
   const cells = element('tr', { class: 'cells' });
   const detailsCell = element('td');

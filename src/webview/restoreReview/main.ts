@@ -8,7 +8,8 @@ import { createRow } from './row';
 const send = connect<ReviewView, ReviewMessage>(render);
 let displayed: ReviewView | undefined;
 
-const [title, subtitles] = [element('h1', { id: 'title' }), element('p', { class: 'subtitles' })];
+const title = element('h1', { id: 'title' });
+const subtitles = element('p', { class: 'subtitles' });
 const notes = element('ul', { class: 'notes' });
 const listControls = createListControls(send);
 const headings = element('tr');

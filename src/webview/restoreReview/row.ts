@@ -7,7 +7,8 @@ type Send = (message: ReviewMessage) => void;
 
 /** Creates the table rows of one stream: its figures, and below them its notes and fields. */
 export function createRow(row: RowId, columns: readonly string[], send: Send): Component<RowView> {
-  const [name, details] = [element('div', { class: 'name' }), element('div', { class: 'detail' })];
+  const name = element('div', { class: 'name' });
+  const details = element('div', { class: 'detail' });
   const select = element('select');
   const toggle = element('button', { class: 'link toggle', 'aria-controls': `fields-${row}` });
   const cells = columns.slice(2).map(createCell);
@@ -29,7 +30,8 @@ export function createRow(row: RowId, columns: readonly string[], send: Send): C
 
   select.addEventListener('change', () => send({ kind: 'action', row, value: select.value as RowAction }));
   toggle.addEventListener('click', () => send({ kind: 'toggle', row }));
-  const [setOptions, setNotes] = [bindSelect(select), bindNotes(notes)];
+  const setOptions = bindSelect(select);
+  const setNotes = bindNotes(notes);
   const setFields = createList<FieldView>(
     fields,
     (field) => field.name,
@@ -71,7 +73,8 @@ export function createRow(row: RowId, columns: readonly string[], send: Send): C
 }
 
 function createCell(heading: string): Component<Cell> {
-  const [text, detail] = [element('div'), element('div', { class: 'detail' })];
+  const text = element('div');
+  const detail = element('div', { class: 'detail' });
   // A narrow page has no header row, and shows `data-heading` in each cell instead.
   const root = element('td', { class: 'figure', 'data-heading': heading }, text, detail);
   return {

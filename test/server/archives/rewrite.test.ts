@@ -77,7 +77,8 @@ for (const origin of natsServerVersions) {
 
     async function assertRestored(url: string, isKept: (message: ObservedMessage) => boolean): Promise<void> {
       for (const [name, { messages, lastSeq, consumers }] of original) {
-        const [restored, kept] = [await readStream(url, name), [...messages.values()].filter(isKept)];
+        const restored = await readStream(url, name);
+        const kept = [...messages.values()].filter(isKept);
         assert.deepEqual([...restored.messages.values()], kept, name);
         assert.equal(restored.lastSeq, lastSeq, name);
         const sequences = kept.map(({ seq }) => seq);

@@ -104,7 +104,11 @@ for (const version of natsServerVersions) {
       mkdirSync(temp('copy'));
       const copy = await transferRewrite(
         {
-          ...{ kind: 'rewrite', stream: 'ORDERS', config, state, changes: { format, filter: { until: { seq: 30n } } } },
+          kind: 'rewrite',
+          stream: 'ORDERS',
+          config,
+          state,
+          changes: { format, filter: { until: { seq: 30n } } },
           archivePath: join(folder, readdirSync(folder).find((name) => name.endsWith('.s2')) ?? ''),
           path: temp('copy', format === 'v2' ? 'stream.arc.s2' : 'stream.tar.s2'),
         },

@@ -103,7 +103,8 @@ describe('backup jobs of the command-line tool', () => {
 
   it("are pruned only with approval, and each keeps its streams' last backup", async () => {
     const us = await backUp('--stream', 'US_*');
-    const [old, recent] = [await backUp('--stream', 'EU_*'), await backUp('--stream', 'EU_*')];
+    const old = await backUp('--stream', 'EU_*');
+    const recent = await backUp('--stream', 'EU_*');
     const plan = new RegExp(`^delete  ${basename(old.directory)} `, 'm');
     assert.match((await run(2, 'prune')).log, /--keep-last/);
     assert.match((await run(0, 'prune', '--keep-last', '1', '--dry-run', '--yes')).out, plan);

@@ -28,7 +28,8 @@ describe('the manual of the command-line tool', () => {
   });
 
   it('restores an account to a new server if its command lines are run in order', async () => {
-    const [prod, target] = [await startServer(), await startServer()];
+    const prod = await startServer();
+    const target = await startServer();
     await createSampleStreams(prod.url);
     await withClient(prod.url, async (nc) => {
       const { views } = nc.jetstream();

@@ -115,7 +115,8 @@ eachServerTiered('backup folders @quick', (server, version) => {
       const { config } = (await requestApi('CONSUMER.INFO.ORDERS.NEW')) as unknown as { config: ConsumerConfig };
       return canonicalConsumerConfig(config);
     };
-    const [stream, consumer] = [await readCanonicalStreamConfig('ORDERS'), await readCanonicalConsumerConfig()];
+    const stream = await readCanonicalStreamConfig('ORDERS');
+    const consumer = await readCanonicalConsumerConfig();
     assert.equal(stream, await readCanonicalStreamConfig('ORDERS'));
     assert.ok(!stream.includes('_nats.') && !consumer.includes('_nats.'));
     writeFileSync(temp('stream.json'), stream);

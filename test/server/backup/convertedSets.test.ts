@@ -15,7 +15,8 @@ import { natsServerVersions } from '../../support/servers/tools';
 import { createSampleStreams, deleteStream, readStream } from '../../support/streams/sampleStreams';
 
 describe('a backup set that other software has touched', () => {
-  const [shared, temp] = [useSuiteTempDir(), useTempDir()];
+  const shared = useSuiteTempDir();
+  const temp = useTempDir();
   const signal = new AbortController().signal;
   let server: NatsServer;
   let original: string;

@@ -111,7 +111,8 @@ async function throttleDisk(engine: EngineProcess, disk: SlowDisk, backupFinishe
   await disk.freeze();
   // Wait for writes that started before the freeze to finish.
   await delay(300);
-  const [size, resident] = [readPartialArchiveSize(disk.folder), engine.residentMiB];
+  const size = readPartialArchiveSize(disk.folder);
+  const resident = engine.residentMiB;
   engine.resetPeak();
   await delay(1000);
   const growthMiB = engine.peakResidentMiB - resident;

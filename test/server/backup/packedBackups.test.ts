@@ -15,7 +15,8 @@ import { natsServerVersions } from '../../support/servers/tools';
 import { createSampleStreams, deleteStream, readStream } from '../../support/streams/sampleStreams';
 
 describe('a backup that was packed with tar', () => {
-  const [shared, temp] = [useSuiteTempDir(), useTempDir()];
+  const shared = useSuiteTempDir();
+  const temp = useTempDir();
   const signal = new AbortController().signal;
   const originalTmpdir = process.env['TMPDIR'];
   let server: NatsServer;

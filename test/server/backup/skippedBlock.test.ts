@@ -44,7 +44,9 @@ describe('a snapshot during which the server removes a block', () => {
     return await withNatsServer(options, ({ url }) =>
       withClient(url, async (nc, jsm) => {
         await jsm.streams.add({ name: 'S', subjects: ['s.*'] });
-        let [oldest, newest, snapshots] = [0, 0, 0];
+        let oldest = 0;
+        let newest = 0;
+        let snapshots = 0;
         const changes = {
           addBlock: () => publishBlock(nc, ++newest),
           removeBlock: async () => void (await jsm.streams.purge('S', { filter: `s.${++oldest}` })),

@@ -26,7 +26,9 @@ eachServer('the get command', (server) => {
   });
 
   it('writes a binary object to standard output or a file', async () => {
-    const [bucket, content, name] = [await create('object'), randomBytes(3_000_000), '~/$HOME b.bin'];
+    const bucket = await create('object');
+    const content = randomBytes(3_000_000);
+    const name = '~/$HOME b.bin';
     await putObject(bucket, name, content);
     const get = ['get', await backUp(bucket), bucket.name, name];
     assert.ok(

@@ -160,7 +160,8 @@ eachServer('restoring entries under difficult conditions', (server, version) => 
   });
 
   it('rejects a value above the size limit, and cuts an object into chunks that fit', async () => {
-    const [key, object] = [await overwriteKey('x'.repeat(2000)), await overwriteObject()];
+    const key = await overwriteKey('x'.repeat(2000));
+    const object = await overwriteObject();
     await update(`KV_${key.bucket.name}`, { max_msg_size: 2000 });
     await update(`OBJ_${object.bucket.name}`, { max_msg_size: 50_000 });
     const [rejected] = (await plan(key.source, key.bucket, ['a'])).entries;
@@ -252,7 +253,8 @@ eachServer('restoring entries under difficult conditions', (server, version) => 
   });
 
   it('lists, reads and restores objects whose subjects use standard base64', async () => {
-    const [bucket, names] = [await create('object'), ['ab?.txt', 'Договор.pdf']];
+    const bucket = await create('object');
+    const names = ['ab?.txt', 'Договор.pdf'];
     const subjectOf = (name: string) => `$O.${bucket.name}.M.${Buffer.from(name).toString('base64')}`;
     await withClient(url(), async (nc) => {
       for (const [index, name] of names.entries()) {
@@ -336,7 +338,9 @@ eachServer('restoring entries under difficult conditions', (server, version) => 
   });
 
   it("keeps a binary value and an application's headers, but not the conditions of the original write", async () => {
-    const [bucket, value, original] = [await create('kv'), randomBytes(200_000), headers()];
+    const bucket = await create('kv');
+    const value = randomBytes(200_000);
+    const original = headers();
     original.set('x-Owner', 'ops');
     const subject = `$KV.${bucket.name}.a`;
     await withClient(url(), (nc) =>

@@ -25,7 +25,9 @@ function defineTests(url: () => string, replicas: number): void {
     });
 
   it('restores an overwritten object, purges the old chunks, and can put the overwritten object back @quick', async () => {
-    const [bucket, good, bad] = [await create('object'), randomBytes(300_000), randomBytes(600_000)];
+    const bucket = await create('object');
+    const good = randomBytes(300_000);
+    const bad = randomBytes(600_000);
     await putObject(bucket, 'report.pdf', good);
     const source = await backUp(bucket);
     await putObject(bucket, 'report.pdf', bad);
@@ -48,7 +50,8 @@ function defineTests(url: () => string, replicas: number): void {
       await putObject(bucket, name, content, '--description=Kept', '--header=Owner:ops');
     const readInfo = async (name: string) =>
       (await nats('object', 'info', bucket.name, name)).replace(/Modification Time.*/, '');
-    const [names, infos] = [objects.map(([name]) => name), await Promise.all(objects.map(([name]) => readInfo(name)))];
+    const names = objects.map(([name]) => name);
+    const infos = await Promise.all(objects.map(([name]) => readInfo(name)));
     const source = await backUp(bucket);
     for (const location of [live(bucket), { source, bucket }]) {
       assert.deepEqual(
@@ -83,14 +86,13 @@ function defineTests(url: () => string, replicas: number): void {
   });
 
   it('follows and restores links', async () => {
-    const [bucket, other] = [await create('object'), await create('object')];
+    const bucket = await create('object');
+    const other = await create('object');
     await putObject(bucket, 'near', 'here');
     await putObject(other, 'far', 'there');
     await withClient(url(), async (nc) => {
-      const [store, otherStore] = [
-        await nc.jetstream().views.os(bucket.name),
-        await nc.jetstream().views.os(other.name),
-      ];
+      const store = await nc.jetstream().views.os(bucket.name);
+      const otherStore = await nc.jetstream().views.os(other.name);
       await store.link('toNear', (await store.info('near'))!);
       await store.link('toFar', (await otherStore.info('far'))!);
       await store.linkStore('toStore', otherStore);
@@ -114,7 +116,8 @@ function defineTests(url: () => string, replicas: number): void {
   });
 
   it('repairs an object that lost a chunk, and never delivers it from a backup', async () => {
-    const [bucket, content] = [await create('object'), randomBytes(300_000)];
+    const bucket = await create('object');
+    const content = randomBytes(300_000);
     await putObject(bucket, 'a', content);
     const intact = await backUp(bucket);
     await withClient(url(), (_, jsm) => jsm.streams.deleteMessage(`OBJ_${bucket.name}`, 2, false));
@@ -133,7 +136,8 @@ function defineTests(url: () => string, replicas: number): void {
   });
 
   it('saves overwritten objects whose chunks are interleaved', async () => {
-    const [bucket, names] = [await create('object'), ['a', 'b', 'c']];
+    const bucket = await create('object');
+    const names = ['a', 'b', 'c'];
     for (const name of names) await putObject(bucket, name, name);
     const source = await backUp(bucket);
     const contents = names.map(() => randomBytes(40_000));

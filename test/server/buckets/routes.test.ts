@@ -16,7 +16,9 @@ for (const version of natsServerVersions) {
       await acrossLeafNode({ version, streamsOn: 'hub' }, async (route) => {
         const { settings } = route;
         farUrl = route.farUrl;
-        const [kv, store, content] = [await create('kv'), await create('object'), randomBytes(300_000)];
+        const kv = await create('kv');
+        const store = await create('object');
+        const content = randomBytes(300_000);
         await nats('kv', 'put', kv.name, 'a', 'good');
         await putObject(store, 'a', content);
         const source = await backUp(kv, store);
@@ -75,7 +77,8 @@ eachServer(
 
     async function restoreAs(user: string, apiPrefix = '$JS.API') {
       const settings = { ...plainSettings(server().url), credentials: { user, password: 'secret' }, apiPrefix };
-      const [kv, store] = [await create('kv'), await create('object')];
+      const kv = await create('kv');
+      const store = await create('object');
       const put = (value: string) =>
         Promise.all([nats('kv', 'put', kv.name, 'a', value), putObject(store, 'a', value)]);
       await put('good');

@@ -58,7 +58,8 @@ describe('deleting and pruning in a bucket', () => {
   const readMarker = async (set: string) => String(await s3.get(`${set}/.upload.json`));
 
   it('prunes without downloading an archive or claiming freed space @quick', async () => {
-    const [oldest, newest] = [await write(), await write()];
+    const oldest = await write();
+    const newest = await write();
     proxy().inject();
     const sets = await prune();
     assert.deepEqual([deletedSetDirectories(sets), await s3.keys(oldest)], [[oldest], []]);
@@ -69,7 +70,8 @@ describe('deleting and pruning in a bucket', () => {
 
   it('fails instead of misreading the location, whichever request is denied', async function () {
     this.timeout(0);
-    const [oldest] = [await write(), await write({ recipients: ['age1a'] })];
+    const oldest = await write();
+    await write({ recipients: ['age1a'] });
     await new VerificationLog().record(oldest, [{ file: archive }]);
     const keys = await s3.keys(location);
     const readers = {
@@ -117,9 +119,12 @@ describe('deleting and pruning in a bucket', () => {
   });
 
   it('leaves a set and its marker unchanged if the credentials cannot delete', async () => {
-    const [unmarked, marked, newest] = [await write(), await write(), await write()];
+    const unmarked = await write();
+    const marked = await write();
+    const newest = await write();
     await s3.delete(`${unmarked}/.upload.json`);
-    const [keys, marker] = [await s3.keys(location), await readMarker(marked)];
+    const keys = await s3.keys(location);
+    const marker = await readMarker(marked);
     proxy().inject(refuseDeletes);
     assert.deepEqual(
       (await prune()).map(({ error }) => error?.code),
@@ -133,7 +138,9 @@ describe('deleting and pruning in a bucket', () => {
   });
 
   it('keeps older sets while an object of the newest has another ETag, and finds the damage with a rehash', async () => {
-    const [oldest, older, newest] = [await write(), await write(), await write({ archive: largeArchive })];
+    const oldest = await write();
+    const older = await write();
+    const newest = await write({ archive: largeArchive });
     await s3.put(`${newest}/${archive}`, Buffer.alloc(largeArchive.length));
     const sets = await prune();
     assert.deepEqual(deletedSetDirectories(sets), []);
@@ -143,7 +150,9 @@ describe('deleting and pruning in a bucket', () => {
   });
 
   it('trusts a set without an upload record once a rehash has recorded its ETags', async () => {
-    const [oldest, older, newest] = [await write(), await write(), await write({ archive: largeArchive })];
+    const oldest = await write();
+    const older = await write();
+    const newest = await write({ archive: largeArchive });
     await s3.delete(`${newest}/.upload.json`);
     assert.match((await prune())[1]?.why ?? '', /has no record of its upload/);
     const first = await runPrune(location, { keepLast: 1 }, { rehashes: true, isConfirmed: (set) => set === oldest });
@@ -153,7 +162,9 @@ describe('deleting and pruning in a bucket', () => {
   });
 
   it('does not remove an unrecorded set that the rule keeps', async () => {
-    const [oldest, unrecorded] = [await write(), await write(), await write()];
+    const oldest = await write();
+    const unrecorded = await write();
+    await write();
     await s3.delete(`${unrecorded}/.upload.json`);
     assert.deepEqual(deletedSetDirectories(await runPrune(location, { keepLast: 2 })), []);
     assert.deepEqual(deletedSetDirectories(await prune()), [oldest, unrecorded]);
@@ -166,7 +177,9 @@ describe('deleting and pruning in a bucket', () => {
   };
   for (const [event, interfere] of Object.entries(interferences)) {
     it(`stops removing sets if the one that it relies on ${event} during the prune`, async () => {
-      const [oldest, older, newest] = [await write(), await write(), await write()];
+      const oldest = await write();
+      const older = await write();
+      const newest = await write();
       const remove = async (set: string) => {
         await deleteSet(set);
         await interfere(newest);
@@ -183,7 +196,9 @@ describe('deleting and pruning in a bucket', () => {
     for (let at = 1, hasIntervened = true; hasIntervened; at += 19) {
       [location, day] = [await s3.newLocation(), 0];
       proxy().inject();
-      const [, , newest] = [await write(), await write(), await write()];
+      await write();
+      await write();
+      const newest = await write();
       let other: ReturnType<typeof prune> | undefined;
       proxy().inject(async ({ number }) => void (number === at && (await (other = prune()))));
       const sets = [...(await runPrune(location, { keepLast: 2 })), ...((await other) ?? [])];
@@ -228,7 +243,8 @@ describe('deleting and pruning in a bucket', () => {
   });
 
   it("finishes an interrupted deletion after ten minutes by the store's clock", async () => {
-    const [oldest] = [await write(), await write()];
+    const oldest = await write();
+    await write();
     await writeUploadMarker(oldest, { state: 'incomplete', objects: new Map() });
     assert.deepEqual(deletedSetDirectories(await prune()), []);
     proxy().dateShiftMs = 11 * 60_000;
@@ -236,7 +252,8 @@ describe('deleting and pruning in a bucket', () => {
   });
 
   it('keeps the source of an unfinished operation that a local location records', async () => {
-    const [source] = [await write(), await write()];
+    const source = await write();
+    await write();
     const server = { apiPrefix: '$JS.API', serverId: 'N', addresses: [], created: new Map<string, string>() };
     const replacement = { source, stream: 'A', overrides: {} };
     const operation = { kind: 'replace', context: 'test', stream: 'A', startedAt: '', server, replacement } as const;

@@ -56,7 +56,9 @@ for (const [kind, useAccess] of [
     });
 
     it('lists the condition and the encryption of each set', async () => {
-      const [good, damaged, encrypted] = [await write(), await write(), await write({ recipients: ['age1a'] })];
+      const good = await write();
+      const damaged = await write();
+      const encrypted = await write({ recipients: ['age1a'] });
       await plain.put(joinPath(damaged, archive), 'short');
       assert.deepEqual(
         (await list()).sets.map(({ directory, condition, isEncrypted }) => [directory, condition, isEncrypted]),
@@ -69,13 +71,15 @@ for (const [kind, useAccess] of [
     });
 
     it('falls back to an older set if the newest lacks its archive', async () => {
-      const [older, newest] = [await write(), await write()];
+      const older = await write();
+      const newest = await write();
       await plain.delete(joinPath(newest, archive));
       assert.deepEqual([await latest(), (await check()).status, await prune()], [older, 'damaged', []]);
     });
 
     it('reports a finished set that has lost its manifest', async () => {
-      const [, newest] = [await write(), await write()];
+      await write();
+      const newest = await write();
       await plain.delete(joinPath(newest, 'manifest.json'));
       assert.deepEqual(
         (await list()).unreadableSets.map(({ directory }) => directory),
@@ -85,7 +89,8 @@ for (const [kind, useAccess] of [
     });
 
     it('rereads a cached manifest that has changed', async () => {
-      const [set, reader] = [await write(), new CatalogReader()];
+      const set = await write();
+      const reader = new CatalogReader();
       const readSet = async () => (await reader.read([location], 'test')).input.sets[0];
       const first = await readSet();
       assert.equal(await readSet(), first);
@@ -95,7 +100,8 @@ for (const [kind, useAccess] of [
     });
 
     it('remembers a failed verification until the file passes', async () => {
-      const [older, newest] = [await write(), await write()];
+      const older = await write();
+      const newest = await write();
       await new VerificationLog().record(newest, [{ file: archive, problem: 'Bad checksum.' }]);
       assert.equal(await latest(), older);
       await new VerificationLog().record(newest, [{ file: archive }]);
@@ -103,7 +109,8 @@ for (const [kind, useAccess] of [
     });
 
     it('keeps the backup before a reset until the reset is accepted', async () => {
-      const [before] = [await write(), await write({}, { first: 1, last: 2, created: Date.now() })];
+      const before = await write();
+      await write({}, { first: 1, last: 2, created: Date.now() });
       assert.deepEqual([(await check()).status, await prune()], ['reset', []]);
       assert.equal((await check({ acceptResets: ['A'] })).status, 'ok');
       assert.deepEqual(await prune(), [before]);
@@ -122,7 +129,8 @@ for (const [kind, useAccess] of [
     });
 
     it('leaves nothing of a pruned set, including its verification results', async () => {
-      const [oldest, kept] = [await write(), await write()];
+      const oldest = await write();
+      const kept = await write();
       for (const set of [oldest, kept]) await new VerificationLog().record(set, [{ file: archive }]);
       assert.deepEqual(await prune(), [oldest]);
       const keys = await plain.keys(location);
@@ -134,7 +142,8 @@ for (const [kind, useAccess] of [
     });
 
     it('warns before the last backup of a stream is deleted', async () => {
-      const [older, newest] = [await write(), await write()];
+      const older = await write();
+      const newest = await write();
       const readLastOf = async () => (await assessSetDeletion([newest], [location]))[0]?.lastOf;
       assert.deepEqual(await readLastOf(), []);
       await deleteSet(older);
@@ -147,12 +156,10 @@ for (const [kind, useAccess] of [
       const decrypt = (set: string, ...recipients: string[]) => recordDecryption(set, { format: 'age', recipients });
 
       it(`keeps the last plain backup until a newer one has been decrypted${kind === 'a local folder' ? ' @quick' : ''}`, async () => {
-        const [oldest, lastPlain, first, second] = [
-          await write(),
-          await write(),
-          await encrypt('age1a'),
-          await encrypt('age1a'),
-        ];
+        const oldest = await write();
+        const lastPlain = await write();
+        const first = await encrypt('age1a');
+        const second = await encrypt('age1a');
         const sets = await runPrune(location, { keepLast: 1 });
         assert.deepEqual(deletedSetDirectories(sets), [oldest, first]);
         assert.match(
@@ -164,18 +171,19 @@ for (const [kind, useAccess] of [
       });
 
       it('keeps the last readable backup through several changes', async () => {
-        const [readable] = [await encrypt('age1a'), await encrypt('age1b')];
+        const readable = await encrypt('age1a');
+        await encrypt('age1b');
         await decrypt(readable, 'age1a');
-        const [superseded] = [await encrypt('age1c'), await encrypt('age1c'), await encrypt('age1c', 'age1d')];
+        const superseded = await encrypt('age1c');
+        await encrypt('age1c');
+        await encrypt('age1c', 'age1d');
         assert.deepEqual(await prune(), [superseded]);
       });
 
       it('still counts a decryption after its set is deleted', async () => {
-        const [lastPlain, decrypted] = [
-          await write(),
-          await encrypt('age1a', 'age1b'),
-          await encrypt('age1a', 'age1b'),
-        ];
+        const lastPlain = await write();
+        const decrypted = await encrypt('age1a', 'age1b');
+        await encrypt('age1a', 'age1b');
         await decrypt(decrypted, 'age1b', 'age1a');
         await deleteSet(decrypted);
         assert.deepEqual(await prune(), [lastPlain]);
@@ -189,14 +197,17 @@ for (const [kind, useAccess] of [
       });
 
       it('keeps an old safety backup that only undecrypted backups replace', async () => {
-        const [safety, newest] = [await write({ safety: 'replace' }), await encrypt('age1a')];
+        const safety = await write({ safety: 'replace' });
+        const newest = await encrypt('age1a');
         assert.deepEqual(await prune(), []);
         await decrypt(newest, 'age1a');
         assert.deepEqual(await prune(), [safety]);
       });
 
       it('prunes normally once encryption is turned off', async () => {
-        const [first, second] = [await write(), await encrypt('age1a'), await write()];
+        const first = await write();
+        const second = await encrypt('age1a');
+        await write();
         assert.deepEqual(await prune(), [first, second]);
       });
 

@@ -71,7 +71,9 @@ eachServerTiered('the catalog of real backups', (server, version) => {
     await recreateStream(500);
     const goodBackup = await backUp();
     await recreateStream(0);
-    const [first, second, third] = [await backUp(), await backUp(), await backUp()];
+    const first = await backUp();
+    const second = await backUp();
+    const third = await backUp();
     const { status: backupStatus, details } = assessBackup(first);
     assert.equal(backupStatus, 'ok');
     assert.match(details[0] ?? '', /^Stream ORDERS was reset: it ends at sequence 0, .* has 500 messages/);
@@ -157,7 +159,8 @@ eachServerTiered('the catalog of real backups', (server, version) => {
   for (const operation of ['a verification', 'a restore plan']) {
     it(`skips a backup that ${operation} found damaged until it passes verification again @quick`, async () => {
       await recreateStream(500);
-      const [intact, damaged] = [await backUp(), await backUp()];
+      const intact = await backUp();
+      const damaged = await backUp();
       const source = damaged.directory;
       flipBit(source, 'ORDERS');
       const verify = async () => (await finishRun((ctx) => verifyBackup({ source, parallel: 1 }, ctx))).result.whole;
@@ -179,7 +182,8 @@ eachServerTiered('the catalog of real backups', (server, version) => {
     await recreateStream(5, { name: 'OLD' });
     const last = await backUp();
     await withClient(server().url, (_, jsm) => jsm.streams.delete('OLD'));
-    const [first, second] = [await backUp(), await backUp()];
+    const first = await backUp();
+    const second = await backUp();
     assert.deepEqual([first.missingStreams, first.resets, second.missingStreams], [['OLD'], undefined, undefined]);
     assert.deepEqual(deletedSetDirectories(await runPrune(temp(), { keepLast: 1 })), [first.directory]);
     const report = await assess();

@@ -15,7 +15,8 @@ import { createSampleStreams } from '../../support/streams/sampleStreams';
 const commit = 'fcc6d35';
 
 describe(`release ${commit} @quick`, () => {
-  const [buildFolder, folder] = [useSuiteTempDir(), useTempDir()];
+  const buildFolder = useSuiteTempDir();
+  const folder = useTempDir();
   let release: Release;
   let server: NatsServer | undefined;
   const backUp = () => backUpStream(server?.url ?? '', 'ORDERS', folder());
@@ -85,7 +86,8 @@ describe(`release ${commit} @quick`, () => {
   it('does not prune an encrypted set', async () => {
     await backUp();
     setKeys([], []);
-    const [older, newer] = [await backUp(), await backUp()];
+    const older = await backUp();
+    const newer = await backUp();
     const planPruning = release.engine.planPruning as unknown as (request: object) => Promise<Record<string, string>[]>;
     const planned = await planPruning({ folders: [folder()], rule: { keepLast: 1 } });
     const actions = planned.map(({ directory, action }) => [directory, action]);

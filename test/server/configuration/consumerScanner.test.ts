@@ -22,7 +22,8 @@ describe('ConsumerScanner', () => {
     const names = Array.from({ length: count }, (_, index) => `S${index}`);
     for (const name of [...names, 'EMPTY']) await api.createStream({ name, storage: 'memory' });
     for (const name of names) await api.createConsumer(name, { durable_name: 'C', ack_policy: 'explicit' });
-    const [recorded, requested] = [new Map<string, unknown[]>(), [] as string[]];
+    const recorded = new Map<string, unknown[]>();
+    const requested = [] as string[];
     const readListing = api.readConsumerListing.bind(api);
     api.readConsumerListing = (stream) => {
       requested.push(stream);

@@ -61,7 +61,8 @@ eachServerTiered('messagesAtStake', (server, version) => {
    * Waits much longer if the count is not the expected one, because a busy server may not have started deleting yet.
    */
   async function awaitStableCount(expected: number): Promise<number> {
-    let [messages, since] = [-1, Date.now()];
+    let messages = -1;
+    let since = Date.now();
     return await eventually(async () => {
       const { state } = await api.streamInfo('S');
       if (state.messages !== messages) [messages, since] = [state.messages, Date.now()];

@@ -47,7 +47,8 @@ eachServer('renamed and moved configuration files', (server) => {
     const { status, details } = await checkDrift(streams);
     assert.deepEqual([status, details], ['ok', []]);
   };
-  const [streamFile, consumerFile] = ['stream_ORDERS.json', 'stream_ORDERS_consumer_NEW.json'];
+  const streamFile = 'stream_ORDERS.json';
+  const consumerFile = 'stream_ORDERS_consumer_NEW.json';
 
   beforeEach(async () => {
     await withManager(async (manager) => {

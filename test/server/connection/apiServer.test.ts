@@ -22,7 +22,9 @@ import { startNatsServer, type NatsServer } from '../../support/servers/natsServ
 import { natsServerVersions } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
 
-const [oldestVersion, hubVersion, newestVersion] = ['2.9.10', '2.14.9', '2.15.2'];
+const oldestVersion = '2.9.10';
+const hubVersion = '2.14.9';
+const newestVersion = '2.15.2';
 
 if ([oldestVersion, hubVersion, newestVersion].every((version) => natsServerVersions.includes(version))) {
   describe('a JetStream API that is handled by a server other than the connected one', () => {
@@ -48,10 +50,8 @@ if ([oldestVersion, hubVersion, newestVersion].every((version) => natsServerVers
       const config = `leafnodes { listen: "127.0.0.1:-1" }\n${users}`;
       hub = await startCluster({ version: hubVersion, domain: 'hub', config });
       address = /leafnode connections on (\S+)/.exec(hub.servers[0]?.log() ?? '')?.[1] ?? '';
-      const [newestUrl, oldUrl] = [
-        await startLeaf(newestVersion, 'newest', 'server_name: lone'),
-        await startLeaf(oldestVersion, 'old'),
-      ];
+      const newestUrl = await startLeaf(newestVersion, 'newest', 'server_name: lone');
+      const oldUrl = await startLeaf(oldestVersion, 'old');
       const settingsVia = (url: string, domain: string) => ({ ...plainSettings(url), apiPrefix: `$JS.${domain}.API` });
       newestViaHubSettings = settingsVia(hub.url, 'newest');
       hubViaNewestSettings = settingsVia(newestUrl, 'hub');

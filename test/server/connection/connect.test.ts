@@ -144,7 +144,8 @@ describe('a failing connection attempt', () => {
   });
 
   it('closes the socket to a stalled server if another server responds', async () => {
-    const [stalled, healthyServer] = [await start(), await start()];
+    const stalled = await start();
+    const healthyServer = await start();
     stalled.signal('SIGSTOP');
     const before = countOpenSockets();
     // Retry, because on a busy machine the healthy server may exceed the timeout too.

@@ -119,7 +119,8 @@ eachServer(
 
 describe('the JetStream API of a domain', () => {
   it('is not reported as imported when it is reached through a leaf node', async () => {
-    const [oldest = '', newest = ''] = [natsServerVersions[0], natsServerVersions.at(-1)];
+    const oldest = natsServerVersions[0] ?? '';
+    const newest = natsServerVersions.at(-1) ?? '';
     const hubAndLeaf = await startHubAndLeaf(newest, oldest);
     try {
       assert.equal(await checkIsApiImported(hubAndLeaf.settings), false);

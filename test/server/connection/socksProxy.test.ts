@@ -24,7 +24,8 @@ describe('a connection through a SOCKS proxy', () => {
   for (const isFirst of [false, true]) {
     it(`verifies the server's certificate ${isFirst ? 'with "tls_first"' : 'after the greeting'}`, async () => {
       const { ca, config } = routes.createTls(['localhost'], isFirst ? 'handshake_first: true' : '');
-      const [{ port }, proxy] = [await routes.startServer(config), await routes.startProxy()];
+      const { port } = await routes.startServer(config);
+      const proxy = await routes.startProxy();
       const file = { ca, tls_first: isFirst, socks_proxy: `socks5://127.0.0.1:${proxy.port}` };
       await (await routes.connect({ ...file, url: `tls://localhost:${port}` })).flush();
       await eventually(() => assert.ok(proxy.log().includes(`connected to 127.0.0.1:${port}`), proxy.log()));
@@ -33,7 +34,8 @@ describe('a connection through a SOCKS proxy', () => {
   }
 
   it('lets the proxy resolve a host name that cannot be resolved locally', async () => {
-    const [{ port }, proxy] = [await routes.startServer(), await routes.startProxy()];
+    const { port } = await routes.startServer();
+    const proxy = await routes.startProxy();
     const { lookup } = dns;
     routes.cleanUp(dns, () => Promise.resolve(void Object.assign(dns, { lookup })));
     Object.assign(dns, { lookup: () => Promise.reject(new Error('ENOTFOUND')) });
@@ -63,7 +65,8 @@ describe('a connection through a SOCKS proxy', () => {
   });
 
   it('distinguishes the failures of the proxy and the server, and never connects directly', async () => {
-    const [server, proxy] = [await routes.startServer(), await routes.startProxy({ user: 'anna', password })];
+    const server = await routes.startServer();
+    const proxy = await routes.startProxy({ user: 'anna', password });
     const through = (login: string, port = proxy.port) => ({
       url: server.url,
       socks_proxy: `socks5://${login}127.0.0.1:${port}`,

@@ -28,7 +28,8 @@ const bytesOf = (text: string) => Buffer.from(text);
 
 eachServer('the comparison of a drill', (server, version) => {
   const folder = useSuiteTempDir();
-  let [set, laterSet] = ['', ''];
+  let set = '';
+  let laterSet = '';
 
   before(async () => {
     await withClient(server().url, async (nc, jsm) => {

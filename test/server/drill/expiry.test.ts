@@ -23,8 +23,10 @@ for (const version of natsServerVersions) {
       const now = BigInt(Date.now()) * 1_000_000n;
       const records = stored.map(([hoursOld, ...lines], index) =>
         MessageRecord.from({
-          ...{ seq: BigInt(index + 1), nanoseconds: now - BigInt(hoursOld * hourNs) },
-          ...{ subject: Buffer.from(`old.${index}`), body: Buffer.from('body') },
+          seq: BigInt(index + 1),
+          nanoseconds: now - BigInt(hoursOld * hourNs),
+          subject: Buffer.from(`old.${index}`),
+          body: Buffer.from('body'),
           headers: Buffer.from(lines.length === 0 ? '' : ['NATS/1.0', ...lines, '', ''].join('\r\n')),
         }),
       );

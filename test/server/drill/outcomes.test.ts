@@ -20,7 +20,8 @@ import { natsCliPath, natsServerPath, natsServerVersions } from '../../support/s
 import { useS3Server } from '../../support/storage/s3Server';
 import { withClient } from '../../support/streams/sampleStreams';
 
-const [oldest = '', newest = ''] = [natsServerVersions[0], natsServerVersions.at(-1)];
+const oldest = natsServerVersions[0] ?? '';
+const newest = natsServerVersions.at(-1) ?? '';
 const { signal } = new AbortController();
 
 describe('the outcome of a drill', () => {

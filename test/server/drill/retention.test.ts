@@ -39,13 +39,16 @@ eachServer('a drill of messages that no consumer needs', (server, version) => {
         name: 'worker',
         config: { durable_name: 'worker', ack_policy: 'explicit', deliver_policy: 'all', replay_policy: 'instant' },
         state: {
-          ...{ ackFloor: { consumer: 2n, stream: 2n }, delivered: { consumer: 4n, stream: 4n } },
-          ...{ pending: [{ seq: 3n, consumerSeq: 3n, nanoseconds }], redelivered: [] },
+          ackFloor: { consumer: 2n, stream: 2n },
+          delivered: { consumer: 4n, stream: 4n },
+          pending: [{ seq: 3n, consumerSeq: 3n, nanoseconds }],
+          redelivered: [],
         },
       };
       const config = { name: 'JOBS', subjects: ['job'], storage: 'file' as const, retention };
       const content = { config, messages: () => Readable.from([records]), last: records.at(-1)!, consumers: [worker] };
-      const [isV2, chunks] = [hasArchiveV2(version), [] as Buffer[]];
+      const isV2 = hasArchiveV2(version);
+      const chunks = [] as Buffer[];
       const state = await (isV2 ? writeArchiveV2 : writeArchiveV1)(content, (bytes) => chunks.push(Buffer.from(bytes)));
       mkdirSync(folder('JOBS'));
       writeFileSync(folder('JOBS', isV2 ? 'stream.arc.s2' : 'stream.tar.s2'), Buffer.concat(chunks));

@@ -26,7 +26,8 @@ async function createStreams(nc: NatsConnection, minor: number): Promise<void> {
     send(`STREAM.CREATE.${name}`, { name, subjects: [`${name}.*`], ...config });
   const addConsumer = (stream: string, name: string, config: object = {}) =>
     send(`CONSUMER.DURABLE.CREATE.${stream}.${name}`, {
-      ...{ stream_name: stream, config: { durable_name: name, ack_policy: 'explicit', ...config } },
+      stream_name: stream,
+      config: { durable_name: name, ack_policy: 'explicit', ...config },
     });
   const fill = async (name: string, count: number) => {
     for (let index = 0; index < count; index++) await js.publish(`${name}.${index % 3}`, `message ${index}`);
@@ -99,8 +100,11 @@ eachServer(
     it('writes to every stream that can accept a message', () => {
       const others = result.streams.filter(({ write }) => write !== 'accepted');
       assert.deepEqual(Object.fromEntries(others.map(({ name, write }) => [name, write])), {
-        ...{ ADVISORIES: 'noSubjects', FULL: 'full', ORDERS_COPY: 'mirror' },
-        ...{ TOGETHER: 'noSubjects', YEAR_2025: 'sealed' },
+        ADVISORIES: 'noSubjects',
+        FULL: 'full',
+        ORDERS_COPY: 'mirror',
+        TOGETHER: 'noSubjects',
+        YEAR_2025: 'sealed',
       });
     });
   },

@@ -30,7 +30,8 @@ const boundarySizes = [0, 1, 2, 4, 16, 17]
   .slice(1);
 
 eachCipher('an age file', () => {
-  const [folder, age] = [useTempDir(), useAgeCommand()];
+  const folder = useTempDir();
+  const age = useAgeCommand();
   useKeys([], [testKey]);
 
   /** Writes the plaintext in pieces of an odd size, and returns the path. */

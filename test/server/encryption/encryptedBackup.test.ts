@@ -84,7 +84,8 @@ eachServerTiered('an encrypted backup', (server, version) => {
       const set = await backUp();
       await withNatsServer({ version }, async ({ url }) => {
         for (const { name, archiveBytes } of readManifestFile(set).streams) {
-          const [archive, plaintext] = [archivePathOf(set, name), age.decrypt(archivePathOf(set, name))];
+          const archive = archivePathOf(set, name);
+          const plaintext = age.decrypt(archivePathOf(set, name));
           assert.equal(plaintext.length, archiveBytes);
           mkdirSync(folder(name));
           copyFileSync(join(set, 'data', name, 'backup.json'), folder(name, 'backup.json'));
@@ -163,7 +164,8 @@ eachServerTiered('an encrypted backup', (server, version) => {
   it('stays damaged after a verification without a key, if only decryption reveals the damage', async () => {
     setKeys([testKey], [testKey]);
     const set = await backUp();
-    const [archive, manifest] = [archivePathOf(set, 'SMALL'), join(set, 'manifest.json')];
+    const archive = archivePathOf(set, 'SMALL');
+    const manifest = join(set, 'manifest.json');
     const contents = readFileSync(archive);
     const originalHash = sha256Of(contents);
     contents.writeUInt8(contents.readUInt8(contents.length - 1) ^ 1, contents.length - 1);
@@ -201,10 +203,8 @@ eachServerTiered('an encrypted backup', (server, version) => {
   it('reads the recipients once, and never reads private keys', async () => {
     const calls: string[] = [];
     const provide = (name: string, key: string) => () => (calls.push(name), Promise.resolve([key]));
-    const [recipients, identities] = [
-      provide('recipients', testKey.recipient),
-      provide('identities', testKey.identity),
-    ];
+    const recipients = provide('recipients', testKey.recipient);
+    const identities = provide('identities', testKey.identity);
     setKeyring({ ...createKeyring(), recipients, identities });
     await backUp();
     assert.deepEqual(calls, ['recipients']);

@@ -10,8 +10,10 @@ import { withClient } from '../../support/streams/sampleStreams';
 import { createSecretStream, usePlaintextSpy } from './secretStreams';
 
 eachServer('promoting a mirror with encryption', (server) => {
-  const [folder, wrotePlaintext] = [useTempDir(), usePlaintextSpy()];
-  let [origin, streamCount] = ['', 0];
+  const folder = useTempDir();
+  const wrotePlaintext = usePlaintextSpy();
+  let origin = '';
+  let streamCount = 0;
   useKeys([testKey], []);
 
   const countMessages = (stream: string) =>

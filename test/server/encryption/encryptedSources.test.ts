@@ -19,13 +19,17 @@ import { readStream } from '../../support/streams/sampleStreams';
 import { archivePathOf, createSecretBody, createSecretStream, usePlaintextSpy } from './secretStreams';
 
 eachServer('an encrypted source', (server, version) => {
-  const [buckets, age, wrotePlaintext] = [useBuckets(() => server().url), useAgeCommand(), usePlaintextSpy()];
+  const buckets = useBuckets(() => server().url);
+  const age = useAgeCommand();
+  const wrotePlaintext = usePlaintextSpy();
   const { folder, run } = useTool();
   useKeys([testKey], [testKey]);
   before(() => createSecretStream(server().url, 'ORDERS', 100_000));
 
   it('restores an object, and saves the overwritten one encrypted', async () => {
-    const [bucket, good, bad] = [await buckets.create('object'), createSecretBody(300_000), createSecretBody(600_000)];
+    const bucket = await buckets.create('object');
+    const good = createSecretBody(300_000);
+    const bad = createSecretBody(600_000);
     await buckets.putObject(bucket, 'report', good);
     const set = await buckets.backUp(bucket);
     await buckets.putObject(bucket, 'report', bad);
@@ -36,7 +40,8 @@ eachServer('an encrypted source', (server, version) => {
   });
 
   it('provides an object to the get command only with --identity', async () => {
-    const [bucket, content] = [await buckets.create('object'), randomBytes(3_000_000)];
+    const bucket = await buckets.create('object');
+    const content = randomBytes(3_000_000);
     await buckets.putObject(bucket, 'report', content);
     const get = ['get', await buckets.backUp(bucket), bucket.name, 'report', '--output', 'saved'];
     assert.match((await run(1, ...get)).log, /--identity.*\[keyRequired\]/);
@@ -64,7 +69,8 @@ eachServer('an encrypted source', (server, version) => {
   it('is restored if it contains gzip, unless it is truncated', async () => {
     setKeys([], [testKey]);
     const tar = readDecompressedTar(archivePathOf(await backUpStream(server().url, 'ORDERS', folder()), 'ORDERS'));
-    const [source, encrypted] = [folder('stream_ORDERS.tgz.age'), age.encrypt(gzipSync(tar))];
+    const source = folder('stream_ORDERS.tgz.age');
+    const encrypted = age.encrypt(gzipSync(tar));
     writeFileSync(source, encrypted);
     await withNatsServer({ version }, async ({ url }) => {
       await runRestore(restoreRequest(plainSettings(url), source));

@@ -31,7 +31,8 @@ import { archivePathOf, createSecretStream } from './secretStreams';
 
 eachServerTiered('a destructive operation with encryption', (server, version) => {
   const folder = useTempDir();
-  let [stream, streamCount] = ['', 0];
+  let stream = '';
+  let streamCount = 0;
   useKeys([], []);
   beforeEach(() => createSecretStream(server().url, (stream = `S${++streamCount}`)));
 
@@ -65,7 +66,8 @@ eachServerTiered('a destructive operation with encryption', (server, version) =>
   for (const [name, run] of Object.entries(operations)) {
     /** Runs the operation with an unencrypted source and the keys that `configure` sets. */
     async function assertStops(configure: () => void): Promise<void> {
-      const [source, before] = [await backUpStream(server().url, stream, folder('sets')), await readState()];
+      const source = await backUpStream(server().url, stream, folder('sets'));
+      const before = await readState();
       configure();
       const { error } = (await run(source)) ?? {};
       assert.equal(error?.code, 'keyRequired', error?.message);
@@ -138,7 +140,8 @@ eachServerTiered('a destructive operation with encryption', (server, version) =>
     await withNatsServer({ version }, async ({ url }) => {
       const request = {
         ...restoreRequest(plainSettings(url), set, { cleanUp: ['LARGE'] }),
-        ...{ safetyFolder: folder(), toolVersion: '0.0.0' },
+        safetyFolder: folder(),
+        toolVersion: '0.0.0',
       };
       const plan = (await finishRun((ctx) => planRestore(request, ctx))).result;
       const contents = readFileSync(path);

@@ -18,7 +18,8 @@ import { readStream, withClient } from '../../support/streams/sampleStreams';
 import { archivePathOf, createSecretBody, createSecretStream, usePlaintextSpy } from './secretStreams';
 
 eachServer('plaintext on disk', (server, version) => {
-  const [folder, wrotePlaintext] = [useTempDir(), usePlaintextSpy()];
+  const folder = useTempDir();
+  const wrotePlaintext = usePlaintextSpy();
   const buckets = useBuckets(() => server().url);
   const runOptions = () => ({ safetyFolder: folder(), toolVersion: '0.0.0', parallel: 2 });
   useKeys([testKey], []);

@@ -93,7 +93,8 @@ eachServerTiered('a run with the incremental option', (server, version) => {
     await publish(3);
     // The remaining messages are all older than the newest one in the base, and have sequences that the base has.
     for (const seq of [104, 105]) await request('STREAM.MSG.DELETE.LOG', { seq });
-    const [{ set }, state] = [await backUp(), await observe()];
+    const { set } = await backUp();
+    const state = await observe();
     assert.deepEqual((await replaceFrom(set)).messages, state.messages);
   });
 

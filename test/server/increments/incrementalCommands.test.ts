@@ -17,7 +17,9 @@ describe('the command-line tool with increments in a bucket', () => {
   const readBucket = () => readStream(url(), 'KV_settings');
   const backUp = async (location: string, ...flags: string[]) =>
     await succeed<BackupResult>(location, ['backup', ...flags]);
-  let [location, base, increment] = ['', '', ''];
+  let location = '';
+  let base = '';
+  let increment = '';
   beforeEach(async () => {
     await put(...Array.from({ length: 40 }, (_, index) => `key${index}`));
     location = await s3.newLocation();

@@ -48,7 +48,8 @@ eachServerTiered('a chain of increments', (server, version) => {
   it('does not need the increments of an unchanged stream @quick', async () => {
     await backUp();
     const empty = [(await backUp()).set, (await backUp()).set];
-    const [set, state] = [await addIncrement(), await observe()];
+    const set = await addIncrement();
+    const state = await observe();
     assert.deepEqual(await prune(1), empty.sort());
     assert.deepEqual(await replaceFrom(set), state);
   });
@@ -58,14 +59,16 @@ eachServerTiered('a chain of increments', (server, version) => {
     await publish(100, 'other.a');
     await backUp();
     await publish(100, 'other.a');
-    const [middle, state] = [await addIncrement(), await observe()];
+    const middle = await addIncrement();
+    const state = await observe();
     await startNewChain();
     assert.deepEqual(await prune(1), []);
     assert.deepEqual(await replaceFrom(middle), state);
   });
 
   it('stays restorable if the user does not confirm the removal of an increment @quick', async () => {
-    const [base, increment] = [(await backUp()).set, await addIncrement()];
+    const base = (await backUp()).set;
+    const increment = await addIncrement();
     await startNewChain();
     const sets = await runPrune(folder('sets'), { keepLast: 1 }, { isConfirmed: (set) => set === base });
     assert.deepEqual([deletedSetDirectories(sets), (await verify(increment)).whole], [[], true]);
@@ -86,14 +89,16 @@ eachServerTiered('a chain of increments', (server, version) => {
   });
 
   it('does not replace an older backup if its base has silent damage @quick', async () => {
-    const [{ set: older }, { set: base }] = [await backUp({ incremental: false }), await backUp()];
+    const { set: older } = await backUp({ incremental: false });
+    const { set: base } = await backUp();
     await addIncrement();
     flipBit(base, 'LOG');
     assert.deepEqual([await prune(1), await readLatest()], [[], older]);
   });
 
   it('is good again after its damaged base was repaired and verified', async () => {
-    const [base, increment] = [(await backUp()).set, await addIncrement()];
+    const base = (await backUp()).set;
+    const increment = await addIncrement();
     flipBit(base, 'LOG');
     await deleteStream(server().url, 'LOG');
     const [planned] = (await plan(increment)).streams;
@@ -105,7 +110,9 @@ eachServerTiered('a chain of increments', (server, version) => {
   });
 
   it('is never restored in part if an ancestor or the manifest is missing', async () => {
-    const [, first, second] = [await backUp(), await addIncrement(), await addIncrement()];
+    await backUp();
+    const first = await addIncrement();
+    const second = await addIncrement();
     await deleteStream(server().url, 'LOG');
     const readError = async (source: string) =>
       await plan(source).then(({ streams }) => streams[0]?.error?.message ?? '', String);
@@ -127,7 +134,8 @@ eachServerTiered('a chain of increments', (server, version) => {
   });
 
   it('is not pruned while the manifest of a later set is from a newer release @quick', async () => {
-    const [{ set: base }, increment] = [await backUp(), await addIncrement()];
+    const { set: base } = await backUp();
+    const increment = await addIncrement();
     const manifest = join(increment, 'manifest.json');
     writeFileSync(manifest, readFileSync(manifest, 'utf8').replace('"version": 3', '"version": 99'));
     await startNewChain();
@@ -160,7 +168,8 @@ eachServerTiered('a chain of increments', (server, version) => {
   });
 
   it('rejects the deletion of an ancestor without its dependents @quick', async () => {
-    const [base, increment] = [(await backUp()).set, await addIncrement()];
+    const base = (await backUp()).set;
+    const increment = await addIncrement();
     const reason = { message: new RegExp(`cannot be deleted. The increments in ${basename(increment)} need it`) };
     await assert.rejects(assertSetDeletable(base), reason);
     await assert.rejects(assessSetDeletion([base], []), reason);
@@ -171,16 +180,19 @@ eachServerTiered('a chain of increments', (server, version) => {
   it('survives the renaming of its sets', async () => {
     const { set } = await backUp();
     renameSync(set, join(dirname(set), 'before upgrade'));
-    const [first, state] = [await addIncrement(), await observe()];
+    const first = await addIncrement();
+    const state = await observe();
     renameSync(first, join(dirname(set), 'friday'));
     assert.equal(await readLatest(), join(dirname(set), 'friday'));
     assert.deepEqual(await replaceFrom(join(dirname(set), 'friday')), state);
   });
 
   it('is copied with the ancestors that the target lacks', async () => {
-    const [base, first] = [(await backUp()).set, await addIncrement()];
+    const base = (await backUp()).set;
+    const first = await addIncrement();
     assert.deepEqual((await copy(first)).ancestors, [folder('copies', 'test', basename(base))]);
-    const [{ directory, ancestors }, state] = [await copy(await addIncrement()), await observe()];
+    const { directory, ancestors } = await copy(await addIncrement());
+    const state = await observe();
     rmSync(folder('sets'), { recursive: true });
     assert.deepEqual([ancestors, await replaceFrom(directory)], [undefined, state]);
   });
@@ -190,14 +202,16 @@ eachServerTiered('a chain of increments', (server, version) => {
     const { directory, ancestors: [baseCopy = ''] = [] } = await copy(await addIncrement());
     flipBit(baseCopy, 'LOG');
     assert.equal((await verify(directory)).whole, false);
-    const [latest, state] = [await addIncrement(), await observe()];
+    const latest = await addIncrement();
+    const state = await observe();
     await assert.rejects(copy(latest), { code: 'archiveMismatch', message: /Remove that folder, then copy again/ });
     rmSync(baseCopy, { recursive: true });
     assert.deepEqual(await replaceFrom((await copy(latest)).directory), state);
   });
 
   it('names its missing base in the listing and in a restore without a source', async () => {
-    const [{ set: base }, increment] = [await backUp(), await addIncrement()];
+    const { set: base } = await backUp();
+    const increment = await addIncrement();
     const list = async () => (await listBackups(folder('sets'), 'test', undefined, neverAborted)).sets;
     assert.deepEqual(
       (await list()).map(({ isNeeded }) => isNeeded),
@@ -213,7 +227,8 @@ eachServerTiered('a chain of increments', (server, version) => {
   });
 
   it('has a base that the NATS CLI restores, and increments that it does not', async () => {
-    const [{ set }, state] = [await backUp(), await observe()];
+    const { set } = await backUp();
+    const state = await observe();
     const increment = await addIncrement();
     await deleteStream(server().url, 'LOG');
     const restoreWithCli = (source: string) =>
@@ -227,7 +242,8 @@ eachServerTiered('a chain of increments', (server, version) => {
     await create('SMALL');
     setKeys([testKey], []);
     await backUp();
-    const [set, state] = [await addIncrement(), await observe()];
+    const set = await addIncrement();
+    const state = await observe();
     assert.deepEqual(readdirSync(join(set, 'data', 'LOG')), ['increment.arc.s2.age', 'increment.json']);
     assert.equal((await verify(set)).whole, true);
     await assert.rejects(copy(set, copyStandaloneSet), { code: 'keyRequired' });

@@ -32,7 +32,8 @@ eachServer('an incremental backup', (server, version) => {
 
   it('merges the chain again if the copy of its plan has been removed', async () => {
     await backUp();
-    const [set, state] = [await addIncrement(), await observe()];
+    const set = await addIncrement();
+    const state = await observe();
     assert.deepEqual(await replaceFrom(set, 'LOG', {}, discardDownloads), state);
   });
 
@@ -41,10 +42,12 @@ eachServer('an incremental backup', (server, version) => {
     await publishWith('log.b', { Zebra: '1', Ant: 'ü' }, 'with headers');
     await publish(9);
     for (const seq of [1, 50, 103, 110]) await request('STREAM.MSG.DELETE.LOG', { seq });
-    const [first, firstState] = [await backUp(), await observe()];
+    const first = await backUp();
+    const firstState = await observe();
     await request('STREAM.UPDATE.LOG', { ...firstState.config, max_msgs: 90, description: 'changed' });
     await publish(5);
-    const [second, secondState] = [await backUp(), await observe()];
+    const second = await backUp();
+    const secondState = await observe();
     assert.deepEqual([first.stream.increment, second.stream.increment], [{ messages: 8 }, { messages: 5 }]);
     assert.deepEqual(readdirSync(join(second.set, 'data', 'LOG')), ['increment.arc.s2', 'increment.json']);
     assert.deepEqual(await replaceFrom(first.set), firstState);
@@ -69,7 +72,8 @@ eachServer('an incremental backup', (server, version) => {
     await consume('DONE', 20, () => true);
     await consume('BUSY', 20, (seq) => seq !== 11);
     await consume('NEW', 2, () => false);
-    const [{ set, stream }, before] = [await backUp(), await observe()];
+    const { set, stream } = await backUp();
+    const before = await observe();
     assert.deepEqual(stream.rolledBackConsumers, ['BUSY', 'NEW']);
     assert.match((await plan(set)).streams[0]?.warnings.join() ?? '', /saved at their ack floor.*BUSY, NEW/);
     const { consumers } = await replaceFrom(set);
@@ -86,7 +90,8 @@ eachServer('an incremental backup', (server, version) => {
     await put(...Array.from({ length: 60 }, (_, key) => key));
     await backUp();
     await put(59, 58, 57, 3);
-    const [{ set, stream }, state] = [await backUp(), await observe('KV')];
+    const { set, stream } = await backUp();
+    const state = await observe('KV');
     assert.ok(stream.increment, stream.fullBecause);
     assert.deepEqual(await replaceFrom(set, 'KV'), state);
   });
@@ -129,7 +134,8 @@ eachServer('an incremental backup', (server, version) => {
     await publishWith('count.a', { 'Nats-Incr': '+2' });
     await publishWith('plan.other', { 'Nats-TTL': '1h' });
     await schedule('soon', 10_000);
-    const [{ set, streams }, counts] = [await backUp(anySize), await observe('COUNT')];
+    const { set, streams } = await backUp(anySize);
+    const counts = await observe('COUNT');
     assert.ok(streams.every(({ increment }) => increment !== undefined));
     assert.deepEqual(await replaceFrom(set, 'COUNT'), counts);
     assert.equal(((await publishWith('count.a', { 'Nats-Incr': '+1' })) as { val?: string }).val, '8');
@@ -146,7 +152,8 @@ eachServer('an incremental backup', (server, version) => {
       for (let count = 0; count < 12; count++)
         await nc.jetstream().publish('log.big', Buffer.alloc(1024 * 1024, count));
     });
-    const [{ set, stream }, state] = [await backUp(), await observe()];
+    const { set, stream } = await backUp();
+    const state = await observe();
     assert.deepEqual(stream.increment, { messages: 12 }, stream.fullBecause);
     assert.deepEqual(await replaceFrom(set), state);
   });
@@ -157,10 +164,8 @@ eachServer('an incremental backup', (server, version) => {
     await publish(20, 'cache.a');
     for (const seq of [7, 20]) await request('STREAM.MSG.DELETE.CACHE', { seq });
     assert.equal((await backUp()).stream.outcome, 'configurationOnly');
-    const [{ set, stream }, { messages }] = [
-      await backUp({ incremental: false, memoryStreams: true }),
-      await observe('CACHE'),
-    ];
+    const { set, stream } = await backUp({ incremental: false, memoryStreams: true });
+    const { messages } = await observe('CACHE');
     assert.deepEqual([stream.outcome, stream.messages], ['backedUp', 18], stream.error?.message);
     const restored = await replaceFrom(set, 'CACHE', { overrides: { config: { storage: 'file' } } });
     assert.deepEqual([restored.messages, restored.lastSeq], [messages, 20]);
@@ -179,7 +184,8 @@ describe('replicated streams', () => {
       await backUp();
       await publish(10, 'ha.b');
       await request('STREAM.MSG.DELETE.HA', { seq: 40 });
-      const [{ set, stream }, state] = [await backUp(), await observe('HA')];
+      const { set, stream } = await backUp();
+      const state = await observe('HA');
       assert.deepEqual(stream.increment, { messages: 10 }, stream.fullBecause);
       assert.deepEqual(await replaceFrom(set, 'HA'), state);
     });

@@ -149,7 +149,8 @@ eachServerTiered('a page of messages in a backup', (server, version) => {
 
   it('reports indexing progress and does not cache a canceled index', async () => {
     await reader.dispose();
-    const [cancel, archive] = [new AbortController(), await findArchivePath('LOG')];
+    const cancel = new AbortController();
+    const archive = await findArchivePath('LOG');
     const effect = () => Promise.resolve(cancel.abort());
     await withFault({ calls: ['read'], place: archive, nth: 5, everyPiece: true, effect }, () =>
       assert.rejects(readPage('LOG', {}, set, cancel.signal), { code: 'cancelled' }),

@@ -27,8 +27,14 @@ eachServerTiered('removeFromStreams @quick', (server, version) => {
   ): Promise<RemovedFrom> => {
     const { parallel } = restoreRequest(settings(), '');
     const request = {
-      ...{ settings: settings(), parallel, safetyFolder: temp('safe'), toolVersion: '0.0.0' },
-      ...{ streams: ['LOG'], removal, backUpFirst: true, ...overrides },
+      settings: settings(),
+      parallel,
+      safetyFolder: temp('safe'),
+      toolVersion: '0.0.0',
+      streams: ['LOG'],
+      removal,
+      backUpFirst: true,
+      ...overrides,
     };
     const { result } = await finishRun((ctx) => removeFromStreams(request, ctx));
     const [stream] = result.streams;

@@ -91,7 +91,8 @@ eachServer(
     });
 
     it('rejects another hub with the same domain for a context behind a leaf node', async () => {
-      const [leaf, otherHub] = [await startLeaf(false), await startServer({ config, domain: 'hub' })];
+      const leaf = await startLeaf(false);
+      const otherHub = await startServer({ config, domain: 'hub' });
       for (const user of ['app', 'restricted']) {
         await assert.rejects(readPairedAccounts(settingsOf(leaf, user, '$JS.hub.API'), otherHub), serverMismatchError);
       }

@@ -56,8 +56,13 @@ for (const [index, [topology, options]] of Object.entries(topologies).entries())
       it('keeps every message that still exists after one server is lost', async () => {
         await deployment.server('n3').end();
         const expected = {
-          ...{ ALIVE: 'healthy', COPIED: 'restoreFromMirror', COPY: 'healthy', PAIR: 'waitsForPeerRemoval' },
-          ...{ SAVED: 'restoreFromBackup', THREE: 'noFreeServer', UNSAVED: 'noWayBack' },
+          ALIVE: 'healthy',
+          COPIED: 'restoreFromMirror',
+          COPY: 'healthy',
+          PAIR: 'waitsForPeerRemoval',
+          SAVED: 'restoreFromBackup',
+          THREE: 'noFreeServer',
+          UNSAVED: 'noWayBack',
         };
         const expectedSteps = [
           'restore SAVED',

@@ -16,7 +16,9 @@ import { encodeS2 } from '../../unit/archive/makeArchive';
  * Server versions under test. Snapshots of the first two save consumers after the messages, so a consumer can be ahead
  * of the stream. All three are restore targets.
  */
-const [oldest, newestWithV1, newest] = ['2.9.10', '2.14.9', '2.15.2'];
+const oldest = '2.9.10';
+const newestWithV1 = '2.14.9';
+const newest = '2.15.2';
 const versionPairs = [
   [oldest, oldest],
   [newestWithV1, newestWithV1],

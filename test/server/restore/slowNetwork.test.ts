@@ -11,7 +11,8 @@ describe('many small streams over a slow network', () => {
   const folder = useTempDir();
 
   it('are requested no faster than they arrive, so that the server does not drop a slow consumer', async () => {
-    const [count, size] = [32, 240_000];
+    const count = 32;
+    const size = 240_000;
     await withNatsServer({ version: natsServerVersions.at(-1) ?? '' }, async ({ url }) => {
       await createStreams(url, count, size);
       const relay = await startRelay({ target: new URL(url).host, bytesPerSecond: 1_000_000 });

@@ -25,7 +25,8 @@ describe('restoring and browsing a set in object storage', () => {
   const remote = useRemoteBackups();
   const { s3, proxy, temp, url, backUp, archiveOf, flipBit, downloadedStreams, listScratchFolders } = remote;
   const signal = new AbortController().signal;
-  const [reader, buckets] = [new BackupMessageReader(), new BucketClient()];
+  const reader = new BackupMessageReader();
+  const buckets = new BucketClient();
   const bucket = { kind: 'kv', name: 'settings' } as const;
   afterEach(async () => {
     await Promise.all([reader.dispose(), buckets.dispose()]);
@@ -42,7 +43,8 @@ describe('restoring and browsing a set in object storage', () => {
       useKeys(keys, keys);
 
       it('replaces a stream from one download that its plans share, and removes the copy @quick', async () => {
-        const [set, original] = [await backUp(), await readStream(url(), 'ORDERS')];
+        const set = await backUp();
+        const original = await readStream(url(), 'ORDERS');
         await publishOrder();
         await discardRestorePlan((await plan(set)).plan);
         assert.equal((await runReplace(await plan(set))).replaced?.now, 'replaced');
@@ -53,7 +55,8 @@ describe('restoring and browsing a set in object storage', () => {
       });
 
       it('restores the messages up to a sequence under a new name', async () => {
-        const [set, original] = [await backUp(), await readStream(url(), 'ORDERS')];
+        const set = await backUp();
+        const original = await readStream(url(), 'ORDERS');
         const overrides = { config: { subjects: ['cut'] } };
         const planned = await plan(set, {
           existing: 'fail',
@@ -80,7 +83,8 @@ describe('restoring and browsing a set in object storage', () => {
 
       it('reads a key, and its history across sets, keeping only the browsed copy', async () => {
         const location = await s3.newLocation();
-        const [older, source] = [await backUp(location), await backUp(location)];
+        const older = await backUp(location);
+        const source = await backUp(location);
         const { value } = (await finishRun((ctx) => buckets.read({ source, bucket }, { name: 'colour' }, ctx), signal))
           .result;
         assert.equal(Buffer.from(value).toString(), 'colour 5');
@@ -126,7 +130,8 @@ describe('restoring and browsing a set in object storage', () => {
   }
 
   it('deletes no stream if the copy has expired and the set was pruned since the plan @quick', async () => {
-    const [set, original] = [await backUp(), await readStream(url(), 'ORDERS')];
+    const set = await backUp();
+    const original = await readStream(url(), 'ORDERS');
     const planned = await plan(set);
     await remote.discardDownloads();
     await remote.deleteSet(set);
@@ -187,7 +192,8 @@ describe('restoring and browsing a set in object storage', () => {
   });
 
   it('restores and compares a backup of the NATS CLI that was copied into the bucket', async () => {
-    const [source, original] = [await s3.newLocation(), await readStream(url(), 'ORDERS')];
+    const source = await s3.newLocation();
+    const original = await readStream(url(), 'ORDERS');
     await runNatsCliOrThrow(['--server', url(), 'stream', 'backup', 'ORDERS', temp('account', 'ORDERS')]);
     await remote.copyIn(temp('account'), source);
     const { pairs } = (

@@ -36,7 +36,8 @@ describe('access to S3', () => {
   /** Replies as STS, SSO, the container endpoint and the instance metadata service do. */
   const serveCredentials: RequestListener = (request, response) => {
     void text(request).then((body) => {
-      const [url, action] = [request.url ?? '', new URLSearchParams(body).get('Action')];
+      const url = request.url ?? '';
+      const action = new URLSearchParams(body).get('Action');
       mockRequests.push(action ?? url);
       const fields = Object.entries(temporaryKeys).map(([name, value]) => `<${name}>${value}</${name}>`);
       const result = `<${action}Result><Credentials>${fields.join('')}</Credentials></${action}Result>`;

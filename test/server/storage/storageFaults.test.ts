@@ -39,7 +39,8 @@ describe('S3 storage behind a faulty proxy', () => {
         // A page with status 200 is a valid reply to DELETE, which has its own test.
         return seen.has(id) || (fault === 'htmlPage' && method === 'DELETE') ? undefined : (seen.add(id), fault);
       });
-      const [text, sha256] = ['text '.repeat(1000), sha256Of(large)];
+      const text = 'text '.repeat(1000);
+      const sha256 = sha256Of(large);
       await storage().write(`${root}/small`, text);
       const uploaded = await storage().upload(local('large'), `${root}/large`);
       assert.ok((await s3.get(`${root}/large`)).equals(large));

@@ -12,7 +12,8 @@ type Hook = NonNullable<ToolOptions['hook']>;
 describe('the command-line tool with a faulty object storage', () => {
   const { s3, version, url, run, succeed, intactSets, snapshot } = useS3Tool();
   /** A location with one set, which the commands only read. */
-  let [source, set] = ['', ''];
+  let source = '';
+  let set = '';
   /** A location with two sets, and a function that undoes a prune. */
   let pruned: { location: string; newest: string; reset: () => Promise<void> };
   let original: Awaited<ReturnType<typeof readStream>>;

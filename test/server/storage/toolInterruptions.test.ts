@@ -83,7 +83,8 @@ describe('the command-line tool, interrupted at each step in object storage', ()
   it('leaves only intact sets if a backup is killed, and cleans up a day later', async () => {
     const location = await s3.newLocation();
     await atEachStep(killAt, (hook) => backUpWithFault(location, 'BIG', hook));
-    const [sets, prefixes] = [await intactSets(location), await prefixesIn(location)];
+    const sets = await intactSets(location);
+    const prefixes = await prefixesIn(location);
     assert.ok(prefixes.length > sets.length && (await s3.unfinishedUploads(location)).length > 0);
     await succeed(location, ['status']);
     const sameDay = await backUp(location);
@@ -103,7 +104,8 @@ describe('the command-line tool, interrupted at each step in object storage', ()
   ] as const) {
     it(`keeps the newest set if a prune ${title}, and a later prune finishes the work`, async () => {
       const location = await s3.newLocation();
-      const [, newest = ''] = [await backUp(location), await backUp(location)];
+      await backUp(location);
+      const newest = (await backUp(location)) ?? '';
       const reset = await snapshot(location);
       const seenStates = new Set<string>();
       await atEachStep(fault, async (hook) => {

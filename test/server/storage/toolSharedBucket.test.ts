@@ -47,7 +47,8 @@ describe('the command-line tool with an unusual bucket', () => {
   });
 
   it('backs up with credentials that cannot delete, and prunes nothing with them', async () => {
-    const [location, options] = [await s3.newLocation(), { credentials: s3.credentialsWithoutDelete }];
+    const location = await s3.newLocation();
+    const options = { credentials: s3.credentialsWithoutDelete };
     const sets = [await backUp(location, options), await backUp(location, options)].sort();
     const { code, out } = await run(location, prune, options);
     assert.notEqual(code, 0);

@@ -210,7 +210,8 @@ describe('writing a set to a bucket', () => {
       manifest: /manifest/,
     })) {
       it(`keeps one set intact if another of the same name is copied before its ${step}`, async () => {
-        const [first, other] = [await backUpSet(folder('first')), await backUpSet(folder('second'))];
+        const first = await backUpSet(folder('first'));
+        const other = await backUpSet(folder('second'));
         const second = join(dirname(other), basename(first));
         renameSync(other, second);
         const tryToCopy = (set: string) =>
@@ -267,7 +268,8 @@ describe('writing a set to a bucket', () => {
   });
 
   it('cleans up only its own unfinished uploads, after 24 hours by the clock of the store @quick', async () => {
-    const [complete, lostManifest] = [await backUpSet(), await backUpSet()];
+    const complete = await backUpSet();
+    const lostManifest = await backUpSet();
     await s3.delete(`${lostManifest}/manifest.json`);
     // Another tool has copied the marker of an unfinished set.
     const foreign = `${location}/test/2026-01-01T00-00-00Z`;

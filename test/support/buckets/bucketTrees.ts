@@ -30,7 +30,8 @@ export function createBucketTrees(disposables: Disposables, storage: string) {
   const settings = new Settings();
   const requests = disposables.add(new RefreshRequests());
   const guard = disposables.add(new ContextGuard(settings));
-  const [secrets, consent] = [new ContextSecrets(createSecretStorage()), new ProgramConsent(createInMemoryMemento())];
+  const secrets = new ContextSecrets(createSecretStorage());
+  const consent = new ProgramConsent(createInMemoryMemento());
   const contexts = disposables.add(new Contexts(new ContextStore(), secrets, consent, guard, log));
   const connections = disposables.add(new Connections(contexts, guard, log));
   const openedFolders = disposables.add(new OpenedFolders(createInMemoryMemento()));
@@ -44,7 +45,8 @@ export function createBucketTrees(disposables: Disposables, storage: string) {
   const drift = disposables.add(new DriftTracker(backupSets, requests, log));
   const lastBackups = disposables.add(new LastBackups(backupSets, settings, log));
   return {
-    ...{ connections, bucketView },
+    connections,
+    bucketView,
     contextsTree: disposables.add(
       new ContextsTree(contexts, { connections, drift, lastBackups, entryLists }, requests),
     ),

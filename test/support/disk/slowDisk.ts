@@ -19,7 +19,8 @@ export interface SlowDisk {
  * Time in milliseconds that the disk is frozen and writable in each cycle of {@link SlowDisk.stutter}. A server aborts
  * a snapshot after 5 s without an acknowledgment.
  */
-const [frozenMs, thawedMs] = [120, 60];
+const frozenMs = 120;
+const thawedMs = 60;
 
 /**
  * Runs `body` with a disk of `megabytes` MiB. The disk is a mounted sparse file that is frozen with `fsfreeze`. This
@@ -27,7 +28,8 @@ const [frozenMs, thawedMs] = [120, 60];
  */
 export async function withSlowDisk<T>(megabytes: number, body: (disk: SlowDisk) => Promise<T>): Promise<T> {
   const parentFolder = mkdtempSync(join(tmpdir(), 'slow-disk-'));
-  const [image, folder] = [join(parentFolder, 'image'), join(parentFolder, 'disk')];
+  const image = join(parentFolder, 'image');
+  const folder = join(parentFolder, 'disk');
   try {
     createSparseFile(image, megabytes);
     mkdirSync(folder);

@@ -7,7 +7,8 @@ import { testKey, type TestKey } from './testKeys';
 /** Runs the real `age` and `age-keygen` commands. Call this inside a `describe`. */
 export function useAgeCommand() {
   const folder = useSuiteTempDir();
-  let [age, keygen] = ['', ''];
+  let age = '';
+  let keygen = '';
   before(async () => {
     const tools = await scriptModule<{ getAgePrograms: () => Promise<[string, string]> }>('tools/age.mjs');
     [age, keygen] = await tools.getAgePrograms();

@@ -7,7 +7,9 @@ import threads, { type WorkerOptions } from 'node:worker_threads';
 export function useWorkerPreload(script: string, variables: () => Record<string, string>): void {
   let restore: () => void;
   beforeEach(() => {
-    const [OriginalWorker, originalArgs, added] = [threads.Worker, process.execArgv, variables()];
+    const OriginalWorker = threads.Worker;
+    const originalArgs = process.execArgv;
+    const added = variables();
     Object.assign(process.env, added);
     process.execArgv = [...originalArgs, '--require', script];
     threads.Worker = class extends OriginalWorker {

@@ -35,7 +35,9 @@ export async function planReplace(
 ): Promise<PlannedReplace> {
   const request = {
     ...restoreRequest(plainSettings(url), folders.source, { existing: 'replace', cleanUp: [stream] }),
-    ...{ toolVersion: '0.0.0', safetyFolder: folders.safetyFolder, ...extra },
+    toolVersion: '0.0.0',
+    safetyFolder: folders.safetyFolder,
+    ...extra,
   };
   return { request, plan: (await finishRun((ctx) => planRestore(request, ctx))).result };
 }
@@ -64,8 +66,13 @@ export async function backUpForReplace(url: string, stream: string, folder: stri
 export function buildDeleteStreamRequest(url: string, stream: string, safetyFolder: string): RemoveRequest {
   const { settings, parallel } = restoreRequest(plainSettings(url), '');
   return {
-    ...{ settings, parallel, safetyFolder, toolVersion: '0.0.0' },
-    ...{ streams: [stream], removal: { kind: 'stream' }, backUpFirst: true },
+    settings,
+    parallel,
+    safetyFolder,
+    toolVersion: '0.0.0',
+    streams: [stream],
+    removal: { kind: 'stream' },
+    backUpFirst: true,
   };
 }
 

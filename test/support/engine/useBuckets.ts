@@ -45,7 +45,13 @@ export function useBuckets(url: () => string, replicas = 1) {
   const restore = async (planned: EntryRestorePlan, safetyFolder = folder('backups')) =>
     (await finishRun((ctx) => client.restore(planned, { safetyFolder }, ctx), signal)).result;
   return {
-    ...{ folder, client, signal, settings, nats, plan, restore },
+    folder,
+    client,
+    signal,
+    settings,
+    nats,
+    plan,
+    restore,
     live: (bucket: Bucket) => ({ settings: settings(), bucket }),
     create: async (kind: Bucket['kind'], ...flags: string[]): Promise<Bucket> => {
       const name = `B${++bucketCount}`;

@@ -69,7 +69,8 @@ function parseRecords(block: Buffer): BlockRecord[] {
       position = begin + block.readUInt32LE(position);
       headers = block.subarray(begin, position);
     }
-    const [sequence, time] = [block.readBigUInt64LE(at + 4), block.readBigUInt64LE(at + 12)];
+    const sequence = block.readBigUInt64LE(at + 4);
+    const time = block.readBigUInt64LE(at + 12);
     records.push({ sequence, time, subject, headers, body: block.subarray(position, end - 8) });
     at = end;
   }

@@ -48,7 +48,8 @@ export function mutateBytes(bytes: Buffer, random: SeededRandom): Buffer {
 /** Returns a copy of a list with one element removed, duplicated or moved. */
 export function mutateOrder<T>(values: readonly T[], random: SeededRandom): T[] {
   const changed = [...values];
-  const [from, to] = [random.intBelow(values.length), random.intBelow(values.length)];
+  const from = random.intBelow(values.length);
+  const to = random.intBelow(values.length);
   const removed = changed.splice(from, 1);
   if (random.oneIn(3)) return changed;
   if (random.oneIn(2)) changed.splice(from, 0, ...removed);

@@ -34,7 +34,8 @@ function mutateText(text: string, random: SeededRandom): string {
     const { index, 0: token } = random.pick(candidates.length > 0 ? candidates : tokens);
     return text.slice(0, index) + change(token) + text.slice(index + token.length);
   };
-  const [names, values] = [tokens.filter(isName), tokens.filter((token) => !isName(token))];
+  const names = tokens.filter(isName);
+  const values = tokens.filter((token) => !isName(token));
   const replaceValue = () => replace(values, () => random.pick(awkwardValues));
   return random.pick([
     replaceValue,

@@ -58,13 +58,11 @@ function parseEntries(decompressed: Buffer): ArchiveEntry[] {
   };
   const readBytes = (size: bigint) => decompressed.subarray(at, (at += Number(size)));
   while (at < decompressed.length) {
-    const [nameSize, time, sequence, headersSize, bodySize] = [
-      readUvarint(),
-      readUvarint(),
-      readUvarint(),
-      readUvarint(),
-      readUvarint(),
-    ];
+    const nameSize = readUvarint();
+    const time = readUvarint();
+    const sequence = readUvarint();
+    const headersSize = readUvarint();
+    const bodySize = readUvarint();
     entries.push({
       time,
       sequence,

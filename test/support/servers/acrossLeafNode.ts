@@ -33,11 +33,13 @@ export async function acrossLeafNode(
   { version, streamsOn, nearMaxPayload = '1MB', farMaxPayload = '1MB', ...options }: LeafRoute,
   body: (route: AcrossLeafNode) => Promise<void>,
 ): Promise<void> {
-  const [near, far] = [`max_payload: ${nearMaxPayload}`, `max_payload: ${farMaxPayload}`];
+  const near = `max_payload: ${nearMaxPayload}`;
+  const far = `max_payload: ${farMaxPayload}`;
   const hubConfig = `${streamsOn === 'hub' ? far : near}\n${options.hubConfig ?? ''}`;
   const leafConfig = streamsOn === 'hub' ? near : far;
   const servers = await startHubAndLeaf(version, version, { ...options, hubConfig, leafConfig, leafDomain: 'leaf' });
-  const [nearUrl, farUrl] = [servers[streamsOn === 'hub' ? 'leaf' : 'hub'].url, servers[streamsOn].url];
+  const nearUrl = servers[streamsOn === 'hub' ? 'leaf' : 'hub'].url;
+  const farUrl = servers[streamsOn].url;
   const settings = { ...plainSettings(nearUrl), apiPrefix: `$JS.${streamsOn}.API` };
   const roundTrip = () => eventually(() => withClient(nearUrl, (nc) => nc.request(`${settings.apiPrefix}.INFO`)));
   try {

@@ -31,7 +31,8 @@ export async function connectTestClient(options: ConnectionOptions): Promise<Nat
 }
 
 function guardAgainstDeletionRace({ streams }: JetStreamManager, port: number): void {
-  const [add, remove] = [streams.add.bind(streams), streams.delete.bind(streams)];
+  const add = streams.add.bind(streams);
+  const remove = streams.delete.bind(streams);
   streams.delete = async (name) => {
     const deleted = await remove(name);
     await waitForStoreCleanup(port, name);

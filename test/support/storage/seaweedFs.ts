@@ -142,7 +142,8 @@ export function createPlainClient(endpoint: string): S3Client {
 async function pickFreePorts(count: number): Promise<number[]> {
   const ports = new Set<number>();
   while (ports.size < count) {
-    const [port, server] = [pickStablePort(), createServer()];
+    const port = pickStablePort();
+    const server = createServer();
     await new Promise((resolve) => {
       server.on('error', resolve).listen(port, '127.0.0.1', () => (ports.add(port), server.close(resolve)));
     });

@@ -45,7 +45,10 @@ export function useRemoteBackups(version = natsServerVersions.at(-1) ?? '') {
   const downloaded = () => proxy().requests.filter(isArchiveDownload);
   const listScratchFolders = () => readdirSync(temp('tmp')).filter((name) => name.includes('download'));
   return {
-    ...{ s3, proxy, temp, listScratchFolders },
+    s3,
+    proxy,
+    temp,
+    listScratchFolders,
     url: () => server.url,
     /** Backs up all streams of the context `test`, resets the proxy, and returns the set. */
     backUp: async (location?: string) => {

@@ -95,7 +95,8 @@ export function useS3Tool() {
       const current = await s3.keys(location);
       for (const key of current) if (!keys.includes(key)) await s3.delete(`${location}/${key}`);
       await inParallel(contents, 8, async (content, index) => {
-        const [key = '', path] = [keys[index], `${location}/${keys[index]}`];
+        const key = keys[index] ?? '';
+        const path = `${location}/${keys[index]}`;
         if (!current.includes(key) || !content.equals(await s3.get(path))) await s3.put(path, content);
       });
     };

@@ -72,7 +72,8 @@ class SchemaComparer {
         typeof current.additionalProperties === 'object' ? current.additionalProperties : undefined;
       breaks.push(...this.compare(`${path}.*`, released.additionalProperties, currentAdditional));
     }
-    const [before = [], after = []] = [released.required, current.required];
+    const before = released.required ?? [];
+    const after = current.required ?? [];
     if (this.direction === 'inputs') {
       breaks.push(...after.filter((name) => !before.includes(name)).map((name) => `${path}.${name} is now required`));
     } else {

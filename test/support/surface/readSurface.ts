@@ -48,7 +48,8 @@ function readContributions(root: string): Pick<Surface, 'names' | 'inputs'> {
 }
 
 function readTypes(root: string): Surface {
-  const [apiFile, outputFile] = [join(root, 'src', 'extension', 'api.ts'), join(root, 'src', 'cli', 'output.ts')];
+  const apiFile = join(root, 'src', 'extension', 'api.ts');
+  const outputFile = join(root, 'src', 'cli', 'output.ts');
   const base: unknown = JSON.parse(readFileSync(join(root, 'tsconfig.base.json'), 'utf8'));
   const program = ts.createProgram([apiFile, outputFile], ts.parseJsonConfigFileContent(base, ts.sys, root).options);
   const checker = program.getTypeChecker();

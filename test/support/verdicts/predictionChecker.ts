@@ -107,7 +107,8 @@ export class PredictionChecker {
   ): Promise<void> {
     const server = { ...this.server, streams };
     const withName = (config: JsonObject) => ({ name, subjects: [`${name}.>`], ...config }) as StreamConfig;
-    const [from, to] = [withName(testCase.from), withName(testCase.to)];
+    const from = withName(testCase.from);
+    const to = withName(testCase.to);
     const live = await this.checkCreate('stream', testCase.field, from, server, name);
     if (live !== undefined) {
       createdStreams.push(name);
@@ -140,7 +141,8 @@ export class PredictionChecker {
       consumers.push((await this.createOrUpdate('consumer', 'CREATE', name, other)).config);
     const server: RuleContext = { ...this.server, streams, stream: stream as StreamConfig, consumers };
     const withName = (config: JsonObject): ConsumerConfig => ({ durable_name: 'C', ack_policy: 'explicit', ...config });
-    const [from, to] = [withName(testCase.from), withName(testCase.to)];
+    const from = withName(testCase.from);
+    const to = withName(testCase.to);
     const live = await this.checkCreate('consumer', testCase.field, from, server, name);
     if (live !== undefined) {
       this.recordStoredConfig(caseIndex, 'consumer', live, server.stream, testCase.field, server);

@@ -31,7 +31,8 @@ export class ContextMenu {
 
   /** Returns the titles from top to bottom. Each submenu is replaced with its entries. */
   async readEntries(): Promise<string[]> {
-    const [titles, submenus] = [await readTitles(this.topLevel), await this.readSubmenuTitles()];
+    const titles = await readTitles(this.topLevel);
+    const submenus = await this.readSubmenuTitles();
     const entries: string[] = [];
     for (const title of titles)
       entries.push(...(submenus.includes(title) ? await readTitles(await this.openSubmenu(title)) : [title]));

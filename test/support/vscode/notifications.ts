@@ -12,7 +12,8 @@ export const notificationCenterShortcut = 'Control+Alt+Shift+N';
  * Delays in milliseconds before the notification center is opened. The first applies if no notification is visible, and
  * the second if only other notifications are visible.
  */
-const [delayIfNoneMs, delayIfOthersMs] = [5_000, 30_000];
+const delayIfNoneMs = 5_000;
+const delayIfOthersMs = 30_000;
 
 /**
  * Locates all visible notifications. VS Code shows each as a toast for ten seconds, and then only in the notification

@@ -15,7 +15,8 @@ export async function openWithContexts(
   contexts: Parameters<typeof writeContextFiles>[1],
   options: Omit<VscodeOptions, 'workspace' | 'env'> = {},
 ): Promise<VscodePage> {
-  const [workspace, config] = [join(folder, 'workspace'), join(folder, 'config')];
+  const workspace = join(folder, 'workspace');
+  const config = join(folder, 'config');
   writeContextFiles(config, contexts);
   mkdirSync(workspace, { recursive: true });
   return await openVscode({ workspace, env: { XDG_CONFIG_HOME: config }, theme: 'dark', ...options });

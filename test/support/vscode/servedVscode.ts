@@ -49,7 +49,8 @@ export async function openVscode(options: VscodeOptions): Promise<VscodePage> {
     for (const dispose of disposers.splice(0).reverse()) await dispose();
   };
   try {
-    const [userDataDir, extensionsDir] = [join(folder, 'user-data'), join(folder, 'extensions')];
+    const userDataDir = join(folder, 'user-data');
+    const extensionsDir = join(folder, 'extensions');
     const theme = options.theme === undefined ? {} : { 'workbench.colorTheme': themes[options.theme] };
     // Reduce motion. Without a GPU, animations use CPU time that the tests need.
     userData.writeUserSettings(userDataDir, { 'workbench.reduceMotion': 'on', ...theme, ...options.settings });
@@ -74,7 +75,8 @@ export async function openVscode(options: VscodeOptions): Promise<VscodePage> {
     const browser = await browsers.startBrowser();
     disposers.push(() => browser.close());
     const page = await browsers.openPage(browser);
-    const [url, emptyUrl] = [server.pageOf(options.workspace), server.pageOf()];
+    const url = server.pageOf(options.workspace);
+    const emptyUrl = server.pageOf();
     const hasLogFiles = existsSync(join(installation.server, 'node_modules', '@vscode', 'spdlog', 'build', 'Release'));
     const folders = { userDataDir, extensionsDir, hasLogFiles };
     const vscode = new VscodePage(page, { url, emptyUrl, ...folders, close, serverLog: server.log });

@@ -24,7 +24,8 @@ const sampleIntervalMs = 5;
 
 /** Measures the CPU usage of the calling thread while `body` runs. */
 export async function measureThreadLoad<T>(body: () => Promise<T>): Promise<ThreadLoad & { result: T }> {
-  const [begin, processUsage] = [threadCpuTime(), process.cpuUsage()];
+  const begin = threadCpuTime();
+  const processUsage = process.cpuUsage();
   let last = begin;
   let longestBlock = 0;
   const sample = () => {

@@ -124,7 +124,8 @@ export class VscodePage extends VscodePrompts {
    */
   private async waitForStableRows(): Promise<void> {
     const texts = async () => (await this.page.locator('.sidebar .monaco-list-row').allInnerTexts()).join('\n');
-    let [shown, since] = [await texts(), performance.now()];
+    let shown = await texts();
+    let since = performance.now();
     while (performance.now() - since < 500) {
       const now = await texts();
       if (now !== shown) [shown, since] = [now, performance.now()];

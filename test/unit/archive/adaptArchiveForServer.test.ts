@@ -22,7 +22,12 @@ async function buildLimitedArchive(chunkSize: number): Promise<Buffer> {
   const contents = [await block('S', 1, createMessages(1, 300)), await block('S', 2, createMessages(301, 300))];
   const deleted = Array.from({ length: 290 }, (_, i) => 306 + i);
   const index = await buildIndexFile('S', {
-    ...{ messages: 13, bytes: 13 * 44, first: 298, last: 600, lastBlock: 2, lastContent: contents[1]! },
+    messages: 13,
+    bytes: 13 * 44,
+    first: 298,
+    last: 600,
+    lastBlock: 2,
+    lastContent: contents[1]!,
     subjects: [
       ['a.b', 11],
       ['a.once', 1],

@@ -150,7 +150,7 @@ describe('verifying a malicious archive', () => {
 
   it('rejects extended headers that tar parsers interpret differently', async () => {
     const [meta, sum] = await buildStreamMetaFiles('S');
-    const [, ...entryParts] = [buildTarEntry(meta!), buildTarEntry(meta!).subarray(1024)];
+    const entryParts = [buildTarEntry(meta!).subarray(1024)];
     const verifyWithPaxRecords = (...records: string[]) => {
       const text = Buffer.from(records.map(buildPaxRecord).join(''));
       const first = Buffer.concat([buildTarHeader('PaxHeaders.0/meta.inf', 'ExtendedHeader', text), ...entryParts]);

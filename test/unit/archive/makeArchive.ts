@@ -241,7 +241,8 @@ export function buildV2Entry({
   body = '',
 }: TestEntry): Buffer {
   const nameBytes = Buffer.from(name);
-  const [headersBytes, bodyBytes] = [Buffer.from(headers), Buffer.from(body)];
+  const headersBytes = Buffer.from(headers);
+  const bodyBytes = Buffer.from(body);
   const numbers = [...uvarint(nameBytes.length), ...varint(time), ...uvarint(seq)];
   numbers.push(...uvarint(headersBytes.length), ...uvarint(bodyBytes.length));
   return Buffer.concat([Buffer.from(numbers), nameBytes, headersBytes, bodyBytes]);

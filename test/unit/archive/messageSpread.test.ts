@@ -51,7 +51,12 @@ describe('message distribution in an archive summary', () => {
   it('excludes messages that index.db marks as removed, and uses its subject counts', async () => {
     const archive = await buildV1Archive([], (content) =>
       buildIndexFile('S', {
-        ...{ messages: 3, bytes: 107, first: 3, last: 6, lastBlock: 1, lastContent: content },
+        messages: 3,
+        bytes: 107,
+        first: 3,
+        last: 6,
+        lastBlock: 1,
+        lastContent: content,
         subjects: [
           ['a', 1],
           ['b', 2],
@@ -78,7 +83,9 @@ describe('message distribution in an archive summary', () => {
 
   it('is computed for a V2 archive with any chunk size', async () => {
     const entries = records.map(({ subject = '', seq, body, time }) => ({
-      ...{ name: subject, seq, body: String(body) },
+      name: subject,
+      seq,
+      body: String(body),
       ...(time === undefined ? {} : { time }),
     }));
     const plain = buildV2Archive([createStateEntry({ messages: 6, first_seq: 1, last_seq: 6 }), ...entries]);

@@ -57,7 +57,12 @@ async function buildBlocksAndIndex(): Promise<{ blocks: TestFile[]; index: TestF
   const contents = [await block('S', 1, createMessages(1, 300)), await block('S', 2, createMessages(301, 10))];
   const size = 3 * 44 + 10 * 44;
   const index = await buildIndexFile('S', {
-    ...{ messages: 13, bytes: size, first: 298, last: 310, lastBlock: 2, lastContent: contents[1]! },
+    messages: 13,
+    bytes: size,
+    first: 298,
+    last: 310,
+    lastBlock: 2,
+    lastContent: contents[1]!,
     blocks: [
       { index: 1, bytes: 3 * 44, first: 298, last: 300 },
       { index: 2, bytes: 10 * 44, first: 301, last: 310 },

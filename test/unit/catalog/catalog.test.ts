@@ -198,7 +198,8 @@ describe('the catalog', () => {
   });
 
   it('skips a backup that failed verification until it passes a later verification', async () => {
-    const [older, newer] = [await addSet(1, fullStream), await addSet(2, fullStream)];
+    const older = await addSet(1, fullStream);
+    const newer = await addSet(2, fullStream);
     const file = 'data/A/stream.tar.s2';
     await new VerificationLog().record(newer, [{ file, problem: 'Its SHA-256 differs.' }]);
     assert.equal((await readBackup())?.directory, older);
@@ -207,7 +208,8 @@ describe('the catalog', () => {
   });
 
   it('keeps a failed verification in memory if the location cannot store it', async () => {
-    const [older, newer] = [await addSet(1, fullStream), await addSet(2, fullStream)];
+    const older = await addSet(1, fullStream);
+    const newer = await addSet(2, fullStream);
     writeFileSync(temp('test', '.catalog'), 'not a folder');
     const reader = new CatalogReader();
     await reader.verifications.record(newer, [{ file: 'data/A/stream.tar.s2', problem: 'Its SHA-256 differs.' }]);

@@ -83,7 +83,8 @@ export async function writeSet(
     : createSet(request));
   const entries = [];
   for (const [name, stream] of Object.entries(streams)) {
-    const [config, state] = [{ name, ...stream.config }, buildStreamState(stream)];
+    const config = { name, ...stream.config };
+    const state = buildStreamState(stream);
     await set.writeConfiguration(name, config, []);
     const [entry] = buildManifestContent([name], data ? {} : { [name]: 'configurationOnly' }).streams;
     if (data) {
@@ -96,8 +97,13 @@ export async function writeSet(
     }
     entries.push({
       ...entry!,
-      ...{ messages: state.messages, bytes: state.bytes, firstSeq: `${stream.first}`, lastSeq: `${stream.last}` },
-      ...{ verified, takenAt: started, consumers: consumers ? 1 : 0 },
+      messages: state.messages,
+      bytes: state.bytes,
+      firstSeq: `${stream.first}`,
+      lastSeq: `${stream.last}`,
+      verified,
+      takenAt: started,
+      consumers: consumers ? 1 : 0,
       ...(stream.isPartial && { error: { code: 'timeout' as const, message: 'A consumer did not answer.' } }),
       ...(!isOldFormat && { sample: encodeSample(config, state) }),
     });

@@ -225,7 +225,9 @@ describe('pruning random histories', () => {
   ] as const) {
     it(`keeps every restore point that a recovery needs, with seeds ${from} to ${to}${tier}`, async function () {
       this.timeout(0);
-      let [deleted, resets, keyChanges] = [0, 0, 0];
+      let deleted = 0;
+      let resets = 0;
+      let keyChanges = 0;
       for (let seed = from; seed <= to; seed += 1) {
         const simulation = new HistorySimulation(temp(`seed-${seed}`), new SeededRandom(seed));
         simulation.steps.push(`seed ${seed}`);

@@ -45,7 +45,8 @@ describe('readArguments', () => {
   });
 
   it('warns about backups in a folder that is literally named ~', () => {
-    const [name, workingFolder] = [basename(temp()), process.cwd()];
+    const name = basename(temp());
+    const workingFolder = process.cwd();
     mkdirSync(temp('~', name), { recursive: true });
     process.chdir(temp());
     try {

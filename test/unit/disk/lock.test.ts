@@ -11,7 +11,9 @@ describe('interprocess lock', () => {
   const temp = useTempDir();
 
   it('admits one holder at a time under contention', async () => {
-    let [holders, maxHolders, done] = [0, 0, 0];
+    let holders = 0;
+    let maxHolders = 0;
+    let done = 0;
     const work = async () => {
       const release = await acquireLock(temp('turns', 'one'), neverAborted, () => undefined);
       maxHolders = Math.max(maxHolders, (holders += 1));

@@ -28,7 +28,8 @@ describe('unpacking a tar file', () => {
   const unpack = (...entries: Buffer[]) => unpackTar(writeTar(...entries), temp('out'));
 
   it('reads the long names of GNU tar and bsdtar, hard links and absolute paths', async () => {
-    const [gnuName, paxName] = ['g'.repeat(120), `${'p'.repeat(120)}ä`];
+    const gnuName = 'g'.repeat(120);
+    const paxName = `${'p'.repeat(120)}ä`;
     await unpack(
       buildEntry({ path: '././@LongLink', type: 'NextFileHasLongPath' }, `${gnuName}\0`),
       buildEntry({ path: 'cut' }, 'gnu'),

@@ -43,10 +43,8 @@ describe('age key files', () => {
     'Latin-1': (text: string) => Buffer.from(text, 'latin1'),
   })) {
     it(`are read in ${name}, with comments and repeated keys`, async () => {
-      const [identities, recipients] = [
-        [identity, otherTestKey.identity],
-        [recipient, otherTestKey.recipient],
-      ];
+      const identities = [identity, otherTestKey.identity];
+      const recipients = [recipient, otherTestKey.recipient];
       writeFileSync(folder('private'), encode(fileWith([...identities, identity])));
       writeFileSync(folder('public'), encode(fileWith([...recipients, recipient])));
       assert.deepEqual(await readIdentityFile(folder('private')), identities);

@@ -31,7 +31,8 @@ describe('ContextSecrets', () => {
 
   it('notifies other windows of a change, but not the window that made it', async () => {
     const sharedStorage = createSecretStorage();
-    const [one, other] = [new ContextSecrets(sharedStorage), new ContextSecrets(sharedStorage)];
+    const one = new ContextSecrets(sharedStorage);
+    const other = new ContextSecrets(sharedStorage);
     const notifications: string[] = [];
     one.onDidChangeElsewhere((path) => notifications.push(`one: ${path}`));
     other.onDidChangeElsewhere((path) => notifications.push(`other: ${path}`));

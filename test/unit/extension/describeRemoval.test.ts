@@ -11,7 +11,8 @@ describe('the confirmation for removing a peer', () => {
     const detail = formatRemovalDetail(
       {
         ...common,
-        ...{ peer: maliciousName, shrunk: [maliciousName] },
+        peer: maliciousName,
+        shrunk: [maliciousName],
         atStake: [{ context: maliciousName, name: maliciousName, loses: 'everything' }],
         notSeen: [`The streams of account ${maliciousName} cannot be seen.`],
       },
@@ -33,8 +34,12 @@ describe('the confirmation for removing a peer', () => {
 
   it('does not offer to restore a stream that would lose only its newest messages', () => {
     const lastVerifiedBackup = {
-      ...{ directory: '/set', takenAt: '2026-12-01T12:00:00Z', messages: 1, replicas: 1 },
-      ...{ firstSeq: '1', lastSeq: '1' },
+      directory: '/set',
+      takenAt: '2026-12-01T12:00:00Z',
+      messages: 1,
+      replicas: 1,
+      firstSeq: '1',
+      lastSeq: '1',
     };
     const atStake = (['everything', 'newest', 'notKnown'] as const).map((loses) => {
       return { context: 'shop', name: loses, loses, lastVerifiedBackup };

@@ -20,7 +20,8 @@ describe('text that persists across windows', () => {
   });
 
   it('reports a failed write and tries again on the next write', async () => {
-    const [blocked, errors] = [join(folder, 'storage'), [] as unknown[]];
+    const blocked = join(folder, 'storage');
+    const errors = [] as unknown[];
     writeFileSync(blocked, '');
     const persistentText = new PersistentText(join(blocked, 'drafts.json'), (error) => errors.push(error));
     persistentText.write('first');

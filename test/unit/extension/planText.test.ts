@@ -215,7 +215,9 @@ describe('renderPlan', () => {
   it('shows the error and offers a retry if every change failed', () => {
     const error = { code: 'serverError', message: 'The server rejected the request.' } as const;
     const result: RestoreConfigurationResult = {
-      ...{ plan: [], problems: [], applied: [] },
+      plan: [],
+      problems: [],
+      applied: [],
       failed: [{ kind: 'stream', stream: 'A', action: 'create', error }],
     };
     const text = renderLines(createPlanPage([change('A', { action: 'create' })], { result }));

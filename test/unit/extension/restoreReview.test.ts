@@ -52,7 +52,9 @@ function openReview(streams: (string | StreamConfig)[], { existing = [], preset 
     onChange: () => undefined,
   });
   return {
-    ...{ review, calls, undiscarded },
+    review,
+    calls,
+    undiscarded,
     edit: (row: RowId, field: FieldName, value: string) => review.apply({ kind: 'edit', row, field, value }),
     plannedStreams: () => calls.map(({ request }) => request.streams?.join()),
     settled: () =>
@@ -198,7 +200,8 @@ describe('the restore review', () => {
     copy.review.apply({ kind: 'action', row: 0, value: 'rename' });
     const promotion = openReview([bucket], { preset: { as: 'KV_B' } });
     await Promise.all([copy.settled(), promotion.settled()]);
-    const [renamed, promoted] = [copy.calls[0]?.request, promotion.calls[0]?.request];
+    const renamed = copy.calls[0]?.request;
+    const promoted = promotion.calls[0]?.request;
     assert.deepEqual([renamed?.renameBuckets, renamed?.overrides], [true, { config: {} }]);
     assert.deepEqual([promoted?.renameBuckets, promoted?.inactive], [false, false]);
   });

@@ -8,14 +8,24 @@ describe('the restore result document', () => {
   const counts = { messages: 1, bytes: 10, firstSeq: '1', lastSeq: '1', consumers: 1 };
   const createRestoredStream = (name: string, overrides: Partial<StreamRestoreResult> = {}) => ({
     result: {
-      ...{ name, restoredAs: name, outcome: 'restored', compared: 'equal', expected: counts, actual: counts },
-      ...{ differences: [], explained: [], leftBehind: 'nothing', ...overrides },
+      name,
+      restoredAs: name,
+      outcome: 'restored',
+      compared: 'equal',
+      expected: counts,
+      actual: counts,
+      differences: [],
+      explained: [],
+      leftBehind: 'nothing',
+      ...overrides,
     } as StreamRestoreResult,
   });
   const renderLines = async (streams: ResultPage['streams'], incomplete: StreamRestoreResult[] = []) =>
     (
       await renderResultPage({
-        ...{ context: 'prod', from: 'the latest backup of prod', at: new Date(2026, 10, 23, 12) },
+        context: 'prod',
+        from: 'the latest backup of prod',
+        at: new Date(2026, 10, 23, 12),
         streams,
         lacking: incomplete,
       } as ResultPage)

@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { emptySelection, getSingleContext, parseSelection } from '../../../src/extension/commands/options/selection';
 import type { CommandTarget } from '../../../src/extension/ids';
 
-const [mondaySet, tuesdaySet] = ['/b/local/2026-11-23T12-00-00Z', '/b/local/2026-11-24T12-00-00Z'];
+const mondaySet = '/b/local/2026-11-23T12-00-00Z';
+const tuesdaySet = '/b/local/2026-11-24T12-00-00Z';
 
 const streamRow = (source: string, stream: string): CommandTarget => ({
   source,
@@ -13,11 +14,9 @@ const fileUri = (path: string) => ({ scheme: 'file', fsPath: path, toString: () 
 
 describe('parseSelection', () => {
   it('groups selected rows by backup, with the clicked backup first', () => {
-    const [cache, conf, orders] = [
-      streamRow(mondaySet, 'CACHE'),
-      streamRow(tuesdaySet, 'KV_CONF'),
-      streamRow(mondaySet, 'ORDERS'),
-    ];
+    const cache = streamRow(mondaySet, 'CACHE');
+    const conf = streamRow(tuesdaySet, 'KV_CONF');
+    const orders = streamRow(mondaySet, 'ORDERS');
     const { sources, paths } = parseSelection([conf, [cache, conf, orders]]);
     assert.deepEqual(
       sources.map(({ source, streams }) => [source, streams?.map(({ name }) => name)]),
@@ -44,7 +43,8 @@ describe('parseSelection', () => {
   });
 
   it('uses only the clicked row if it is not part of the selection', () => {
-    const [clicked, other] = [streamRow(mondaySet, 'CACHE'), streamRow(tuesdaySet, 'CACHE')];
+    const clicked = streamRow(mondaySet, 'CACHE');
+    const other = streamRow(tuesdaySet, 'CACHE');
     assert.deepEqual(parseSelection([clicked, [other]]), parseSelection([clicked]));
     assert.deepEqual(parseSelection([clicked]).sources, [
       { source: mondaySet, streams: [{ name: 'CACHE', path: clicked.path }] },
@@ -54,7 +54,9 @@ describe('parseSelection', () => {
   it("uses the view's selection for a keyboard shortcut if the selection includes the focused row", () => {
     const selected: CommandTarget[] = [];
     const row = (source: string): CommandTarget => ({ source, path: source, selectedWith: () => selected });
-    const [first, second, third] = [row(mondaySet), row(tuesdaySet), row('/b/local/other')];
+    const first = row(mondaySet);
+    const second = row(tuesdaySet);
+    const third = row('/b/local/other');
     selected.push(first, second);
     assert.deepEqual(parseSelection([second]).paths, [tuesdaySet, mondaySet]);
     assert.deepEqual(parseSelection([third]).paths, ['/b/local/other']);

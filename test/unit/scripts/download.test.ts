@@ -132,7 +132,8 @@ function buildZip(files: Record<string, Buffer>): Buffer {
     central.push(Buffer.from('PK\x01\x02\x14\x00'), common, tail, Buffer.from(name));
     local.push(Buffer.from('PK\x03\x04'), common, Buffer.from(name), packed);
   }
-  const [entries, directory] = [Buffer.concat(local), Buffer.concat(central)];
+  const entries = Buffer.concat(local);
+  const directory = Buffer.concat(central);
   const end = Buffer.alloc(22);
   end.write('PK\x05\x06', 0, 'latin1');
   end.writeUInt16LE(Object.keys(files).length, 10);

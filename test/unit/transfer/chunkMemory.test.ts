@@ -19,7 +19,8 @@ describe('ChunkBufferPool', () => {
 
   it('does not reuse a buffer that was only partly sent or that it did not allocate', async () => {
     const memory = new ChunkBufferPool();
-    const [partlySent, foreign] = [memory.allocate(10), Buffer.alloc(10)];
+    const partlySent = memory.allocate(10);
+    const foreign = Buffer.alloc(10);
     await upload(memory, partlySent.subarray(0, 5), foreign);
     memory.releaseAcknowledged(15);
     for (const size of [10, 5]) assert.ok(![partlySent.buffer, foreign.buffer].includes(memory.allocate(size).buffer));

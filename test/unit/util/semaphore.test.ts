@@ -16,7 +16,9 @@ describe('Semaphore', () => {
 
   it('admits tasks in FIFO order while their total weight fits the capacity', async () => {
     const { begun: started, begin } = setUp(10);
-    const [first] = [await begin('a', 6), begin('b', 6), begin('c', 1)];
+    const first = await begin('a', 6);
+    void begin('b', 6);
+    void begin('c', 1);
     await flushEventLoop();
     assert.deepEqual(started, ['a']);
     first();
@@ -26,7 +28,8 @@ describe('Semaphore', () => {
 
   it('runs a task exclusively if its weight exceeds the total capacity', async () => {
     const { begun: started, begin } = setUp(10);
-    const [first, large] = [await begin('a', 1), begin('large', 50)];
+    const first = await begin('a', 1);
+    const large = begin('large', 50);
     void begin('b', 1);
     await flushEventLoop();
     assert.deepEqual(started, ['a']);

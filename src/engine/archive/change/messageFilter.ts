@@ -7,7 +7,8 @@ import type { MessageRecord } from '../messages/messageRecord';
 type MessageTest = (message: MessageRecord) => boolean;
 
 const dot = 0x2e;
-const [minInt64, maxInt64] = [-(2n ** 63n), 2n ** 63n - 1n];
+const minInt64 = -(2n ** 63n);
+const maxInt64 = 2n ** 63n - 1n;
 
 /**
  * Returns a function that checks whether a filter keeps a message. A time applies to each message separately. If the

@@ -25,15 +25,22 @@ export interface ObjectMetadata {
 export function parseObjectMetadata(body: Uint8Array): ObjectMetadata | string {
   const json = parseMetadataJson(body);
   if (json === undefined) return 'its metadata is not a JSON object';
-  const [name, nuid, digest] = [textOf(json['name']), textOf(json['nuid']), textOf(json['digest'])];
-  const [size, chunks] = [json['size'] ?? 0, json['chunks'] ?? 0];
+  const name = textOf(json['name']);
+  const nuid = textOf(json['nuid']);
+  const digest = textOf(json['digest']);
+  const size = json['size'] ?? 0;
+  const chunks = json['chunks'] ?? 0;
   const [, hash] = /^SHA-256=([\w+/-]{43})=?$/i.exec(digest) ?? [];
   if (!isCount(size) || !isCount(chunks)) return 'its metadata has no valid size or chunk count';
   // nats.js writes links without a nuid.
   if (size > 0 && findTokenProblem(nuid) !== undefined) return 'its metadata has no valid nuid';
   if (digest !== '' && hash === undefined) return 'its metadata has no valid SHA-256 digest';
   return {
-    ...{ name, nuid, size, chunks, json },
+    name,
+    nuid,
+    size,
+    chunks,
+    json,
     digest: digest || undefined,
     sha256: hash && Buffer.from(hash, 'base64').toString('hex'),
     isDeleted: json['deleted'] === true,

@@ -29,14 +29,16 @@ export function findReusableBlocks(index: MessageIndex, archive: ArchiveBytes): 
   const blocks: ReusableBlock[] = [];
   let at = 0;
   for (const [number, sections] of groupBy(index.sections, ({ block }) => block)) {
-    const [{ begin, firstSeq }, { end, lastSeq }] = [sections[0]!, sections.at(-1)!];
+    const { begin, firstSeq } = sections[0]!;
+    const { end, lastSeq } = sections.at(-1)!;
     while (points[at]!.position < begin) at++;
     const from = at;
     while (points[at]!.position < end) at++;
     const to = points[at]!.position === end ? at : at - 1;
     if (from >= to || !isDenseRun(sections)) continue;
     const copyTo = async (target: BlockTarget) => {
-      const [first, last] = [points[from]!, points[to]!];
+      const first = points[from]!;
+      const last = points[to]!;
       if (begin < first.position) await decodeRange(archive, points[from - 1]!, first, { begin, end }, target);
       for await (const bytes of archive.read(first.compressed, last.compressed)) target.writeCompressed(bytes);
       if (last.position < end) await decodeRange(archive, last, points[to + 1]!, { begin, end }, target);

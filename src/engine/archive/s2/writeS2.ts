@@ -35,7 +35,8 @@ export function encodeSmallestS2Chunk(bytes: Uint8Array, target?: Uint8Array): U
   const plain = wasm.memory.subarray(address, address + bytes.length);
   const size = wasm.call.encode(address, bytes.length);
   if (size === 0) return encodeChunk(storedChunk, plain, [plain], target);
-  const [length, encodedAt] = [new Uint8Array(maxVarintBytes), wasm.call.encodedAt.value];
+  const length = new Uint8Array(maxVarintBytes);
+  const encodedAt = wasm.call.encodedAt.value;
   const body = [
     length.subarray(0, writeVarint(length, 0, 0, bytes.length)),
     wasm.memory.subarray(encodedAt, encodedAt + size),

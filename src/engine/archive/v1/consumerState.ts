@@ -62,7 +62,8 @@ export function readConsumerState(
   }
   const redelivered = toEntryCount(readNumber(), bytes.length);
   for (let i = 0; i < redelivered; i++) {
-    const [offset, count] = [readNumber(), readNumber()];
+    const offset = readNumber();
+    const count = readNumber();
     // The server ignores an entry that contains a zero.
     if (offset > 0n && count > 0n)
       entries?.redelivered.push({ seq: BigInt.asUintN(64, ackFloor.stream + offset), count });

@@ -16,7 +16,8 @@ export function findBlockGap(
   index: StreamIndex | undefined,
   hasRepeatedBlock: boolean,
 ): BlockGap | undefined {
-  const [first, last] = [blocks[0], blocks.at(-1)];
+  const first = blocks[0];
+  const last = blocks.at(-1);
   if (first === undefined || last === undefined) return undefined;
   const omitted = index && findOmittedMessages(blocks, index, last.index);
   const hasUncheckedGap = index === undefined && last.index - first.index >= blocks.length;
@@ -41,7 +42,8 @@ function findOmittedMessages(
   const omitted = index.blocks.filter(
     (block) => block.index < lastBlock && !archived.has(block.index) && countBlockMessages(block) > 0n,
   );
-  const [first, last] = [omitted[0], omitted.at(-1)];
+  const first = omitted[0];
+  const last = omitted.at(-1);
   if (first === undefined || last === undefined) return undefined;
   const messages = Number(omitted.reduce((sum, block) => sum + countBlockMessages(block), 0n));
   return { messages, firstSeq: first.firstSeq, lastSeq: last.lastSeq };

@@ -246,7 +246,8 @@ export class MessageBlockScanner {
     this.hasNonConsecutiveRecords = true;
     this.countMissing(missingCount);
     if (this.blockIndex === undefined) return;
-    const [last, seq] = [uint64FromHalves(this.lastSeqHigh, this.lastSeqLow), uint64FromHalves(high, low)];
+    const last = uint64FromHalves(this.lastSeqHigh, this.lastSeqLow);
+    const seq = uint64FromHalves(high, low);
     if (this.blockIndex.isRangeDeleted(last + 1n, seq - 1n)) return;
     throw archiveDamagedError(`messages are missing between sequences ${last} and ${seq}`);
   }

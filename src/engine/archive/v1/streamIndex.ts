@@ -276,7 +276,8 @@ export class StreamIndexReader {
   }
 
   private addDeleted(block: IndexedBlock, base: bigint, bits: number): void {
-    const [high, low] = [Number(base >> 32n), Number(base & 0xffff_ffffn)];
+    const high = Number(base >> 32n);
+    const low = Number(base & 0xffff_ffffn);
     // Find the bits of this word that are within the block's range, to avoid a slow bigint for each of the 32
     // sequences.
     const first = block.firstSeq > base ? Number(block.firstSeq - base) : 0;

@@ -264,7 +264,8 @@ export class TarRewriter {
   }
 }
 
-const [checksumStart, checksumEnd] = [148, 156];
+const checksumStart = 148;
+const checksumEnd = 156;
 
 /**
  * Replaces backslashes with slashes in a file's headers, where they occur only in the path. Only a server on Windows

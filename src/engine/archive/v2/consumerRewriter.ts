@@ -73,7 +73,8 @@ export class ConsumerRewriter {
     if (!numbers.read() || !numbers.read() || !numbers.read()) return 0;
     const sizeOffset = numbers.position;
     if (!numbers.read()) return 0;
-    const [nameOffset, dataOffset] = [numbers.position, numbers.position + nameSize];
+    const nameOffset = numbers.position;
+    const dataOffset = numbers.position + nameSize;
     const end = dataOffset + requireWithinLimit(numbers.number, limits.consumer, 'the size of an entry');
     this.missingBytes = end - buffered.length;
     if (this.missingBytes > 0) return 0;

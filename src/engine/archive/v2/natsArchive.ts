@@ -353,7 +353,8 @@ export class NatsArchiveReader {
     this.configurationBytes += stringifyJson(json.config).length;
     requireWithinLimit(this.configurationBytes, limits.configurations, 'the total size of the consumer configurations');
     if (!isObject(json.state)) throw archiveDamagedError(`${entry} has no state`);
-    const [config, position] = [json.config, readPosition(json.state, name)];
+    const config = json.config;
+    const position = readPosition(json.state, name);
     this.consumers.set(name, { name, config, position });
     this.observer?.consumer?.({ name, config, state: decodeConsumerStateJson(json.state, position) });
     if (this.consumers.size === this.state.consumers) this.expectedItem = 'message';

@@ -26,6 +26,8 @@ export async function writeArchiveV2(content: StreamContent, write: WriteBytes):
 }
 
 function createJsonEntry(name: string, json: JsonObject): MessageRecord {
-  const [subject, headers, body] = [Buffer.from(name), Buffer.alloc(0), Buffer.from(stringifyJson(json))];
+  const subject = Buffer.from(name);
+  const headers = Buffer.alloc(0);
+  const body = Buffer.from(stringifyJson(json));
   return MessageRecord.from({ seq: 0n, nanoseconds: BigInt(Date.now()) * 1_000_000n, subject, headers, body });
 }

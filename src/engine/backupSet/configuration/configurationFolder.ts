@@ -104,7 +104,8 @@ async function readExistingText(path: string): Promise<string | undefined> {
 }
 
 function assertSameEntity(path: string, existingText: string, text: string): void {
-  const [existingConfig, newConfig] = [parseConfiguration(existingText, path), parseConfiguration(text, path)];
+  const existingConfig = parseConfiguration(existingText, path);
+  const newConfig = parseConfiguration(text, path);
   const notOverwrittenError = (what: string) =>
     new BackupError('notABackup', `Cannot overwrite ${path} because it is ${what}. ${overwriteRemedy}`);
   if (existingConfig.form !== 'plain') throw notOverwrittenError('a backup in an older format');

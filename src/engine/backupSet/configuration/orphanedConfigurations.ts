@@ -107,7 +107,8 @@ async function inspectFile(folder: string, name: string): Promise<InspectedFile>
   const path = join(folder, name);
   try {
     const bytes = await readSmallFile(path, maxConfigurationBytes);
-    const [text, sha256] = [decodeConfiguration(bytes, path), sha256Of(bytes)];
+    const text = decodeConfiguration(bytes, path);
+    const sha256 = sha256Of(bytes);
     const parsed = parseConfiguration(text, path);
     if (parsed.kind === 'stream') {
       return {

@@ -46,7 +46,8 @@ export async function resolveConsumerStreams(
   const yielder = new EventLoopYielder();
   for (const each of [...siblings, ...read]) {
     await yielder.yieldIfDue();
-    const [stem, fileName] = [fileStemOf(each.file), basename(each.file)];
+    const stem = fileStemOf(each.file);
+    const fileName = basename(each.file);
     if ('problem' in each) streams.set(stem, { fileName, stream: each.problem.defines?.stream, isUsable: false });
     else if (each.parsed.kind === 'stream') streams.set(stem, { fileName, stream: each.parsed.name, isUsable: true });
   }

@@ -19,7 +19,8 @@ import { isRemote, resolvePath } from '../../storage/address';
  * Timeouts in milliseconds for releasing read locks, normally and after cancellation. A hung disk must not block a
  * finished operation, but a slow disk gets time to finish because the set may be deleted next.
  */
-const [releaseTimeoutMs, canceledReleaseTimeoutMs] = [5000, 300];
+const releaseTimeoutMs = 5000;
+const canceledReleaseTimeoutMs = 300;
 
 const ignoreFile = '.gitignore';
 

@@ -177,7 +177,8 @@ async function* reportLostManifest(path: string): AsyncGenerator<FoundBackup, vo
 }
 
 function describeFlatFolder(listing: FolderListing): FoundBackup {
-  const [archives, configurations] = [countFlatFolderArchives(listing), countConfigurations(listing).streams];
+  const archives = countFlatFolderArchives(listing);
+  const configurations = countConfigurations(listing).streams;
   return { kind: 'flatFolder', path: listing.path, archives, configurations };
 }
 

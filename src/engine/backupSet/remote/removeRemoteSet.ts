@@ -39,7 +39,8 @@ export async function removeRemoteSet(set: string): Promise<void> {
  * ends up `incomplete`, because a `complete` one without a manifest would be reported as damage.
  */
 async function restoreMarker(set: string, original: string | undefined): Promise<void> {
-  const [storage, path] = [storageOf(set), joinPath(set, uploadMarkerName)];
+  const storage = storageOf(set);
+  const path = joinPath(set, uploadMarkerName);
   const hasManifest = () => pathExists(joinPath(set, manifestName));
   if (!(await hasManifest())) return;
   await (original === undefined ? storage.remove(path) : storage.write(path, original));

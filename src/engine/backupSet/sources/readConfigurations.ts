@@ -73,7 +73,8 @@ async function readFolderSource(listing: FolderListing): Promise<ConfigurationSo
 
 /** Reads a backup set, given its folder, its `config` or `data` folder, or a stream folder inside `data`. */
 async function readEnclosingSet(path: string): Promise<ConfigurationSource | undefined> {
-  const [parent, name] = [parentOf(path), basename(path)];
+  const parent = parentOf(path);
+  const name = basename(path);
   const setSource =
     (await readSetSource(path)) ??
     (name === configFolder || name === dataFolder ? await readSetSource(parent) : undefined);

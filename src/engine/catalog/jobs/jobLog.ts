@@ -117,7 +117,8 @@ export async function readJobs(contextFolder: string, context: string): Promise<
     const scope = decodeScope(objectOf(json['scope']));
     // Skip temporary files and the copies that sync tools create.
     if (name !== scopeFileNameOf(scope)) continue;
-    const [lastRun, lastSuccess] = [toJobRun(objectOf(json['lastRun'])), toTime(json['lastSuccess'])];
+    const lastRun = toJobRun(objectOf(json['lastRun']));
+    const lastSuccess = toTime(json['lastSuccess']);
     const failures = keepFailures(listOf(json['earlierFailures']).map(objectOf).map(toJobRun));
     jobs.set(name, { scope, lastRun, lastSuccess, lastSet: toLastSet(json['lastSet']), ...failures, paths: [path] });
   }
@@ -160,8 +161,11 @@ function keepFailures(runs: readonly JobFailure[]): Pick<JobRecord, 'earlierFail
 function toJobRun({ ended, durationMs, exitCode, summary, bytes, outcomes, failedStreams }: JsonObject): JobRun {
   const { complete, incomplete, failed } = objectOf(outcomes);
   return {
-    ...{ ended: toTime(ended), durationMs: numberOf(durationMs), exitCode: numberOf(exitCode) },
-    ...{ summary: textOf(summary), bytes: numberOf(bytes) },
+    ended: toTime(ended),
+    durationMs: numberOf(durationMs),
+    exitCode: numberOf(exitCode),
+    summary: textOf(summary),
+    bytes: numberOf(bytes),
     outcomes: { complete: numberOf(complete), incomplete: numberOf(incomplete), failed: numberOf(failed) },
     ...(failedStreams !== undefined && { failedStreams: listOf(failedStreams).map(textOf) }),
   };

@@ -9,7 +9,8 @@ import { isServerVersionAtLeast } from '../../util/serverVersion';
  * @returns The new values, or undefined if the consumer needs no change.
  */
 export function adaptConsumer(consumer: JsonObject, stream: JsonObject, version: string): ConsumerConfig | undefined {
-  const [replicas, streamReplicas] = [Number(consumer['num_replicas']), Number(stream['num_replicas']) || 1];
+  const replicas = Number(consumer['num_replicas']);
+  const streamReplicas = Number(stream['num_replicas']) || 1;
   const mustMatchStream = stream['retention'] === 'interest' || stream['retention'] === 'workqueue';
   const hasWrongReplicas = replicas > streamReplicas || (mustMatchStream && replicas > 0 && replicas < streamReplicas);
   // Server 2.11 stores and ignores the other priority fields of a consumer without a policy. Later servers reject them.

@@ -21,7 +21,8 @@ export function diffConfigurations(from: JsonObject, to: JsonObject, prefix = ''
   const fields = new Set([...Object.keys(from), ...Object.keys(to)]);
   return [...fields].flatMap((name) => {
     const field = `${prefix}${name}`;
-    const [a, b] = [from[name], to[name]];
+    const a = from[name];
+    const b = to[name];
     if (isObject(a) && isObject(b)) return diffConfigurations(a, b, `${field}.`);
     return isSameValue(name, a, b) ? [] : [{ field, from: a, to: b }];
   });

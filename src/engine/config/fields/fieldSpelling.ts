@@ -32,7 +32,8 @@ function findMisspelledMember(object: JsonObject, fields: Readonly<Record<string
     const folded = foldName(name);
     const intended = Object.hasOwn(fields, folded) ? folded : (seen.get(folded) ?? name);
     if (intended !== name) {
-      const [written, correct] = [JSON.stringify(name), JSON.stringify(intended)];
+      const written = JSON.stringify(name);
+      const correct = JSON.stringify(intended);
       return {
         path: [name],
         message: `has ${written}, which the server reads as ${correct}. Use that spelling, and specify the field only once.`,

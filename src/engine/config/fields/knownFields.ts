@@ -68,7 +68,8 @@ export const memberFields: Readonly<Record<string, FieldTable>> = Object.fromEnt
 
 /** Returns the field at a dotted path such as `mirror.opt_start_seq`. The path can lead through arrays. */
 export function fieldAt(kind: ConfigurationKind, path: string): Field | undefined {
-  let [fields, field]: [FieldTable, Field | undefined] = [fieldsOf(kind), undefined];
+  let fields: FieldTable = fieldsOf(kind);
+  let field: Field | undefined;
   for (const name of path.split('.')) {
     field = Object.hasOwn(fields, name) ? fields[name] : undefined;
     fields = structFields[field?.members ?? ''] ?? {};

@@ -11,8 +11,21 @@ const day = 86_400n * second;
  */
 const durationUnits: ReadonlyMap<string, bigint> = new Map(
   Object.entries({
-    ...{ ns: 1n, us: 1000n, µs: 1000n, ms: 1_000_000n, s: second, m: 60n * second, min: 60n * second },
-    ...{ h: 3600n * second, d: day, D: day, w: 7n * day, W: 7n * day, M: 30n * day, y: 365n * day, Y: 365n * day },
+    ns: 1n,
+    us: 1000n,
+    µs: 1000n,
+    ms: 1_000_000n,
+    s: second,
+    m: 60n * second,
+    min: 60n * second,
+    h: 3600n * second,
+    d: day,
+    D: day,
+    w: 7n * day,
+    W: 7n * day,
+    M: 30n * day,
+    y: 365n * day,
+    Y: 365n * day,
   }),
 );
 

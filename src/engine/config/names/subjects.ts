@@ -4,9 +4,11 @@
  */
 export function subjectsOverlap(a: string, b: string): boolean {
   if (haveDifferentFirstTokens(a, b)) return false;
-  const [left, right] = [a.split('.'), b.split('.')];
+  const left = a.split('.');
+  const right = b.split('.');
   for (let index = 0; ; index += 1) {
-    const [x, y] = [left[index], right[index]];
+    const x = left[index];
+    const y = right[index];
     if (x === undefined || y === undefined) return x === y;
     if (x === '>' || y === '>') return true;
     if (x !== y && x !== '*' && y !== '*') return false;
@@ -20,8 +22,10 @@ export function subjectsOverlap(a: string, b: string): boolean {
 function haveDifferentFirstTokens(a: string, b: string): boolean {
   if (/^[*>]/.test(a) || /^[*>]/.test(b)) return false;
   for (let index = 0; ; index += 1) {
-    const [x, y] = [a[index], b[index]];
-    const [xEnds, yEnds] = [x === undefined || x === '.', y === undefined || y === '.'];
+    const x = a[index];
+    const y = b[index];
+    const xEnds = x === undefined || x === '.';
+    const yEnds = y === undefined || y === '.';
     if (xEnds || yEnds) return xEnds !== yEnds;
     if (x !== y) return true;
   }

@@ -18,7 +18,8 @@ export function guessEntityName(text: string): { stream: string } | { consumer: 
 function scanTopLevelFields(text: string): Map<string, string | undefined> {
   const fields = new Map<string, string | undefined>();
   const scanner = createScanner(text, true);
-  let [depth, lastString] = [0, ''];
+  let depth = 0;
+  let lastString = '';
   let field: string | undefined;
   while (scanner.getPosition() < text.length) {
     scanner.scan();

@@ -31,7 +31,9 @@ export function copyMemberIntoText(
   const root = parseTree(text);
   if (root?.type !== 'object') return text;
   const edit = new JsonTextEdit(text, detectJsonStyle(text, root));
-  let [node, value, fieldOrder]: [Node, JsonValue, FieldOrder] = [root, from, order];
+  let node: Node = root;
+  let value: JsonValue = from;
+  let fieldOrder: FieldOrder = order;
   for (const [index, key] of path.entries()) {
     const member = findMemberNode(node, key);
     const desired = memberValue(value, key);
@@ -68,7 +70,8 @@ class JsonTextEdit {
   remove(parent: Node, member: Node): string {
     const members = parent.children ?? [];
     const index = members.indexOf(member);
-    const [before, after] = [members[index - 1], members[index + 1]];
+    const before = members[index - 1];
+    const after = members[index + 1];
     if (after !== undefined) return this.splice(member.offset, after.offset, '');
     if (before !== undefined) return this.splice(endOffsetOf(before), endOffsetOf(member), '');
     return this.splice(parent.offset, endOffsetOf(parent), parent.type === 'array' ? '[]' : '{}');
@@ -97,7 +100,8 @@ class JsonTextEdit {
    */
   private detectSeparator(parent: Node, members: Node[], member: Node): string {
     const index = Math.max(1, members.indexOf(member));
-    const [leftMember, rightMember] = [members[index - 1], members[index]];
+    const leftMember = members[index - 1];
+    const rightMember = members[index];
     if (leftMember !== undefined && rightMember !== undefined)
       return this.text.slice(endOffsetOf(leftMember), rightMember.offset);
     const inline = !this.text.slice(parent.offset, member.offset).includes('\n');
@@ -144,7 +148,8 @@ class JsonTextEdit {
  */
 function comesBefore(existing: string, desired: string, fieldOrder: FieldOrder): boolean {
   const order = Object.keys(fieldOrder);
-  const [a, b] = [order.indexOf(existing), order.indexOf(desired)];
+  const a = order.indexOf(existing);
+  const b = order.indexOf(desired);
   if (b < 0) return a >= 0 || existing < desired;
   return a >= 0 && a < b;
 }

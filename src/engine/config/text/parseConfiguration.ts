@@ -104,7 +104,8 @@ function inferConfigKind(config: JsonObject): 'stream' | 'consumer' | undefined 
   // Ignore case here. A name in the wrong case is rejected after the kind is known.
   const fields = Object.keys(config).map(foldName);
   const known = (order: object) => fields.filter((field) => Object.hasOwn(order, field) && !commonFields.has(field));
-  const [streamFields, consumerFields] = [known(streamConfigOrder), known(consumerConfigOrder)];
+  const streamFields = known(streamConfigOrder);
+  const consumerFields = known(consumerConfigOrder);
   const hasStreamOnlyField = streamFields.some((field) => !Object.hasOwn(consumerConfigOrder, field));
   const hasConsumerOnlyField = consumerFields.some((field) => !Object.hasOwn(streamConfigOrder, field));
   if (hasConsumerOnlyField && !hasStreamOnlyField) return 'consumer';

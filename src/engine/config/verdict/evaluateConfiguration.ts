@@ -329,7 +329,8 @@ function markViolations(
       continue;
     }
     const field = fields[0] ?? '';
-    const [from, to] = [toPlainValue(valueAt(before, field)), toPlainValue(valueAt(after, field))];
+    const from = toPlainValue(valueAt(before, field));
+    const to = toPlainValue(valueAt(after, field));
     marked.push({ field, from, to, verdict, reason });
   }
   return marked;

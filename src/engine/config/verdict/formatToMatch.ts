@@ -100,7 +100,8 @@ type Path = (string | number)[];
  */
 function findPathsToEdit(field: string, config: JsonObject, file: JsonObject): Path[] {
   const path = resolvePath(field, config, file);
-  const [a, b] = [valueAt(config, path), valueAt(file, path)];
+  const a = valueAt(config, path);
+  const b = valueAt(file, path);
   if (!Array.isArray(a) || !Array.isArray(b) || a.length !== b.length) return [path];
   const elementPaths = a.map((element, index) => diffElementPaths(element, b[index] ?? null));
   if (elementPaths.some((each) => each === undefined)) return [path];

@@ -48,7 +48,8 @@ export async function* readTarEntries(file: string, signal?: AbortSignal): Async
         if (size > maxMetadataBytes) throw damagedError(file, 'an extended tar header is too large');
         overrides = { ...overrides, ...parseOverrides(header, (await reader.read(size)).toString()) };
       } else {
-        const [path, target] = [overrides.path ?? header.path ?? '', overrides.linkpath ?? header.linkpath ?? ''];
+        const path = overrides.path ?? header.path ?? '';
+        const target = overrides.linkpath ?? header.linkpath ?? '';
         overrides = {};
         yield { path, type, target, size: fullSize, contents: reader.readUpTo(start + fullSize) };
       }

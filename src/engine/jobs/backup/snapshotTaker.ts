@@ -28,7 +28,8 @@ const maxInFlightBytes = 4 * 1024 * 1024;
 const maxConcurrentTailReads = 2;
 
 /** Poll interval and timeout for waiting on another client's snapshot. A server may never release a snapshot. */
-const [busyPollIntervalMs, busyTimeoutMs] = [1000, 15 * 60_000];
+const busyPollIntervalMs = 1000;
+const busyTimeoutMs = 15 * 60_000;
 
 interface TakenSnapshot {
   saved: StreamBackup;
@@ -50,7 +51,14 @@ export class SnapshotTaker {
     const { settings, encryption, consumers: withConsumers } = request;
     this.window = new SnapshotWindow(api, request);
     this.context = {
-      ...{ set, server, api, pool, settings, encryption, withConsumers, signal },
+      set,
+      server,
+      api,
+      pool,
+      settings,
+      encryption,
+      withConsumers,
+      signal,
       recordsSequences: request.incremental === true,
       tailReadSemaphore: new Semaphore(maxConcurrentTailReads),
       log: (level, text) => emit({ kind: 'message', level, text }),

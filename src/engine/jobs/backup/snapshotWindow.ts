@@ -29,8 +29,10 @@ const chunksPerWindow = 16;
 const initialLeafNodeBytes = 256 * 1024;
 /** Seconds of measured throughput that a window across a leaf node connection may hold. */
 const leafNodeWindowSeconds = 3;
-/** Minimum duration of a throughput measurement, and minimum remaining duration that justifies a restart. */
-const [minMeasuredSeconds, minRemainingSeconds] = [0.5, 3];
+/** Minimum duration of a throughput measurement. */
+const minMeasuredSeconds = 0.5;
+/** Minimum remaining duration that justifies a restart. */
+const minRemainingSeconds = 3;
 
 /**
  * Chooses the chunk and window sizes of a run's snapshots. A server disconnects a peer that does not receive a window

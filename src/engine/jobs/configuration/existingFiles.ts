@@ -55,7 +55,8 @@ export class ExistingFiles {
         // The name also identifies a set that has lost its manifest.
         if (backups.has(parent) || isSetFolderName(segment)) return;
       }
-      const [name, key] = [segments.join('/'), entityKey(entity)];
+      const name = segments.join('/');
+      const key = entityKey(entity);
       existing.entitiesByName.set(name, entity);
       existing.foldedNames.add(foldCase(name));
       existing.namesByEntity.set(key, [...(existing.namesByEntity.get(key) ?? []), name]);

@@ -169,7 +169,10 @@ export class SafeDeletion {
     const { stream } = this;
     const { safetyFolder, settings, server } = this.request;
     this.operation = await RecordedOperation.begin(safetyFolder, {
-      ...{ kind: replacement === undefined ? 'delete' : 'replace', context: settings.context, stream, server },
+      kind: replacement === undefined ? 'delete' : 'replace',
+      context: settings.context,
+      stream,
+      server,
       ...(original && { original }),
       ...(replacement && { replacement }),
     });

@@ -30,7 +30,8 @@ export async function checkStream(
     ...createStreamResult(name),
     ...(upload && { expected, notes: describeRequirements(upload) }),
     ...(actual && { actual }),
-    ...{ differences, explained },
+    differences,
+    explained,
     ...(error && { error }),
   };
   if (upload === undefined || actual === undefined || restored.outcome !== 'restored') return findings;

@@ -38,7 +38,8 @@ async function runDrill(request: DrillRequest, run: DrillRun): Promise<DrillResu
   }
   const substitutes = [...programs].flatMap(([version, program]) => describeSubstitute(version, program));
   for (const text of substitutes) run.emit({ kind: 'message', level: 'warning', text });
-  const [started, startTime] = [new Date().toISOString(), performance.now()];
+  const started = new Date().toISOString();
+  const startTime = performance.now();
   const parts = [];
   for (const [backup, program] of work) {
     const text = `Restoring ${countOf(backup.streams.length, 'stream')} from ${backup.source} into a temporary nats-server ${program.version}`;

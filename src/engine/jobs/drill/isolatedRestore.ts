@@ -46,8 +46,14 @@ function buildRequest(
   { parallel }: DrillRun,
 ): RestoreRequest {
   return {
-    ...{ settings, source, streams: streams.map(({ name }) => name), parallel },
-    ...{ existing: 'fail', overrides: drillOverrides, inactive: true, cleanUp: [] },
+    settings,
+    source,
+    streams: streams.map(({ name }) => name),
+    parallel,
+    existing: 'fail',
+    overrides: drillOverrides,
+    inactive: true,
+    cleanUp: [],
   };
 }
 

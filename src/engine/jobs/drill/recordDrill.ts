@@ -45,7 +45,9 @@ export async function recordDrill(
     }
     if (owner === undefined || status === 'cancelled') return [];
     await appendDrillRecord(owner.folder, owner.context, {
-      ...{ ended: new Date().toISOString(), exitCode: exitCodes[status], summary },
+      ended: new Date().toISOString(),
+      exitCode: exitCodes[status],
+      summary,
       sets: sets.map(({ setFolder }) => basename(setFolder)),
     });
     return [];

@@ -145,15 +145,13 @@ async function prepareExtraction(
   const path = await destination.pathOf(config, summary);
   await assertPathAbsent(path);
   const task: ExtractTask = {
-    ...{
-      kind: 'extract',
-      archivePath: rewritten?.path ?? download?.path ?? source.archivePath,
-      stream: config.name,
-      streamChanges: form,
-      sha256,
-      identity,
-      indexVersion,
-    },
+    kind: 'extract',
+    archivePath: rewritten?.path ?? download?.path ?? source.archivePath,
+    stream: config.name,
+    streamChanges: form,
+    sha256,
+    identity,
+    indexVersion,
     changes: { ...(index === undefined ? {} : { index }), ...(ahead === undefined ? {} : { ahead }) },
     outputFormat: destination.as,
     path,

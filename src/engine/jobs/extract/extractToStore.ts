@@ -58,7 +58,9 @@ export async function extractToStore(
   };
   const isNewAccount = !store.accounts.includes(request.account);
   const destination = {
-    ...{ as: 'folder' as const, pathOf, assertStillFree },
+    as: 'folder' as const,
+    pathOf,
+    assertStillFree,
     ...(owner === undefined ? {} : { owner }),
     ...(isNewAccount ? { topmost: join(store.path, request.account) } : {}),
   };

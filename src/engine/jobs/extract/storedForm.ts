@@ -35,7 +35,8 @@ export function buildStoredForm(
   verified: VerifiedSource,
   { config: changes, serverVersion }: Pick<ExtractRequest, 'config' | 'serverVersion'>,
 ): StoredForm {
-  const [{ source }, { summary }] = [verified, verified.found];
+  const { source } = verified;
+  const { summary } = verified.found;
   const savedConfig = summary.config ?? source.config;
   const notSupportedError = (text: string) => new BackupError('notSupported', `Stream ${savedConfig.name}: ${text}`);
   if (/[/\\]/.test(savedConfig.name))

@@ -23,7 +23,9 @@ export async function buildBackupHistory(
   const statusByName = new Map(status.streams.map((stream) => [stream.name, stream]));
   const names = [...new Set([...statusByName.keys(), ...pointsByStream.keys()])].sort();
   return {
-    ...{ context, status: reportStatus(status).status, notes: status.notes },
+    context,
+    status: reportStatus(status).status,
+    notes: status.notes,
     problems: [...status.unreadableSets.map(({ problem }) => problem), ...status.failedRuns.map(describeFailure)],
     // The sort is stable, so a reset precedes the set that revealed it.
     events: sortByTime<HistoryEvent>([...resets, ...runs, ...drills]),

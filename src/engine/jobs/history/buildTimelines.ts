@@ -30,7 +30,8 @@ export async function buildTimelines(
   for await (const { stream, isOpen, reset } of findResets(catalog, yielder)) {
     const { before, after, seenAt, reason } = reset;
     const id = `reset ${isOpen} ${after?.set.directory ?? Math.floor(seenAt / resetPeriodMs)}`;
-    const [time, directory] = [after?.set.started ?? seenAt, before?.set.directory];
+    const time = after?.set.started ?? seenAt;
+    const directory = before?.set.directory;
     const event = resets.get(id) ?? { kind: 'reset', id, time, isOpen, streams: [], before: directory };
     if (event.before !== directory) event.before = undefined;
     event.streams.push(stream);

@@ -91,7 +91,10 @@ export class HistoryReader {
     for await (const run of readFailedRuns({ directory: location, context })) scheduled.push(run);
     const jobFailures = jobs.flatMap(listJobFailures).map(({ ended, summary }) => ({ ended, problem: summary }));
     return {
-      ...{ ...backups, jobs, scheduledFailure: scheduled[0], failures: [...scheduled, ...jobFailures] },
+      ...backups,
+      jobs,
+      scheduledFailure: scheduled[0],
+      failures: [...scheduled, ...jobFailures],
       drills: await readDrillRecords(backups.contextFolder, context),
     };
   }
@@ -99,7 +102,11 @@ export class HistoryReader {
   /** Reads sets outside a location. No job writes to their folder, but a drill does. */
   private async readCopies(folder: string, sets: string[], options: CatalogOptions): Promise<LocationHistory> {
     return {
-      ...{ contextFolder: folder, unreadableSets: [], jobs: [], scheduledFailure: undefined, failures: [] },
+      contextFolder: folder,
+      unreadableSets: [],
+      jobs: [],
+      scheduledFailure: undefined,
+      failures: [],
       catalog: await this.catalogs.readSets(sets, this.context, options),
       drills: await readDrillRecords(folder, this.context),
     };

@@ -44,8 +44,11 @@ export async function listRunEvents(location: LocationHistory): Promise<HistoryR
 
 export function listDrillEvents({ contextFolder, drills }: LocationHistory): DrillEvent[] {
   return drills.map((drill) => ({
-    ...{ kind: 'drill', id: `drill ${drill.ended} ${contextFolder}`, time: Date.parse(drill.ended) },
-    ...{ outcome: outcomeOf(drill), summary: drill.summary },
+    kind: 'drill',
+    id: `drill ${drill.ended} ${contextFolder}`,
+    time: Date.parse(drill.ended),
+    outcome: outcomeOf(drill),
+    summary: drill.summary,
     sets: drill.sets.map((name) => joinPath(contextFolder, name)),
   }));
 }
@@ -65,7 +68,11 @@ function toSetEvent(catalog: Catalog, set: CatalogSet): SetEvent {
   for (const [stream, { message }] of set.failures) if (!problems.has(stream)) problems.set(stream, message);
   const examples = [...problems].slice(0, maxExamples).map(([stream, problem]) => ({ stream, problem }));
   return {
-    ...{ kind: 'set', id: directory, time: set.started, directory, ...(safety && { safety }) },
+    kind: 'set',
+    id: directory,
+    time: set.started,
+    directory,
+    ...(safety && { safety }),
     condition: streams === 0 && set.failures.size > 0 ? 'failed' : condition,
     contents: { streams, messages, bytes, isEncrypted, hasMessages: set.scope.data },
     hasSelection: set.scope.streams !== undefined || set.scope.exclude !== undefined,
@@ -78,7 +85,12 @@ function toUnreadableEvent({ directory, problem, exceedsLimit }: UnreadableSet):
   // Only the folder's name still records the time.
   const time = parseSetFolderTime(basename(directory)) || 0;
   return {
-    ...{ kind: 'set', id: directory, time, directory, condition: exceedsLimit ? 'unverified' : 'damaged' },
-    ...{ problems: [problem], affected: { count: 0, examples: [] } },
+    kind: 'set',
+    id: directory,
+    time,
+    directory,
+    condition: exceedsLimit ? 'unverified' : 'damaged',
+    problems: [problem],
+    affected: { count: 0, examples: [] },
   };
 }

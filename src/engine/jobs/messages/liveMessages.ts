@@ -7,8 +7,10 @@ import { readNextMessage } from '../../nats/api/storedMessages';
 import { inParallel } from '../../util/inParallel';
 import { parseTimeToNanoseconds } from '../../util/serverTime';
 
-/** Maximum number of concurrent requests, and maximum total size of the messages in their replies. */
-const [maxConcurrentRequests, maxInFlightBytes] = [32, 8 * 1024 * 1024];
+/** Maximum number of requests in flight. */
+const maxConcurrentRequests = 32;
+/** Maximum total size of the messages in the replies to concurrent requests. */
+const maxInFlightBytes = 8 * 1024 * 1024;
 
 /**
  * Reads one page of messages from a live stream without creating anything on the server. Messages are requested
@@ -134,10 +136,8 @@ class LiveMessageReader {
         (first) => first === undefined || parseTimeToNanoseconds(first.time) >= time,
       );
       if (firstLateIndex === 0) return begin;
-      const [before, part] = [
-        firstMessages[firstLateIndex === -1 ? firstMessages.length - 1 : firstLateIndex - 1],
-        parts[firstLateIndex],
-      ];
+      const before = firstMessages[firstLateIndex === -1 ? firstMessages.length - 1 : firstLateIndex - 1];
+      const part = parts[firstLateIndex];
       begin = (before?.seq ?? begin) + 1n;
       end = part?.begin ?? end;
     }

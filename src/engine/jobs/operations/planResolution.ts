@@ -69,8 +69,11 @@ export async function planResolution(request: ResolutionRequest, ctx: OperationC
   const [planned] = plan.streams;
   if (planned?.error !== undefined) throw new BackupError(planned.error.code, planned.error.message, planned.error);
   return {
-    ...{ operation, ...originalField, restore: { request: restore, plan } },
-    ...{ deletesStream: planned?.action === 'replace', warnings: [...(planned?.warnings ?? []), ...warnings] },
+    operation,
+    ...originalField,
+    restore: { request: restore, plan },
+    deletesStream: planned?.action === 'replace',
+    warnings: [...(planned?.warnings ?? []), ...warnings],
   };
 }
 
@@ -123,13 +126,11 @@ function buildResolutionRestoreRequest(
   const filter = parseMessageFilter(replacement.until, replacement.subjects, { until: 'until', subjects: 'subjects' });
   return {
     ...buildRollbackRequest(request, replacement.source, replacement.stream),
-    ...{
-      existing: 'replace',
-      overrides: replacement.overrides,
-      inactive: replacement.inactive === true,
-      renameBuckets: replacement.renameBuckets === true,
-      cleanUp: [stream],
-    },
+    existing: 'replace',
+    overrides: replacement.overrides,
+    inactive: replacement.inactive === true,
+    renameBuckets: replacement.renameBuckets === true,
+    cleanUp: [stream],
     ...(filter && { filter }),
     ...(replacement.stream === stream ? {} : { renameTo: stream }),
   };

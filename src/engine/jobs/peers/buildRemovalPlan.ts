@@ -127,7 +127,9 @@ function assessStreamRisk(context: string, stream: StreamRecovery, peer: string)
   const { name, peers, needsNewerServer } = stream;
   const backup = restorableBackupOf(stream.lastVerifiedBackup);
   const buildRisk = (loses: StreamAtStake['loses']) => ({
-    ...{ context, name, loses },
+    context,
+    name,
+    loses,
     ...(backup === undefined ? {} : { lastVerifiedBackup: backup }),
   });
   if (peers.length === 0) return needsNewerServer === undefined ? buildRisk('notKnown') : undefined;

@@ -61,7 +61,8 @@ export async function pollReplicas(
     const now = performance.now();
     await mapYielding(await readStreams(api, waiting), ([name, info]) => {
       const found = evaluateReplicas(name, info, removed);
-      const [before, serializedStatus] = [trackedStatuses.get(name), JSON.stringify(found)];
+      const before = trackedStatuses.get(name);
+      const serializedStatus = JSON.stringify(found);
       trackedStatuses.set(name, {
         ...found,
         serializedStatus,
@@ -77,8 +78,12 @@ export async function pollReplicas(
     });
     const active = statuses.filter(({ outcome }) => outcome.outcome !== 'current');
     const progress: RunProgress = {
-      ...{ phase: 'replicate', bytes: 0, total: 0, bytesPerSecond: 0 },
-      ...{ streamsDone: statuses.length - active.length, streamsTotal: names.length },
+      phase: 'replicate',
+      bytes: 0,
+      total: 0,
+      bytesPerSecond: 0,
+      streamsDone: statuses.length - active.length,
+      streamsTotal: names.length,
       active: active.map(({ outcome }) => outcome.name),
     };
     ctx.emit({ kind: 'progress', progress });

@@ -121,7 +121,9 @@ export function withPromotionWarnings(result: RestoreResult, mirror: SeenMirror,
 /** Returns the configuration overrides that turn a mirror into a regular stream. A null value removes the field. */
 export function buildPromotionOverrides({ isDirect, origin }: SeenMirror, subjects: string[]): JsonObject {
   return {
-    ...{ mirror: null, mirror_direct: null, subjects },
+    mirror: null,
+    mirror_direct: null,
+    subjects,
     ...(isDirect ? { allow_direct: true } : {}),
     // Key-value and object store clients purge with a rollup header, which a mirror does not necessarily allow.
     ...(/^(KV|OBJ)_/.test(origin) ? { allow_rollup_hdrs: true } : {}),

@@ -62,7 +62,8 @@ export function assessApply({ plan, problems, applied, failed, saved }: RestoreC
   ];
   const count = (items: readonly { action: string }[], action: string) =>
     items.filter((each) => each.action === action).length;
-  const [unchanged, different] = [count(plan, 'unchanged'), count(plan, 'differs')];
+  const unchanged = count(plan, 'unchanged');
+  const different = count(plan, 'differs');
   const totals = `Created ${count(applied, 'create')} and updated ${count(applied, 'update')} of ${countOf(plan.length, 'configuration')}; ${unchanged} unchanged.`;
   if (failed.some(({ error }) => error.code === 'cancelled'))
     return createAssessment('cancelled', `The run was canceled. ${totals}`, findings);

@@ -84,7 +84,8 @@ export function assessRestore(
   const distinct = new Map(streamFindings.map((each) => [each.kind === undefined ? each.text : each, each]));
   const findings = [...distinct.values(), ...toFindings('error', gaps)];
   const withOutcome = (outcome: StreamRestoreResult['outcome']) => streams.filter((each) => each.outcome === outcome);
-  const [restored, failed] = [withOutcome('restored'), withOutcome('failed')];
+  const restored = withOutcome('restored');
+  const failed = withOutcome('failed');
   const messages = restored.reduce((sum, { actual, expected }) => sum + (actual ?? expected).messages, 0);
   const otherCounts = (['updated', 'skipped', 'failed', 'cancelled'] as const).flatMap((outcome) => {
     const { length } = withOutcome(outcome);

@@ -39,7 +39,8 @@ export class InFlightLimiter {
    */
   async run<T>(size: number, transfer: () => Promise<T>, transferredBytes: (result: T) => number): Promise<T> {
     const transferAndMeasure = async () => {
-      const [startTime, transferredBefore] = [this.now(), this.totalTransferredBytes];
+      const startTime = this.now();
+      const transferredBefore = this.totalTransferredBytes;
       const result = await transfer();
       const bytes = transferredBytes(result);
       this.totalTransferredBytes += bytes;

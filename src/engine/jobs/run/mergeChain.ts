@@ -42,7 +42,12 @@ export async function mergeChain(increment: SourceStream, run: MergeRun): Promis
   try {
     if (isRemote(increment.folder)) await downloadLinks(links, bytes, copies, run);
     const task: MergeTask = {
-      ...{ kind: 'merge', stream: name, config, sent, state, path: file.path },
+      kind: 'merge',
+      stream: name,
+      config,
+      sent,
+      state,
+      path: file.path,
       links: links.map(({ archivePath, sha256, ranges }, at) => ({
         archivePath: copies[at]?.path ?? archivePath,
         sha256,

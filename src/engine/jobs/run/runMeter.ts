@@ -87,7 +87,8 @@ export class RunMeter {
 
   /** Records the current progress and returns the bytes and streams completed per second over the sliding window. */
   private sampleRate(bytes: number): Omit<ProgressSample, 'at'> {
-    const [at, done] = [this.now(), this.finishedCount];
+    const at = this.now();
+    const done = this.finishedCount;
     this.samples.push({ at, bytes, done });
     while (this.samples.length > 2 && at - (this.samples[0]?.at ?? at) > rateWindowMs) this.samples.shift();
     const oldest = this.samples[0] ?? { at, bytes, done };

@@ -107,7 +107,8 @@ export class ServerLock {
   }
 
   private async acquireMachineLock(description: string, onWait: () => void): Promise<HeldLock> {
-    const [info, { settings }] = [this.readServerFacts(), this.api.connection];
+    const info = this.readServerFacts();
+    const { settings } = this.api.connection;
     // Servers do not report a user's account, so all accounts share one lock.
     const key = createHash('sha256').update(`${info.serverId} ${settings.apiPrefix}`).digest('hex').slice(0, 16);
     const folder = join(this.folder, key);

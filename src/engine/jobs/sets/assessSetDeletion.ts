@@ -123,7 +123,8 @@ export async function assessSetDeletion(
   reader = new CatalogReader(),
 ): Promise<SetDeletionImpact[]> {
   const sets = new Map<string, SetDeletionImpact>();
-  const [paths, dependents] = [directories.map(resolvePath), new DependentFinder()];
+  const paths = directories.map(resolvePath);
+  const dependents = new DependentFinder();
   for (const directory of paths) {
     const manifest = await assertSetNotInUse(directory, folders);
     await dependents.assertNotNeeded(directory, manifest, paths);

@@ -25,7 +25,8 @@ export async function rehashRemoteFiles(
   const problems = await checkFiles(set, { files: smallFiles }, options);
   for (const file of files.filter(({ size }) => size > maxConcurrentFileBytes))
     problems.push(...(await checkFiles(set, { files: [file] }, options)));
-  const [hashed, failed] = [new Set(files.map(({ path }) => path)), new Set(problems.map(({ path }) => path))];
+  const hashed = new Set(files.map(({ path }) => path));
+  const failed = new Set(problems.map(({ path }) => path));
   const intact = new Map(
     [...stored].filter(([path, state]) =>
       hashed.has(path) ? !failed.has(path) : isSameObject(state, recorded.get(path)),

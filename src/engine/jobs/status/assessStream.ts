@@ -55,7 +55,8 @@ export function assessStream(
 
 function describeDamage(catalog: Catalog, point: RestorePoint): string {
   const { damaged, drillFailures } = catalog.input;
-  const [{ directory }, problem] = [point.set, drillFailures.get(point)];
+  const { directory } = point.set;
+  const problem = drillFailures.get(point);
   if (damaged.has(point)) return `Its backup in ${directory} is damaged. Run verify on that set for details.`;
   if (problem !== undefined) return `Its backup in ${directory} failed a drill. ${problem}`;
   const ancestor = catalog.findDamagedAncestor(point);

@@ -101,14 +101,17 @@ export function toListedSet(catalog: Catalog, set: CatalogSet): ListedSet {
   const [missing] = points.flatMap((point) => catalog.chains.findMissingAncestor(point) ?? []);
   const worstFirst = ['damaged', 'future', 'unverified', 'incomplete'] as const;
   return {
-    ...{ directory, started: new Date(started).toISOString() },
+    directory,
+    started: new Date(started).toISOString(),
     condition: worstFirst.find((each) => conditions.has(each)) ?? 'good',
     isEncrypted: set.recipientsId !== undefined,
     ...(increments > 0 && { increments }),
     ...(missing && { missingAncestor: formatSetFolderName(new Date(missing.started)) }),
     streams: points.length,
     messages: points.reduce((sum, { sample }) => sum + (sample?.messages ?? 0), 0),
-    ...{ bytes, selection: formatScope(scope), ...(safety && { safety }) },
+    bytes,
+    selection: formatScope(scope),
+    ...(safety && { safety }),
   };
 }
 
@@ -116,7 +119,10 @@ function toListedPoint(catalog: Catalog, point: RestorePoint, isMissing: boolean
   const { stream, set, takenAt, sample, consumers } = point;
   const history = catalog.histories.get(stream);
   return {
-    ...{ stream, directory: set.directory, takenAt, condition: conditionOf(catalog, point) },
+    stream,
+    directory: set.directory,
+    takenAt,
+    condition: conditionOf(catalog, point),
     ...(sample && { contents: { messages: sample.messages, firstSeq: sample.firstSeq, lastSeq: sample.lastSeq } }),
     ...(sample && consumers !== undefined && { consumers }),
     ...(set.safety && { safety: set.safety }),

@@ -83,9 +83,17 @@ export async function assessLocation(
   notes.push(...describeUndecryptedBackups(catalog, streams));
   notes.push(...names.flatMap((name) => describePartialLosses(catalog, name)));
   const warnings = describeUnmatchedPatterns(request, names);
-  const [lastDrill, lastPassedDrill] = [drills.at(-1), drills.findLast(({ exitCode }) => exitCode === 0)];
+  const lastDrill = drills.at(-1);
+  const lastPassedDrill = drills.findLast(({ exitCode }) => exitCode === 0);
   return {
-    ...{ context, directory: contextFolder, streams, failedRuns, unreadableSets, jobs, notes, warnings },
+    context,
+    directory: contextFolder,
+    streams,
+    failedRuns,
+    unreadableSets,
+    jobs,
+    notes,
+    warnings,
     ...findLatestLoss(catalog, names),
     ...(lastDrill && { lastDrill }),
     ...(lastPassedDrill && { lastPassedDrill }),

@@ -97,7 +97,8 @@ export function checkAgainstState(stream: string, state: JsonObject, summary: Ar
 export function checkAgainstDeclaredState(stream: string, state: JsonObject, { declared = {} }: ArchiveSummary): void {
   const formatValue = (value: JsonObject[string]) => (typeof value === 'object' ? undefined : value?.toString());
   for (const [name, value] of Object.entries(declared)) {
-    const [archiveValue, backupJsonValue] = [formatValue(value), formatValue(state[name])];
+    const archiveValue = formatValue(value);
+    const backupJsonValue = formatValue(state[name]);
     if (archiveValue === undefined || backupJsonValue === undefined || archiveValue === backupJsonValue) continue;
     const text =
       `The backup.json of stream ${stream} does not match the archive next to it: ${name} is ${backupJsonValue} in backup.json ` +

@@ -22,7 +22,8 @@ export async function scheduleVerification<T extends object>(
   const results = new Map<SourceStream, T>();
   const isSmall = (stream: SourceStream) => chainBytesOf(stream) <= maxSmallArchiveBytes;
   const verifyOne = async (stream: SourceStream) => void results.set(stream, await verify(stream, isSmall(stream)));
-  const [small, big] = [streams.filter(isSmall), streams.filter((stream) => !isSmall(stream))];
+  const small = streams.filter(isSmall);
+  const big = streams.filter((stream) => !isSmall(stream));
   const bytes = small.reduce((sum, { archiveBytes }) => sum + archiveBytes, 0);
   const threads = Math.min(
     parallel,

@@ -36,7 +36,8 @@ async function isOnConnectedServer(api: JetStreamApi, { config: { name } }: Stre
 
 /** Returns whether the connected server and a cluster both reply, and no server has a leaf node in the account. */
 async function hasNoLeafNodes({ connection, server }: JetStreamApi, cluster: string): Promise<boolean> {
-  let [hasOwnReply, hasClusterReply] = [false, false];
+  let hasOwnReply = false;
+  let hasClusterReply = false;
   const isComplete = () => hasOwnReply && hasClusterReply;
   const request = { include_unused: true };
   for await (const reply of collectReplies(connection, '$SYS.REQ.ACCOUNT.PING.STATZ', request, isComplete)) {

@@ -51,7 +51,8 @@ export interface ServerReport {
 
 /** Parses a JSZ reply. Returns undefined for an error, or if the server does not run JetStream. */
 export function toServerReport({ server, data }: JsonObject): ServerReport | undefined {
-  const [serverInfo, jetstream] = [objectOf(server), objectOf(data)];
+  const serverInfo = objectOf(server);
+  const jetstream = objectOf(data);
   if (data === undefined || jetstream['disabled'] === true) return undefined;
   const config = objectOf(jetstream['config']);
   const group = toClusterInfo(jetstream['meta_cluster']);

@@ -80,7 +80,8 @@ export async function readLastRawMessage(
   subject: string,
   timeoutMs?: number,
 ): Promise<RawMessage | undefined> {
-  const [tokens, operation] = [['STREAM', 'MSG', 'GET', stream], `Reading messages of stream ${stream}`];
+  const tokens = ['STREAM', 'MSG', 'GET', stream];
+  const operation = `Reading messages of stream ${stream}`;
   try {
     const reply = await apiRequest(connection, tokens, operation, { last_by_subj: subject }, timeoutMs);
     const message = toRawMessage(objectOf(reply['message']));

@@ -55,7 +55,9 @@ export class FrameDecoder {
    * @throws Error if a frame is invalid. The remaining input cannot be parsed.
    */
   decode(bytes: Buffer): Buffer {
-    let [at, start, end] = [0, 0, 0];
+    let at = 0;
+    let start = 0;
+    let end = 0;
     while (at < bytes.length) {
       if (this.remainingBytes === 0) {
         this.pending[this.pendingBytes++] = bytes[at++] ?? 0;
@@ -77,7 +79,8 @@ export class FrameDecoder {
     if (this.pendingBytes < 2) return;
     const { pending } = this;
     // The opcode includes the reserved bits and the length includes the mask bit. A server must set none of them.
-    const [opcode, length] = [pending.readUInt8(0) & 0x7f, pending.readUInt8(1)];
+    const opcode = pending.readUInt8(0) & 0x7f;
+    const length = pending.readUInt8(1);
     const isControl = opcode >= opcodes.close;
     if (!knownOpcodes.includes(opcode) || length > (isControl ? maxControlBytes : 127))
       throw new Error('the server sent an invalid WebSocket frame');

@@ -34,13 +34,15 @@ export interface PullResult {
  */
 export async function pullMessages(connection: ServerConnection, request: PullRequest): Promise<PullResult> {
   const { stream, consumer, maxMessages, maxBytes, idleTimeoutMs, signal } = request;
-  const [subject, inbox] = [connection.apiSubject('CONSUMER', 'MSG', 'NEXT', stream, consumer), connection.newInbox()];
+  const subject = connection.apiSubject('CONSUMER', 'MSG', 'NEXT', stream, consumer);
+  const inbox = connection.newInbox();
   const messages: PulledMessage[] = [];
   const cleanUps: (() => void)[] = [];
   const received = new Promise<PullResult>((resolve, reject) => {
     const fail = () => reject(new BackupError('timeout', `The server stopped sending the messages of ${stream}.`));
     const timer = setTimeout(fail, idleTimeoutMs);
-    let [bytes, replyBytes] = [0, 0];
+    let bytes = 0;
+    let replyBytes = 0;
     const inboxId = Buffer.from(inbox.slice(inbox.lastIndexOf('.') + 1));
     const receive = (delivered: MessageBytes) => {
       const { headers, body } = delivered;

@@ -6,7 +6,8 @@ import type { RawMessage } from '../api/storedMessages';
  * Bounds on the number of requests in flight. The server drops its whole API queue, for all clients, at 10,000 waiting
  * requests.
  */
-const [minWindow, maxWindow] = [16, 1024];
+const minWindow = 16;
+const maxWindow = 1024;
 /**
  * Maximum bytes in flight, estimated from the largest message so far. The server disconnects a client that is 64 MiB
  * behind.

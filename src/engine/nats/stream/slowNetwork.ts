@@ -28,7 +28,8 @@ export class SlowNetworkDetector {
    * as the server allows. Otherwise returns the original error.
    */
   diagnose(stream: string, error: BackupError): BackupError {
-    const [first, last] = [this.samples[0], this.samples.at(-1)];
+    const first = this.samples[0];
+    const last = this.samples.at(-1);
     if (first === undefined || last === undefined) return error;
     const seconds = (last.time - first.time) / 1000;
     const bytesPerSecond = (last.bytes - first.bytes) / seconds;

@@ -11,7 +11,8 @@ const inactiveThreshold = 30e9;
 const idleTimeoutMs = 30_000;
 const maxPullMessages = 16_384;
 /** Bounds on the bytes of one request. The first is small, because a server drops a client that falls 10 s behind. */
-const [minPullBytes, maxPullBytes] = [256 * 1024, 8 * 1024 * 1024];
+const minPullBytes = 256 * 1024;
+const maxPullBytes = 8 * 1024 * 1024;
 /** Size above which a request cannot be too small for the next message. */
 const maxMessageBytes = 128 * 1024 * 1024;
 /** Maximum duration of a request after which the next one is larger, in milliseconds. */
@@ -39,11 +40,17 @@ export class TemporaryConsumer {
     const streamLimit = numberOf(objectOf(stream['consumer_limits'])['inactive_threshold']);
     // Never set `direct`: a work queue accepts such a consumer, which then removes every message that it reads.
     const config = {
-      ...{ name, description: 'Temporary consumer of JetStream Backup', ack_policy: 'none' },
-      ...{ deliver_policy: 'by_start_sequence', opt_start_seq: firstSeq, mem_storage: true, num_replicas: 1 },
+      name,
+      description: 'Temporary consumer of JetStream Backup',
+      ack_policy: 'none',
+      deliver_policy: 'by_start_sequence',
+      opt_start_seq: firstSeq,
+      mem_storage: true,
+      num_replicas: 1,
       inactive_threshold: Math.min(inactiveThreshold, streamLimit || Infinity),
     };
-    const [tokens, body] = [['CONSUMER', 'CREATE', stream.name, name], { stream_name: stream.name, config }];
+    const tokens = ['CONSUMER', 'CREATE', stream.name, name];
+    const body = { stream_name: stream.name, config };
     const reply = await apiRequest(connection, tokens, 'Creating a temporary consumer', body, 20_000).catch(
       async (error: unknown) => {
         // A cluster keeps a consumer that it has assigned to a server that does not respond.

@@ -53,7 +53,9 @@ export class Bucket {
     hasProgressed = () => false,
   ): Promise<T> {
     const what = `Accessing ${path}`;
-    let [failures, renewals, firstFailureAt] = [0, 0, 0];
+    let failures = 0;
+    let renewals = 0;
+    let firstFailureAt = 0;
     let connecting: Promise<Connection> | undefined;
     let connection: Connection | undefined;
     const tryOnce = async () => {

@@ -54,7 +54,9 @@ async function uploadParts(
   const partBytes = partBytesOf(size);
   const stop = new AbortController();
   const stopListening = onAbort(call.signal, () => stop.abort());
-  const [etags, errors, uploads]: [string[], unknown[], Promise<void>[]] = [[], [], []];
+  const etags: string[] = [];
+  const errors: unknown[] = [];
+  const uploads: Promise<void>[] = [];
   const fail = (error: unknown) => void (errors.push(error), stop.abort());
   let uploadedBytes = 0;
   for (let index = 0; index * partBytes < size && !stop.signal.aborted; index++) {

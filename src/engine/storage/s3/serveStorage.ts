@@ -45,7 +45,8 @@ export function serveStorage(port: MessagePort): void {
     const abort = new AbortController();
     setMaxListeners(0, abort.signal);
     aborts.set(id, abort);
-    let [bytes, reportedAt] = [-1, -Infinity];
+    let bytes = -1;
+    let reportedAt = -Infinity;
     const onProgress = (total: number) => {
       bytes = Math.max(bytes, total);
       if (performance.now() - reportedAt < progressIntervalMs) return;

@@ -9,7 +9,9 @@ import type { BackupError } from '../../errors';
 const bytesPerFlush = 64 * 1024 * 1024;
 
 /** States of a flush request. A request that failed holds the negative system error number instead. */
-const [flushDone, flushRequested, flushStarted] = [0, 1, 2];
+const flushDone = 0;
+const flushRequested = 1;
+const flushStarted = 2;
 
 interface FlushRequest {
   path: string;

@@ -47,7 +47,8 @@ export class EntryTable {
 
   /** Returns the position of an ID in {@link ids}, or -1. */
   indexOf(id: string): number {
-    let [begin, end] = [0, this.ids.length];
+    let begin = 0;
+    let end = this.ids.length;
     while (begin < end) {
       const middle = (begin + end) >>> 1;
       if (this.ids[middle]! < id) begin = middle + 1;

@@ -7,8 +7,10 @@ import type { ServerBucket } from './serverBucket';
 
 /** Number of keys below which requesting each of them is fast enough. */
 const minKeys = 1000;
-/** Maximum length of the bucket's sequence range, and maximum number of deleted sequences to request in one reply. */
-const [maxSequences, maxDeletedSequences] = [10_000_000n, 2_000_000];
+/** Maximum length of the bucket's sequence range. */
+const maxSequences = 10_000_000n;
+/** Maximum number of deleted sequences to request in one reply. */
+const maxDeletedSequences = 2_000_000;
 const maxConcurrentRequests = 8;
 
 type SequenceTest = (seq: bigint) => boolean;
@@ -66,7 +68,8 @@ async function readStoredSequences({ api, info }: ServerBucket): Promise<Sequenc
   const { state, created } = await api.streamInfo(info.config.name);
   if (list === undefined || created !== info.created) return undefined;
   const deleted = new Set(list.map(Number));
-  const [first, last] = [state.firstSeq, info.state.lastSeq];
+  const first = state.firstSeq;
+  const last = info.state.lastSeq;
   if (first < info.state.firstSeq || last > Number.MAX_SAFE_INTEGER) return undefined;
   return (seq) => seq >= first && seq <= last && !deleted.has(Number(seq));
 }

@@ -22,7 +22,8 @@ export class ObjectDamagedError extends BackupError {
 export async function* readObject(source: BucketSource, object: ObjectMetadata): AsyncGenerator<Uint8Array, void> {
   const hash = createHash('sha256');
   const damaged = (problem: string) => new ObjectDamagedError(source, object.name, problem);
-  let [chunks, size] = [0, 0];
+  let chunks = 0;
+  let size = 0;
   // Like nats.go, ignore any chunks of an empty object.
   if (object.size === 0) return;
   for await (const { body } of source.readSubject(source.subjects.chunkSubjectOf(object.nuid))) {

@@ -8,8 +8,10 @@ import { streamNameOf } from '../../util/bucketNames';
 import type { BucketSource, IdBatch, MessageRequest } from './bucketSource';
 import { BucketSubjects } from './bucketSubjects';
 
-/** Maximum number of concurrent requests, and the expected total size of the messages in their replies. */
-const [maxConcurrentRequests, maxInFlightBytes] = [64, 4 * 1024 * 1024];
+/** Maximum number of requests in flight. */
+const maxConcurrentRequests = 64;
+/** Expected total size of the messages in the replies to concurrent requests. */
+const maxInFlightBytes = 4 * 1024 * 1024;
 const readTimeoutMs = 30_000;
 
 /**

@@ -24,7 +24,12 @@ export async function compareMessages(
   isUnneeded: (message: MessageRecord) => boolean,
 ): Promise<MessageComparison> {
   const result: MessageComparison = {
-    ...{ compared: 0, differences: [], dropped: 0, unneeded: 0, missing: { count: 0 }, extra: { count: 0 } },
+    compared: 0,
+    differences: [],
+    dropped: 0,
+    unneeded: 0,
+    missing: { count: 0 },
+    extra: { count: 0 },
     wouldExpire: { byMaxAge: 0, byTtl: 0 },
   };
   /** The messages that were read but not yet compared, last first. */
@@ -37,7 +42,8 @@ export async function compareMessages(
   for await (const batch of archive) {
     for (let at = 0; at < batch.length;) {
       if (pending.length === 0 && !isAtEnd) await readMore(batch.slice(at));
-      const [saved, live] = [batch[at]!, pending.at(-1)];
+      const saved = batch[at]!;
+      const live = pending.at(-1);
       const { seq } = saved;
       if (live !== undefined && live.seq <= seq) pending.pop();
       if (live !== undefined && live.seq < seq) {

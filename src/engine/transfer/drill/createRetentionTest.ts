@@ -61,7 +61,11 @@ async function readConsumers({ index, bytes }: OpenArchive): Promise<ArchivedCon
   const ignore = () => undefined;
   const verifier = createArchiveVerifier({
     observer: {
-      ...{ chunk: ignore, block: ignore, message: ignore, subject: ignore, kept: ignore },
+      chunk: ignore,
+      block: ignore,
+      message: ignore,
+      subject: ignore,
+      kept: ignore,
       consumer: (consumer) => consumers.push(consumer),
     },
   });

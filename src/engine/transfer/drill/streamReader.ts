@@ -7,8 +7,10 @@ import { pullMessages } from '../../nats/stream/pullMessages';
 import { parseTimeToNanoseconds } from '../../util/serverTime';
 
 const readTimeoutMs = 60_000;
-/** Maximum number of messages in one pull request, and of concurrent requests for single messages. */
-const [maxPullMessages, maxConcurrentRequests] = [8192, 256];
+/** Maximum number of messages in one pull request. */
+const maxPullMessages = 8192;
+/** Maximum number of concurrent requests for single messages. */
+const maxConcurrentRequests = 256;
 
 /**
  * Reads all messages of a stream in order, with their exact bytes. A pull consumer is about ten times as fast as a

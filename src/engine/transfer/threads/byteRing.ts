@@ -1,9 +1,13 @@
 /** Positions of the change counter, the used byte count and the state in the ring buffer's shared header. */
-const [changeCounterIndex, usedBytesIndex, stateIndex] = [0, 1, 2];
+const changeCounterIndex = 0;
+const usedBytesIndex = 1;
+const stateIndex = 2;
 const headerBytes = 16;
 
 /** States of the ring. */
-const [ringOpen, ringEnded, ringDropped] = [0, 1, 2];
+const ringOpen = 0;
+const ringEnded = 1;
+const ringDropped = 2;
 
 /** Maximum bytes per copy, and per result of {@link ByteRing.next}. */
 const sliceBytes = 256 * 1024;

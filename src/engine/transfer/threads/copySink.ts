@@ -50,7 +50,8 @@ export function serveCopySink(port: MessagePort): void {
 async function createCopySink({ file, path, stream, sent, key }: CopyOptions): Promise<ByteSink<VerifiedCopy>> {
   // Reserve the memory now, so that a thread that cannot get it fails to start.
   loadWasm();
-  const [verifier, hash] = [createArchiveVerifier(sent === undefined ? {} : { sent }), createHash('sha256')];
+  const verifier = createArchiveVerifier(sent === undefined ? {} : { sent });
+  const hash = createHash('sha256');
   const writeToFile = (bytes: Uint8Array) => {
     withWriteErrors(path, () => writeAllSync(file, bytes));
     hash.update(bytes);

@@ -39,7 +39,8 @@ export interface SyntaxErrorExplanation {
 export function explainSyntaxError(text: string): SyntaxErrorExplanation {
   const { code, offset } = findFirstError(text);
   const lineAt = (position: number) => text.slice(0, position).split(/\r\n?|\n/).length;
-  const [before, after] = [text.slice(0, offset).trimEnd(), text.slice(offset, offset + 8)];
+  const before = text.slice(0, offset).trimEnd();
+  const after = text.slice(offset, offset + 8);
   if (before.endsWith(',') && /^[}\]]/.test(after))
     return { reason: 'a trailing comma is not allowed', line: lineAt(before.length) };
   const tokenReason = code === 'InvalidSymbol' ? invalidTokenReasons.find(([start]) => start.test(after)) : undefined;

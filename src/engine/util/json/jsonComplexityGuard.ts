@@ -1,7 +1,14 @@
 import { groupDigits } from '../groupDigits';
 
-const [quote, comma, backslash, zero, nine] = [0x22, 0x2c, 0x5c, 0x30, 0x39];
-const [openList, closeList, openObject, closeObject] = [0x5b, 0x5d, 0x7b, 0x7d];
+const quote = 0x22;
+const comma = 0x2c;
+const backslash = 0x5c;
+const zero = 0x30;
+const nine = 0x39;
+const openList = 0x5b;
+const closeList = 0x5d;
+const openObject = 0x7b;
+const closeObject = 0x7d;
 
 /** Maximum nesting depth of arrays and objects. Server replies and backups use fewer than 20 levels. */
 const maxDepth = 100;

@@ -16,9 +16,18 @@ const maxDepth = 4;
 /** Number of array elements serialized in one step. */
 const sliceElements = 200;
 
-const [tab, newline, carriageReturn, space] = [0x09, 0x0a, 0x0d, 0x20];
-const [quote, comma, colon, backslash] = [0x22, 0x2c, 0x3a, 0x5c];
-const [openList, closeList, openObject, closeObject] = [0x5b, 0x5d, 0x7b, 0x7d];
+const tab = 0x09;
+const newline = 0x0a;
+const carriageReturn = 0x0d;
+const space = 0x20;
+const quote = 0x22;
+const comma = 0x2c;
+const colon = 0x3a;
+const backslash = 0x5c;
+const openList = 0x5b;
+const closeList = 0x5d;
+const openObject = 0x7b;
+const closeObject = 0x7d;
 
 /**
  * Parses UTF-8 JSON like `parseJson`, but yields to the event loop every few milliseconds. A large array or object is
@@ -125,7 +134,10 @@ interface Piece {
  * a single oversized element. Yields nothing for an empty array or object.
  */
 async function* pieces(bytes: Buffer, start: number, end: number): AsyncGenerator<Piece, void> {
-  let [from, lastComma, depth, nextYieldOffset] = [start, start, 0, start + scanBytes];
+  let from = start;
+  let lastComma = start;
+  let depth = 0;
+  let nextYieldOffset = start + scanBytes;
   for (let at = start; at <= end; at++) {
     const byte = at === end ? comma : bytes[at]!;
     if (byte === quote) at = endOfString(bytes, at, end);

@@ -1,5 +1,12 @@
-const [quote, slash, star, comma, backslash] = [0x22, 0x2f, 0x2a, 0x2c, 0x5c];
-const [openList, closeList, openObject, closeObject] = [0x5b, 0x5d, 0x7b, 0x7d];
+const quote = 0x22;
+const slash = 0x2f;
+const star = 0x2a;
+const comma = 0x2c;
+const backslash = 0x5c;
+const openList = 0x5b;
+const closeList = 0x5d;
+const openObject = 0x7b;
+const closeObject = 0x7d;
 
 /** Properties whose values are maps with user-defined keys. Those keys are case-sensitive, also on the server. */
 const caseSensitiveMaps: ReadonlySet<string> = new Set(['metadata', 'subjects']);

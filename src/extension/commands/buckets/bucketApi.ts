@@ -58,7 +58,8 @@ export function createBucketApi(buckets: Buckets, guard: ContextGuard): Pick<Jet
     },
     restoreEntries: async (options) => {
       const { raw, run } = readOptions(options, ['force', 'entries', 'dryRun', 'confirmContext']);
-      const [pair, entries] = [readBucketPair(raw), readEntriesOption(raw)];
+      const pair = readBucketPair(raw);
+      const entries = readEntriesOption(raw);
       const permit = readBooleanOption(raw, 'dryRun', false) ? undefined : readPermit(guard, options);
       const plan = await buckets.planRestore(pair, entries, run);
       const result = permit
@@ -75,13 +76,15 @@ function readOptions(options: object, commandOptions: readonly string[]) {
 }
 
 function readFilterAndLimit(raw: RawOptions): { filter?: string; limit?: number } {
-  const [filter, limit] = [readOptionalString(raw, 'filter'), readOptionalInteger(raw, 'limit', limitBounds)];
+  const filter = readOptionalString(raw, 'filter');
+  const limit = readOptionalInteger(raw, 'limit', limitBounds);
   return { ...(filter !== undefined && { filter }), ...(limit !== undefined && { limit }) };
 }
 
 /** Reads the `target` option. @throws BackupError `confirmationRequired` if it would replace a file unintentionally. */
 async function readTargetFile(raw: RawOptions): Promise<string | undefined> {
-  const [target, canOverwrite] = [readOptionalString(raw, 'target'), readBooleanOption(raw, 'overwrite', false)];
+  const target = readOptionalString(raw, 'target');
+  const canOverwrite = readBooleanOption(raw, 'overwrite', false);
   if (target === undefined) return undefined;
   const path = resolveWorkspacePath(target, 'target');
   if (canOverwrite || (await lstat(path).catch(() => undefined)) === undefined) return path;

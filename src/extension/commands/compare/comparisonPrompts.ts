@@ -84,7 +84,8 @@ export class ComparisonPrompts {
     if (left === undefined || right === undefined) return;
     const comparison = await this.comparisons.compareBackups({ left, right });
     const compared = comparison.pairs.map((pair) => pair.compared);
-    const [one, other] = [await describeComparisonSide(left.source), await describeComparisonSide(right.source)];
+    const one = await describeComparisonSide(left.source);
+    const other = await describeComparisonSide(right.source);
     this.reportResult(compared, comparison.problems, one, other);
     this.reportAbsentStreams(compared, 'notInLeft', one);
     this.reportAbsentStreams(compared, 'notInRight', other);

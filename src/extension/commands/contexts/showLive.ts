@@ -56,7 +56,8 @@ function createShowLiveCommand(
     run: async (options) => {
       rejectUnknownOptions(options, ['context', 'stream', 'consumer']);
       const raw = asRawOptions(options);
-      const [context, stream] = [readRequiredString(raw, 'context'), readRequiredString(raw, 'stream')];
+      const context = readRequiredString(raw, 'context');
+      const stream = readRequiredString(raw, 'stream');
       readStreamNamesOption(raw, 'stream');
       const consumer = readOptionalString(raw, 'consumer');
       const target = { context, stream, ...(consumer === undefined ? {} : { consumer }) };

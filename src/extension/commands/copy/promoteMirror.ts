@@ -24,8 +24,10 @@ export function createPromoteMirrorCommand(
     run: async (options) => {
       rejectUnknownOptions(options, knownOptions);
       const raw = asRawOptions(options);
-      const [context, stream] = [readRequiredString(raw, 'context'), readRequiredString(raw, 'stream')];
-      const [permit, token] = [readPermit(guard, options), readToken(options)];
+      const context = readRequiredString(raw, 'context');
+      const stream = readRequiredString(raw, 'stream');
+      const permit = readPermit(guard, options);
+      const token = readToken(options);
       const subjects = readOptionalStrings(raw, 'subjects');
       const mirror = await promotions.inspectMirror(context, stream, token);
       const request = {

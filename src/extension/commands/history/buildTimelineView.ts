@@ -17,11 +17,16 @@ export function buildTimelineView(state: HistoryState): TimelineView {
   const { events: all = [], streams: allStreams = [] } = state.history ?? {};
   const { start, end } = state.eventRange;
   const shown = all.slice(start, end);
-  const [pauses, ticks] = [findPauses(all), placeTicks(shown)];
+  const pauses = findPauses(all);
+  const ticks = placeTicks(shown);
   const events = shown.map((event) => {
-    const [mark, tick] = [markOf(event), ticks.get(event)];
+    const mark = markOf(event);
+    const tick = ticks.get(event);
     return {
-      ...{ id: event.id, mark, time: describeTime(event.time), state: labelOf(mark) },
+      id: event.id,
+      mark,
+      time: describeTime(event.time),
+      state: labelOf(mark),
       summary: toDisplayText(summarizeEvent(event)).slice(0, maxSummaryLength),
       ...(tick !== undefined && { tick }),
       ...(pauses.has(event) && { isAfterPause: true as const }),
@@ -38,10 +43,20 @@ export function buildTimelineView(state: HistoryState): TimelineView {
   if (shown.some((event) => pauses.has(event))) legend.push({ mark: 'pause', text: t('Longer interval') });
   return {
     labels: {
-      ...{ timeline: t('Timeline'), events: t('Events'), allStreams: t('All streams'), messages: t('Messages') },
-      ...{ range: formatRange(start, end, all.length), older: t('Older'), newer: t('Newer') },
+      timeline: t('Timeline'),
+      events: t('Events'),
+      allStreams: t('All streams'),
+      messages: t('Messages'),
+      range: formatRange(start, end, all.length),
+      older: t('Older'),
+      newer: t('Newer'),
     },
-    ...{ pageSize: state.columns, hasOlder: start > 0, hasNewer: end < all.length, legend, events, streams },
+    pageSize: state.columns,
+    hasOlder: start > 0,
+    hasNewer: end < all.length,
+    legend,
+    events,
+    streams,
     ...(allStreams.length > streamsPerPage && { list: listView }),
   };
 }
@@ -52,7 +67,8 @@ function buildStreamView(stream: StreamTimeline, events: readonly HistoryEvent[]
     kind === 'set' ? pointsByEvent.get(id)?.contents?.messages : undefined;
   const largest = Math.max(1, ...events.map((event) => countAt(event) ?? 0));
   const cells = events.map((event): CellView => {
-    const [point, count] = [pointsByEvent.get(event.id), countAt(event)];
+    const point = pointsByEvent.get(event.id);
+    const count = countAt(event);
     if (point === undefined) {
       const isGap = event.kind === 'failure' || (event.kind === 'set' && event.safety === undefined);
       return { text: describeAbsence(event), ...(isGap && { mark: 'absent' }) };

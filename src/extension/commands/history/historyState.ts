@@ -3,7 +3,8 @@ import type { HistoryMessage, Point } from '../../../webview/protocol/backupHist
 import { clampPage } from '../../ui/listView';
 
 export const streamsPerPage = 12;
-const [minColumns, maxColumns] = [4, 60];
+const minColumns = 4;
+const maxColumns = 60;
 
 /** An event, and optionally one stream at that event. */
 export interface SelectedPoint {

@@ -58,7 +58,8 @@ function describeOutcome(history: BackupHistory, hasUnreadLocation: boolean, now
     const isEmpty = history.events.length === 0;
     return ['incomplete', isEmpty ? t('{0} has no backups yet.', context) : t('{0} has no regular backup.', context)];
   }
-  const [mark, age] = [markOf(lastRun), describeAge(lastRun.time, now)];
+  const mark = markOf(lastRun);
+  const age = describeAge(lastRun.time, now);
   if (mark === 'failed') return [mark, t('The last backup failed {0}.', age)];
   if (mark === 'damaged') return [mark, t('The last backup ran {0} and is damaged.', age)];
   if (mark === 'incomplete') return [mark, t('The last backup ran {0} and is incomplete.', age)];

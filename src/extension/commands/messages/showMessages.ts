@@ -62,7 +62,8 @@ export function createShowMessagesCommand(
 
 function readOrigin(raw: RawOptions): MessageOrigin {
   const stream = readRequiredString(raw, 'stream');
-  const [context, source] = [readOptionalString(raw, 'context'), readOptionalString(raw, 'source')];
+  const context = readOptionalString(raw, 'context');
+  const source = readOptionalString(raw, 'source');
   if (context !== undefined && source === undefined) {
     readStreamNamesOption(raw, 'stream');
     return { context, stream };
@@ -73,7 +74,8 @@ function readOrigin(raw: RawOptions): MessageOrigin {
 }
 
 function readPosition(raw: RawOptions): Pick<MessageQuery, 'from' | 'since'> {
-  const [from, since] = [readOptionalString(raw, 'from'), readOptionalString(raw, 'since')];
+  const from = readOptionalString(raw, 'from');
+  const since = readOptionalString(raw, 'since');
   if (since === undefined) return from === undefined ? {} : { from: parseSequenceOption(from, 'from') };
   if (from !== undefined)
     throw createOptionError('since', t('Specify the option "from" or the option "since", not both.'));

@@ -18,7 +18,8 @@ export function readBucketTarget(raw: RawOptions): BucketTarget {
   const bucket = bucketOf(readRequiredString(raw, 'stream'));
   if (bucket === undefined)
     throw invalidOptionError('stream', t('must name the stream of a bucket, such as KV_config or OBJ_files'));
-  const [context, source] = [readOptionalString(raw, 'context'), readOptionalString(raw, 'source')];
+  const context = readOptionalString(raw, 'context');
+  const source = readOptionalString(raw, 'source');
   const common = { bucket, ...(readBooleanOption(raw, 'force', false) && { force: true }) };
   if (source !== undefined)
     return { ...common, source: resolveBackupPath(source), ...(context !== undefined && { context }) };
@@ -35,7 +36,8 @@ export function readBucketOrigin(raw: RawOptions): BucketTarget {
 
 /** Reads a bucket with both its context and its backup. @throws BackupError `invalidOption` */
 export function readBucketPair(raw: RawOptions): BucketTarget & { source: string; context: string } {
-  const [context, source] = [readRequiredString(raw, 'context'), readRequiredString(raw, 'source')];
+  const context = readRequiredString(raw, 'context');
+  const source = readRequiredString(raw, 'source');
   return { ...readBucketTarget(raw), context, source: resolveBackupPath(source) };
 }
 

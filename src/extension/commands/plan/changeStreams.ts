@@ -41,7 +41,8 @@ export function createChangeStreamsCommand(
       const streams = readStreamsOption(raw);
       if (streams === undefined) throw invalidOptionError('streams', t('is missing'));
       const request = { context: readRequiredString(raw, 'context'), streams, change: readChange(raw['change']) };
-      const [dryRun, confirmed] = [readBooleanOption(raw, 'dryRun', false), readOptionalStrings(raw, 'confirm') ?? []];
+      const dryRun = readBooleanOption(raw, 'dryRun', false);
+      const confirmed = readOptionalStrings(raw, 'confirm') ?? [];
       const permit = dryRun ? undefined : readPermit(guard, options);
       const token = readToken(options);
       const plan = await configurations.planChange(request, token);

@@ -28,7 +28,8 @@ export function createPlanChangeCommand(drafts: Pick<Drafts, 'find' | 'close'>, 
         'internal',
         t('This draft is no longer available. Run the command again to create a new one.'),
       );
-    const [key, planId] = [uri.toString(), Symbol()];
+    const key = uri.toString();
+    const planId = Symbol();
     latestPlanByDraft.set(key, planId);
     const isLatest = () => latestPlanByDraft.get(key) === planId;
     if (await planDraft(draftEntry.request, await readDraft(uri), isLatest)) await drafts.close(uri);

@@ -29,7 +29,8 @@ export function createAssessRecoveryCommand(
     run: async (options) => {
       rejectUnknownOptions(options, ['context', 'systemContext', 'without']);
       const raw = asRawOptions(options);
-      const [context, systemContext] = [readRequiredString(raw, 'context'), readOptionalString(raw, 'systemContext')];
+      const context = readRequiredString(raw, 'context');
+      const systemContext = readOptionalString(raw, 'systemContext');
       const simulatedLostServers = readOptionalStrings(raw, 'without') ?? [];
       recoveries.reloadRemoteBackups();
       return await simulateServerLoss(

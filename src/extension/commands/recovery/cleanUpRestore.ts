@@ -42,7 +42,8 @@ export function createCleanUpRestoreCommand(
     run: async (options) => {
       rejectUnknownOptions(options, ['context', 'streams', 'confirm', 'confirmContext']);
       const raw = asRawOptions(options);
-      const [streams, confirmed] = [readOptionalStrings(raw, 'streams'), readOptionalStrings(raw, 'confirm')];
+      const streams = readOptionalStrings(raw, 'streams');
+      const confirmed = readOptionalStrings(raw, 'confirm');
       const token = readToken(options);
       if (confirmed === undefined) return await cleanUps.find(readRequiredString(raw, 'context'), streams, token);
       return await cleanUps.cleanUp(readPermit(guard, options), streams, confirmed, token);

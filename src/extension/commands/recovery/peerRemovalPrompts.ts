@@ -108,7 +108,8 @@ export class PeerRemovalPrompts {
     const plan = await inspect();
     const contextsToWrite = [context, system, ...listOtherContextsAtRisk(context, plan)];
     for (const each of contextsToWrite) this.writes.assertWritable(each);
-    const [removeButton, restoreFirstButton] = [t('Remove {0}…', peer), t('Restore Them First…')];
+    const removeButton = t('Remove {0}…', peer);
+    const restoreFirstButton = t('Restore Them First…');
     const restorableSources = findRestorableSources(context, plan);
     const buttons = restorableSources.length === 0 ? [removeButton] : [restoreFirstButton, removeButton];
     const question = t('Remove {0} from the cluster? {1}', peer, describeStreamsAtRisk(plan));
@@ -154,7 +155,8 @@ async function choosePeer(report: RecoveryReport, streams: readonly string[] | u
   }
   if (offline.length === 1) return firstOffline.name;
   const choices = offline.map(({ name, offlineSince }) => ({
-    ...{ label: name, value: name },
+    label: name,
+    value: name,
     description: offlineSince === undefined ? t('offline') : t('offline since {0}', offlineSince),
   }));
   return await pickOne(t('Remove a peer from {0}', report.context), t('Which server?'), choices);

@@ -32,17 +32,16 @@ export function createRemovePeerCommand(
     run: async (options) => {
       rejectUnknownOptions(options, knownOptions);
       const raw = asRawOptions(options);
-      const [context, peer] = [readRequiredString(raw, 'context'), readRequiredString(raw, 'peer')];
+      const context = readRequiredString(raw, 'context');
+      const peer = readRequiredString(raw, 'peer');
       if (readOptionalString(raw, 'confirm') !== peer) {
         const text = t('Removing {0} requires the option "confirm" with its name.', peer);
         throw new BackupError('confirmationRequired', text, { option: 'confirm' });
       }
       const permit = readPermit(guard, options);
-      const [system, force, token] = [
-        readOptionalString(raw, 'systemContext'),
-        readBooleanOption(raw, 'force', false),
-        readToken(options),
-      ];
+      const system = readOptionalString(raw, 'systemContext');
+      const force = readBooleanOption(raw, 'force', false);
+      const token = readToken(options);
       const commonRequest = { context, peer, force, ...(system === undefined ? {} : { system }) };
       const streams = readStreamNamesOption(raw, 'stream');
       if (streams !== undefined) {

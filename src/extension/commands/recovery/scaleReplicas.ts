@@ -40,7 +40,8 @@ export function createScaleReplicasCommand(
       const replicas = readOptionalInteger(raw, 'replicas', { min: 1, max: 5 });
       if (streams === undefined) throw invalidOptionError('stream', t('is missing'));
       if (replicas === undefined) throw invalidOptionError('replicas', t('is missing'));
-      const [confirmed, token] = [readOptionalStrings(raw, 'confirm') ?? [], readToken(options)];
+      const confirmed = readOptionalStrings(raw, 'confirm') ?? [];
+      const token = readToken(options);
       const permit = readPermit(guard, options);
       return await configurations.scaleReplicas(permit, { streams, replicas, confirmed }, token);
     },

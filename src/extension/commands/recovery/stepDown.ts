@@ -32,7 +32,8 @@ export function createStepDownCommand(
         ...['systemContext', 'confirmContext'],
       ]);
       const raw = asRawOptions(options);
-      const [context, stream] = [readRequiredString(raw, 'context'), readOptionalString(raw, 'stream')];
+      const context = readRequiredString(raw, 'context');
+      const stream = readOptionalString(raw, 'stream');
       const consumer = readOptionalString(raw, 'consumer');
       readStreamNamesOption(raw, 'stream');
       if (consumer !== undefined && stream === undefined)

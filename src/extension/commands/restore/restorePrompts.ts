@@ -84,7 +84,9 @@ export class RestorePrompts {
   ): Promise<RestoreResult | undefined> {
     this.writes.assertWritable(context);
     return await this.screen.show({
-      ...{ context, sources, preset },
+      context,
+      sources,
+      preset,
       // A configuration plan has its own confirmations.
       confirm: async ({ plan }) => (plan === undefined ? null : await this.confirm(context, plan)),
       run: async ({ plan, updates }, permit) => {

@@ -148,7 +148,8 @@ export class RollbackPrompts {
     const summary = summarizeRestore(context, result, formatPath);
     if (summary.needsAttention || explained.length > 0 || filtered === undefined || replaced?.savedIn === undefined)
       return notifier.warn(summary.text, ...createRemedyActions(result.streams), notifier.showLogAction());
-    const [kept, dropped] = [countOf(filtered.kept, 'message'), countOf(filtered.dropped, 'message')];
+    const kept = countOf(filtered.kept, 'message');
+    const dropped = countOf(filtered.dropped, 'message');
     const text = t(
       'Rolled back {0}: kept {1} and dropped {2}. The safety backup in {3} has all of them.',
       name,

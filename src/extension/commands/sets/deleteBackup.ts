@@ -24,7 +24,8 @@ import { readSourceDisplayName } from '../options/sourceNames';
 import { chooseSets, isSetConfirmed } from './chooseSets';
 
 /** Maximum numbers of sets and streams that the dialog lists. */
-const [maxSets, maxStreams] = [10, 50];
+const maxSets = 10;
+const maxStreams = 50;
 
 /** Creates the command that deletes entire backup sets. */
 export function createDeleteBackupCommand(setManager: BackupSetManager, sets: BackupSets): Command<'deleteBackup'> {
@@ -120,7 +121,8 @@ export async function confirmPermanentDeletion(directories: readonly string[]): 
 function describeDeletionImpact(sets: readonly SetDeletionImpact[], now: number): string {
   const lines = sets.slice(0, maxSets).map((set) => describeSet(set, now));
   const moreText = sets.length > maxSets ? [t('And {0} more.', sets.length - maxSets)] : [];
-  const [lastBackupStreams, preResetStreams] = [listStreams(sets, 'lastOf'), listStreams(sets, 'beforeResetOf')];
+  const lastBackupStreams = listStreams(sets, 'lastOf');
+  const preResetStreams = listStreams(sets, 'beforeResetOf');
   const lastWarning =
     sets.length === 1
       ? t('This is the last verified backup of {0}.', lastBackupStreams)

@@ -53,7 +53,8 @@ export class LocationPrompts {
 
   /** Shows the form until the connection test passes or the user cancels. Saves only a location that passed. */
   private async testAndSave(title: string, form: LocationForm): Promise<void> {
-    const [changeCredentials, changeSettings] = [t('Change Credentials…'), t('Change Settings…')];
+    const changeCredentials = t('Change Credentials…');
+    const changeSettings = t('Change Settings…');
     let steps = () => form.steps(false);
     while (await runPromptSteps(title, steps)) {
       endBackNavigation();

@@ -50,7 +50,9 @@ export async function promptForPrivateKey(keys: EncryptionKeys, required?: reado
         : t("Private key, which starts with AGE-SECRET-KEY-. It is saved in VS Code's secret storage."),
       ...(hasRecipients ? [] : [t('New safety backups will be encrypted to it. Other backups stay unencrypted.')]),
     ].join(' '),
-    ...{ file: isFile, secret: !isFile, validate },
+    file: isFile,
+    secret: !isFile,
+    validate,
     apply: (text) => (entered = text.trim()),
   });
   if (!(await runPromptSteps(t('Add Private Key'), () => [sourceStep(), keyStep()]))) return false;

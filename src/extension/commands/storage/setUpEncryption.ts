@@ -52,7 +52,8 @@ async function addNewKey(keys: EncryptionKeys, sets: BackupSets): Promise<boolea
 }
 
 async function chooseNewKeyPath(sets: BackupSets): Promise<string | undefined> {
-  const [chooseAgain, saveHere] = [t('Choose Another File…'), t('Save Here')];
+  const chooseAgain = t('Choose Another File…');
+  const saveHere = t('Save Here');
   const exposedFolders = [
     ...(workspace.workspaceFolders ?? []).map(({ uri }) => uri.fsPath),
     ...sets.folders().map(({ path }) => path),

@@ -116,11 +116,9 @@ export class BackupConditions {
     const streamLocation = streamLocationOf(stream);
     if (source.manifest === undefined) return (await this.verifications.find(streamLocation)) ?? notVerified;
     const { damage, unverified, verifiedAt } = await this.healthOf(backupSetFolderOf(source));
-    const [problems, time, reason] = [
-      damage.get(stream.name),
-      verifiedAt.get(streamLocation),
-      unverified.get(streamLocation),
-    ];
+    const problems = damage.get(stream.name);
+    const time = verifiedAt.get(streamLocation);
+    const reason = unverified.get(streamLocation);
     if (problems !== undefined) return damagedCondition(problems);
     if (time !== undefined) return verifiedCondition(time);
     if (reason !== undefined) return { state: 'notVerified', reason };

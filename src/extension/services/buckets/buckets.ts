@@ -87,7 +87,9 @@ export class Buckets implements Disposable {
   async readHistory({ bucket, name, source, context }: EntryTarget, options: ReadOptions = {}): Promise<EntryHistory> {
     const { unread } = context === undefined ? { unread: [] } : await this.services.backupSets.remote.listAll();
     const request = {
-      ...{ bucket, name, ...(source !== undefined && { source }) },
+      bucket,
+      name,
+      ...(source !== undefined && { source }),
       ...(context !== undefined && { catalog: { context, locations: this.listBackupLocations(context, unread) } }),
     };
     const title = t('Searching the backups for {0}', name);

@@ -24,7 +24,8 @@ export async function readEntryContent(
 ): Promise<EntryContent> {
   try {
     const { entry, value } = await buckets.read(target, options);
-    const [digest, size] = [await computeDigest(value), value.length];
+    const digest = await computeDigest(value);
+    const size = value.length;
     if (size > maxShownTextBytes) return { kind: 'large', entry, digest, size };
     const text = decodeEntryText(value);
     if (text !== undefined) return { kind: 'text', entry, digest, text };

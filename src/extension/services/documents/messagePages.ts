@@ -120,7 +120,8 @@ export class MessagePages implements Disposable {
 
   /** Loads a page. A slow response does not overwrite the response to a later request. */
   private async load(of: MessageOrigin, query: MessageQuery, token?: CancellationToken): Promise<void> {
-    const [uri, request] = [createMessagesUri(of), ++this.requestCount];
+    const uri = createMessagesUri(of);
+    const request = ++this.requestCount;
     const page = await this.read(of, query, token);
     const current = this.find(uri);
     if (request > (current?.request ?? 0))

@@ -117,7 +117,8 @@ export class Operations implements Disposable {
     return {
       toolVersion: this.toolVersion,
       settings: await this.resolveContext(context),
-      ...{ parallel: this.settings.maxParallelTransfers(), safetyFolder: this.undoFolders.safetyFolder() },
+      parallel: this.settings.maxParallelTransfers(),
+      safetyFolder: this.undoFolders.safetyFolder(),
     };
   }
 }

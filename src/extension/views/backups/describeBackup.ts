@@ -42,7 +42,8 @@ export async function formatBackupTimes(listed: readonly ListedBackup[]): Promis
  */
 function streamCountsOf({ manifestEntry, state }: SourceStream): { messages: number; bytes: number } | undefined {
   if (manifestEntry !== undefined) return manifestEntry;
-  const [messages, bytes] = [state?.['messages'], state?.['bytes']];
+  const messages = state?.['messages'];
+  const bytes = state?.['bytes'];
   return typeof messages === 'number' && typeof bytes === 'number' ? { messages, bytes } : undefined;
 }
 

@@ -24,8 +24,10 @@ export function buildRecoveryRows(shown: ShownRecovery | undefined, order: Strea
   const unread = (report.unreadLocations ?? []).map(({ location, error: reason }) =>
     reason.code === 'timeout'
       ? new DetailRow(undefined, {
-          ...{ label: t('Reading backups'), description: location },
-          ...{ icon: new ThemeIcon('loading~spin'), sentences: [reason.message] },
+          label: t('Reading backups'),
+          description: location,
+          icon: new ThemeIcon('loading~spin'),
+          sentences: [reason.message],
         })
       : new ErrorRow(undefined, fromPlainError(reason), { path: location }),
   );
@@ -99,8 +101,11 @@ class AccountRow extends Row {
   protected override load(): Promise<readonly Row[]> {
     const { servers, notKnown, onlyInBackups = [] } = this.report;
     const notes = new DetailRow(this, {
-      ...{ label: t('Not determined'), description: countOf(notKnown.length, 'note'), icon: new ThemeIcon('info') },
-      ...{ sentences: notKnown, opens: createCommandTarget({ context: this.context }) },
+      label: t('Not determined'),
+      description: countOf(notKnown.length, 'note'),
+      icon: new ThemeIcon('info'),
+      sentences: notKnown,
+      opens: createCommandTarget({ context: this.context }),
     });
     return Promise.resolve([
       this.createMetaGroupRow(),

@@ -23,7 +23,8 @@ import { withNatsServer } from '../../../support/servers/natsServer';
 import { natsServerVersions } from '../../../support/servers/tools';
 import { withClient } from '../../../support/streams/sampleStreams';
 
-const [oldestVersion = '', newestVersion = ''] = [natsServerVersions[0], natsServerVersions.at(-1)];
+const oldestVersion = natsServerVersions[0] ?? '';
+const newestVersion = natsServerVersions.at(-1) ?? '';
 
 /** Covers changes that the server itself makes to a stream during a backup and restore. */
 describe('a stream that the server does not restore identically', () => {
@@ -54,7 +55,9 @@ describe('a stream that the server does not restore identically', () => {
     return await withNatsServer({ version }, async ({ url }) => {
       const { plan, result } = await runRestore(restoreRequest(plainSettings(url), source));
       await withClient(url, inspect);
-      const [backup, planned, restored] = [backedUp.streams[0], plan.streams[0], result.streams[0]];
+      const backup = backedUp.streams[0];
+      const planned = plan.streams[0];
+      const restored = result.streams[0];
       assert.deepEqual([restored?.outcome, restored?.compared, restored?.differences], ['restored', 'equal', []]);
       return { backup, warnings: planned?.warnings, explained: restored?.explained };
     });

@@ -176,7 +176,8 @@ eachServer('a restored sourcing stream', (server, version) => {
   it('is backed up before its origin, so that concurrent publishing never puts it ahead', async () => {
     await addStream({ name: 'ODD', sources: [{ name: 'ORDERS', filter_subject: 'orders.1' }] });
     await addStream({ name: 'MIRROR', mirror: { name: 'ORDERS' } });
-    let [published, isPublishing] = [0, true];
+    let published = 0;
+    let isPublishing = true;
     const publishing = withServerClient(async (nc) => {
       for (; isPublishing; published += 1) await nc.jetstream().publish('orders.1', 'busy');
     });

@@ -59,7 +59,9 @@ eachServer('a restore into an account with tiered limits', (server, version) => 
     // Server 2.9 counts every replica against a tier's limit, and does not check the size of a restore.
     if (!isServerVersionAtLeast(version, 14)) this.skip();
     const settings = await startTarget({ R1: tier(100_000), R3: tier(200_000) });
-    const [large, second, small] = [await backUp('LARGE', 150), await backUp('SECOND', 60), await backUp('SMALL', 60)];
+    const large = await backUp('LARGE', 150);
+    const second = await backUp('SECOND', 60);
+    const small = await backUp('SMALL', 60);
     const replicated = { overrides: { replicas: 3 } };
     assert.match(await rejectionOf(restoreRequest(settings, large)), /Stream LARGE needs .* in tier R1/);
 

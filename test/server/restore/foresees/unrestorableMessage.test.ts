@@ -82,7 +82,8 @@ describe(`a single message that nats-server ${version} does not restore`, () => 
     const options = { renameTo: name, existing: 'replace' as const, cleanUp: [name] };
     const request = {
       ...restoreRequest(plainSettings(server.url), source, options),
-      ...{ toolVersion: '0.0.0', safetyFolder: folder('safe') },
+      toolVersion: '0.0.0',
+      safetyFolder: folder('safe'),
     };
     const plan = (await finishRun((ctx) => planRestore(request, ctx))).result;
     assert.equal(plan.streams[0]?.action, 'replace');

@@ -24,8 +24,14 @@ import { deleteStream, readStream, withClient } from '../../../support/streams/s
 function useRollback(url: () => string) {
   const temp = useTempDir();
   const request = (extra: Partial<RollBackRequest>): RollBackRequest => ({
-    ...{ settings: plainSettings(url()), parallel: 1, toolVersion: '0.0.0', safetyFolder: temp('sets') },
-    ...{ stream: 'ORDERS', until: { seq: 10n }, confirmed: ['ORDERS'], ...extra },
+    settings: plainSettings(url()),
+    parallel: 1,
+    toolVersion: '0.0.0',
+    safetyFolder: temp('sets'),
+    stream: 'ORDERS',
+    until: { seq: 10n },
+    confirmed: ['ORDERS'],
+    ...extra,
   });
   return {
     temp,
@@ -145,7 +151,7 @@ eachServerTiered('rolling a stream back', (server) => {
     });
 
     it('warns if the stream forbids removing messages', async () => {
-      await withClient(url(), (_, jsm) => jsm.streams.update('ORDERS', { max_msgs: -1, ...{ deny_purge: true } }));
+      await withClient(url(), (_, jsm) => jsm.streams.update('ORDERS', { max_msgs: -1, deny_purge: true }));
       assert.match((await plan()).warnings[0] ?? '', /forbids removing messages \(deny_purge/);
     });
 

@@ -48,7 +48,9 @@ eachCluster('an interrupted replace of a replicated stream', (cluster) => {
     assert.ok(operation?.isDeleted);
     const request = {
       ...buildDeleteStreamRequest(url, 'KILLED', temp('safe')),
-      ...{ folder: operation.folder, resolution: 'rollBack' as const, confirmed: ['KILLED'] },
+      folder: operation.folder,
+      resolution: 'rollBack' as const,
+      confirmed: ['KILLED'],
     };
     // The killed process had no keys, so its source becomes an encrypted one only now.
     rmSync(source, { recursive: true });

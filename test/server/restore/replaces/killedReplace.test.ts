@@ -166,7 +166,8 @@ eachServerTiered('an operation that is killed', (server, version) => {
     const credentials = { user: 'app', password: 'a-secret-password' };
     await killReplace('DELETE', { settings: { ...plainSettings(relay.url), credentials } });
     const [{ folder = '', original = undefined } = {}] = await listOperations();
-    const [file, savedIn] = [join(folder, 'operation.json'), original?.savedIn ?? ''];
+    const file = join(folder, 'operation.json');
+    const savedIn = original?.savedIn ?? '';
     const record = readFileSync(file, 'utf8');
     assert.ok(!record.includes(credentials.password));
     await withClient(server().url, (_, jsm) => jsm.streams.add({ name: 'ORDERS', subjects: ['orders'] }));

@@ -29,7 +29,8 @@ const config = `
 /** Gives each test its own stream and a relay that can delay one request while an action runs. */
 function useRelayedStream(url: () => string, replicas = 1) {
   const temp = useTempDir();
-  let [count, relay]: [number, Relay?] = [0];
+  let count = 0;
+  let relay: Relay | undefined;
   let heldRequest: { text: string; action: () => Promise<unknown> } | undefined;
   const hold = (bytes: Buffer) => {
     if (heldRequest === undefined || !bytes.includes(heldRequest.text)) return undefined;
@@ -49,7 +50,11 @@ function useRelayedStream(url: () => string, replicas = 1) {
       (resolve) => (heldRequest = { text: `STREAM.${request}.${name()}`, action: () => action().then(resolve) }),
     );
   return {
-    ...{ name, publish, during: runDuringRequest, safetyFolder: () => temp('safe'), relayUrl: () => relay?.url ?? '' },
+    name,
+    publish,
+    during: runDuringRequest,
+    safetyFolder: () => temp('safe'),
+    relayUrl: () => relay?.url ?? '',
     /**
      * Publishes a message while the relay delays `request`. Resolves to whether the server acknowledged the message.
      */
@@ -144,7 +149,8 @@ eachServerTiered(
 
     it('is accepted again if the replace is canceled while the placeholder subject is being set', async () => {
       await stream.create();
-      const [planned, cancel] = [await stream.plan(), new AbortController()];
+      const planned = await stream.plan();
+      const cancel = new AbortController();
       void stream.during('UPDATE', () => Promise.resolve(cancel.abort()));
       const { outcome, replaced } = await runReplace(planned, cancel.signal);
       assert.deepEqual([outcome, replaced?.now], ['cancelled', 'asItWas']);

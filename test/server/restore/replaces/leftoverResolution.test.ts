@@ -37,7 +37,10 @@ eachCluster('finishing a replace whose upload left something in the cluster @qui
     await eventually(async () => assert.ok(await hasLeftover()));
     const server = await withApi(target, signal, async (api) => identifyServer(api, [await api.streamInfo('ORDERS')]));
     const recorded = await RecordedOperation.begin(temp('safe'), {
-      ...{ kind: 'replace', context: target.settings.context, stream: 'SAVED', server },
+      kind: 'replace',
+      context: target.settings.context,
+      stream: 'SAVED',
+      server,
       replacement: { source, stream: 'SAVED', overrides: {} },
     });
     await recorded.markDeleted();

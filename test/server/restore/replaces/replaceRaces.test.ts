@@ -53,7 +53,8 @@ describe('a stream with concurrent events during a replace', () => {
   ): Promise<StreamRestoreResult | undefined> {
     const request = {
       ...restoreRequest(plainSettings(url), source, { existing: 'replace', cleanUp: ['ORDERS'] }),
-      ...{ toolVersion: '0.0.0', safetyFolder: folder('safe') },
+      toolVersion: '0.0.0',
+      safetyFolder: folder('safe'),
     };
     const plan = (await finishRun((ctx) => planRestore(request, ctx), signal)).result;
     return (await finishRun((ctx) => restore(request, plan, ctx), signal, onEvent)).result.streams[0];
@@ -100,13 +101,16 @@ describe('a stream with concurrent events during a replace', () => {
     const { result } = await runBackup(backupRequest(plainSettings(url), folder('others'), { streams: names }));
     const requests = names.map((name) => ({
       ...restoreRequest(plainSettings(url), result.directory ?? '', { streams: [name], existing: 'replace' }),
-      ...{ cleanUp: names, toolVersion: '0.0.0', safetyFolder: folder('safe') },
+      cleanUp: names,
+      toolVersion: '0.0.0',
+      safetyFolder: folder('safe'),
     }));
     const plans: RestorePlan[] = [];
     for (const request of requests) plans.push((await finishRun((ctx) => planRestore(request, ctx), signal)).result);
     await server.stop();
     server = await server.restart();
-    const [request, plan] = [requests[0], plans[0]];
+    const request = requests[0];
+    const plan = plans[0];
     assert.ok(request && plan);
     const combinedPlan = { ...plan, streams: plans.flatMap(({ streams }) => streams) };
     const { streams } = (await finishRun((ctx) => restore(request, combinedPlan, ctx), signal)).result;

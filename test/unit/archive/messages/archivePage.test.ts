@@ -32,7 +32,8 @@ async function buildTarWithBlocks(blocks: TestRecord[][], config: object = {}): 
 
 describe('readArchivePage', () => {
   it('returns exact 64-bit sequences and timestamps for any chunk size', async () => {
-    const [seq, time] = [2n ** 60n + 1n, 1795479819587654204n];
+    const seq = 2n ** 60n + 1n;
+    const time = 1795479819587654204n;
     const sent = { seq, time, headers: 'NATS/1.0\r\nK: v\r\n\r\n', body: 'hi' };
     const state = `{"messages":1,"bytes":0,"first_seq":1,"last_seq":${seq},"consumer_count":0}`;
     const v2 = buildV2Archive([

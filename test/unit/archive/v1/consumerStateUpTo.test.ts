@@ -31,8 +31,10 @@ describe('truncateConsumerState', () => {
   it('advances the ack floor to the last sequence if no pending message remains', () => {
     const lastPosition = { consumer: 200n, stream: 22n };
     assert.deepEqual(truncateState([22, 2, ...positionBytes, ...pending, 0], 22n), {
-      ...{ delivered: lastPosition, ackFloor: lastPosition },
-      ...{ ackPending: 0, redelivered: 0 },
+      delivered: lastPosition,
+      ackFloor: lastPosition,
+      ackPending: 0,
+      redelivered: 0,
     });
   });
 

@@ -37,7 +37,12 @@ async function buildBlockFiles(...contents: TestRecord[][]): Promise<TestFile[]>
 async function buildTwoBlocksWithIndex(change: Partial<TestIndex> = {}): Promise<TestFile[]> {
   const files = await buildBlockFiles(createMessages(1, 3), createMessages(4, 3));
   const index: TestIndex = {
-    ...{ messages: 6, bytes: 252, first: 1, last: 6, lastBlock: 2, lastContent: files[1]!.content as Uint8Array },
+    messages: 6,
+    bytes: 252,
+    first: 1,
+    last: 6,
+    lastBlock: 2,
+    lastContent: files[1]!.content as Uint8Array,
     blocks: [
       { index: 1, bytes: 126, first: 1, last: 3 },
       { index: 2, bytes: 126, first: 4, last: 6 },
@@ -117,7 +122,9 @@ describe('tarArchive', () => {
     for (const version of [1, 2, 3, 4]) {
       const deleted = { index: 1, bytes: 84, first: 1, last: 3, deleted: [2] };
       const [firstBlock, secondBlock, index] = await buildTwoBlocksWithIndex({
-        ...{ version, messages: 5, bytes: 210 },
+        version,
+        messages: 5,
+        bytes: 210,
         subjects: [
           ['a.b', 4],
           ['a.c', 1],
@@ -132,7 +139,9 @@ describe('tarArchive', () => {
 
   it('excludes messages whose removal by limits is recorded only in index.db', async () => {
     const files = await buildTwoBlocksWithIndex({
-      ...{ messages: 2, bytes: 84, first: 5 },
+      messages: 2,
+      bytes: 84,
+      first: 5,
       blocks: [{ index: 2, bytes: 84, first: 5, last: 6 }],
     });
     assert.deepEqual(await readCounts(files), { messages: 2, bytes: 84, firstSeq: 5n, lastSeq: 6n, exact: true });
@@ -209,7 +218,8 @@ describe('tarArchive', () => {
 
   it('rejects an index.db that has a flipped bit or is truncated', async () => {
     const files = await buildTwoBlocksWithIndex({
-      ...{ messages: 5, bytes: 210 },
+      messages: 5,
+      bytes: 210,
       blocks: [
         { index: 1, bytes: 84, first: 1, last: 3, deleted: [2] },
         { index: 2, bytes: 126, first: 4, last: 6 },
@@ -276,7 +286,10 @@ describe('tarArchive', () => {
 
     const empty = buildBlockIndexFile(1, new Uint8Array(0), { bytes: 0, first: 51, last: 50 });
     assert.deepEqual(await readCounts([empty, toBlockFile(1, new Uint8Array(0))]), {
-      ...{ messages: 0, bytes: 0, firstSeq: 51n, lastSeq: 50n },
+      messages: 0,
+      bytes: 0,
+      firstSeq: 51n,
+      lastSeq: 50n,
       exact: true,
     });
   });

@@ -18,7 +18,10 @@ const second = 1_000_000_000n;
 /** Returns ten messages of about 1.5 MB in total. Message `n` has the timestamp `n` seconds. */
 function createTenMessages(first: number): TestRecord[] {
   return Array.from({ length: 10 }, (_, index) => first + index).map((seq) => ({
-    ...{ seq, subject: `a.${seq % 2}`, body: randomBytes(150_000), time: BigInt(seq) * second },
+    seq,
+    subject: `a.${seq % 2}`,
+    body: randomBytes(150_000),
+    time: BigInt(seq) * second,
     ...(seq % 3 === 0 && { headers: 'NATS/1.0\r\nb: c\r\n\r\n' }),
   }));
 }
@@ -27,8 +30,12 @@ describe('rewriting a V1 archive with large blocks', () => {
   const temp = useTempDir();
 
   const createTask = (name: string, filter: MessageFilter = {}): RewriteTask => ({
-    ...{ kind: 'rewrite', archivePath: temp(name), path: temp('copy') },
-    ...{ stream: 'S', sent: { name: 'S' }, changes: { filter } },
+    kind: 'rewrite',
+    archivePath: temp(name),
+    path: temp('copy'),
+    stream: 'S',
+    sent: { name: 'S' },
+    changes: { filter },
   });
 
   async function writeOriginal(blocks: Record<number, TestRecord[]>, chunkSize: number, ...others: TestFile[]) {
@@ -101,9 +108,15 @@ describe('rewriting a V1 archive with large blocks', () => {
 
   it('does not bring back messages that only the index marks as expired', async () => {
     const blocks = { 1: createTenMessages(1), 2: createTenMessages(11) };
-    const [first, last] = [await block('S', 1, blocks[1].slice(1)), await block('S', 2, blocks[2])];
+    const first = await block('S', 1, blocks[1].slice(1));
+    const last = await block('S', 2, blocks[2]);
     const index = await buildIndexFile('S', {
-      ...{ messages: 19, bytes: first.length + last.length, first: 2, last: 20, lastBlock: 2, lastContent: last },
+      messages: 19,
+      bytes: first.length + last.length,
+      first: 2,
+      last: 20,
+      lastBlock: 2,
+      lastContent: last,
       blocks: [
         { index: 1, bytes: first.length, first: 2, last: 10 },
         { index: 2, bytes: last.length, first: 11, last: 20 },

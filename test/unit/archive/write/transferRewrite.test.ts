@@ -27,7 +27,8 @@ const ignoreProgress = () => undefined;
 const second = 1_000_000_000n;
 
 function createMessage(seq: bigint, size = 3, nanoseconds = second): MessageRecord {
-  const [subject, headers] = [Buffer.from('a.\xff', 'latin1'), seq % 2n === 0n ? 'NATS/1.0\r\nb:  c\r\n\r\n' : ''];
+  const subject = Buffer.from('a.\xff', 'latin1');
+  const headers = seq % 2n === 0n ? 'NATS/1.0\r\nb:  c\r\n\r\n' : '';
   return MessageRecord.from({
     seq,
     nanoseconds,
@@ -41,8 +42,12 @@ describe('transferRewrite', () => {
   const temp = useTempDir();
 
   const createTask = (from: string, to: string, changes: ArchiveChanges): RewriteTask => ({
-    ...{ kind: 'rewrite', archivePath: temp(from), path: temp(to) },
-    ...{ stream: 'S', sent: { name: 'S' }, changes },
+    kind: 'rewrite',
+    archivePath: temp(from),
+    path: temp(to),
+    stream: 'S',
+    sent: { name: 'S' },
+    changes,
   });
   const rewrite = (from: string, to: string, changes: ArchiveChanges) =>
     transferRewrite(createTask(from, to, changes), ignoreProgress, neverAborted, workerFile);

@@ -131,7 +131,8 @@ describe('symbolic links in a backup location', () => {
     });
 
     it(`${remove.name} does not follow a link out of the set`, async () => {
-      const [set, other] = [await writeLinkedContext(), await writeSet('archive')];
+      const set = await writeLinkedContext();
+      const other = await writeSet('archive');
       symlinkSync(other, join(set, 'data', basename(other)), 'junction');
       await remove(set);
       assert.deepEqual([existsSync(set), existsSync(join(other, 'data', 'A', 'backup.json'))], [false, true]);

@@ -25,7 +25,8 @@ const live: StreamConfig = {
 
 /** Returns the lines that are only in `left` or only in `right`, in diff notation. */
 function diff(left: string, right: string): string[] {
-  const [a, b] = [left.split(/(?<=\n)/), right.split(/(?<=\n)/)];
+  const a = left.split(/(?<=\n)/);
+  const b = right.split(/(?<=\n)/);
   return [
     ...a.filter((line) => !b.includes(line)).map((line) => `- ${line.trim()}`),
     ...b.filter((line) => !a.includes(line)).map((line) => `+ ${line.trim()}`),

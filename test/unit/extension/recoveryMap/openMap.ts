@@ -21,8 +21,10 @@ export async function buildLargeReport(streamCount: number, serverCount: number)
   const streams = Array.from({ length: streamCount }, (_, index) => {
     const replicas = (index % 5 === 0 ? [0] : [0, 7, 19]).flatMap((step) => peers[(index + step) % serverCount] ?? []);
     return createStream('n1', {
-      ...{ name: `STREAM_${String(index).padStart(5, '0')}`, leader: replicas[0]?.server ?? '' },
-      ...{ peers: replicas, replicas: replicas.length },
+      name: `STREAM_${String(index).padStart(5, '0')}`,
+      leader: replicas[0]?.server ?? '',
+      peers: replicas,
+      replicas: replicas.length,
       ...(index % 2 === 0 && { lastVerifiedBackup: sampleBackup }),
     });
   });
@@ -31,7 +33,8 @@ export async function buildLargeReport(streamCount: number, serverCount: number)
 
 /** Opens a map without VS Code. `assess` stands in for the servers, and `actions` records what the map runs. */
 export async function openMap(assess: () => RecoveryReport | Promise<RecoveryReport>) {
-  const [actions, changes]: [MapAction[], boolean[]] = [[], []];
+  const actions: MapAction[] = [];
+  const changes: boolean[] = [];
   let nextAssess = assess;
   const recovery = new ContextRecovery(
     'test',
@@ -42,7 +45,11 @@ export async function openMap(assess: () => RecoveryReport | Promise<RecoveryRep
   await recovery.refresh();
   const readGrid = () => map.buildView().grid ?? assert.fail('the map has no grid');
   return {
-    ...{ map, recovery, actions, changes, readGrid },
+    map,
+    recovery,
+    actions,
+    changes,
+    readGrid,
     /** Runs a periodic assessment that returns this report. Later assessments use `assess` again. */
     poll: async (report: RecoveryReport | Promise<RecoveryReport>) => {
       nextAssess = () => {

@@ -33,7 +33,8 @@ export async function recordDrill(set: string, ended: number, problems: Record<s
     failed,
   );
   await appendDrillRecord(dirname(set), context, {
-    ...{ ended: new Date(ended).toISOString(), sets: [basename(set)] },
+    ended: new Date(ended).toISOString(),
+    sets: [basename(set)],
     ...(failed.size === 0
       ? { exitCode: 0, summary: 'The drill passed.' }
       : { exitCode: 4, summary: 'The drill failed.' }),

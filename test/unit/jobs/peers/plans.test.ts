@@ -34,7 +34,8 @@ describe('planStreamRemoval', () => {
   });
 
   it('requires force if the peer is online, or if a server before 2.15 might have no replacement for the replica', async () => {
-    const [online, gone] = [createStream('n1 n2 n3'), createStream('n1 n2 n3-')];
+    const online = createStream('n1 n2 n3');
+    const gone = createStream('n1 n2 n3-');
     assert.match(await plan(online, createTopology('n1 n2 n3 n4')), /the peer is online. Use the option "force"/);
     assert.equal(await plan(online, createTopology('n1 n2 n3 n4'), { force: true }), 'yes');
     const partialView = createTopology('n1 n2 n3-', { allServers: false });

@@ -7,15 +7,13 @@ describe('the online check before a server removal', () => {
   const createLeaderReport = (active: number, offline = false): ServerReport => {
     const replicas = [{ name: 'n3', current: true, offline, active, lag: 0 }];
     return {
-      ...{
-        name: 'n1',
-        id: 'N1',
-        version: '2.15.2',
-        domain: '',
-        tags: [],
-        ...idleServer,
-        accounts: [],
-      },
+      name: 'n1',
+      id: 'N1',
+      version: '2.15.2',
+      domain: '',
+      tags: [],
+      ...idleServer,
+      accounts: [],
       meta: { name: 'C', leader: 'n1', replicas, size: 2 },
     };
   };

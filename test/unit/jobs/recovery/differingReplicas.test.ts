@@ -13,7 +13,8 @@ function buildReports(...replicaStates: [lastSeq: number, messages: number][]): 
       state: { messages, first_seq: 1, last_seq },
       cluster: { name: 'C', leader: 'n1', replicas: index === 0 ? others : [] },
     });
-    const [name, accounts] = [`n${index + 1}`, [{ id: 'APP', name: 'APP', streams: [stream] }]];
+    const name = `n${index + 1}`;
+    const accounts = [{ id: 'APP', name: 'APP', streams: [stream] }];
     return { name, id: name, version: '2.15.2', domain: '', tags: [], ...idleServer, accounts };
   });
 }

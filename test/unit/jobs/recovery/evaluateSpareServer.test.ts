@@ -40,8 +40,10 @@ describe('evaluateSpareServer', () => {
 
   it('accepts a server that is exactly within every rule', () => {
     const spare = {
-      ...{ tags: ['SSD', 'az:3'], uniqueTag: 'az:' },
-      ...{ storage: { ...roomy, reserved: 300 }, haAssets: { used: 2, limit: 2 } },
+      tags: ['SSD', 'az:3'],
+      uniqueTag: 'az:',
+      storage: { ...roomy, reserved: 300 },
+      haAssets: { used: 2, limit: 2 },
     };
     assert.equal(evaluate(spare, { ...tagged, maxBytes: 700 }).state, 'met');
   });

@@ -119,10 +119,8 @@ describe('buildRunbook', () => {
   });
 
   it('marks the steps as done and adds none if the lost server comes back', async () => {
-    const [first, streamBackOnline] = [
-      createStream('n3-', { name: 'SAVED', ...withBackup }),
-      createStream('n3', { name: 'SAVED', ...withBackup }),
-    ];
+    const first = createStream('n3-', { name: 'SAVED', ...withBackup });
+    const streamBackOnline = createStream('n3', { name: 'SAVED', ...withBackup });
     const before = await buildRunbook(buildReport(cluster(), first));
     const after = await buildRunbook(buildReport(cluster('n1 n2 n3'), streamBackOnline), before);
     assert.deepEqual(summarizeSteps(after), ['1 startServers +n3', '2 restore +SAVED']);
@@ -157,7 +155,8 @@ describe('buildRunbook', () => {
       buildRunbook(
         buildReport(createTopology('n1 n2- n3-', { quorumOfMeta, serverVersion, systemContext: 'sys' }), ...seen),
       );
-    const [rescued, rebuilt] = [await buildRunbookWithoutQuorum('2.15.2'), await buildRunbookWithoutQuorum('2.14.9')];
+    const rescued = await buildRunbookWithoutQuorum('2.15.2');
+    const rebuilt = await buildRunbookWithoutQuorum('2.14.9');
     const expected = [
       '1 startServers n2 n3',
       '2 regainMajority n2 n3',

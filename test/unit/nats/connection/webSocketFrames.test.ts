@@ -3,7 +3,8 @@ import { randomBytes } from 'node:crypto';
 import { encodeFrame, FrameDecoder, opcodes } from '../../../../src/engine/nats/connection/webSocketFrames';
 
 describe('FrameDecoder', () => {
-  const [medium, large] = [randomBytes(256), randomBytes(65_536)];
+  const medium = randomBytes(256);
+  const large = randomBytes(65_536);
   const frames = Buffer.concat([
     Buffer.from('\x01\x03Hel\x89\x02hi\x80\x02lo\x82\x00\x82\x7e\x01\x00', 'latin1'),
     medium,

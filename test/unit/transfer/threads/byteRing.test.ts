@@ -40,7 +40,8 @@ describe('ByteRing', () => {
 
   it('blocks neither reader nor writer after it is dropped', () => {
     const memory = ByteRing.memory(10);
-    const [writer, other] = [new ByteRing(memory), new ByteRing(memory)];
+    const writer = new ByteRing(memory);
+    const other = new ByteRing(memory);
     writer.write(new Uint8Array(10), 0);
     other.drop();
     assert.equal(other.next(), undefined);

@@ -7,7 +7,8 @@ import { workerFile } from '../../../support/engine/engineRun';
 
 describe('SHA-256 on a separate thread', () => {
   it("computes the correct hash if the caller reuses its buffer and the input exceeds the ring's capacity", async () => {
-    const [hash, expected] = [await createThreadedHash(workerFile), createHash('sha256')];
+    const hash = await createThreadedHash(workerFile);
+    const expected = createHash('sha256');
     const bytes = randomBytes(1_000_003);
     for (let piece = 0; piece < 20; piece++) {
       expected.update(randomFillSync(bytes));

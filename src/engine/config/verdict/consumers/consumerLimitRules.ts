@@ -39,7 +39,8 @@ export function checkReplicasMatchStream({
 }: RuleInput): RuleViolation | undefined {
   if (stream === undefined || !isServerVersionAtLeast(version, 9, 12)) return undefined;
   if (stream.retention !== 'interest' && stream.retention !== 'workqueue') return undefined;
-  const [own, streamReplicas] = [integerField(desired, 'num_replicas'), integerField(stream, 'num_replicas') || 1n];
+  const own = integerField(desired, 'num_replicas');
+  const streamReplicas = integerField(stream, 'num_replicas') || 1n;
   if (own === 0n || own === streamReplicas) return undefined;
   const reason =
     `With retention "${stream.retention}", a consumer must match the stream's replica count of ${streamReplicas} (10134). ` +

@@ -43,7 +43,8 @@ export function countConsumersInTier(server: RuleContext, consumer: JsonObject, 
  * count.
  */
 function replicasOfConsumer(consumer: JsonObject, stream: JsonObject, version: string): bigint {
-  const [own, max] = [integerField(consumer, 'num_replicas'), integerField(stream, 'num_replicas') || 1n];
+  const own = integerField(consumer, 'num_replicas');
+  const max = integerField(stream, 'num_replicas') || 1n;
   if (!isServerVersionAtLeast(version, 10) || own > max) return max;
   const isEphemeral = stringField(consumer, 'durable_name') === '' && stringField(stream, 'retention') !== 'workqueue';
   return own || (isEphemeral && stringField(stream, 'retention') !== 'interest' ? 1n : max);

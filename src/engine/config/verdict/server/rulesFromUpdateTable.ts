@@ -33,7 +33,8 @@ function isAtLeastVersion(version: string, minVersion: string): boolean {
 }
 
 function isViolated({ field, rule }: UpdateRestriction, { live = {}, desired }: RuleInput): boolean {
-  const [from, to] = [live[field], desired[field]];
+  const from = live[field];
+  const to = desired[field];
   if (rule === 'bars updates') return isSet(from) || isSet(to);
   if (isSameValue(field, from, to)) return false;
   const change = !isSet(from) ? 'set' : isSet(to) ? 'replaced' : 'removed';

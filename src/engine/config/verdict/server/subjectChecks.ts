@@ -13,7 +13,8 @@ export function isLiteralSubject(subject: string): boolean {
 
 /** Returns whether `b` matches every subject that `a` matches. */
 export function isSubjectSubset(a: string, b: string): boolean {
-  const [left, right] = [a.split('.'), b.split('.')];
+  const left = a.split('.');
+  const right = b.split('.');
   for (const [index, token] of right.entries()) {
     const leftToken = left[index];
     if (token === '>') return leftToken !== undefined;

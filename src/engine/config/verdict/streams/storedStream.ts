@@ -76,7 +76,8 @@ function hasDuplicateWindow(config: JsonObject, version: string): boolean {
  * later do.
  */
 function applyTransformToRepublish(config: JsonObject, version: string): void {
-  const [republish, transform] = [objectField(config, 'republish'), objectField(config, 'subject_transform')];
+  const republish = objectField(config, 'republish');
+  const transform = objectField(config, 'subject_transform');
   if (!isServerVersionAtLeast(version, 11) || republish === undefined || transform === undefined) return;
   const republishesAll = republish['src'] === '>' && republish['dest'] === '>';
   const subjects = stringArrayField(config, 'subjects');

@@ -71,7 +71,11 @@ async function readAndAccept(read: StreamRead, run: DataBackupRun): ReturnType<t
   // A V1 archive has only consumers with file storage. The others are recreated from the manifest.
   const isOmitted = ({ config }: ConsumerInfo) => format === 'v1' && config['mem_storage'] === true;
   const task: ReadStreamTask = {
-    ...{ kind: 'readStream', settings: request.settings, stream, parent, encryption: request.encryption },
+    kind: 'readStream',
+    settings: request.settings,
+    stream,
+    parent,
+    encryption: request.encryption,
     folder: await set.createStreamFolder(stream),
     consumers: consumers.filter((consumer) => !isOmitted(consumer)).map(toArchivedConsumer),
     expectsNoConsumers: request.consumers && !isListed,
@@ -87,7 +91,8 @@ async function readAndAccept(read: StreamRead, run: DataBackupRun): ReturnType<t
   if (result.created !== backup.info.created) return 'The stream was recreated during the backup.';
   if (mayHaveLostMessages(backup.info, toStreamState(result.state))) return 'Messages vanished during the backup.';
   if (hasPlaceholderSubject(result.config)) throw createPlaceholderSubjectError(stream);
-  const [written, current] = [getDurableConsumerConfigs(backup.consumers ?? []), getDurableConsumerConfigs(consumers)];
+  const written = getDurableConsumerConfigs(backup.consumers ?? []);
+  const current = getDurableConsumerConfigs(consumers);
   if (!isDeepStrictEqual([backup.info.config, written], [result.config, current]))
     await set.writeConfiguration(stream, result.config, current);
   const saved = acceptArchive({ ...read, backup: { ...backup, consumers } }, result, consumers.filter(isOmitted), run);
@@ -107,8 +112,16 @@ function acceptArchive(
   const rolledBack = (backup.consumers ?? []).filter(({ position }) => position.ackPending + position.redelivered > 0);
   const result: StreamBackupResult = {
     ...createEmptyStreamResult(name),
-    ...{ outcome: 'backedUp', format, messages, bytes, archiveBytes, uncompressedBytes, verified: true, takenAt },
-    ...{ announced: messages, compared: 'equal' },
+    outcome: 'backedUp',
+    format,
+    messages,
+    bytes,
+    archiveBytes,
+    uncompressedBytes,
+    verified: true,
+    takenAt,
+    announced: messages,
+    compared: 'equal',
     ...(parent && { increment: { messages: summary.messages } }),
     ...(rolledBack.length > 0 && { rolledBackConsumers: rolledBack.map((consumer) => consumer.name) }),
     ...buildNotRestorableField(name, { ...summary, format }, { config, maxPayload: api.maxPayload }),
@@ -123,7 +136,9 @@ function acceptArchive(
   for (const warning of [result.notRestorable, describeRolledBackConsumers(result), result.error?.message])
     if (warning !== undefined) emit({ kind: 'message', level: 'warning', text: warning });
   return {
-    ...{ ...backup, result, summary: { firstSeq, lastSeq, consumers } },
+    ...backup,
+    result,
+    summary: { firstSeq, lastSeq, consumers },
     missingConsumers: missingConsumers.map((each) => ({
       name: each.name,
       config: each.config,

@@ -69,7 +69,8 @@ async function readLatestChainPoints(
   request: StartedBackupRequest,
   signal: AbortSignal,
 ): Promise<{ catalog: Catalog; points: RestorePoint[] }> {
-  const [folder, { context }] = [contextFolderOf(request), request.settings];
+  const folder = contextFolderOf(request);
+  const { context } = request.settings;
   const found =
     (await request.catalogReader.findSetsByContext([folder], signal, { skipsLinks: true })).get(context) ?? [];
   const directories = [...found].filter((directory) => dirname(directory) === folder);

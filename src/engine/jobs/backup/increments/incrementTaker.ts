@@ -46,7 +46,8 @@ export class IncrementTaker {
   }
 
   private async read(read: StreamRead): ReturnType<typeof backUpThroughConsumer> {
-    const [bytes, transfer] = [estimateNewBytes(read), () => backUpThroughConsumer(read, this.run)];
+    const bytes = estimateNewBytes(read);
+    const transfer = () => backUpThroughConsumer(read, this.run);
     if (bytes > maxSmallStreamBytes) return await transfer();
     return await this.smallReads.run(bytes, transfer, (outcome) => (typeof outcome === 'string' ? 0 : bytes));
   }

@@ -35,7 +35,8 @@ export type BackupJobOutcome = RunReport & ({ result: BackupResult } | { error: 
  * Times to wait for the record and the metrics file of a canceled run, in milliseconds. A hung disk or bucket must not
  * block the cancellation.
  */
-const [canceledRecordTimeoutMs, canceledMetricsTimeoutMs] = [2000, 500];
+const canceledRecordTimeoutMs = 2000;
+const canceledMetricsTimeoutMs = 500;
 const maxSummaryLength = 2000;
 
 /**
@@ -43,7 +44,8 @@ const maxSummaryLength = 2000;
  * in the metrics file. Never throws.
  */
 export async function runBackupJob(request: BackupJobRequest, ctx: OperationContext): Promise<BackupJobOutcome> {
-  const [started, startTime] = [Date.now(), performance.now()];
+  const started = Date.now();
+  const startTime = performance.now();
   const { context, streams, exclude, data, consumers, metricsFile } = request;
   const scope = { ...(streams && { streams }), ...(exclude && { exclude }), data, consumers };
   const contextFolder = joinPath(request.backupFolder, contextFolderName(context));

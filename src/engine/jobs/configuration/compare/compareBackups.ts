@@ -46,10 +46,8 @@ export async function compareBackups(
 ): Promise<BackupComparison> {
   const leftSide = await readConfigurationSource(left, ctx);
   const rightSide = await readConfigurationSource(right, ctx);
-  const [leftConfigurations, rightConfigurations] = [
-    selectConfigurations(leftSide, left),
-    selectConfigurations(rightSide, right),
-  ];
+  const leftConfigurations = selectConfigurations(leftSide, left);
+  const rightConfigurations = selectConfigurations(rightSide, right);
   const problems = [...toSourceProblems(leftSide), ...toSourceProblems(rightSide)];
   return {
     left: leftSide,
@@ -68,8 +66,10 @@ async function markUncovered(
   left: ConfigurationSource,
   right: ConfigurationSource,
 ): Promise<BackupComparison['pairs']> {
-  const [isCoveredByLeft, isCoveredByRight] = [await createCoverageCheck(left), await createCoverageCheck(right)];
-  const [isDamagedInLeft, isDamagedInRight] = [createDamageCheck(left), createDamageCheck(right)];
+  const isCoveredByLeft = await createCoverageCheck(left);
+  const isCoveredByRight = await createCoverageCheck(right);
+  const isDamagedInLeft = createDamageCheck(left);
+  const isDamagedInRight = createDamageCheck(right);
   const isKnown = ({ left: leftSide, right: rightSide }: BackupComparison['pairs'][number]) =>
     (leftSide !== undefined || rightSide === undefined || !isDamagedInLeft(rightSide)) &&
     (rightSide !== undefined || leftSide === undefined || !isDamagedInRight(leftSide));
@@ -89,7 +89,8 @@ async function buildComparedPairs(
   left: SourceConfiguration[],
   right: SourceConfiguration[],
 ): Promise<ComparedPair<BackupState, SourceConfiguration>[]> {
-  const [[leftSide], [rightSide]] = [left, right];
+  const [leftSide] = left;
+  const [rightSide] = right;
   if (left.length === 1 && right.length === 1 && leftSide?.kind === rightSide?.kind) {
     return [comparePair(leftSide, rightSide, backupStateNames, newestServerDefaults) ?? []].flat();
   }

@@ -42,13 +42,15 @@ export async function compareSides<State extends string, Right extends NamedConf
   server: ServerDefaults,
   streams: ReadonlyMap<string, StreamConfig> = new Map(),
 ): Promise<ComparedPair<State, Right>[]> {
-  const [leftByKey, rightByKey] = [indexByEntityKey(left), indexByEntityKey(right)];
+  const leftByKey = indexByEntityKey(left);
+  const rightByKey = indexByEntityKey(right);
   const keys = [...new Set([...leftByKey.keys(), ...rightByKey.keys()])].sort(compareNames);
   const yielder = new EventLoopYielder();
   const pairs: ComparedPair<State, Right>[] = [];
   for (const key of keys) {
     await yielder.yieldIfDue();
-    const [leftEntry, rightEntry] = [leftByKey.get(key), rightByKey.get(key)];
+    const leftEntry = leftByKey.get(key);
+    const rightEntry = rightByKey.get(key);
     const entity = leftEntry ?? rightEntry;
     const related = entity && streams.get(relatedStreamName(entity) ?? '');
     const pair = comparePair(leftEntry, rightEntry, states, related === undefined ? server : { ...server, related });

@@ -240,12 +240,14 @@ async function countRemovedByMaxAge({
   after,
   throwIfCanceled,
 }: StreamUpdateContext): Promise<RemovalEstimate | undefined> {
-  const [previousLimit, age] = [integerField(before, 'max_age'), integerField(after, 'max_age')];
+  const previousLimit = integerField(before, 'max_age');
+  const age = integerField(after, 'max_age');
   if (age <= 0n || (previousLimit > 0n && age >= previousLimit)) return undefined;
   const oldestKept = Date.now() - Number(age / 1_000_000n);
   const { firstSeq, lastSeq, firstTime, lastTime, messages } = info.state;
   if (Date.parse(firstTime) >= oldestKept) return undefined;
-  let [low, high] = [Date.parse(lastTime) < oldestKept ? lastSeq + 1n : firstSeq, lastSeq + 1n];
+  let low = Date.parse(lastTime) < oldestKept ? lastSeq + 1n : firstSeq;
+  let high = lastSeq + 1n;
   // Binary search for the first sequence from which all messages are within `max_age`.
   while (low < high) {
     throwIfCanceled();
@@ -297,10 +299,8 @@ async function countRemovedBySubjectLimit({
   after,
   throwIfCanceled,
 }: StreamUpdateContext): Promise<RemovalEstimate | undefined> {
-  const [previousLimit, limit] = [
-    integerField(before, 'max_msgs_per_subject'),
-    integerField(after, 'max_msgs_per_subject'),
-  ];
+  const previousLimit = integerField(before, 'max_msgs_per_subject');
+  const limit = integerField(after, 'max_msgs_per_subject');
   if (limit <= 0n || (previousLimit > 0n && limit >= previousLimit) || BigInt(info.state.messages) <= limit)
     return undefined;
   const isDeferred = previousLimit <= 0n && !isServerVersionAtLeast(api.rules.version, 12);

@@ -23,7 +23,9 @@ export interface OutgoingConfiguration {
 export async function sortIntoSendingOrder<T extends OutgoingConfiguration>(all: readonly T[]): Promise<T[]> {
   const holders = await findSubjectHolders(all);
   const yielder = new EventLoopYielder();
-  const [releasing, remainingStreams, consumers]: [T[], T[], T[]] = [[], [], []];
+  const releasing: T[] = [];
+  const remainingStreams: T[] = [];
+  const consumers: T[] = [];
   for (const each of all) {
     await yielder.yieldIfDue();
     (each.consumer !== undefined ? consumers : reservationDelta(each) < 0n ? releasing : remainingStreams).push(each);

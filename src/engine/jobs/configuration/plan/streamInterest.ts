@@ -64,7 +64,8 @@ export class StreamInterest {
     consumer: string,
     { losesSubject, remainingFilters, reason }: InterestLoss,
   ): Promise<MessagesAtStake | undefined> {
-    let [messages, exact] = [0, true];
+    let messages = 0;
+    let exact = true;
     const yielder = new EventLoopYielder();
     for (const [subject, total] of this.totals) {
       await yielder.yieldIfDue();
@@ -97,13 +98,12 @@ export function findInterestLoss(
 ): InterestLoss | undefined {
   const server = { version, clustered: false, streams: new AccountStreams(), stream };
   const after = predictStoredConsumer(desired, live, server).config;
-  const [before, remainingFilters] = [effectiveFilters(live), effectiveFilters(after)];
+  const before = effectiveFilters(live);
+  const remainingFilters = effectiveFilters(after);
   const matchesAny = (filters: string[]) => (subject: string) =>
     filters.some((filter) => subjectsOverlap(filter, subject));
-  const [previousThreshold, threshold] = [
-    integerField(live, 'inactive_threshold'),
-    integerField(after, 'inactive_threshold'),
-  ];
+  const previousThreshold = integerField(live, 'inactive_threshold');
+  const threshold = integerField(after, 'inactive_threshold');
   if (threshold > 0n && (previousThreshold <= 0n || threshold < previousThreshold)) {
     const when = `later, once consumer ${name} has been inactive for ${formatDuration(threshold)}`;
     const reason = `${when} (inactive_threshold), the server deletes it and the messages that no other consumer needs`;

@@ -13,7 +13,8 @@ import { readZipEntry } from './readZipEntry';
 
 const officialReleasesUrl = 'https://github.com/nats-io/nats-server/releases/download';
 /** Maximum sizes in bytes. A release has about 7 MiB, and its program about 20 MiB. */
-const [maxDownloadBytes, maxProgramBytes] = [64 * 1024 * 1024, 256 * 1024 * 1024];
+const maxDownloadBytes = 64 * 1024 * 1024;
+const maxProgramBytes = 256 * 1024 * 1024;
 const downloadTimeoutMs = 10 * 60_000;
 
 /** The names in release files, by the names that Node.js uses. */
@@ -49,7 +50,8 @@ export function locateRelease(
   const system = systems[platform];
   if (system === undefined || !isPlainVersion(version)) return undefined;
   const stem = `nats-server-v${version}-${system}-${architectures[arch] ?? arch}`;
-  const [fileName, programName] = [stem + (platform === 'win32' ? '.zip' : '.tar.gz'), programNameOf(platform)];
+  const fileName = stem + (platform === 'win32' ? '.zip' : '.tar.gz');
+  const programName = programNameOf(platform);
   const url = `${releasesUrl.replace(/\/$/, '')}/v${version}/${fileName}`;
   return { version, fileName, url, entry: `${stem}/${programName}`, programName };
 }

@@ -11,7 +11,8 @@ import { raceWithAbort } from '../../../util/abort';
 import { settledWithin, withTimeout } from '../../../util/withTimeout';
 import { startSupervised, type Supervisor } from './supervisor';
 
-const [startTimeoutMs, stopTimeoutMs] = [60_000, 60_000];
+const startTimeoutMs = 60_000;
+const stopTimeoutMs = 60_000;
 const user = 'drill';
 
 /** A running nats-server that exists only for one drill. */

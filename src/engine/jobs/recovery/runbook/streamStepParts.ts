@@ -47,6 +47,7 @@ export function describeResetCaveats(streams: readonly Pick<SeenStream, 'name' |
 /** Returns `at <time>`, or `between <time> and <time>` if the backups were taken more than a minute apart. */
 export function describeBackupTimes(backups: Iterable<Pick<VerifiedBackup, 'takenAt'>>): string {
   const times = Array.from(backups, ({ takenAt }) => takenAt).sort();
-  const [from = '', to = ''] = [times[0], times.at(-1)];
+  const from = times[0] ?? '';
+  const to = times.at(-1) ?? '';
   return Date.parse(to) - Date.parse(from) > 60_000 ? `between ${from} and ${to}` : `at ${from}`;
 }

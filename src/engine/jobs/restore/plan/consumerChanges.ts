@@ -51,7 +51,8 @@ function describeAckFloorMove(
   archive: Archive,
 ): string[] {
   const saved = backedUp.position;
-  const [from, to] = [position.ackFloor.stream, saved.ackFloor.stream];
+  const from = position.ackFloor.stream;
+  const to = saved.ackFloor.stream;
   const move = `from ack floor ${from} to ${to}`;
   if (from < to) {
     const skipped = countMessagesBetween(archive, from, to);

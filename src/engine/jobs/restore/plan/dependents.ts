@@ -45,12 +45,11 @@ export async function addDependentWarnings(
   before: readonly PlannedStream[],
   live: readonly StreamInfo[],
 ): Promise<PlannedStream[]> {
-  const [earlierUploads, currentUploads] = [uploadsOf(before), uploadsOf(planned)];
+  const earlierUploads = uploadsOf(before);
+  const currentUploads = uploadsOf(planned);
   // Filter once, because few streams have a mirror or sources, and each of those is checked against every origin.
-  const [restoredDependents, liveDependents] = [
-    filterMirrorsAndSourcingStreams([...earlierUploads, ...currentUploads]),
-    filterMirrorsAndSourcingStreams(live),
-  ];
+  const restoredDependents = filterMirrorsAndSourcingStreams([...earlierUploads, ...currentUploads]);
+  const liveDependents = filterMirrorsAndSourcingStreams(live);
   const knownNames = new Set([...earlierUploads, ...currentUploads, ...live].map(({ config }) => config.name));
   const yielder = new EventLoopYielder();
   return await inParallel(planned, maxConcurrentApiRequests, async (stream) => {

@@ -78,7 +78,8 @@ async function findFirstNewerSequence(
   if (!(await canReadMessages(api, live))) return undefined;
   try {
     // Binary search. If the stream continues the backup, the first read is enough.
-    let [low, high] = [state.firstSeq, estimate > state.firstSeq ? estimate : state.lastSeq];
+    let low = state.firstSeq;
+    let high = estimate > state.firstSeq ? estimate : state.lastSeq;
     for (let seq = high - 1n; low < high; seq = (low + high) / 2n) {
       const message = await readNextMessage(api, config.name, seq, '>', 0);
       if (message !== undefined && parseTimeOrZero(message.time) <= backupEnd) low = message.seq + 1n;

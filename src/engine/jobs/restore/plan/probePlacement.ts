@@ -17,7 +17,10 @@ export async function probePlacement(api: JetStreamApi, { name, upload }: Planne
   const { num_replicas: replicas = 1, storage = 'file', placement } = upload.config;
   const probeName = `placement-check-${crypto.randomUUID()}`;
   const probe: StreamConfig = {
-    ...{ name: probeName, subjects: [probeName], num_replicas: replicas, storage },
+    name: probeName,
+    subjects: [probeName],
+    num_replicas: replicas,
+    storage,
     // Some accounts require `max_bytes`. Use a small value, because the existing stream still reserves its own
     // `max_bytes`.
     max_bytes: 1024,

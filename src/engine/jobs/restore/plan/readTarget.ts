@@ -15,10 +15,20 @@ export interface RestoreTarget extends ListedAccount {
 
 /** Stand-in for an account that cannot be read. It rejects nothing, which leaves the decision to the server. */
 const unlimitedAccount: AccountInfo = {
-  ...{ memory: 0, storage: 0, streams: 0, consumers: 0, apiLevel: 0 },
+  memory: 0,
+  storage: 0,
+  streams: 0,
+  consumers: 0,
+  apiLevel: 0,
   limits: {
-    ...{ maxMemory: -1, maxStorage: -1, maxStreams: -1, maxConsumers: -1, maxAckPending: -1 },
-    ...{ maxMemoryStreamBytes: -1, maxStorageStreamBytes: -1, maxBytesRequired: false },
+    maxMemory: -1,
+    maxStorage: -1,
+    maxStreams: -1,
+    maxConsumers: -1,
+    maxAckPending: -1,
+    maxMemoryStreamBytes: -1,
+    maxStorageStreamBytes: -1,
+    maxBytesRequired: false,
   },
 };
 

@@ -27,7 +27,8 @@ export function findStoredBucket(config: StreamConfig): Bucket | undefined {
  * rewrite is needed or possible. A mirror is never rewritten, because its new messages would have the old subjects.
  */
 export function findBucketRename(backedUp: StreamConfig, restored: StreamConfig): BucketRename | undefined {
-  const [from, to] = [findStoredBucket(backedUp), bucketOf(restored.name)];
+  const from = findStoredBucket(backedUp);
+  const to = bucketOf(restored.name);
   if (restored.name === backedUp.name || restored.mirror !== undefined) return undefined;
   return from !== undefined && from.kind === to?.kind && from.name !== to.name ? { from, to } : undefined;
 }

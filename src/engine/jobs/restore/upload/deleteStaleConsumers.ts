@@ -21,7 +21,8 @@ export async function deleteStaleConsumers(
   signal: AbortSignal,
 ): Promise<StreamRestoreResult> {
   if (result.outcome !== 'restored') return result;
-  const [explained, nextSteps] = [[...result.explained], [...plannedSteps, ...(result.nextSteps ?? [])]];
+  const explained = [...result.explained];
+  const nextSteps = [...plannedSteps, ...(result.nextSteps ?? [])];
   let confirmation: Promise<void> | undefined;
   for (const name of staleConsumers) {
     try {

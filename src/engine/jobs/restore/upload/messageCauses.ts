@@ -159,7 +159,8 @@ function explainExtraMessages({ summary }: RestoredStream): string | undefined {
 function estimateConsumerRemovals(stream: RestoredStream): RemovalCause {
   const { summary, sent, consumers } = stream;
   const saved = new Map(summary.consumers.map(({ name, position }) => [name, position]));
-  let [consumedSinceRestore, consumedBeforeBackup] = [0, 0];
+  let consumedSinceRestore = 0;
+  let consumedBeforeBackup = 0;
   if (removesAckedMessages(sent)) {
     for (const { name, position } of consumers ?? []) {
       const savedPosition = saved.get(name);

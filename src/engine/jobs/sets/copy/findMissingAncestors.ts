@@ -16,7 +16,8 @@ import { BackupError } from '../../../errors';
  * the storage.
  */
 export async function findMissingAncestors(set: string, manifest: Manifest, targetFolder: string): Promise<string[]> {
-  const [inSource, inTarget] = [AncestorFinder.around(set), new AncestorFinder(targetFolder)];
+  const inSource = AncestorFinder.around(set);
+  const inTarget = new AncestorFinder(targetFolder);
   const manifests = new Map([[set, manifest]]);
   for (const [current, { streams }] of manifests) {
     for (const entry of streams) {

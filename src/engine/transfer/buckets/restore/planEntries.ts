@@ -38,7 +38,8 @@ export async function planEntries(
 
   async function planEntry(request: RequestedEntry): Promise<PlannedEntry> {
     const { name } = request;
-    const [saved, live] = [savedById.get(idOf(name)), liveById.get(idOf(name))];
+    const saved = savedById.get(idOf(name));
+    const live = liveById.get(idOf(name));
     const sides = { name, ...(saved && { backup: saved.entry }), ...(live && { server: live.entry }) };
     const reject = (error: unknown): PlannedEntry => ({ ...sides, action: 'reject', error: toPlainError(error) });
     const unusable = await findUnusableRevisionError(backup, request, saved?.entry);

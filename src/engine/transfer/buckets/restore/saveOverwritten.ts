@@ -99,7 +99,8 @@ async function spoolMessages(
 ): Promise<{ sequences: Set<bigint>; last: MessageRecord | undefined; sha256: string }> {
   const total = revisions.reduce((sum, { entry }) => sum + entry.size, 0);
   const advance = trackProgress(context, server.info.config.name, 'backup', total);
-  const [hash, sequences] = [createHash('sha256'), new Set<bigint>()];
+  const hash = createHash('sha256');
+  const sequences = new Set<bigint>();
   const writer = new EntryWriter((chunk) => spool.write(chunk));
   let last: MessageRecord | undefined;
   for await (const { time, subject, ...parts } of readInSequenceOrder(server, revisions)) {

@@ -1,5 +1,7 @@
-/** Maximum number of unacknowledged chunks, and their maximum total size in bytes. */
-const [maxChunksInFlight, maxBytesInFlight] = [64, 2 * 1024 * 1024];
+/** Maximum number of unacknowledged chunks. */
+const maxChunksInFlight = 64;
+/** Maximum total size of the unacknowledged chunks. */
+const maxBytesInFlight = 2 * 1024 * 1024;
 
 /**
  * Cuts content into chunks and publishes them in order, several at a time. Returns their number. Even after a failure,

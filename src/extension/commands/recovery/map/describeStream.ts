@@ -104,7 +104,8 @@ function describeReplica(stream: StreamRecovery, peer: RecoveryPeer, supposed: r
 
 function listCopies(entry: MapEntry, report: RecoveryReport): DetailLine[] {
   const { mirrors = [], sourcedBy = [] } = isLive(entry) ? entry : {};
-  const [backup, newest] = [entry.lastVerifiedBackup, newestBackupOf(entry.lastVerifiedBackup)];
+  const backup = entry.lastVerifiedBackup;
+  const newest = newestBackupOf(entry.lastVerifiedBackup);
   const describeBackup = (each: typeof backup) =>
     each === undefined
       ? describeBackupAge(each, report)

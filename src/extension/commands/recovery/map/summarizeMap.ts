@@ -21,8 +21,10 @@ export function summarizeMap(shown: ShownRecovery): Pick<MapView, 'subtitle' | '
     return error === undefined
       ? { subtitle: '', headline: { shape: 'unknown', text: t('Assessing recovery…') }, counts: [], notes: [] }
       : {
-          ...{ subtitle: '', headline: { shape: 'error', text: t('Recovery could not be assessed') } },
-          ...{ counts: [], notes: [...errors, hint] },
+          subtitle: '',
+          headline: { shape: 'error', text: t('Recovery could not be assessed') },
+          counts: [],
+          notes: [...errors, hint],
         };
   }
   const time = describeTimestamp(report.at);

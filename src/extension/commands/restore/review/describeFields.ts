@@ -14,8 +14,13 @@ const maxSuggestions = 8;
 
 /** The field that each option of the engine's errors refers to. */
 const fieldsByOption: Partial<Record<string, FieldName>> = {
-  ...{ renameTo: 'name', subjects: 'subjects', replicas: 'replicas', cluster: 'cluster', tags: 'tags' },
-  ...{ until: 'until', config: 'config' },
+  renameTo: 'name',
+  subjects: 'subjects',
+  replicas: 'replicas',
+  cluster: 'cluster',
+  tags: 'tags',
+  until: 'until',
+  config: 'config',
 };
 
 /** Returns the field that the engine rejected when it planned a row, with the reason. */

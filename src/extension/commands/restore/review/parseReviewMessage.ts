@@ -29,7 +29,8 @@ export function parseReviewMessage(message: unknown, rowCount: number): ReviewMe
   if (kind === 'list') return parseListMessage(message);
   if (!isRowId(row, rowCount)) return undefined;
   if (kind === 'toggle') return { kind, row };
-  const [action, link] = [actions.find((each) => each === value), links.find((each) => each === message['link'])];
+  const action = actions.find((each) => each === value);
+  const link = links.find((each) => each === message['link']);
   if (kind === 'action') return action && { kind, row, value: action };
   if (kind === 'link') return link && { kind, row, link };
   const field = (row === 'all' ? sharedFields : fields).find((each) => each === message['field']);

@@ -53,7 +53,8 @@ export function readChoices(rows: readonly ReviewRow[], existing: ExistingStream
     const isShared = (byName.get(name)?.length ?? 0) > 1;
     const nameError = hasNameField(row, existing) ? findNameError(row, name, existing, isShared) : undefined;
     if (nameError !== undefined) errors.name = nameError;
-    const [overrides, filter] = [readOverrides(row, name, existing, errors), readFilter(row, errors)];
+    const overrides = readOverrides(row, name, existing, errors);
+    const filter = readFilter(row, errors);
     if (Object.keys(errors).length > 0) return { ...choice, errors };
     const isFixed = row.preset.as !== undefined;
     const defaultInactive = isFixed ? false : 'copiesInSameAccount';
