@@ -2,6 +2,7 @@ import {
   configureStorage,
   exitCodes,
   reportError,
+  runOperation,
   toPlainError,
   WorkerThreads,
   type OperationContext,
@@ -67,7 +68,8 @@ export async function runCommandLine(args: string[]): Promise<number> {
     const ctx = { signal, emit: createEventLogger(invocation), threads, keyring: createKeyring(invocation, threads) };
     // Reject an unreadable key file before any work. A backup does so itself, because it records its failure.
     if (command !== 'backup') await ctx.keyring.recipients();
-    outcome = await runners[command](await resolveSetName(invocation), ctx);
+    const resolved = await resolveSetName(invocation);
+    outcome = await runOperation(ctx, (each) => runners[command](resolved, each));
   } catch (error) {
     outcome = { ...reportError(error), error: toPlainError(error) };
   }

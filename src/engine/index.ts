@@ -178,7 +178,7 @@ export {
   type RestoreRequest,
 } from './jobs/restore/plan/restorePlan';
 export { describeMessageFilter, parseMessageFilter } from './jobs/restore/rewrite/messageFilter';
-export { withoutEvents, type OperationContext } from './jobs/run/operationContext';
+export { runOperation, type OperationContext } from './jobs/run/operationContext';
 export { deploymentOf, describeKnownServer, identifyServer } from './jobs/run/knownServer';
 export { minRetryDelayMs, type BackupSchedule } from './jobs/schedule/nextBackup';
 export { ScheduledBackup, type ScheduledReport } from './jobs/schedule/scheduledBackup';

@@ -132,7 +132,7 @@ describe('encryption in VS Code', () => {
     it('reports that a verification did not decrypt, and verifies again once the key is added', async () => {
       const { key, source } = await backUpToNewKey();
       await prompts.run('verifyBackup', { source, path: source });
-      await prompts.notification(/its messages were not verified/, 'Add Private Key…');
+      await prompts.notification(/has no damaged files.* the messages were not verified/, 'Add Private Key…');
       await prompts.pick('Paste the key');
       await prompts.type(/Private key/, key.identity);
       await prompts.notification(/is intact: 1 stream, 500 messages/);

@@ -52,7 +52,7 @@ export class ErrorRow extends Row {
 
   override item(): TreeItem {
     const item = new TreeItem(this.title);
-    item.description = reasonOf(this.error);
+    item.description = this.context === undefined ? this.error.message : reasonOf(this.error);
     item.iconPath = this.needsConsent
       ? new ThemeIcon('shield')
       : new ThemeIcon('error', new ThemeColor('list.errorForeground'));

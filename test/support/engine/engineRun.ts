@@ -1,10 +1,9 @@
 import { join } from 'node:path';
-import { toBackupError } from '../../../src/engine/errors';
 import { backup } from '../../../src/engine/jobs/backup/backup';
 import { planRestore } from '../../../src/engine/jobs/restore/plan/planRestore';
 import { uploadStreams } from '../../../src/engine/jobs/restore/upload/uploadStreams';
 import type { RestorePlan, RestoreRequest } from '../../../src/engine/jobs/restore/plan/restorePlan';
-import type { OperationContext } from '../../../src/engine/jobs/run/operationContext';
+import { runOperation, type OperationContext } from '../../../src/engine/jobs/run/operationContext';
 import type { ConnectionSettings } from '../../../src/engine/model';
 import { type Emit, type RunEvent } from '../../../src/engine/progress';
 import type { BackupResult, RestoreResult, StreamRestoreResult } from '../../../src/engine/results/runResults';
@@ -38,7 +37,7 @@ export interface CompletedRun<Result> {
 }
 
 /**
- * Runs an operation to completion and collects its events. Like a front end, converts what it throws to a BackupError.
+ * Runs an operation to completion and collects its events.
  *
  * @param onEvent Receives one event at a time, and does not hold up the operation.
  */
@@ -54,9 +53,7 @@ export async function finishRun<Result>(
     handled = handled.then(() => onEvent(event));
     handled.catch(() => undefined);
   };
-  const result = await start(createContext(signal, emit))
-    .catch((error: unknown) => Promise.reject(toBackupError(error)))
-    .finally(() => handled);
+  const result = await runOperation(createContext(signal, emit), start).finally(() => handled);
   const messages = events.flatMap((event) => (event.kind === 'message' ? [event.text] : []));
   return { result, messages, events };
 }

@@ -1,7 +1,6 @@
 import {
   ContextError,
   isCancelled,
-  reasonOf,
   toBackupError,
   toPlainError,
   type BackupError,
@@ -38,7 +37,8 @@ export async function backupAccounts(requests: readonly BackupRequest[], ctx: Op
 }
 
 function labelError(context: string, error: BackupError): PlainError {
-  return toPlainError(new ContextError(error.code, context, reasonOf(error), error));
+  const namesContext = error instanceof ContextError || error.context !== undefined;
+  return { ...toPlainError(error), ...(!namesContext && { message: `${context}: ${error.message}` }) };
 }
 
 /** Adds the context name to a message or progress event. */

@@ -93,8 +93,7 @@ export async function applyConfiguration(
   };
 }
 
-/** Applies a plan like {@link applyConfiguration}, for use as a step of another job. */
-export /**
+/**
  * Applies items concurrently, except that an item that needs subjects or capacity released by an earlier item waits for
  * it.
  */

@@ -28,7 +28,7 @@ const pollIntervalMs = 500;
  *
  * - A name without data, or a stream that holds nothing but data of the archive, is deleted.
  * - A stream that starts with data of the archive and has received more is deleted after a safety backup.
- * - So is a stream with the archive's subjects that clients have begun to use, unless the original was empty.
+ * - So is a stream with the archive's subjects and origins that clients have begun to use, unless the original was empty.
  * - Any other stream may belong to another client, and is kept.
  *
  * @returns The folder of the safety backup, if one was taken.
@@ -47,7 +47,7 @@ export async function removeHalfCreatedStream(
   if (isDisposable(found.info, upload) && (await pauseAndDelete(target, found, ctx))) return undefined;
   const { config, state } = await withApi(target, neverAborted, (api) => api.streamInfo(name));
   const isPartialCopy = state.messages > 0 && startsWithArchiveData(state, upload);
-  if (!isPartialCopy && (wasOriginalEmpty || !hasSubjectsOf(upload, config))) {
+  if (!isPartialCopy && (wasOriginalEmpty || !hasInputsOf(upload, config))) {
     const text = `Stream ${name} exists, and was kept because it has messages, consumers or subjects that are not from the backup.`;
     throw new BackupError('streamExists', text);
   }
@@ -108,12 +108,15 @@ async function awaitEndOfRestore(api: JetStreamApi, { config, summary }: Planned
 
 function isDisposable({ config, state }: StreamInfo, upload: PlannedUpload): boolean {
   return (
-    hasSubjectsOf(upload, config) &&
+    hasInputsOf(upload, config) &&
     state.consumerCount <= upload.summary.consumers.length &&
     holdsOnlyArchiveData(state, upload)
   );
 }
 
-function hasSubjectsOf(upload: PlannedUpload, { subjects = [] }: StreamConfig): boolean {
-  return String(subjects) === String(upload.config.subjects ?? []);
+/** Returns whether a stream has the subjects and the origins of the upload. */
+function hasInputsOf(upload: PlannedUpload, config: StreamConfig): boolean {
+  const describeInputs = ({ subjects = [], mirror, sources = [] }: StreamConfig) =>
+    JSON.stringify([subjects, mirror?.name, sources.map(({ name }) => name).sort()]);
+  return describeInputs(config) === describeInputs(upload.config);
 }

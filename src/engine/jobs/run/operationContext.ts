@@ -1,3 +1,4 @@
+import { toBackupError } from '../../errors';
 import type { Emit, RunProgress } from '../../progress';
 import type { Runtime } from '../../transfer/threads/workerPool';
 import { neverAborted } from '../../util/abort';
@@ -30,4 +31,24 @@ export function withoutMessages(ctx: OperationContext): OperationContext {
 
 export function reportProgress({ emit }: Pick<OperationContext, 'emit'>, progress: RunProgress): void {
   emit({ kind: 'progress', progress });
+}
+
+/**
+ * Runs an operation for a front end. Drops the events of work that the operation has abandoned, such as a write to a hung
+ * disk, so that nothing is reported after the result.
+ *
+ * @throws BackupError for anything that the operation throws
+ */
+export async function runOperation<Result>(
+  ctx: OperationContext,
+  start: (ctx: OperationContext) => Promise<Result>,
+): Promise<Result> {
+  let hasEnded = false;
+  try {
+    return await start({ ...ctx, emit: (event) => void (hasEnded || ctx.emit(event)) });
+  } catch (error) {
+    throw toBackupError(error);
+  } finally {
+    hasEnded = true;
+  }
 }

@@ -1,5 +1,5 @@
 import { EventEmitter, type Disposable, type Event } from 'vscode';
-import { BackupError, type JetStreamApi } from '../../../engine';
+import { ContextError, type JetStreamApi } from '../../../engine';
 import { t } from '../../ui/l10n';
 import type { Log } from '../../ui/log';
 import type { ContextGuard } from './contextGuard';
@@ -93,11 +93,8 @@ export class Connections implements Disposable {
   private assertCanAutoConnect(context: string): void {
     const { kind } = this.stateOf(context);
     if ((kind !== 'closed' && kind !== 'failed') || this.guard.canAutoConnect(context)) return;
-    const text = t(
-      'Context "{0}": protected contexts do not connect automatically. Choose Connect in the Contexts view.',
-      context,
-    );
-    throw new BackupError('protectedContext', text);
+    const reason = t('protected contexts do not connect automatically. Choose Connect in the Contexts view.');
+    throw new ContextError('protectedContext', context, reason);
   }
 
   /**

@@ -1,5 +1,5 @@
 import type { CancellationToken, Disposable } from 'vscode';
-import { toBackupError, type Emit, type OperationContext, type Runtime } from '../../../engine';
+import { runOperation, type Emit, type OperationContext, type Runtime } from '../../../engine';
 import { onAbort } from '../../../engine/helpers';
 import type { Log } from '../../ui/log';
 import { setRunningContextKey, withRunProgress } from '../../ui/progress';
@@ -52,14 +52,12 @@ export class Runner implements Disposable {
     const result = withRunProgress(this.settings.progress(), title, ui, async (report) => {
       const emit: Emit = (event) =>
         event.kind === 'progress' ? report(event.progress) : this.logMessage(event.level, event.text);
-      return await start({ ...this.runtime, signal: controller.signal, emit });
+      return await runOperation({ ...this.runtime, signal: controller.signal, emit }, start);
     });
     this.running.set(run, result);
     void setRunningContextKey(true);
     try {
       return await result;
-    } catch (error) {
-      throw toBackupError(error);
     } finally {
       stopListening();
       this.running.delete(run);

@@ -31,7 +31,6 @@ export interface ScheduleServices {
   transfers: Transfers;
   undoFolders: BackupDestinations;
   runner: Runner;
-  /** Absolute path of `dist/worker.js`. */
   notifier: Notifier;
   log: Log;
 }

@@ -1,6 +1,7 @@
 import { BackupError } from '../../../errors';
 import { serverCodes } from '../../../nats/api/apiRequest';
 import { countOf } from '../../../util/countOf';
+import { optionName } from '../../../util/userTerms';
 import { checkPlacement } from '../checks/checkPlacement';
 import type { TargetServer } from '../checks/targetServer';
 import type { ListedAccount } from './listAfterElections';
@@ -62,7 +63,7 @@ export function notKnownLostError(stream: string, found: UnreachableStream): Bac
   const text =
     `Stream ${stream} was not deleted, because it may still hold messages and cannot be backed up. ` +
     `${describeLossEvidence(found)} ${advice}, specify the stream in the option ` +
-    `"assumeLost" to delete it without a safety backup.`;
+    `${optionName('assumeLost')} to delete it without a safety backup.`;
   return new BackupError('confirmationRequired', text, { option: 'assumeLost' });
 }
 

@@ -82,7 +82,7 @@ export function describeLeftBehind(stream: string, leftover: LeftBehind): string
     case 'unknown':
       return (
         `It is unknown whether this restore left all or part of stream ${stream} on the server. Check the stream. If its ` +
-        `messages match the backup, it came from this restore. Otherwise, it belongs to another client or has received other messages, and is never deleted automatically.`
+        `messages match the backup, it came from this restore. Otherwise, it belongs to another client or has received other messages, and must not be deleted without a backup.`
       );
   }
 }
