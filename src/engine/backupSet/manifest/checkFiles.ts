@@ -1,17 +1,23 @@
+import { sha256Of } from '../../disk/privateFile';
 import { toBackupError, type BackupError, type ErrorCode } from '../../errors';
+import { storageOf } from '../../storage/storageOf';
 import { inParallel } from '../../util/inParallel';
 import { hashFile } from '../../disk/hashFile';
 import { assertInsideFolder } from '../../disk/assertInsideFolder';
-import { isConvertedText } from '../../disk/sha256OfText';
+import { isConvertedContent, isConvertedText, maxConvertedBytesOf } from '../../disk/sha256OfText';
 import { statRegularFile } from '../../disk/readJson';
 import { withFileErrors } from '../../disk/fileError';
+import { assertDownloadSpace, downloadArchive } from '../remote/downloadArchive';
+import { fetchConfirmed } from '../remote/fetchConfirmed';
 import { collapseMissingFiles } from './collapseMissingFiles';
 import type { Manifest, ManifestFileEntry } from './manifest';
 import { isRemote, joinPath } from '../../storage/address';
 import { toFileProblem } from '../layout/storedFiles';
 import { assertNotDeleted } from '../remote/remoteSetState';
 import { hashMismatchError, sizeMismatchError } from '../layout/mismatchErrors';
-import { checkRemoteFile } from './checkRemoteFile';
+
+/** Maximum size of an archive that is hashed in memory instead of being downloaded to disk. */
+const maxInMemoryBytes = 1024 * 1024;
 
 /** Codes of the errors that end a check, because they are not the problem of a file. */
 const fatalCodes: readonly ErrorCode[] = ['cancelled', 'outOfResources', 'diskFull', 'changedMeanwhile'];
@@ -79,4 +85,43 @@ async function checkFile(
   }
   if ((await hashFile(file, signal, onRead)) !== sha256 && !(await isConvertedText(file, { size, sha256 })))
     throw hashMismatchError(file);
+}
+
+/**
+ * Compares an object with its entry in the manifest.
+ *
+ * @throws BackupError `archiveMismatch`, `archiveTruncated`, `fileAccess`, or an error of {@link downloadArchive}
+ */
+async function checkRemoteFile(path: string, listed: ManifestFileEntry, signal?: AbortSignal): Promise<void> {
+  const isJson = path.endsWith('.json');
+  if (isJson || listed.size <= maxInMemoryBytes) {
+    return await checkInMemory(path, listed, isJson, signal).catch(async (error: unknown) => {
+      if (toBackupError(error).code === 'limitExceeded') await assertSize(path, listed, signal);
+      throw error;
+    });
+  }
+  await assertSize(path, listed, signal);
+  await assertDownloadSpace(listed.size);
+  await (await downloadArchive({ ...listed, path }, { signal })).remove();
+}
+
+async function checkInMemory(
+  path: string,
+  listed: ManifestFileEntry,
+  isJson: boolean,
+  signal: AbortSignal | undefined,
+): Promise<void> {
+  const read = async () => {
+    const bytes = await storageOf(path).read(path, maxConvertedBytesOf(listed.size), { signal });
+    const sha256 = sha256Of(bytes);
+    const isIntact = sha256 === listed.sha256 || (isJson && isConvertedContent(bytes, listed.sha256));
+    return { size: bytes.length, sha256, isIntact };
+  };
+  const { size, isIntact } = await fetchConfirmed(path, read, (fetched) => fetched.isIntact);
+  if (!isIntact) throw size === listed.size ? hashMismatchError(path) : sizeMismatchError(path, size, listed.size);
+}
+
+async function assertSize(path: string, listed: ManifestFileEntry, signal: AbortSignal | undefined): Promise<void> {
+  const found = await storageOf(path).stat(path, { signal });
+  if (found !== undefined && found.size !== listed.size) throw sizeMismatchError(path, found.size, listed.size);
 }

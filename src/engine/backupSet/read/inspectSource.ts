@@ -4,7 +4,6 @@ import { stat } from 'node:fs/promises';
 import { BackupError } from '../../errors';
 import { withFileErrors } from '../../disk/fileError';
 import { countFlatFolderArchives, readFlatFolder, readStandaloneArchive } from './flatFolder';
-import { describeFileType } from './describeFileType';
 import {
   archiveFileNames,
   backupJsonName,
@@ -23,7 +22,7 @@ import {
   listOptionalFolder,
   type FolderListing,
 } from '../layout/listFolder';
-import { readCompressionFormat } from '../../disk/compressionFormat';
+import { readCompressionFormat, readLeadingBytes } from '../../disk/compressionFormat';
 import { readManifest } from '../manifest/manifestFile';
 import { getSharedCopy } from '../../disk/packed/sharedCopies';
 import { toPackedFileError, type UnpackedCopy } from '../../disk/packed/unpackedCopy';
@@ -37,6 +36,20 @@ import { isRemote, joinPath, resolvePath } from '../../storage/address';
 import { localOnlyError, parentOf, pathExists, toFileProblem } from '../layout/storedFiles';
 import { assertNotUnfinished } from '../remote/remoteSetState';
 import { raceWithAbort } from '../../util/abort';
+
+/** File types by their first bytes in hex. `isPacked` marks formats that can contain a backup but are not read. */
+const fileTypes: readonly { start: RegExp; description: string; isPacked?: true }[] = [
+  { start: /^$/, description: 'an empty file' },
+  { start: /^ff060000/, description: 'an archive file' },
+  { start: /^6167652d/, description: 'an encrypted file' },
+  { start: /^1f8b/, description: 'a gzip file' },
+  { start: /^(efbbbf)?7b/, description: 'a JSON file' },
+  { start: /^504b0304/, description: 'a zip file', isPacked: true },
+  { start: /^28b52ffd/, description: 'a zstd file', isPacked: true },
+  { start: /^fd377a58/, description: 'an xz file', isPacked: true },
+  { start: /^425a68/, description: 'a bzip2 file', isPacked: true },
+  { start: /^377abcaf/, description: 'a 7z file', isPacked: true },
+];
 
 /**
  * Identifies a source to restore or verify: a backup set (or its `data` folder), a stream's folder, an account backup
@@ -172,4 +185,11 @@ async function notAFolderError(path: string): Promise<BackupError> {
       ? `Choose its folder, ${listing.path}.`
       : "Choose a backup set, a stream's folder, or a tar.gz file of either.";
   return new BackupError('notABackup', `${path} is ${description}, not a backup folder. ${remedy}`);
+}
+
+/** Describes a file's type from its first bytes, as a phrase that completes "This is …". */
+async function describeFileType(path: string): Promise<{ description: string; isPacked?: true }> {
+  if (!(await stat(path)).isFile()) return { description: 'a special file' };
+  const startHex = (await readLeadingBytes(path, 4)).toString('hex');
+  return fileTypes.find(({ start }) => start.test(startHex)) ?? { description: 'a file' };
 }

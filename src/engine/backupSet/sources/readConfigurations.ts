@@ -1,12 +1,17 @@
 import { stat } from 'node:fs/promises';
-import { basename, relative } from 'node:path';
+import { basename, dirname, join, relative, resolve, sep } from 'node:path';
+import { ConfigurationError } from '../../config/text/configurationError';
+import type { SkippedEntry } from '../../disk/packed/unpackTar';
+import { toPackedFileError, toPackedFilePaths, type UnpackedCopy } from '../../disk/packed/unpackedCopy';
 import { BackupError } from '../../errors';
+import { isInsideFolder } from '../../util/isInsideFolder';
 import type { ConfigurationSource } from '../configuration/configurationSource';
+import { skippedFolderNames } from '../read/findBackups';
 import { readFileConfigurations } from './fromFile';
 import { withFileErrors } from '../../disk/fileError';
 import { readFolderConfigurations } from './fromFolder';
 import type { CollectedConfigurations } from '../configuration/collectedConfigurations';
-import { configFolder, dataFolder, manifestName } from '../layout/layout';
+import { configFolder, dataFolder, isSystemFolderName, manifestName } from '../layout/layout';
 import {
   isEmptyFolder,
   isStreamFolder,
@@ -17,7 +22,6 @@ import {
 import { isStandaloneFile, deduplicateConfigurations } from '../configuration/deduplicateConfigurations';
 import { getSharedCopy } from '../../disk/packed/sharedCopies';
 import { isPackedBackup } from '../read/packedBackup';
-import { readPackedConfigurations } from './fromPackedFile';
 import { readSetConfigurations, type SetConfigurations } from './fromSet';
 import { isRemote, isWithin, joinPath, resolvePath } from '../../storage/address';
 import { parentOf, pathExists } from '../layout/storedFiles';
@@ -148,4 +152,42 @@ function noConfigurationError(listing: FolderListing): BackupError {
     'notABackup',
     `No stream configuration was found in ${listing.path}: ${what} Choose another folder.`,
   );
+}
+
+/**
+ * Reads the configurations in an unpacked tar file like those of the folder that was packed. Each entry that was not
+ * unpacked is a problem, unless it is hidden or is a link to a folder that is read.
+ */
+async function readPackedConfigurations(
+  copy: UnpackedCopy,
+  readFolder: (folder: string) => Promise<ConfigurationSource>,
+): Promise<ConfigurationSource> {
+  const folder = await skipWrapperFolders(copy.folder);
+  const source = await readFolder(folder).catch((error: unknown) => {
+    throw toPackedFileError(copy, error);
+  });
+  const problems = [...source.problems];
+  for (const entry of copy.skipped) {
+    const names = relative(copy.folder, entry.path).split(sep);
+    if (names.some((name) => isSystemFolderName(name) || skippedFolderNames.has(name))) continue;
+    if (await isLinkToFolderIn(folder, entry)) continue;
+    const text = 'is a symbolic link or special file, and was not read. Pack the folder again with tar -h.';
+    const error = new ConfigurationError('notABackup', toPackedFilePaths(copy, entry.path), text);
+    problems.push({ file: entry.path, error });
+  }
+  return { ...source, problems };
+}
+
+/** Descends through the folders that contain nothing but one other folder. */
+async function skipWrapperFolders(folder: string): Promise<string> {
+  const { files, folders } = await listFolder(folder);
+  const [only, ...others] = folders.filter((name) => !skippedFolderNames.has(name));
+  const isWrapper = only !== undefined && others.length === 0 && files.every((name) => name.startsWith('.'));
+  return isWrapper ? await skipWrapperFolders(join(folder, only)) : folder;
+}
+
+async function isLinkToFolderIn(folder: string, { path, target }: SkippedEntry): Promise<boolean> {
+  const resolved = resolve(dirname(path), target);
+  if (target === '' || !isInsideFolder(folder, resolved)) return false;
+  return (await stat(resolved).catch(() => undefined))?.isDirectory() === true;
 }

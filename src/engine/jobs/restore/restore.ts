@@ -5,11 +5,11 @@ import type { RestoreResult, StreamRestoreResult } from '../../results/runResult
 import { isInsideFolder } from '../../util/isInsideFolder';
 import { recordStreamChanges } from '../delete/createSafetyBackup';
 import { buildRestoreObservations, replaceStream, type ReplaceRequest } from '../replace/replaceStream';
+import { withDownloads, type Downloads } from '../run/downloads';
 import { omitStreamFromIdentity } from '../run/knownServer';
 import type { OperationContext } from '../run/operationContext';
 import { discardRestorePlan, type PlannedStream, type RestorePlan } from './plan/restorePlan';
 import { uploadStreams } from './upload/uploadStreams';
-import { withPlannedDownloads } from './withPlannedDownloads';
 
 /**
  * Runs a restore plan. Each stream that the plan replaces is backed up, verified, deleted and then
@@ -76,4 +76,40 @@ function splitIntoBatches(streams: readonly PlannedStream[]): PlannedStream[][] 
     else last.push(planned);
   }
   return batches;
+}
+
+/**
+ * Runs a plan with local copies of its remote archives and increments, and removes the copies afterward. A copy that has expired since
+ * the plan was created is downloaded again before `body` changes anything, and must be the archive that was verified.
+ *
+ * @throws BackupError An error of a download, before `body` runs.
+ */
+async function withPlannedDownloads<T>(
+  plan: RestorePlan,
+  ctx: OperationContext,
+  body: (plan: RestorePlan) => Promise<T>,
+): Promise<T> {
+  const needed = plan.streams.flatMap(({ action, upload }) => {
+    const isUploaded = action === 'restore' || action === 'replace';
+    if (!isUploaded || upload?.download === undefined) return [];
+    return upload.source.isIncrement === true ? upload.source : { ...upload.source, sha256: upload.download.sha256 };
+  });
+  return await withDownloads(ctx, async (downloads) => {
+    try {
+      await downloads.fetch(needed);
+      return await body({ ...plan, streams: plan.streams.map((planned) => withCurrentCopy(planned, downloads)) });
+    } finally {
+      await downloads.discard(plan.downloads ?? []);
+    }
+  });
+}
+
+function withCurrentCopy(planned: PlannedStream, downloads: Downloads): PlannedStream {
+  const { upload } = planned;
+  const copy = downloads.copyOf(upload?.source.archivePath);
+  if (upload?.download === undefined || copy === undefined) return planned;
+  const { path, sha256, identity, merged } = copy;
+  // Merging the same archives again gives the same content, but not the same bytes.
+  const content = merged && { sha256, summary: { ...upload.summary, archiveBytes: merged.summary.archiveBytes } };
+  return { ...planned, upload: { ...upload, ...content, download: { path, sha256 }, identity } };
 }

@@ -1,7 +1,11 @@
 import { basename } from 'node:path';
+import { checkFiles, type FileProblem } from '../../backupSet/manifest/checkFiles';
+import type { FileStates } from '../../backupSet/manifest/readFileStates';
+import { recordObjectVersions } from '../../backupSet/manifest/recordObjectVersions';
 import { createStreamLookup } from '../../backupSet/manifest/streamLookup';
 import type { Manifest, ManifestFileEntry } from '../../backupSet/manifest/manifest';
 import { readManifest } from '../../backupSet/manifest/manifestFile';
+import { isSameObject, readUploadState } from '../../backupSet/remote/readUploadState';
 import { ignoreUnreadable } from '../../catalog/catalogFolder';
 import type { CatalogReader } from '../../catalog/catalogReader';
 import type { RestorePoint } from '../../catalog/restorePoint';
@@ -12,8 +16,10 @@ import { withWorkers } from '../../transfer/threads/workerPool';
 import { mapYielding } from '../../util/eventLoopYielder';
 import { reportProgress, type OperationContext } from '../run/operationContext';
 import { RunMeter } from '../run/runMeter';
-import { rehashRemoteFiles } from './rehashRemoteFiles';
 import type { ReplacementChecker } from './replacementChecker';
+
+/** Size above which files are downloaded one at a time, so that the temporary folder holds only one large archive. */
+const maxConcurrentFileBytes = 16 * 1024 * 1024;
 
 /**
  * Hashes the files of restore points in a worker and stores any damage in the catalog.
@@ -81,4 +87,33 @@ async function rehashRemoteSet(
     // Another process has deleted the set, which the check before each removal reports.
     return [];
   }
+}
+
+/**
+ * Downloads and hashes files of a remote set, and records the ETags of those that match the manifest. Needs no private
+ * key, because the manifest has the hashes of the ciphertext.
+ *
+ * @returns The problems, and the states of the intact files from before they were read.
+ * @throws BackupError An error of `checkFiles`.
+ */
+async function rehashRemoteFiles(
+  set: string,
+  manifest: Manifest,
+  files: readonly ManifestFileEntry[],
+  options: { signal: AbortSignal; onRead: (bytes: number) => void },
+): Promise<{ problems: FileProblem[]; intact: FileStates }> {
+  const { stored, recorded } = await readUploadState(set, options.signal);
+  const smallFiles = files.filter(({ size }) => size <= maxConcurrentFileBytes);
+  const problems = await checkFiles(set, { files: smallFiles }, options);
+  for (const file of files.filter(({ size }) => size > maxConcurrentFileBytes))
+    problems.push(...(await checkFiles(set, { files: [file] }, options)));
+  const hashed = new Set(files.map(({ path }) => path));
+  const failed = new Set(problems.map(({ path }) => path));
+  const intact = new Map(
+    [...stored].filter(([path, state]) =>
+      hashed.has(path) ? !failed.has(path) : isSameObject(state, recorded.get(path)),
+    ),
+  );
+  await recordObjectVersions(set, manifest, intact);
+  return { problems, intact };
 }

@@ -7,6 +7,8 @@ import { readCatalog } from '../../catalog/catalogReader';
 import { readDrillRecords } from '../../catalog/drillLog';
 import { readJobs, type JobRecord } from '../../catalog/jobs/jobLog';
 import { readLocation, type ContextBackups } from '../../catalog/readLocation';
+import type { CatalogSet } from '../../catalog/restorePoint';
+import { applyRetention, type KeepReason } from '../../catalog/retention';
 import { BackupError } from '../../errors';
 import type { DrillRecord } from '../../results/drillResults';
 import { joinPath } from '../../storage/address';
@@ -21,10 +23,22 @@ import {
 import { readLastFailedRun, type FailedRun } from '../schedule/failedRuns';
 import { findLatestLoss } from '../../catalog/selectDefaultRestorePoints';
 import { assessStream } from './assessStream';
-import type { BackupStatus, StreamStatus } from './backupStatus';
-import { findLostBackups } from './findLostBackups';
-import { findHeldSets } from './findHeldSets';
+import type { BackupStatus, StreamStatus, HeldSet } from './backupStatus';
 import { findOpenJobs } from './findOpenJobs';
+
+const resolveReset = 'Restore the lost messages or accept the reset.';
+const releaseSafetyBackup = 'Back up the stream or, if it was deleted, prune with --keep-deleted.';
+
+/** The action that releases a set, for each reason that does not depend on the retention rule. */
+const releases: Partial<Record<KeepReason, string>> = {
+  beforeReset: resolveReset,
+  afterReset: resolveReset,
+  beforePartialLoss: 'Prune 30 days after the loss.',
+  deleted: 'Prune with --keep-deleted.',
+  beforeKeyChange: 'Verify a newer backup with the private key.',
+  onlyCopy: releaseSafetyBackup,
+  neededSafety: releaseSafetyBackup,
+};
 
 export interface StatusRequest extends StreamSelection {
   /** Absolute path or `s3://` address of the backup location. */
@@ -156,4 +170,44 @@ async function acceptRequestedResets(
   const names = open.filter((name) => isStreamSelected(name, { streams: patterns }));
   await acceptResets(catalog, new Map(names.map((name) => [name, undefined])));
   return [`Accepted the reset of ${joinNames(names)}. Prune may now delete the backups from before it.`];
+}
+
+/** Returns the sets with selected streams that prune keeps under every rule, apart from the latest backups. */
+async function findHeldSets(catalog: Catalog, selection: StreamSelection): Promise<HeldSet[]> {
+  const { decisions } = await applyRetention(catalog, {});
+  return [...decisions]
+    .sort(([a], [b]) => a.started - b.started)
+    .flatMap(([{ directory, bytes, points }, { reason, why }]) => {
+      const release = reason && releases[reason];
+      const isSelected = points.some(({ stream }) => isStreamSelected(stream, selection));
+      return release !== undefined && isSelected ? { directory, bytes, why, release } : [];
+    });
+}
+
+/**
+ * Finds the streams whose backup in a job's last set is missing or unreadable, and that no later backup replaces. The
+ * catalog alone cannot detect this, because it knows only the streams of readable sets.
+ *
+ * @param jobs Must have been read before the catalog, which otherwise lacks the set of a run that ends in between.
+ * @returns The job of each such stream, keyed by stream name.
+ */
+function findLostBackups(catalog: Catalog, jobs: readonly JobRecord[]): Map<string, JobRecord> {
+  const lost = new Map<string, JobRecord>();
+  for (const job of jobs) {
+    const { scope, lastSet } = job;
+    if (lastSet === undefined || lastSet.started > catalog.input.now) continue;
+    const hasContent = (set: CatalogSet) => set.safety === undefined && (set.scope.data || !scope.data);
+    const laterSets = catalog.regularSets.filter(
+      (set) => set.started >= lastSet.started && hasContent(set) && !set.mayLackStreams,
+    );
+    for (const name of lastSet.streams) {
+      const isSaved = catalog.histories
+        .get(name)
+        ?.points.some(({ set, time }) => time >= lastSet.started && hasContent(set));
+      // A later set that selects the stream without containing it shows that the stream was deleted.
+      const isCovered = (set: CatalogSet) => isStreamSelected(name, set.scope) && !set.failures.has(name);
+      if (isSaved !== true && !laterSets.some(isCovered)) lost.set(name, job);
+    }
+  }
+  return lost;
 }

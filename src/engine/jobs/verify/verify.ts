@@ -1,3 +1,5 @@
+import { listFolder, resemblesSet } from '../../backupSet/layout/listFolder';
+import { toFileProblem } from '../../backupSet/layout/storedFiles';
 import { isPartial } from '../../backupSet/manifest/isPartial';
 import { basename, dirname } from 'node:path';
 import { checkFiles, type FileProblem } from '../../backupSet/manifest/checkFiles';
@@ -6,8 +8,9 @@ import { withReadLock } from '../../backupSet/manifest/readLocks';
 import { inspectSource } from '../../backupSet/read/inspectSource';
 import { isPackedBackup } from '../../backupSet/read/packedBackup';
 import { archiveFileNames, dataFolder, manifestName } from '../../backupSet/layout/layout';
+import { readAccountFolder } from '../../backupSet/read/readAccountFolder';
 import { backupSetFolderOf, type BackupSource } from '../../backupSet/read/source';
-import { isCancelled, toBackupError } from '../../errors';
+import { BackupError, isCancelled, toBackupError } from '../../errors';
 import { type Emit } from '../../progress';
 import type { VerifiedArchive, VerifyProblem, VerifyResult } from '../../results/runResults';
 import type { OperationContext } from '../run/operationContext';
@@ -17,10 +20,9 @@ import { verifyPackedBackup } from './verifyPackedBackup';
 import type { VerifyRequest } from './verifyRequest';
 import { countOf } from '../../util/countOf';
 import { VerificationLog } from '../../catalog/verificationLog';
-import { readSetWithoutManifest } from './readSetWithoutManifest';
 import { recordDecryptedStreams, recordVerification } from './recordVerification';
 import { isRemote, joinPath, resolvePath } from '../../storage/address';
-import { assertNotDeleted } from '../../backupSet/remote/remoteSetState';
+import { assertNotDeleted, hasLostManifest } from '../../backupSet/remote/remoteSetState';
 import { findDamage } from './isInconclusive';
 import { isStorageFailure } from '../../storage/storage';
 import { readFileStates } from '../../backupSet/manifest/readFileStates';
@@ -162,4 +164,27 @@ function describeIncompleteBackup({ path, manifest }: BackupSource, notBackedUp:
   const requestedCount = manifest?.streams.length ?? 0;
   const backedUpCount = requestedCount - notBackedUp.length;
   return `${path} is incomplete: it contains ${backedUpCount} of ${countOf(requestedCount, 'stream')}. Not backed up: ${notBackedUp.join(', ')}.`;
+}
+
+/**
+ * Reads a folder that was rejected as a source, if it is a backup set that has lost its manifest. The loss becomes the
+ * source's `problem`, so that a verification reports damage and still checks the archives.
+ *
+ * @throws The rejection, if the folder is anything else.
+ */
+async function readSetWithoutManifest(path: string, rejection: unknown): Promise<BackupSource> {
+  if (toBackupError(rejection).code !== 'notABackup') throw rejection;
+  const listing = await listFolder(path).catch((error: unknown) => void toFileProblem(error));
+  if (listing === undefined || listing.hasManifest || !resemblesSet(listing)) throw rejection;
+  if (isRemote(path) && !(await hasLostManifest(path))) throw rejection;
+  const hasData = listing.folders.includes(dataFolder);
+  const remedy = hasData
+    ? `Copy the backup set again, or choose its ${dataFolder} folder to use the streams without the manifest.`
+    : 'Copy the backup set again, or use another backup.';
+  return {
+    kind: 'set',
+    path,
+    problem: new BackupError('archiveDamaged', `${joinPath(path, manifestName)} is missing. ${remedy}`),
+    streams: hasData ? await readAccountFolder(joinPath(path, dataFolder), undefined, path) : [],
+  };
 }

@@ -1,11 +1,11 @@
-import { isBackupError, type StreamInfo, type StreamListing } from '../../../engine';
+import { ThemeIcon } from 'vscode';
+import { BackupError, isBackupError, type StreamInfo, type StreamListing } from '../../../engine';
 import { formatBytes, escapeInvisible } from '../../../engine/helpers';
-import type { ContextAccess } from '../../services/runs/contextAccess';
+import type { ContextAccess, KnownContext } from '../../services/runs/contextAccess';
 import { pickMany, pickOne, runPromptSteps, type Choice } from '../../ui/questions/ask';
-import { countOf } from '../../ui/format';
+import { countOf, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { withWaitingIndicator } from '../../ui/progress';
-import { buildContextChoices, isUsable } from './buildContextChoices';
 import type { ContextConnectionPrompts } from './contextConnection';
 
 /** Prompts for the contexts and streams that the tree selection does not specify. */
@@ -104,4 +104,42 @@ function buildStreamChoice({ config, state }: StreamInfo): Choice<string> {
   const memorySuffix = config.storage === 'memory' ? `, ${t('in memory')}` : '';
   const description = `${countOf(state.messages, 'message')}, ${formatBytes(state.bytes)}${memorySuffix}`;
   return { label: escapeInvisible(config.name), description, value: config.name };
+}
+
+/**
+ * Builds the quick pick items for choosing a context. The selected context comes first regardless of its state, because
+ * Enter picks the first item. Other contexts that appear unusable come last.
+ *
+ * @throws BackupError `contextNotFound` if there are no contexts.
+ */
+function buildContextChoices(knownContexts: readonly KnownContext[]): Choice<string>[] {
+  if (knownContexts.length === 0) {
+    throw new BackupError('contextNotFound', t('There are no contexts yet. Add a context, then try again.'));
+  }
+  const rank = (context: KnownContext) => (context.isSelected ? 0 : isUsable(context) ? 1 : 2);
+  return knownContexts.toSorted((a, b) => rank(a) - rank(b)).map(buildContextChoice);
+}
+
+function buildContextChoice(context: KnownContext): Choice<string> {
+  const { name, isSelected, address, connection, protection } = context;
+  const unusableReason = unusableReasonOf(context);
+  const protectionLabel = { none: '', protected: t('protected'), readOnly: t('read-only') }[protection];
+  const state = unusableReason ?? (connection === 'connected' ? t('connected') : '');
+  return {
+    label: name,
+    description: joinWithDots(isSelected ? t('selected') : '', protectionLabel, state, address),
+    iconPath: new ThemeIcon(unusableReason !== undefined ? 'warning' : protection === 'none' ? 'plug' : 'lock'),
+    value: name,
+  };
+}
+
+function isUsable(context: KnownContext): boolean {
+  return unusableReasonOf(context) === undefined;
+}
+
+/** Returns the reason why a context cannot be used, based on its last known state. */
+function unusableReasonOf({ address, connection }: KnownContext): string | undefined {
+  if (address === undefined) return t('damaged file');
+  if (connection === 'failed') return t('not connected');
+  return connection === 'disconnected' ? t('connection lost') : undefined;
 }

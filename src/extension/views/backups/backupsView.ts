@@ -1,6 +1,7 @@
+import { join } from 'node:path';
 import { commands, workspace, type Disposable, type TreeView, type ViewBadge } from 'vscode';
-import { isRemote, isWithin } from '../../../engine/helpers';
-import { viewIds } from '../../ids';
+import { CoalescingRunner, isRemote, isWithin } from '../../../engine/helpers';
+import { contextKeys, viewIds } from '../../ids';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { ListedBackup } from '../../services/backups/listedBackup';
 import type { EntryLists } from '../../services/buckets/entryLists';
@@ -16,7 +17,8 @@ import { BackupsTree } from './backupsTree';
 import { buildLocationRows, ContextGroupRow } from './contextGroupRow';
 import { FolderRow } from './folderRow';
 import { LocationRow } from './locationRow';
-import { watchListedBackups } from './watchListedBackups';
+
+const kindsWithoutData: ReadonlySet<ListedBackup['kind']> = new Set(['configurationFolder', 'undoFolder', 'partial']);
 
 /**
  * Interval between periodic refreshes of the Backups view. Backup ages change, and the process that writes a partial
@@ -124,4 +126,34 @@ async function readConfiguredContexts(contexts: Contexts | undefined): Promise<S
   // The Contexts view reports a failure to read the contexts.
   const list = workspace.isTrusted ? await contexts?.list().catch(() => undefined) : undefined;
   return new Set(list?.entries.flatMap(({ name, file }) => (file === undefined ? [] : name)));
+}
+
+/**
+ * Calls a listener with the listed backups whenever they may have changed, and updates the context keys for the
+ * Explorer menu. Also runs while the view is hidden.
+ */
+function watchListedBackups(sets: BackupSets, onListed: (listed: readonly ListedBackup[]) => void): Disposable {
+  const reads = new CoalescingRunner();
+  const read = async () => {
+    const listed = await sets.listAll();
+    onListed(listed);
+    const withData = listed.filter(({ kind }) => !kindsWithoutData.has(kind)).map(({ path }) => path);
+    await commands.executeCommand('setContext', contextKeys.backupFolders, withData);
+    await commands.executeCommand(
+      'setContext',
+      contextKeys.configurationFolders,
+      listed.flatMap(configurationFoldersOf),
+    );
+  };
+  // The view already shows read errors. The folder is read again when its contents change.
+  const scheduleRead = () => void reads.run(read).catch(() => undefined);
+  scheduleRead();
+  return sets.onDidChange(scheduleRead);
+}
+
+/** Returns the folders of a backup that contain `stream_*.json` files. */
+function configurationFoldersOf(backup: ListedBackup): string[] {
+  if (backup.kind === 'set') return [join(backup.path, 'config')];
+  if (backup.kind === 'undoFolder') return backup.saved.map((name) => join(backup.path, name));
+  return backup.kind === 'configurationFolder' || backup.kind === 'flatFolder' ? [backup.path] : [];
 }

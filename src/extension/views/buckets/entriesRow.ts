@@ -1,14 +1,13 @@
-import { ThemeIcon, TreeItem, TreeItemCollapsibleState } from 'vscode';
+import { ThemeColor, ThemeIcon, TreeItem, TreeItemCollapsibleState } from 'vscode';
 import type { BackupError, BucketEntry } from '../../../engine';
 import { streamNameOf } from '../../../engine/helpers';
-import type { BucketTarget, EntryListTarget } from '../../ids';
+import { commandId, type BucketTarget, type EntryListTarget } from '../../ids';
 import type { EntryList } from '../../services/buckets/entryList';
 import { joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { ErrorRow, InfoRow } from '../noteRows';
 import { Row } from '../row';
 import { EntryRow, hasContent, type EntryAction } from './entryRow';
-import { ListAnywayRow } from './listAnywayRow';
 import { ShowMoreRow } from './showMoreRow';
 
 /** The keys or objects of a bucket. A live bucket is listed again only on request, and is marked when it changes. */
@@ -117,5 +116,23 @@ export class EntriesRow extends Row implements EntryListTarget {
     this.clearChildren();
     await this.children();
     this.redraw?.();
+  }
+}
+
+/** The only row of a list that was not read to protect a leaf node connection. Clicking it prompts for consent. */
+class ListAnywayRow extends Row {
+  constructor(
+    parent: Row,
+    override readonly entryList: EntryListTarget,
+  ) {
+    super(parent);
+  }
+
+  override item(): TreeItem {
+    const item = new TreeItem(t('List Anyway…'));
+    item.description = t('a large value could disconnect a leaf node');
+    item.iconPath = new ThemeIcon('warning', new ThemeColor('list.warningForeground'));
+    item.command = { command: commandId('refreshEntries'), title: t('List Anyway…'), arguments: [this] };
+    return item;
   }
 }

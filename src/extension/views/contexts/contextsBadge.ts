@@ -1,8 +1,7 @@
 import type { ViewBadge } from 'vscode';
-import { joinNames } from '../../ui/format';
+import { countOf, joinNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { sanitizeLine } from '../../ui/sanitize';
-import { createDriftBadge } from './driftBadge';
 
 /**
  * Returns the badge of the Contexts view, which counts failed or overdue schedules and drifted configurations.
@@ -19,4 +18,18 @@ export function createContextsBadge(
   const tooltip = sanitizeLine(t('Scheduled backup failed or overdue: {0}', joinNames(contextsWithWarnings)));
   if (drift === undefined) return { value: contextsWithWarnings.length, tooltip };
   return { value: contextsWithWarnings.length + drift.value, tooltip: `${tooltip}\n${drift.tooltip}` };
+}
+
+/**
+ * Returns a badge that counts the differences from the configuration files.
+ *
+ * @param counts Number of differing streams and consumers by context.
+ */
+function createDriftBadge(counts: ReadonlyMap<string, number>): ViewBadge | undefined {
+  const differing = [...counts].filter(([, count]) => count > 0);
+  const value = differing.reduce((sum, [, count]) => sum + count, 0);
+  const descriptions = differing.map(([context, count]) => t('{0} in {1}', countOf(count, 'configuration'), context));
+  return value === 0
+    ? undefined
+    : { value, tooltip: t('Drift from the configuration files: {0}', descriptions.join(', ')) };
 }

@@ -1,4 +1,5 @@
-import { commands, type Disposable } from 'vscode';
+import { commands, ThemeColor, ThemeIcon, TreeItem, type Disposable, type MarkdownString } from 'vscode';
+import { describeOperation, type UnfinishedOperation } from '../../../engine';
 import { contextKeys, viewIds } from '../../ids';
 import { Disposables } from '../../services/disposables';
 import type { LastBackups } from '../../services/backups/lastBackups';
@@ -8,9 +9,12 @@ import type { ShownRecovery } from '../../services/recovery/contextRecovery';
 import type { Recoveries } from '../../services/recovery/recoveries';
 import type { RefreshRequests } from '../../services/refreshRequests';
 import type { Operations } from '../../services/runs/operations';
+import { operationLabel } from '../../ui/operationLabel';
 import { completeWalkthroughStep } from '../../ui/walkthrough';
+import { buildTooltip } from '../buildTooltip';
+import { ErrorRow } from '../noteRows';
+import { Row } from '../row';
 import { createRowView, RowTree } from '../rowTree';
-import { buildOperationRows } from './operationRows';
 import { createRecoveryBadge } from './recoveryBadge';
 import { buildRecoveryRows } from './recoveryRows';
 
@@ -72,4 +76,36 @@ function updateContextKey(shown: ShownRecovery | undefined): void {
   const state = shown?.report === undefined ? undefined : shown.supposed.length === 0 ? 'is' : 'supposed';
   void commands.executeCommand('setContext', contextKeys.recovery, state);
   if (state !== undefined) completeWalkthroughStep('recovery');
+}
+
+/** Returns a row for each interrupted operation of any context, and for each record that cannot be read. */
+function buildOperationRows({ interrupted, problems }: Operations): Row[] {
+  return [
+    ...interrupted.map((operation) => new OperationRow(operation)),
+    ...problems.map((problem) => new ErrorRow(undefined, problem)),
+  ];
+}
+
+class OperationRow extends Row {
+  override readonly path: string;
+
+  constructor(private readonly operation: UnfinishedOperation) {
+    super(undefined);
+    this.path = operation.folder;
+  }
+
+  override item(): TreeItem {
+    const item = new TreeItem(operationLabel(this.operation));
+    item.description = this.operation.context;
+    item.iconPath = new ThemeIcon('warning', new ThemeColor('list.warningForeground'));
+    item.contextValue = 'unfinishedOperation';
+    return item;
+  }
+
+  override tooltip(): MarkdownString {
+    return buildTooltip(operationLabel(this.operation), [], {
+      text: describeOperation(this.operation),
+      icon: 'warning',
+    });
+  }
 }

@@ -1,5 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
+import type { ArchivedConsumer } from '../../../archive/bytes/consumerState';
 import { encodeArchiveSample, encodeIncrementSample } from '../../../catalog/streamSample';
+import { resumeAfterSequence } from '../../../config/fields/consumerSettings';
 import { createPlaceholderSubjectError, hasPlaceholderSubject } from '../../../config/names/pausedSubject';
 import { toBackupError, type ErrorCode } from '../../../errors';
 import type { ArchiveFormat, ConsumerInfo, JsonObject } from '../../../model';
@@ -20,7 +22,6 @@ import type { DataBackupRun } from '../common/dataBackupRun';
 import { findConsumersPastPending, invalidAckFloorError, mergeIntoErrorField } from '../common/incompleteBackup';
 import { mayHaveLostMessages } from '../common/vanishedMessages';
 import { unlistedConsumersReason } from './planIncrement';
-import { toArchivedConsumer } from './toArchivedConsumer';
 
 /** Errors that another kind of backup would not avoid. */
 const fatalErrorCodes = new Set<ErrorCode>(['cancelled', 'diskFull', 'storageDenied', 'storageUnavailable']);
@@ -149,4 +150,16 @@ function acceptArchive(
         ? encodeArchiveSample(config, state, summary)
         : encodeIncrementSample(config, state, summary, previousSample),
   };
+}
+
+/**
+ * Converts a listed consumer into its archived form. A listing has only the number of unacknowledged messages, so a
+ * consumer with such messages is saved at its ack floor: some messages are redelivered, and none is skipped.
+ */
+function toArchivedConsumer(consumer: ConsumerInfo): ArchivedConsumer {
+  const { name, config, created, position } = consumer;
+  const isExact = position.ackPending + position.redelivered === 0;
+  const floor = { consumer: position.ackFloor.consumer, stream: resumeAfterSequence(consumer) };
+  const { delivered, ackFloor } = isExact ? position : { delivered: floor, ackFloor: floor };
+  return { name, config, created, state: { delivered, ackFloor, pending: [], redelivered: [] } };
 }

@@ -1,9 +1,10 @@
+import { mirrorAndSourcesOf } from '../../../config/names/origins';
 import { republishSubjectOf } from '../../../config/verdict/server/publishedCommands';
 import type { ConsumerSnapshot, JsonObject, StreamConfig } from '../../../model';
 import { inactiveDeliverSubjectOf } from '../../../util/inactiveDeliverSubject';
+import { isObject } from '../../../util/isObject';
 import { foldName } from '../../../util/json/repeatedName';
 import type { TargetServer } from '../checks/targetServer';
-import { describeConsumingSource, findConsumingSources, originNameOf, omitMirrorOrSources } from './consumingSources';
 import type { PlannedStream, PlannedUpload, RestoreRequest } from './restorePlan';
 
 /** How a plan handles the outputs of a stream: its push consumers, `republish` and message schedules. */
@@ -116,4 +117,39 @@ function pushConsumersOf(consumers: readonly ConsumerSnapshot[]): { name: string
 
 function hasSchedules(config: StreamConfig): boolean {
   return config['allow_msg_schedules'] === true;
+}
+
+/**
+ * Returns the mirror and the sources through which a copy would take messages away from the live application. Reading a work
+ * queue removes its messages, and a named consumer would be shared with the original stream.
+ */
+function findConsumingSources(config: StreamConfig, { streams }: Pick<TargetServer, 'streams'>): JsonObject[] {
+  const isWorkQueue = (mirrorOrSource: JsonObject): boolean =>
+    mirrorOrSource['external'] === undefined && streams.find(originNameOf(mirrorOrSource))?.retention === 'workqueue';
+  return mirrorAndSourcesOf(config).filter(
+    (mirrorOrSource) => isObject(mirrorOrSource['consumer']) || isWorkQueue(mirrorOrSource),
+  );
+}
+
+function describeConsumingSource({ name }: StreamConfig, mirrorOrSource: JsonObject): string {
+  return isObject(mirrorOrSource['consumer'])
+    ? `${name} still reads ${originNameOf(mirrorOrSource)} through the consumer of the original stream, which may then miss messages.`
+    : `${name} still reads the work queue ${originNameOf(mirrorOrSource)} and may remove messages from it.`;
+}
+
+/**
+ * Returns the configuration without the given mirror or sources.
+ *
+ * @param sourcesToOmit Objects taken from `config`, because they are compared by identity.
+ */
+function omitMirrorOrSources(config: StreamConfig, sourcesToOmit: readonly JsonObject[]): StreamConfig {
+  if (sourcesToOmit.length === 0) return config;
+  const kept = mirrorAndSourcesOf(config).filter((mirrorOrSource) => !sourcesToOmit.includes(mirrorOrSource));
+  const fields = Object.entries(config).filter(([field]) => !['mirror', 'mirror_direct', 'sources'].includes(field));
+  // A stream has either a mirror or sources, so any entry that is left is a source.
+  return { ...Object.fromEntries(fields), name: config.name, ...(kept.length > 0 && { sources: kept }) };
+}
+
+function originNameOf({ name }: JsonObject): string {
+  return typeof name === 'string' ? name : '';
 }

@@ -1,8 +1,9 @@
+import { setTimeout as delay } from 'node:timers/promises';
 import { withReadLock } from '../../../backupSet/manifest/readLocks';
 import { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { assertWritable } from '../../../nats/connection/readOnly';
 import { orDenial } from '../../../nats/api/orDenial';
-import { BackupError, isBackupError, toPlainError } from '../../../errors';
+import { BackupError, isBackupError, messageOf, toPlainError } from '../../../errors';
 import { type Emit, type RunEvent } from '../../../progress';
 import type { RestoreResult, StreamRestoreResult } from '../../../results/runResults';
 import { EventLoopYielder } from '../../../util/eventLoopYielder';
@@ -10,7 +11,6 @@ import { applyConfiguration } from '../../configuration/apply';
 import type { ConfigurationPlan } from '../../configuration/plan/plan';
 import { assertSameServer } from '../../run/knownServer';
 import { reportProgress, type OperationContext } from '../../run/operationContext';
-import { deleteStaleConsumers } from './deleteStaleConsumers';
 import { RestoreScheduler } from './restoreScheduler';
 import {
   createNotRestoredResult,
@@ -25,6 +25,12 @@ import { ServerLock } from '../../run/serverLock';
 import { ServerWatch } from '../../run/serverWatch';
 import { buildUpdateResult } from '../plan/updateExisting';
 import { withWorkers, type WorkerPool } from '../../../transfer/threads/workerPool';
+
+/**
+ * Time until a cluster has confirmed the consumers of a restored stream. It checks after 1 second (2.14) or 5 seconds
+ * (2.15), and creates a consumer again if it was deleted before that.
+ */
+const assignmentCheckDelayMs = 6000;
 
 /**
  * Runs a restore plan. Streams that the plan rejected or skipped are reported as such in the result, and a failed
@@ -153,4 +159,38 @@ async function applyUpdates(
     const outcome = error.code === 'cancelled' ? 'cancelled' : 'failed';
     return planned.map((each) => ({ ...createNotRestoredResult(each), outcome, error }));
   }
+}
+
+/**
+ * Deletes the stale sourcing consumers of a restored stream, and adds the plan's next steps to its result. Call this
+ * after the comparison, because a cluster creates the consumers only after its reply. Never throws.
+ */
+async function deleteStaleConsumers(
+  api: JetStreamApi,
+  { name: stream, staleConsumers = [], nextSteps: plannedSteps = [] }: PlannedStream,
+  result: StreamRestoreResult,
+  signal: AbortSignal,
+): Promise<StreamRestoreResult> {
+  if (result.outcome !== 'restored') return result;
+  const explained = [...result.explained];
+  const nextSteps = [...plannedSteps, ...(result.nextSteps ?? [])];
+  let confirmation: Promise<void> | undefined;
+  for (const name of staleConsumers) {
+    try {
+      if (api.clustered) await (confirmation ??= delay(assignmentCheckDelayMs, undefined, { signal }));
+      await api.deleteConsumer(stream, name);
+      const because = 'the restore deleted a sourcing consumer that no stream uses';
+      explained.push({ what: `consumer ${name}`, expected: 'present', actual: 'missing', because });
+    } catch (error) {
+      nextSteps.push(`Delete consumer ${name} of ${stream}, which keeps the queue from emptying. ${messageOf(error)}`);
+    }
+  }
+  const { actual } = result;
+  const deletedCount = explained.length - result.explained.length;
+  return {
+    ...result,
+    explained,
+    ...(actual && { actual: { ...actual, consumers: Math.max(0, actual.consumers - deletedCount) } }),
+    ...(nextSteps.length > 0 && { nextSteps }),
+  };
 }

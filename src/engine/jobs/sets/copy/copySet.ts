@@ -5,13 +5,17 @@ import { contextFolderName } from '../../../backupSet/layout/names';
 import { realPathOf } from '../../../backupSet/layout/resolveFolderLinks';
 import { pathExists } from '../../../backupSet/layout/storedFiles';
 import { assertOutsideSets } from '../../../backupSet/manifest/assertOutsideSets';
+import { checkFiles } from '../../../backupSet/manifest/checkFiles';
 import { detectSetChanges } from '../../../backupSet/manifest/detectSetChanges';
-import type { Manifest } from '../../../backupSet/manifest/manifest';
+import { manifestVersionOf, type Manifest } from '../../../backupSet/manifest/manifest';
 import { readManifest } from '../../../backupSet/manifest/manifestFile';
 import { withReadLock } from '../../../backupSet/manifest/readLocks';
+import { downloadArchive } from '../../../backupSet/remote/downloadArchive';
 import { assertNotDeleted } from '../../../backupSet/remote/remoteSetState';
+import { ignoreUnreadable } from '../../../catalog/catalogFolder';
 import { VerificationLog } from '../../../catalog/verificationLog';
 import { withFileErrors } from '../../../disk/fileError';
+import { hashFile } from '../../../disk/hashFile';
 import { ifExists } from '../../../disk/readJson';
 import { BackupError, toBackupError } from '../../../errors';
 import type { CopyBackupResult } from '../../../results/runResults';
@@ -20,11 +24,11 @@ import { storageOf } from '../../../storage/storageOf';
 import type { CopiedFile } from '../../../transfer/threads/transferTasks';
 import { countOf } from '../../../util/countOf';
 import { formatBytes } from '../../../util/formatBytes';
+import { inParallel } from '../../../util/inParallel';
 import { isDriveRoot } from '../../../util/isDriveRoot';
 import { reportProgress, type OperationContext } from '../../run/operationContext';
 import { RunMeter } from '../../run/runMeter';
 import { removeLeftovers } from '../removeLeftovers';
-import { assertIntactCopy } from './assertIntactCopy';
 import { claimPrefix } from './claimPrefix';
 import { copyCatalogRecords } from './copyCatalogRecords';
 import { copyIntoBucket } from './copyIntoBucket';
@@ -175,4 +179,40 @@ async function isTaken(directory: string): Promise<boolean> {
 
 async function isSameSet(a: string, b: string): Promise<boolean> {
   return isRemote(a) || isRemote(b) ? a === b : (await realPathOf(a)) === (await realPathOf(b));
+}
+
+/**
+ * Reads every file of an existing copy, and compares it with the source's manifest or else with the source's file.
+ *
+ * @throws BackupError `fileAccess` if they differ; `cancelled`, or an error of the storage.
+ */
+async function assertIntactCopy({ source, directory, files, ctx }: SetCopy): Promise<void> {
+  const { signal } = ctx;
+  const hashed = await inParallel(files, 8, async (file) => {
+    return { ...file, sha256: file.sha256 ?? (await hashSourceFile(source, file, signal)) };
+  });
+  const [difference] = await checkFiles(directory, { files: hashed }, { signal });
+  if (difference === undefined) return;
+  const cause = (await isStandaloneCopy(directory, source))
+    ? 'as a standalone copy of the set, which has other files.'
+    : `but is not an intact copy of the set. ${difference.problem.message}`;
+  const text = `${directory} already exists, ${cause} Move or delete that folder, then copy again.`;
+  throw new BackupError('fileAccess', text, { cause: difference.problem });
+}
+
+/** Returns whether a folder holds the source's backup in the form that `copyStandaloneSet` writes. */
+async function isStandaloneCopy(directory: string, source: string): Promise<boolean> {
+  const [copy, original] = await Promise.all(
+    [directory, source].map((set) => readManifest(set).catch(ignoreUnreadable)),
+  );
+  if (copy === undefined || original === undefined) return false;
+  return copy.started === original.started && manifestVersionOf(copy) === 1 && manifestVersionOf(original) > 1;
+}
+
+async function hashSourceFile(set: string, { path: name, size }: CopiedFile, signal: AbortSignal): Promise<string> {
+  const path = joinPath(set, name);
+  if (!isRemote(path)) return await hashFile(path, signal);
+  const copy = await downloadArchive({ path, size }, { signal });
+  await copy.remove();
+  return copy.sha256;
 }

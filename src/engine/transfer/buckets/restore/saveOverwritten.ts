@@ -16,11 +16,18 @@ import { readOwnFile } from '../../../encryption/encryptedFile';
 import { createKeyForFile, type Encryption } from '../../../encryption/fileKeys';
 import { requestKeys } from '../../../encryption/keyRequests';
 import { BackupError } from '../../../errors';
+import type { RawMessage } from '../../../nats/api/storedMessages';
 import { parseTimeToNanoseconds } from '../../../util/serverTime';
 import type { Revision } from '../revisions';
 import type { ServerBucket } from '../serverBucket';
 import { trackProgress, type TaskContext } from '../taskContext';
-import { readInSequenceOrder } from './readInSequenceOrder';
+
+/** A run of messages in sequence order. `head` is its next message, once the run has been started. */
+interface Cursor {
+  seq: bigint;
+  head?: RawMessage;
+  messages: AsyncIterator<RawMessage, void>;
+}
 
 export interface SavedRevisions {
   /** Absolute path of the backup. Undefined if none of the revisions exists anymore. */
@@ -125,4 +132,35 @@ async function hashArchive(archivePath: string, stream: string, context: TaskCon
 
 function hashMessage(hash: Hash, { seq, subject, headers, body }: MessageRecord): void {
   for (const part of [subject, headers, body]) hash.update(`${seq} ${part.length} `).update(part);
+}
+
+/**
+ * Yields the messages of the given revisions and the chunks of their objects in sequence order, as an archive requires.
+ * An object's chunks are requested only once their first sequence is reached, so memory depends on how many uploads
+ * overlapped and not on the number of objects.
+ */
+async function* readInSequenceOrder(
+  server: ServerBucket,
+  revisions: readonly Revision[],
+): AsyncGenerator<RawMessage, void> {
+  const requests = revisions
+    .map(({ id, entry }) => ({ id, seq: entry.revision }))
+    .sort((a, b) => Number(a.seq - b.seq));
+  const cursors: Cursor[] = [{ seq: 0n, messages: server.readEntries(requests) }];
+  for (const nuid of new Set(
+    revisions.flatMap(({ object }) => (object !== undefined && object.size > 0 ? object.nuid : [])),
+  )) {
+    const subject = server.subjects.chunkSubjectOf(nuid);
+    const first = await server.readNext(subject, 1n);
+    if (first !== undefined) cursors.push({ seq: first.seq, messages: server.readSubject(subject) });
+  }
+  // The cursor with the lowest sequence is last.
+  cursors.sort((a, b) => Number(b.seq - a.seq));
+  for (let cursor = cursors.pop(); cursor !== undefined; cursor = cursors.pop()) {
+    if (cursor.head !== undefined) yield cursor.head;
+    const { done, value: head } = await cursor.messages.next();
+    if (done === true) continue;
+    const position = cursors.findLastIndex(({ seq }) => seq > head.seq) + 1;
+    cursors.splice(position, 0, { seq: head.seq, head, messages: cursor.messages });
+  }
 }
