@@ -1,6 +1,6 @@
 import { parseSize, runBackupJob, type OperationContext } from '../../engine';
 import { readVersion } from '../installation';
-import { type Outcome } from '../output';
+import { printLog, type Outcome } from '../output';
 import { resolveLocalPath, type Invocation } from '../readArguments';
 import { resolveBackupName, resolveReadOnlySettings } from '../resolveConnection';
 import { usageError } from '../usageError';
@@ -16,6 +16,8 @@ export async function runBackup(invocation: Invocation, ctx: OperationContext): 
     throw usageError(
       `--${incremental ? 'incremental' : 'memory-streams'} saves messages, so it cannot be combined with --no-data.`,
     );
+  if (!data && flags.check === true)
+    printLog(invocation, 'warning', '--check has no effect with --no-data, which reads no messages.');
   const resolveSettings = async () => {
     // Read the key files here, so that an unreadable one is recorded as a failed run.
     await ctx.keyring.recipients();

@@ -85,6 +85,9 @@ export async function runRestorePlan(
   const report = assessRestore(plan.context, result, { gaps });
   const hasExistingStreams =
     result.streams.some(({ error }) => error?.code === 'streamExists') && request.existing === 'fail';
+  const mayHaveEmptyStreams = plan.streams.some(
+    ({ error, skipWarning }) => skipWarning !== undefined || (hasExistingStreams && error?.code === 'streamExists'),
+  );
   const details = [
     // With `--json`, and if nothing needed approval, the notes have not been printed with the plan.
     ...(flags.json || changed.length === 0
@@ -93,9 +96,7 @@ export async function runRestorePlan(
     ...report.details,
     ...(result.streams.some(({ expired }) => expired !== undefined) ? [expiryHint] : []),
     ...(hasExistingStreams ? ['Choose what happens to an existing stream with --existing, or use --rename-to.'] : []),
-    ...(hasExistingStreams || plan.streams.some(({ skipWarning }) => skipWarning !== undefined)
-      ? [emptyStreamHint]
-      : []),
+    ...(mayHaveEmptyStreams ? [emptyStreamHint] : []),
   ];
   return { ...report, details, result: { plan: summarizedPlan, ...result } };
 }

@@ -1,6 +1,6 @@
 import { BackupError, isProcessFailure, toBackupError } from '../errors';
 import type { ArchiveFormat, ArchiveSummary } from '../model';
-import { archiveTruncatedError } from './bytes/archiveErrors';
+import { archiveTruncatedError, damagedStoreAdvice } from './bytes/archiveErrors';
 import { SequenceRecorder } from './bytes/sequenceRecorder';
 import type { VerifierOptions } from './bytes/verifierOptions';
 import { NatsArchiveReader, natsArchiveMagic } from './v2/natsArchive';
@@ -146,6 +146,6 @@ class Verifier implements ArchiveVerifier {
   private describeRemedy({ code }: BackupError): string {
     if (this.options.isNewSnapshot !== true) return 'Use another backup, or create a new one.';
     if (code !== 'archiveDamaged') return 'Back up the stream again.';
-    return "If this happens again, the stream's files on the server may be damaged. Check the server's log, and keep the earlier backups.";
+    return damagedStoreAdvice;
   }
 }

@@ -12,3 +12,8 @@ export function archiveDamagedError(text: string, cause?: unknown): BackupError 
 export function archiveTruncatedError(text: string): BackupError {
   return new BackupError('archiveTruncated', text);
 }
+
+/** Advice for a new snapshot that fails its verification. */
+export const damagedStoreAdvice =
+  "If this happens again, the stream's files on the server may be damaged, even if its log shows nothing. Keep the " +
+  "earlier backups, and copy the server's data directory before you repair or replace the stream.";

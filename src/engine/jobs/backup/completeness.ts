@@ -1,3 +1,4 @@
+import { damagedStoreAdvice } from '../../archive/bytes/archiveErrors';
 import { BackupError } from '../../errors';
 import type { ArchiveFormat, ArchiveSummary, ConsumerSnapshot, StreamConfig, StreamState } from '../../model';
 import { countOf } from '../../util/countOf';
@@ -23,7 +24,7 @@ export function checkCompleteness(
   if (summary.messages + (summary.truncated?.messages ?? 0) < bounds.least) {
     throw archiveMismatchError(
       stream,
-      `it contains ${countOf(summary.messages, 'message')} instead of at least ${bounds.least}`,
+      `it contains ${countOf(summary.messages, 'message')} instead of at least ${groupDigits(bounds.least)}`,
     );
   }
   if (summary.exact && summary.messages > bounds.most) {
@@ -110,6 +111,6 @@ function archiveMismatchError(stream: string, detail: string): BackupError {
   return new BackupError(
     'archiveMismatch',
     `Stream ${stream}: the snapshot does not match the state that the server reported: ${detail}. Back it up again. ` +
-      "If this happens again, the stream's files on the server may be damaged. Check the server's log, and keep the earlier backups.",
+      damagedStoreAdvice,
   );
 }

@@ -257,8 +257,8 @@ export class SafeDeletion {
 
 function damageNotAcceptedError({ message }: DamagedStreamError): BackupError {
   const text =
-    `${message} The backup that you are restoring is intact. To replace the stream with only an unverified copy and no ` +
-    `rollback, specify it in the option ${optionName('acceptDamaged')}.`;
+    `${message} The backup that you are restoring is intact. A replace would keep only an unverified copy of the ` +
+    `stream, which may not be restorable. To accept that, specify the stream in the option ${optionName('acceptDamaged')}.`;
   return new BackupError('confirmationRequired', text, { option: 'acceptDamaged' });
 }
 

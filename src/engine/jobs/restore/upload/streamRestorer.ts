@@ -344,7 +344,7 @@ function loadedFromFilesError({ config, state }: StreamInfo, expected: StreamFig
     `Stream ${config.name} was not restored, because the server still had files of a stream with that name and has now ` +
     `loaded them. It may have skipped them at startup; check its log. The stream has ${countOf(state.messages, 'message')} ` +
     `up to sequence ${state.lastSeq}, and the backup has ${expected.messages} up to ${expected.lastSeq}. The stream was kept, ` +
-    `but the restore has set its configuration and may have reset its consumers. To restore the backup anyway, replace ` +
+    `but the restore has set its configuration and may have reset its consumers. If it has the messages that you need, keep it and back it up. Otherwise, replace ` +
     `the stream, which takes a safety backup of it first.`;
   return { code: 'streamExists', message };
 }
