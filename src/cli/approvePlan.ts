@@ -5,7 +5,7 @@ import { printLines, toTerminalText } from './output';
 import type { Invocation } from './readArguments';
 
 /** A plan that changes a server or deletes backups. */
-export interface PlanToApprove {
+interface PlanToApprove {
   lines: readonly string[];
   /** The question, such as "Delete 3 sets?" */
   question: string;

@@ -34,16 +34,9 @@ export { JsoncSyntaxError, parseJsonc } from './util/json/jsonc';
 export { parseJson, stringifyJson } from './util/json/losslessJson';
 export { stringifyRedacted } from './util/json/stringifyRedacted';
 export { RepeatedNameError } from './util/json/repeatedName';
-export { isServerTime } from './util/serverTime';
 export { isPlainVersion } from './util/serverVersion';
 export { isSubjectFilter } from './util/subjectFilter';
-export {
-  hasPatternsOrExclusions,
-  isStreamPattern,
-  isStreamSelected,
-  selectStreams,
-  type StreamSelection,
-} from './util/streamSelection';
+export { hasPatternsOrExclusions, isStreamPattern, isStreamSelected, selectStreams } from './util/streamSelection';
 export { bucketOf, bucketSubjectsOf, streamNameOf } from './util/bucketNames';
 export { isRfc3339Timestamp, isSequence, parseMessagePosition } from './util/parseMessagePosition';
 export { setUserTerms } from './util/userTerms';

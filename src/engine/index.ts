@@ -39,7 +39,6 @@ export { findNewestSet } from './backupSet/read/listContextSets';
 export { backupSetFolderOf, type BackupSource, type SourceStream } from './backupSet/read/source';
 export { ConfigurationReader, type FolderConfigurations } from './backupSet/sources/configurationReader';
 export { readConfigurations } from './backupSet/sources/readConfigurations';
-export { removeSet } from './backupSet/write/removeSet';
 export { acceptResets } from './catalog/acceptResets';
 export type { Catalog } from './catalog/catalog';
 export { CatalogReader, readCatalog } from './catalog/catalogReader';
@@ -127,7 +126,7 @@ export { planStreamRemoval, type StreamRemoval } from './jobs/peers/planStreamRe
 export { readServerAccounts } from './jobs/peers/readServerAccounts';
 export { removeServer } from './jobs/peers/removeServer';
 export { stepDown, type StepDownRequest } from './jobs/peers/stepDown';
-export type { PointInTimePlan, PointInTimeRequest } from './jobs/pointInTime/planPointInTime';
+export type { PointInTimePlan } from './jobs/pointInTime/planPointInTime';
 export { assertCanRollBack } from './jobs/pointInTime/assertCanRollBack';
 export type { RollBackRequest, RollBackResult } from './jobs/pointInTime/rollBackToPoint';
 export type { MirrorOnServer } from './jobs/promote/inspectMirror';
@@ -147,7 +146,7 @@ export type { RunbookCommand, RunbookPhase, RunbookStep, RunbookTarget } from '.
 export { describeReset } from './jobs/recovery/describeResetBackups';
 export { simulateServerLoss } from './jobs/recovery/simulateServerLoss';
 export { exitCodes, reportError, type RunReport, type RunStatus } from './jobs/report/report';
-export { needsAttention, sortBySeverity, type Assessment, type Finding } from './jobs/report/assessment';
+export { needsAttention, sortBySeverity, type Finding } from './jobs/report/assessment';
 export { assessBackup, isCompleteBackup } from './jobs/report/assessBackup';
 export { assessRisks, riskOf } from './jobs/report/assessRisks';
 export { describePlannedChanges, assessApply, assessExport } from './jobs/report/assessConfiguration';
@@ -177,7 +176,7 @@ export {
   type RestorePlan,
   type RestoreRequest,
 } from './jobs/restore/plan/restorePlan';
-export { describeMessageFilter, parseMessageFilter } from './jobs/restore/rewrite/messageFilter';
+export { parseMessageFilter } from './jobs/restore/rewrite/messageFilter';
 export { runOperation, type OperationContext } from './jobs/run/operationContext';
 export { deploymentOf, describeKnownServer, identifyServer } from './jobs/run/knownServer';
 export { minRetryDelayMs, type BackupSchedule } from './jobs/schedule/nextBackup';
@@ -213,10 +212,10 @@ export type { ConnectionStatus, ServerConnection } from './nats/connection/serve
 export { type MessagePage, type MessageQuery, type StoredMessage } from './results/messageResults';
 export { stoppedConfirmationText, detectFolderUsage } from './serverStore/assertServerStopped';
 export { findStore, type ServerStore } from './serverStore/findStore';
-export { emptyKeyring, type Keyring } from './encryption/keyring';
+export { type Keyring } from './encryption/keyring';
 export { parseIdentities, parseRecipients } from './encryption/parseKeys';
 export { readIdentityFile, readRecipientsFile } from './encryption/readKeyFile';
-export { generateKey, proveKey, recipientsOf, type GeneratedKey } from './jobs/keys/keys';
+export { generateKey, proveKey, recipientsOf } from './jobs/keys/keys';
 export type { S3Credentials, S3Settings, StorageAccess } from './storage/s3Settings';
 export { testLocation, type LocationTestResult } from './jobs/sets/testLocation';
 export { configureStorage, storageOf } from './storage/storageOf';

@@ -43,7 +43,7 @@ export type StorageCommandName = (typeof storageCommandNames)[number];
 
 /** Commands that open a screen for the selected context, or prompt for one. */
 export const screenCommandNames = ['showBackupHistory', 'showRecoveryMap'] as const;
-export type ScreenCommandName = (typeof screenCommandNames)[number];
+type ScreenCommandName = (typeof screenCommandNames)[number];
 
 /** Commands of a plan document. */
 export type PlanCommandName =

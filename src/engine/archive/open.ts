@@ -11,7 +11,7 @@ import { type ContentSummary, TarArchiveReader } from './v1/tarArchive';
  * Verifies an archive as it streams through. All work happens synchronously in `write`, and memory use does not depend
  * on message size.
  */
-export interface ArchiveVerifier {
+interface ArchiveVerifier {
   /**
    * Consumes the next bytes of the archive, in slices of any size. The bytes are neither modified nor retained.
    *

@@ -19,7 +19,7 @@ import { StreamReplay, type Ending, type Step } from './judgement/streamReplay';
 const clockSkewMs = 60_000;
 
 /** Input data from which the catalog is built. */
-export interface CatalogInput {
+interface CatalogInput {
   context: string;
   sets: readonly CatalogSet[];
   log: HistoryLog;

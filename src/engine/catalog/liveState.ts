@@ -13,13 +13,13 @@ import { isDataRestorePoint } from './restorePoint';
 import { toLiveSample } from './streamSample';
 
 /** The time and place at which a live state was read. */
-export interface LiveReading {
+interface LiveReading {
   /** Time before the request was sent, in milliseconds since 1970. */
   time: number;
   deployment: Deployment;
 }
 
-export interface LiveAccount extends LiveReading {
+interface LiveAccount extends LiveReading {
   /** The streams that exist, by name. The value is undefined if neither a leader nor a current replica responded. */
   streams: ReadonlyMap<string, StreamInfo | undefined>;
   /** Whether a stream that is not in `streams` is known not to exist. */

@@ -61,7 +61,7 @@ export interface RetentionDecision {
   isHeldBack?: true;
 }
 
-export interface RetentionPlan {
+interface RetentionPlan {
   decisions: Map<CatalogSet, RetentionDecision>;
   /** Restore points that the plan keeps because they appear to be verified and undamaged. */
   assumedGoodPoints: Set<RestorePoint>;

@@ -26,13 +26,13 @@ interface LatestLoss {
   usedSinceLoss?: string[];
 }
 
-export interface DefaultRestoreRequest extends StreamSelection {
+interface DefaultRestoreRequest extends StreamSelection {
   /** Time before which the restore points must have been taken, in milliseconds since 1970. Default: any time. */
   before?: number | undefined;
 }
 
 /** The restore points of a restore for which the user named no backup. */
-export interface DefaultRestorePoints {
+interface DefaultRestorePoints {
   /** The restore point of each stream, by stream name. */
   points: Map<string, VerifiedBackup>;
   /** Sentences about the choice, such as a stream that is left out because it was deleted. */

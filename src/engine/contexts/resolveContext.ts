@@ -11,7 +11,7 @@ import { parseServerAddresses, type ServerAddress } from './serverAddresses';
 import { parseSocksProxy } from './socksProxy';
 import { parseJwt, parseSeed, parseUserCredentials } from './userCredentials';
 
-export interface ResolveOptions {
+interface ResolveOptions {
   /**
    * The user's explicit consent to run the programs that this context refers to (`nsc`, `op://…`, `nsc://…`). Without
    * it, such a context is rejected with `notSupported` and `option` "allowPrograms".

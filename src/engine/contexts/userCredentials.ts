@@ -1,5 +1,5 @@
 /** The user JWT and NKEY seed of a credentials file. */
-export interface UserCredentials {
+interface UserCredentials {
   jwt: string;
   seed: string;
 }

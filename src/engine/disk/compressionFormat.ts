@@ -6,7 +6,7 @@ import { statRegularFile } from './readJson';
  * Outer format of an archive. The 2020 preview servers wrote gzip; all later servers write S2. An archive that is
  * encrypted with age contains one of the two.
  */
-export type CompressionFormat = 's2' | 'gzip' | 'age';
+type CompressionFormat = 's2' | 'gzip' | 'age';
 
 const ageSignature = 'age-encryption.org/';
 

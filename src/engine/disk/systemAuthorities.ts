@@ -7,7 +7,7 @@ import { hasPlatformStore, readPlatformAuthorities, splitCertificates } from './
 import { readSmallFile } from './readJson';
 
 /** The certificate authorities that this computer trusts in addition to those built into Node. */
-export interface SystemAuthorities {
+interface SystemAuthorities {
   /** Certificates in PEM format. */
   certificates: string[];
   /** One sentence for each path from an environment variable that provided no certificates. */

@@ -9,7 +9,7 @@ import { removeWithRetry } from './retryWhileFileBusy';
 
 const purposes = ['unpacked', 'rewritten', 'upload', 'download', 'drill'] as const;
 /** The contents of a temporary folder: an unpacked tar file, rewritten archives, remote files, or a drill's store. */
-export type TemporaryFolderPurpose = (typeof purposes)[number];
+type TemporaryFolderPurpose = (typeof purposes)[number];
 
 const removeOptions = { recursive: true, force: true };
 

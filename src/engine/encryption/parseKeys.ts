@@ -2,7 +2,7 @@ import { BackupError } from '../errors';
 import { rememberSecrets } from '../redact';
 
 /** Maximum number of keys in one list. The header of an archive, which grows with each recipient, has a size limit. */
-export const maxKeys = 256;
+const maxKeys = 256;
 
 const recipientPrefix = 'age1';
 const identityPrefix = 'AGE-SECRET-KEY-1';

@@ -21,7 +21,7 @@ const maxNamedServers = 3;
 export const stoppedConfirmationText = 'stopped';
 
 /** Usage of a folder by the processes on this machine. */
-export interface FolderUsage {
+interface FolderUsage {
   /** Other processes that have a file in the folder open, formatted as `nats-server (process 123)`. */
   openBy: string[];
   /**

@@ -14,7 +14,7 @@ const maxMetadataBytes = 16 * 1024 * 1024;
 const indexMagic = 11;
 
 /** An account as found in a server's data directory. */
-export interface StoredAccount {
+interface StoredAccount {
   /** Absolute path of the folder that contains one folder per stream. It may not exist yet. */
   folder: string;
   /** Configurations of the account's streams. Excludes unreadable ones, such as those of encrypted streams. */

@@ -9,7 +9,7 @@ import { BackupError } from '../errors';
 const scheme = 's3://';
 const bucketNamePattern = /^[A-Za-z0-9][A-Za-z0-9._-]{1,254}$/;
 
-export interface S3Address {
+interface S3Address {
   bucket: string;
   /** Object key or prefix, without a slash at either end. Empty for the whole bucket. */
   key: string;

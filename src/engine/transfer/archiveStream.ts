@@ -17,7 +17,7 @@ import type { ChunkBufferPool } from './chunkBufferPool';
 import type { RestoreTask } from './threads/transferTasks';
 
 /** An archive's bytes in the form that a server accepts, and the number of bytes read from its file so far. */
-export interface ArchiveStream {
+interface ArchiveStream {
   chunks: AsyncGenerator<Uint8Array, void>;
   readonly fileBytes: number;
 }

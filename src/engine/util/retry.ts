@@ -16,7 +16,7 @@ interface DelayOptions {
   wake?: AbortSignal;
 }
 
-export interface PollOptions<T> extends DelayOptions {
+interface PollOptions<T> extends DelayOptions {
   /**
    * Returns whether polling stops with this result, either because it is the expected result or because the caller's
    * deadline has passed.
@@ -24,7 +24,7 @@ export interface PollOptions<T> extends DelayOptions {
   isDone: (result: T) => boolean;
 }
 
-export interface RetryOptions extends DelayOptions {
+interface RetryOptions extends DelayOptions {
   /** Returns whether to try again after this error. It must limit the time or the number of attempts. */
   shouldRetry: (error: unknown, attempts: number) => boolean | Promise<boolean>;
 }

@@ -1,5 +1,5 @@
 /** The names by which the user of this process knows the product's options and commands. */
-export interface UserTerms {
+interface UserTerms {
   /** Returns the spelling of an option of the API, or undefined to use the API's own. */
   spellOption(name: string): string | undefined;
   /** The command that finishes or rolls back an interrupted operation. */

@@ -21,7 +21,7 @@ import { AgentAccessGuard } from './agentAccessGuard';
 import { presentRecovery, presentVerification, sortProblemsFirst } from './formatToolResult';
 
 /** A tool that an agent can call. No tool changes a server or a backup, or opens an editor. */
-export interface Tool {
+interface Tool {
   /** Returns the progress message, such as `Verifying …`. */
   title(input: RawOptions): string;
   /**

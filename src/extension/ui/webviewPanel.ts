@@ -7,7 +7,7 @@ import { sanitizeLine } from './sanitize';
 /** Name of a page. Its script is bundled from `src/webview/<name>`, and its styles are `media/webview/<name>.css`. */
 type PageName = 'backupHistory' | 'recoveryMap' | 'restoreReview';
 
-export interface WebviewOptions<View> {
+interface WebviewOptions<View> {
   page: PageName;
   title: string;
   /** Returns what the page shows. Its text must be translated and sanitized. */

@@ -1,6 +1,6 @@
 import type { Mark } from '../protocol/backupHistory';
 
-export type MarkName = Mark | 'absent' | 'pause';
+type MarkName = Mark | 'absent' | 'pause';
 
 const circle = 'M8 1.5a6.5 6.5 0 1 0 0 13a6.5 6.5 0 0 0 0-13Z';
 const diamond = 'M8 .5L15.5 8L8 15.5L.5 8Z';

@@ -5,7 +5,7 @@ import { requireWithinLimit } from './limits';
  * which case the remainder is skipped. If more input is needed to determine the size, returns the required number of
  * bytes as a negative number. The function may modify the bytes of the item.
  */
-export type ReadItem = (bytes: Uint8Array, start: number, end: number) => number;
+type ReadItem = (bytes: Uint8Array, start: number, end: number) => number;
 
 /**
  * Splits input slices of any size into items. Copies only items that span slices, and never more than `maxItemBytes`

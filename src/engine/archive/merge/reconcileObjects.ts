@@ -9,7 +9,7 @@ interface ChunkClaim {
   chunks: number;
 }
 
-export interface ReconciledObjects {
+interface ReconciledObjects {
   messages: MessageSource;
   /** Names of the objects whose chunk count differs from the count in their newly added metadata message. */
   inconsistent: string[];

@@ -5,7 +5,7 @@ import type { MessageIndex, Section, SeekPoint } from './messageIndex';
 import type { ArchiveBytes } from './readSections';
 
 /** Receives the content of a block in order. The bytes are valid only during the call. */
-export interface BlockTarget {
+interface BlockTarget {
   writePlain(bytes: Uint8Array): void;
   /** Receives consecutive slices of complete S2 chunks. */
   writeCompressed(bytes: Uint8Array): void;

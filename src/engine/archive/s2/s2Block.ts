@@ -2,7 +2,7 @@ import { archiveDamagedError } from '../bytes/archiveErrors';
 import { loadWasm } from '../bytes/wasm';
 
 /** Uncompressed length of a block, and the number of bytes that encode this length. */
-export interface BlockLength {
+interface BlockLength {
   length: number;
   prefixBytes: number;
 }

@@ -29,7 +29,7 @@ export function deletedNodeSize(words: number): number {
 }
 
 /** One block as the index describes it. */
-export interface IndexedBlock {
+interface IndexedBlock {
   index: number;
   bytes: bigint;
   firstSeq: bigint;

@@ -28,7 +28,7 @@ const maxBlockNumber = 2 ** 32 - 1;
 const blockFilePattern = /^msgs\/([1-9]\d{0,9})\.(blk|idx|fss)$/;
 
 /** The compressed chunk whose content is being read. */
-export interface CurrentChunk {
+interface CurrentChunk {
   /** Start of the chunk, as an offset in the archive and in the uncompressed content. */
   readonly chunkStart: { readonly compressed: number; readonly plain: number };
   /** Offset of the end of the chunk in the archive. */

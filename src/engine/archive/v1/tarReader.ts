@@ -14,7 +14,7 @@ export interface FileSink {
 }
 
 /** Returns the sink for a file in the tar, given its path as written and its size in bytes. */
-export type OpenFile = (path: string, size: number) => FileSink;
+type OpenFile = (path: string, size: number) => FileSink;
 
 /**
  * Reads a tar as NATS servers write it: regular files, each with an extended header, followed by two zero blocks and

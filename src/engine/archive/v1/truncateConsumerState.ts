@@ -16,7 +16,7 @@ interface StateEntryList {
 }
 
 /** A truncated consumer state, never larger than the original. Servers ignore any bytes that follow it. */
-export interface TruncatedConsumerState {
+interface TruncatedConsumerState {
   bytes: Uint8Array;
   position: ConsumerPosition;
 }

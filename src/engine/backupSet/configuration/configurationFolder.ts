@@ -24,7 +24,7 @@ export function configurationFolderOf(backupFolder: string, context: string): st
 }
 
 /** Name and contents of one file in a configuration folder. */
-export interface ConfigurationFile {
+interface ConfigurationFile {
   name: string;
   text: string;
   /** Name of the consumer that the file defines. Absent for a stream's file. */

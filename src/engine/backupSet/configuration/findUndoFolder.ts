@@ -7,7 +7,7 @@ import { undoFolderOf } from './saveConfigurations';
 import { isRemote, isWithin } from '../../storage/address';
 
 /** A workspace folder and its backup folder. Both paths are absolute. */
-export interface BackupRoot {
+interface BackupRoot {
   path: string;
   backupFolder: string;
 }

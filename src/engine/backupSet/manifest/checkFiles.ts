@@ -22,7 +22,7 @@ const maxInMemoryBytes = 1024 * 1024;
 /** Codes of the errors that end a check, because they are not the problem of a file. */
 const fatalCodes: readonly ErrorCode[] = ['cancelled', 'outOfResources', 'diskFull', 'changedMeanwhile'];
 
-export interface CheckFilesOptions {
+interface CheckFilesOptions {
   /**
    * Filter that selects the files to check. Default: all files. Prefer checking archives in a worker, which verifies
    * their contents while hashing them.

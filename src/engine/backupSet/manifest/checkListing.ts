@@ -76,7 +76,7 @@ function countConfigurations(files: Manifest['files']): Map<string, number> {
 }
 
 /** Unexpected entries in a folder that should contain only stream folders. */
-export interface StrayEntries {
+interface StrayEntries {
   /** Nonempty folders that contain no stream backup. Each `path` is absolute. */
   folders: FileProblem[];
   /**

@@ -8,10 +8,10 @@ import { createStreamLookup } from './streamLookup';
 import { joinPath } from '../../storage/address';
 
 /** Number of missing files that are reported individually. After that, one is reported for each further stream. */
-export const maxReportedMissingFiles = 1000;
+const maxReportedMissingFiles = 1000;
 
 /** The files to check, and one problem that stands for the missing files that were left out. */
-export interface CollapsedFiles {
+interface CollapsedFiles {
   files: readonly ManifestFileEntry[];
   summary: { path: string; problem: BackupError }[];
 }

@@ -15,7 +15,7 @@ import type { ChainLink } from './source';
 const maxAncestors = 1000;
 
 /** A restore point that increments can continue. */
-export interface ChainPoint {
+interface ChainPoint {
   entry: ManifestStream;
   link: ChainLink;
   /** The value with which an increment refers to this restore point. */

@@ -32,7 +32,7 @@ const stateFieldTypes = {
 } as const;
 
 /** Content of `backup.json`: the server's response to the snapshot request. */
-export interface BackupJson {
+interface BackupJson {
   config: StreamConfig;
   /** Stream state as the server sent it. In a recording from `nats sub --backup`, all times are zero. */
   state: JsonObject;

@@ -17,7 +17,7 @@ import type { BackupSource } from './source';
 import { isRemote, joinPath } from '../../storage/address';
 import { storageOf } from '../../storage/storageOf';
 
-export type StreamFileKind = 'archive' | 'backupJson' | 'streamConfiguration' | 'consumerConfiguration' | 'other';
+type StreamFileKind = 'archive' | 'backupJson' | 'streamConfiguration' | 'consumerConfiguration' | 'other';
 
 /** One file of a backed-up stream. */
 export interface StreamFile {

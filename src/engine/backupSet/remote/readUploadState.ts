@@ -10,7 +10,7 @@ import { storageOf } from '../../storage/storageOf';
 const busyTimeoutMs = 10 * 60_000;
 
 /** The objects of a remote set, and what its upload marker records about them. */
-export interface UploadState {
+interface UploadState {
   /** `busy` while the set is being uploaded or deleted, and `deleted` if it has no manifest. */
   condition: 'listed' | 'busy' | 'deleted';
   stored: ReadonlyMap<string, StoredFile>;

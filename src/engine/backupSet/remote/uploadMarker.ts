@@ -14,7 +14,7 @@ export type RecordedObject = Pick<StoredFile, 'size' | 'version'>;
  * The file in a remote set that shows that this product wrote the set. It is overwritten instead of deleted, so that
  * backups work with credentials that cannot delete.
  */
-export interface UploadMarker {
+interface UploadMarker {
   /**
    * `incomplete` while the set is being uploaded or deleted, and `complete` once its manifest is stored. Only an
    * incomplete set without a manifest may be cleaned up.

@@ -43,7 +43,7 @@ export interface ArchiveSink {
   abort(): void;
 }
 
-export interface ArchiveFileOptions {
+interface ArchiveFileOptions {
   /** A key that has encrypted nothing yet. With a key, only ciphertext is written to the file. */
   key?: FileKey | undefined;
   /** False if the caller computes the hash. Default: true. */

@@ -8,7 +8,7 @@ import { privateFileMode } from '../../disk/privateFile';
 import { renameWithRetry } from '../../disk/retryWhileFileBusy';
 import { isRemote } from '../../storage/address';
 
-export interface DiskFullMarker {
+interface DiskFullMarker {
   path: string;
   /** Letters and digits that identify the job or schedule. */
   key: string;

@@ -34,9 +34,9 @@ export interface JobRun {
 }
 
 /** A run that did not succeed. */
-export type JobFailure = Pick<JobRun, 'ended' | 'exitCode' | 'summary'>;
+type JobFailure = Pick<JobRun, 'ended' | 'exitCode' | 'summary'>;
 
-export type JobOutcome = 'complete' | 'incomplete' | 'failed';
+type JobOutcome = 'complete' | 'incomplete' | 'failed';
 
 /** The state of a backup job. Each job has its own file, so that no job overwrites the failure of another. */
 export interface JobRecord {

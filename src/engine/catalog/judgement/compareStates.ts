@@ -30,8 +30,6 @@ export interface Loss {
   reason: string;
 }
 
-export type FindLoss = (stream: string, older: StreamSample, newer: TimedState) => Loss | undefined;
-
 /** Returns the unexplained loss or rewind of messages between two states of a stream, if there is one. */
 export function findLoss(stream: string, older: StreamSample, state: TimedState): Loss | undefined {
   const newer = state.sample;

@@ -3,7 +3,7 @@ import { isStreamSelected } from '../../util/streamSelection';
 import type { Ending, Run, StreamReplay } from './streamReplay';
 
 /** The endings that are not losses, among those that no backup has recorded yet. */
-export interface Explanations {
+interface Explanations {
   /** The streams that are missing although another stream has provably survived. */
   deleted: Set<Ending>;
   /** The resets that a backup has declared as routine. */

@@ -8,7 +8,7 @@ import { isAccepted, partialLossPeriodMs, type StreamHistory } from './streamHis
 import { missingReason, type Ending, type Run, type Sighting, type Step, type StreamReplay } from './streamReplay';
 
 /** The part of the catalog that a run is judged against. */
-export interface KnownHistory {
+interface KnownHistory {
   input: { now: number };
   evidence: Evidence;
   histories: ReadonlyMap<string, StreamHistory>;
@@ -16,7 +16,7 @@ export interface KnownHistory {
 }
 
 /** The state of a server, as a backup or a connected command has just seen it. */
-export interface RunEvidence {
+interface RunEvidence {
   /** Start of the run, in milliseconds since 1970. */
   started: number;
   deployment: Deployment;

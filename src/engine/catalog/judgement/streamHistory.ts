@@ -20,7 +20,7 @@ export interface Reset extends Pick<Finding, 'stream' | 'kind' | 'lastSeen' | 's
 }
 
 /** A loss of messages that is too small for a reset. */
-export interface PartialLoss extends Pick<Finding, 'seenAt' | 'reason'> {
+interface PartialLoss extends Pick<Finding, 'seenAt' | 'reason'> {
   /** The last good restore point before the loss. */
   before: DataRestorePoint;
 }
@@ -43,7 +43,7 @@ export interface StreamHistory {
   baseline: StreamSample | undefined;
 }
 
-export interface HistoryInput {
+interface HistoryInput {
   /** All restore points of the stream, including safety backups. */
   points: readonly RestorePoint[];
   acceptances: readonly ResetAcceptance[];

@@ -34,7 +34,7 @@ export type Step =
   | { kind: 'finding' | 'restoration'; time: number; finding: Finding };
 
 /** An unbroken run of a stream's restore points between two resets. A restore of the lost messages resumes it. */
-export interface Era {
+interface Era {
   /** Restore points, oldest first. */
   points: RestorePoint[];
   /** Whether the stream is known to have had a message that is worth restoring. */
@@ -53,7 +53,7 @@ export interface Ending {
   restoredAt?: number;
 }
 
-export interface ReplayRules {
+interface ReplayRules {
   isGood(point: RestorePoint): boolean;
   /** Returns whether a recorded verdict covers the period between two times, which is then not judged again. */
   isJudged(from: number, to: number): boolean;

@@ -8,7 +8,7 @@ import { isObject } from '../../util/isObject';
  * A property whose name differs only in case from a known field or an earlier property. The server treats the two as
  * the same field.
  */
-export interface Misspelling {
+interface Misspelling {
   path: (string | number)[];
   /**
    * Message text that follows the location: `has "MAX_MSGS", which the server reads as "max_msgs". Use that

@@ -14,7 +14,7 @@ export function isSourcingConsumer(config: JsonObject): boolean {
  * Returns whether the server created this consumer for MQTT: for a session's subscription, for its QoS 2 releases, or
  * for retained messages. A session depends on its consumers, so a restore must keep them.
  */
-export function isMqttConsumer({ deliver_subject: subject }: JsonObject): boolean {
+function isMqttConsumer({ deliver_subject: subject }: JsonObject): boolean {
   return typeof subject === 'string' && /^\$MQTT\.(sub|deliver\.pubrel)\./.test(subject);
 }
 

@@ -8,7 +8,7 @@ import { isObject } from '../../util/isObject';
  * The decoded contents of an envelope, the JSON wrapper that `nats backup` wrote around each configuration until 2022.
  * A consumer envelope also names its stream.
  */
-export type EnvelopeContents =
+type EnvelopeContents =
   { kind: 'stream'; config: JsonObject } | { kind: 'consumer'; stream: string; config: JsonObject };
 
 /** Returns whether a JSON object is the envelope that `nats backup` wrote around each configuration until 2022. */

@@ -14,7 +14,7 @@ const chunkBytes = 256 * 1024;
 /** Maximum size of an entry that describes the next one, such as a long file name. */
 const maxMetadataBytes = 1024 * 1024;
 
-export interface TarEntry {
+interface TarEntry {
   /** Path as it is stored. It can be absolute or contain `..`. */
   path: string;
   type: 'file' | 'folder' | 'hardLink' | 'other';

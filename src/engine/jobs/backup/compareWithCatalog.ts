@@ -18,12 +18,12 @@ import { contextFolderOf, type StartedBackupRequest } from './common/backupReque
 import type { SelectedStreams } from './common/backupStreams';
 import { storedSampleOf, type StreamBackup } from './common/buildBackupManifest';
 
-export type CatalogFindings = Pick<
+type CatalogFindings = Pick<
   BackupResult,
   'resets' | 'partialLosses' | 'expectedResets' | 'missingStreams' | 'isNoLongerEncrypted'
 >;
 
-export interface ComparedRun extends SelectedStreams {
+interface ComparedRun extends SelectedStreams {
   request: StartedBackupRequest;
   api: JetStreamApi;
   startedAt: Date;

@@ -14,7 +14,7 @@ const advice =
   'Servers before 2.15 skip a block of messages if the stream removes another block during the snapshot. ' +
   'Back up the stream when it is less busy, or upgrade the server.';
 
-export interface RetakeContext {
+interface RetakeContext {
   api: JetStreamApi;
   /** Removes the files of the last snapshot. */
   discard: () => Promise<void>;

@@ -5,7 +5,7 @@ import { toBackupError, toPlainError } from '../../errors';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jetstreamApi';
 import { inParallel } from '../../util/inParallel';
 
-export interface OrphanConfirmation {
+interface OrphanConfirmation {
   /** Files whose stream or consumer does not exist, according to the server. */
   confirmed: OrphanedConfiguration[];
   /** Files whose stream or consumer exists, although a listing omitted it. */

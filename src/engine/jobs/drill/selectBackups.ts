@@ -21,7 +21,7 @@ export interface SelectedBackup {
   streams: SourceStream[];
 }
 
-export interface BackupSelection {
+interface BackupSelection {
   backups: SelectedBackup[];
   /** Results of the selected streams that have no backup to restore. */
   unavailable: StreamDrillResult[];

@@ -9,7 +9,7 @@ const rejectionCodes: readonly ErrorCode[] = ['serverError', 'notSupported', 're
 export type StreamFindings = Omit<StreamDrillResult, 'outcome'>;
 
 /** The facts about a drill that determine who is at fault for a failure. */
-export interface DrillConditions {
+interface DrillConditions {
   /** Whether the server's version is known to differ from the one that wrote the backup. */
   isOtherVersion: boolean;
   /** The crash of the server, or a problem of this machine that the server logged. */

@@ -9,7 +9,6 @@ import { ifExists } from '../../disk/readJson';
 import { renameWithRetry } from '../../disk/retryWhileFileBusy';
 import { BackupError, isCancelled, toBackupError, toPlainError, type PlainError } from '../../errors';
 import type { ArchiveSummary, StreamConfig } from '../../model';
-import type { RunProgress } from '../../progress';
 import type { ExtractedStream } from '../../results/runResults';
 import type { StoreOwner } from '../../serverStore/findStore';
 import type { ExtractTask } from '../../transfer/threads/transferTasks';
@@ -31,12 +30,8 @@ import { buildStoredForm } from './storedForm';
 import { discardDownloads, holdDownload } from '../../backupSet/remote/sharedDownloads';
 import { toCopiedArchive } from '../run/remoteArchive';
 
-/** An event that an extraction emits before its result. */
-export type ExtractEvent =
-  { kind: 'message'; level: 'info' | 'warning' | 'error'; text: string } | { kind: 'progress'; progress: RunProgress };
-
 /** The destination of the extracted streams. */
-export interface ExtractionTarget {
+interface ExtractionTarget {
   as: ExtractTask['outputFormat'];
   owner?: StoreOwner;
   /** The topmost folder to remove if an extraction fails and leaves it empty. */

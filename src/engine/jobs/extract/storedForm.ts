@@ -16,7 +16,7 @@ import type { ExtractRequest } from './extractRequest';
 import { countOf } from '../../util/countOf';
 
 /** A stream in the form in which a standalone server loads it from disk. */
-export interface StoredForm {
+interface StoredForm {
   form: StreamChanges;
   /** The newest version of `index.db` that the server supports. */
   indexVersion: number;

@@ -35,7 +35,7 @@ interface TrackedReplicaStatus extends ReplicaStatus {
 }
 
 /** The streams to wait for. */
-export interface ReplicaPollTarget {
+interface ReplicaPollTarget {
   names: readonly string[];
   /** A removed server, which is ignored if a stream still lists it as a peer. */
   removed?: string;

@@ -13,7 +13,7 @@ import { ServerWatch } from '../run/serverWatch';
 import { pollReplicas } from './pollReplicas';
 import type { StreamRemoval } from './planStreamRemoval';
 
-export interface RemovePeerRequest {
+interface RemovePeerRequest {
   settings: ConnectionSettings;
   /** Name of the server, or its ID if no server knows its name anymore. */
   peer: string;

@@ -18,7 +18,7 @@ import { withSystemConnection, type PairedSettings } from './withSystemConnectio
 /** Tolerated difference between the clocks of a server and this machine. */
 const maxClockSkewMs = 2000;
 
-export interface RemoveServerRequest extends PairedSettings {
+interface RemoveServerRequest extends PairedSettings {
   /** The plan that the user confirmed. */
   plan: ServerRemovalPlan;
 }

@@ -9,7 +9,7 @@ import type { OperationContext } from '../run/operationContext';
 import { awaitReplicas } from './awaitReplicas';
 
 /** A change of the replica count. `confirmed` must name each stream that loses replicas. */
-export interface ScaleReplicasRequest extends ApplyRequest, Omit<StreamChangeRequest, 'change'> {
+interface ScaleReplicasRequest extends ApplyRequest, Omit<StreamChangeRequest, 'change'> {
   replicas: number;
 }
 

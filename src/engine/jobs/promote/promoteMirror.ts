@@ -11,7 +11,7 @@ import {
   type MirrorPromotionOptions,
 } from './promotion';
 
-export type PromoteMirrorRequest = MirrorPromotionOptions &
+type PromoteMirrorRequest = MirrorPromotionOptions &
   Omit<CopyStreamsRequest, 'from' | 'streams' | 'existing' | 'overrides' | 'cleanUp'> & {
     /** The mirror as `inspectMirror` found it. */
     mirror: MirrorOnServer;

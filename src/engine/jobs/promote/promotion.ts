@@ -23,7 +23,7 @@ export interface MirrorPromotionOptions {
 }
 
 /** How a mirror replaces its origin. */
-export type Promotion =
+type Promotion =
   /** The mirror is updated in place and immediately becomes a regular stream. */
   | { way: 'update'; subjects: string[] }
   /** The mirror is backed up, then restored with these options. */

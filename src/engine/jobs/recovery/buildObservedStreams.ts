@@ -13,7 +13,7 @@ import { mapYielding } from '../../util/eventLoopYielder';
 import type { ServerStatusTracker } from './serverStatusTracker';
 
 /** All information collected about the streams of an account. */
-export interface CollectedStreamData {
+interface CollectedStreamData {
   /**
    * Each stream as reported by its leader, or else by a replica. A stream that is also in `silent` has only a
    * configuration.

@@ -14,7 +14,7 @@ import { ServerWatch } from '../run/serverWatch';
 import { describeRestoreLeftover, findRestoreLeftovers, observeAccount } from './restoreLeftovers';
 import { querySystemAccount, type SystemAccount } from './systemAccount';
 
-export interface CleanUpRestoreRequest {
+interface CleanUpRestoreRequest {
   settings: ConnectionSettings;
   /** Connection settings for the system account of the same servers, used to determine which servers are online. */
   systemSettings?: ConnectionSettings;

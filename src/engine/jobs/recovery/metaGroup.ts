@@ -4,7 +4,7 @@ import { isOffline, quorumOf } from './peerStates';
 import type { ServerStatusTracker } from './serverStatusTracker';
 
 /** Servers that responded on one system account, split by whether they belong to the context's JetStream. */
-export interface ServerGroups {
+interface ServerGroups {
   own: ServerReport[];
   /** Other meta groups and standalone servers, such as leaf nodes with their own domains. */
   otherGroups: ServerReport[][];

@@ -34,7 +34,7 @@ interface LeftoverEvidence {
 }
 
 /** Options for the search for leftovers. */
-export interface LeftoverFilter {
+interface LeftoverFilter {
   /** Streams to check. Default: all. */
   names?: ReadonlySet<string>;
   /** Restores that are known to have failed, by stream. */

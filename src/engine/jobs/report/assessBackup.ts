@@ -9,7 +9,7 @@ import { describeRolledBackConsumers } from '../run/describeRolledBackConsumers'
 import { createAssessment, toFindings, type Assessment, type Finding } from './assessment';
 import type { RunStatus } from './report';
 
-export interface BackupAssessment extends Assessment {
+interface BackupAssessment extends Assessment {
   /** The sentence that opens the summary of a backup that did not succeed. */
   conclusion: string | undefined;
   /** Folders of the sets that were kept. */

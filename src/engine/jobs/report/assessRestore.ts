@@ -61,12 +61,12 @@ function statusOfErrors(errors: readonly PlainError[], hasOtherStreams: boolean)
   return !hasOtherStreams ? 'failed' : errors.length > 0 ? 'incomplete' : 'ok';
 }
 
-export interface RestoreAssessment extends Assessment {
+interface RestoreAssessment extends Assessment {
   /** The sentence that opens the summary of a restore that did not succeed. */
   conclusion: string | undefined;
 }
 
-export interface RestoreAssessmentOptions {
+interface RestoreAssessmentOptions {
   /** Sentences about requested data that the plan did not include. */
   gaps?: readonly string[];
   /** Formats the paths in the findings. Default: absolute paths. */

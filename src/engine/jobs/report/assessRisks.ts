@@ -28,7 +28,7 @@ export function riskOf(stream: Pick<StreamRecovery, 'verdict' | 'hasSingleCopy'>
   return stream.hasSingleCopy ? 'note' : severityByVerdict[stream.verdict];
 }
 
-export interface RiskAssessment extends Assessment {
+interface RiskAssessment extends Assessment {
   /** The streams at risk that need an action. Only they make the status `degraded`. */
   needingAction: string[];
 }

@@ -4,7 +4,7 @@ import { findDamage, isInconclusive } from '../verify/isInconclusive';
 import { createAssessment, toFindings, type Assessment, type Finding } from './assessment';
 import type { RunStatus } from './report';
 
-export interface VerificationAssessment extends Assessment {
+interface VerificationAssessment extends Assessment {
   /** The problem that decides a status of `damaged` or `failed`. */
   cause: VerifyProblem | undefined;
 }

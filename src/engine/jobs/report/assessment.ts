@@ -4,7 +4,7 @@ import type { RunReport, RunStatus } from './report';
  * How much a finding matters, most severe first. `urgent`: data is at stake until the user acts. `error`: part of the
  * work failed. `warning`: the work is done, with a caveat. `note`: nothing is wrong.
  */
-export const severities = ['urgent', 'error', 'warning', 'note'] as const;
+const severities = ['urgent', 'error', 'warning', 'note'] as const;
 export type Severity = (typeof severities)[number];
 
 export interface Finding {

@@ -16,7 +16,7 @@ import { clipRanges } from '../../util/sequenceRanges';
 import { maxSmallStreamBytes } from './inFlightLimiter';
 import { withAddress } from './remoteArchive';
 
-export interface MergeRun {
+interface MergeRun {
   pool: WorkerPool;
   verifications: VerificationLog;
   /** Called with the number of bytes of the chain's archives that a phase has processed. */

@@ -4,7 +4,7 @@ import { formatBytes } from '../../util/formatBytes';
 type CheckedArchive = Pick<ArchiveSummary, 'format' | 'unreadableTtl' | 'largest'>;
 
 /** The configuration and the server with which an archive would be restored. */
-export interface RestoreConditions {
+interface RestoreConditions {
   config: StreamConfig;
   /** The server's `max_payload` in bytes. Undefined if it is unknown. */
   maxPayload: number | undefined;

@@ -7,7 +7,7 @@ import { addMetricsFailure, writeStatusMetrics } from './metrics';
 import { readStatus, type StatusRequest } from './readStatus';
 import { reportStatus } from './reportStatus';
 
-export type StatusOutcome = RunReport & ({ result: BackupStatus } | { error: PlainError });
+type StatusOutcome = RunReport & ({ result: BackupStatus } | { error: PlainError });
 
 /**
  * Checks a context's backups and reports their status. Never throws.

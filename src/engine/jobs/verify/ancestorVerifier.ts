@@ -5,7 +5,7 @@ import { isCancelled, toBackupError, type BackupError } from '../../errors';
 import { groupBy } from '../../util/groupBy';
 import { pathInSetOf, recordLinkFailure } from '../run/mergeChain';
 
-export interface AncestorProblem {
+interface AncestorProblem {
   link: ChainLink;
   error: BackupError;
 }

@@ -46,7 +46,7 @@ export async function readUserAccount(connection: ServerConnection): Promise<str
 }
 
 /** A JetStream server that a client reaches, possibly across a leaf connection. */
-export interface ReachableServer {
+interface ReachableServer {
   id: string;
   name: string;
   cluster: string;

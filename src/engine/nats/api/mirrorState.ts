@@ -13,7 +13,7 @@ import { countMessagesBySubject, readSubjectPage } from './streamDetails';
 const originTimeoutNs = 5e9;
 
 /** A stream's mirror status and the subjects of its messages. */
-export interface MirrorState {
+interface MirrorState {
   info: StreamInfo;
   /** Number of messages that the mirror knows about but has not received. */
   lag: number;

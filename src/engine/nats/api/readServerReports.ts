@@ -15,7 +15,7 @@ const maxConcurrentServers = 16;
 const accountsPerPage = 256;
 
 /** The accounts to read: all of them without their streams, or the streams of one account or of all accounts. */
-export type AccountSelection = { streams: false } | { streams: true; account: string | undefined };
+type AccountSelection = { streams: false } | { streams: true; account: string | undefined };
 
 /**
  * Queries the JetStream state of all servers, without their accounts. The request also reaches leaf nodes, and from

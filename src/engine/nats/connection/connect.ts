@@ -14,7 +14,7 @@ import { parseSubjectPrefixes } from './subject';
  * connection within 45 s. A `transfer` connection never reconnects, because chunks could be lost, and detects a dead
  * connection within 30 s.
  */
-export type ConnectionPurpose = 'shared' | 'transfer';
+type ConnectionPurpose = 'shared' | 'transfer';
 
 export interface ConnectOptions {
   purpose: ConnectionPurpose;

@@ -1,5 +1,5 @@
 /** A handler for a message's subject, reply subject and data. The data is valid only until the handler returns. */
-export type InPlaceHandler = (subject: string, reply: string | undefined, data: Uint8Array) => void;
+type InPlaceHandler = (subject: string, reply: string | undefined, data: Uint8Array) => void;
 
 interface InterceptedMessage {
   take: InPlaceHandler;

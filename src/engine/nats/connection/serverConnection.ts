@@ -68,14 +68,14 @@ export interface MessageBytes {
 }
 
 /** A message handler. It runs on the connection's thread, so the socket is not read until it returns. */
-export type MessageHandler = (error: Error | null, message: ReceivedMessage) => void;
+type MessageHandler = (error: Error | null, message: ReceivedMessage) => void;
 
 /**
  * Callback for a publish or subscription that the server denied.
  *
  * @param subject The denied subject.
  */
-export type PermissionErrorListener = (error: BackupError, subject: string) => void;
+type PermissionErrorListener = (error: BackupError, subject: string) => void;
 
 /**
  * A connection to a NATS server that records why it was closed. The underlying client is private, so that only

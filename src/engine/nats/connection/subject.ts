@@ -42,7 +42,7 @@ function validateToken(token: string): string {
 }
 
 /** The subject prefixes of a context. */
-export interface SubjectPrefixes {
+interface SubjectPrefixes {
   /** Prefix of JetStream API requests. */
   api: Subject;
   /** Prefix of reply inboxes. */

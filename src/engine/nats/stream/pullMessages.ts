@@ -10,7 +10,7 @@ export interface PulledMessage extends Omit<MessageBytes, 'reply'> {
   nanoseconds: bigint;
 }
 
-export interface PullRequest {
+interface PullRequest {
   stream: string;
   consumer: string;
   maxMessages: number;
@@ -21,7 +21,7 @@ export interface PullRequest {
   signal?: AbortSignal;
 }
 
-export interface PullResult {
+interface PullResult {
   messages: PulledMessage[];
   /** The status that ended the request, such as `404 No Messages`. Absent if the request was filled. */
   status?: string;

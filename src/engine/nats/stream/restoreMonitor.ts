@@ -3,7 +3,7 @@ import type { ServerConnection } from '../connection/serverConnection';
 import { parseSubject, appendSubjectTokens } from '../connection/subject';
 
 /** Reports the streams for which a restore chunk has been seen since monitoring started. */
-export interface RestoreMonitor {
+interface RestoreMonitor {
   isInProgress(stream: string): boolean;
   /**
    * Checks that the subscriptions to restore chunks were permitted.

@@ -13,7 +13,7 @@ import type { ServerRules } from '../api/serverRules';
 import { parseSnapshotSubject, type Subject } from '../connection/subject';
 import { UploadWindow } from './uploadWindow';
 
-export interface RestoreUpload {
+interface RestoreUpload {
   stream: string;
   /** Configuration of the restored stream. */
   config: JsonObject;
@@ -61,7 +61,7 @@ export interface UploadSource {
  */
 export type RestoreStep = 'asked' | 'accepted' | 'made' | 'last';
 
-export interface RestoreListener {
+interface RestoreListener {
   reached(step: RestoreStep): void;
   /** Called with the total bytes and chunks that the server has acknowledged. */
   uploaded(bytes: number, chunks: number): void;

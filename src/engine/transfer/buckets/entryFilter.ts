@@ -1,7 +1,7 @@
 import { createSubjectMatcher, isSubjectFilter } from '../../util/subjectFilter';
 import type { BucketSubjects } from './bucketSubjects';
 
-export interface EntryFilter {
+interface EntryFilter {
   /** Subject filter with which a server can preselect the IDs. */
   pattern: string;
   acceptsId: (id: string) => boolean;

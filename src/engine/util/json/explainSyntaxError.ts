@@ -30,7 +30,7 @@ const invalidTokenReasons: readonly [RegExp, string][] = [
 ];
 
 /** The cause and 1-based line of a syntax error. */
-export interface SyntaxErrorExplanation {
+interface SyntaxErrorExplanation {
   reason: string;
   line: number;
 }

@@ -12,7 +12,7 @@ import { t } from '../../ui/l10n';
 import { safetyLabel } from '../../ui/safetyLabel';
 
 /** What the caller needs from a backup: only its configuration, its messages, or the backup set itself. */
-export type BackupPurpose = 'configuration' | 'data' | 'set';
+type BackupPurpose = 'configuration' | 'data' | 'set';
 
 /** Recommendation from the backup catalog, shown in the backup quick pick. */
 export interface BackupRecommendation {

@@ -4,7 +4,7 @@ import { countEntries, describeRevision, quoteEntryName } from '../../ui/describ
 import { t } from '../../ui/l10n';
 
 /** The plan for the entries of one bucket in one backup. */
-export interface DescribedPlan {
+interface DescribedPlan {
   bucket: Bucket;
   backupName: string;
   entries: readonly PlannedEntry[];

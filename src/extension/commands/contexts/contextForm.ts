@@ -13,7 +13,7 @@ import { suggestContextName } from './suggestContextName';
 export type ContextFormPart = 'all' | 'address' | 'credentials' | 'options';
 
 /** The context that a form is for: a new one that must not take an existing name, or an existing one. */
-export type ContextFormTarget = { existingNames: ReadonlySet<string> } | { protection: Protection };
+type ContextFormTarget = { existingNames: ReadonlySet<string> } | { protection: Protection };
 
 /** Prompts for the address, the credentials and the name of a context. All other settings are behind one choice. */
 export class ContextForm {

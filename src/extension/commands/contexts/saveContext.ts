@@ -14,7 +14,7 @@ import type { ContextPrompts } from './contextPrompts';
 import { getSingleContext } from '../options/selection';
 
 /** Dependencies of the commands that add and edit a context. */
-export interface ContextCommandServices {
+interface ContextCommandServices {
   contexts: Contexts;
   editor: ContextEditor;
   prompts: ContextPrompts;

@@ -16,7 +16,7 @@ export const actions: Readonly<Record<ActionName, { command: ApiCommandName; lab
 export const actionNames = Object.keys(actions) as ActionName[];
 
 /** The backup behind a point, and what the user can do with it. */
-export interface PointBackup {
+interface PointBackup {
   source: string;
   /** Undefined means all streams of the set. */
   streams?: readonly string[];

@@ -3,7 +3,7 @@ import { groupBy } from '../../../engine/helpers';
 import { countOf, describeTime, formatStreamNameOrCount, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 
-export interface ProposedRestore {
+interface ProposedRestore {
   stream: string;
   /** Path of the proposed backup. */
   source: string;

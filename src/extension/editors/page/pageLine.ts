@@ -24,7 +24,7 @@ export interface TextLine {
   style?: LineStyle;
 }
 
-export interface ButtonLine {
+interface ButtonLine {
   indent: number;
   buttons: readonly PageButton[];
 }
@@ -36,7 +36,7 @@ export interface ButtonLine {
 export type PageLine = string | TextLine | ButtonLine;
 
 /** A button and the columns that it covers, including one space of padding on each side. */
-export interface PlacedButton extends PageButton {
+interface PlacedButton extends PageButton {
   start: number;
   end: number;
 }

@@ -30,7 +30,7 @@ import { SetOutlines } from './setOutlines';
 import { VerificationResultCache } from './verifications';
 
 /** The backups of a location. While `error` has the code `timeout`, they are those of the previous listing. */
-export interface RemoteListing {
+interface RemoteListing {
   backups: ListedBackup[];
   error?: BackupError;
 }

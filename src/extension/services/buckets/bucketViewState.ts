@@ -24,7 +24,7 @@ interface HistoryQuery {
   isContextChosen: boolean;
 }
 
-export type BucketViewQuery = ComparisonQuery | HistoryQuery | { kind: 'list'; origin: BucketTarget };
+type BucketViewQuery = ComparisonQuery | HistoryQuery | { kind: 'list'; origin: BucketTarget };
 export type ShownComparison = ComparisonQuery & { comparison: BucketComparison };
 export type ShownHistory = HistoryQuery & { history: EntryHistory };
 export type ShownBucket = ShownComparison | ShownHistory | { kind: 'list'; origin: BucketTarget; list: EntryList };

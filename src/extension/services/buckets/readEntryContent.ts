@@ -4,10 +4,10 @@ import type { EntryTarget } from '../../ids';
 import type { Buckets, ReadOptions } from './buckets';
 
 /** Maximum size in bytes of text that a document shows. Sending more to the editor would block the extension host. */
-export const maxShownTextBytes = 4 * 1024 * 1024;
+const maxShownTextBytes = 4 * 1024 * 1024;
 
 /** Maximum number of bytes of binary content that a document shows. */
-export const maxShownBinaryBytes = 64 * 1024;
+const maxShownBinaryBytes = 64 * 1024;
 
 /** The content of an entry, as far as a document can show it. `digest` identifies all of the content. */
 export type EntryContent =

@@ -9,7 +9,7 @@ const batchSize = 50;
 const scansPerRotation = 10;
 
 /** Receives the consumers of a stream. */
-export type RecordConsumers = (stream: string, consumers: readonly ConsumerInfo[]) => void;
+type RecordConsumers = (stream: string, consumers: readonly ConsumerInfo[]) => void;
 
 /**
  * Lists the consumers of many streams in the background, with few requests. A stream is listed once, and again if its

@@ -3,7 +3,7 @@ import type { Contexts } from './contexts';
 import type { StoredSecrets } from './secrets';
 
 /** Options for saving a context, including the secrets that are not stored in its file. */
-export interface SaveContextOptions {
+interface SaveContextOptions {
   mustBeNew?: boolean;
   /** Secrets that replace those in VS Code's secret storage. If omitted, the stored secrets are unchanged. */
   kept?: StoredSecrets;

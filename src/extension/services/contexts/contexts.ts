@@ -20,7 +20,7 @@ import { mayAffectPath } from '../mayAffectPath';
 import type { ProgramConsent } from './programConsent';
 
 /** All contexts as last read, and the name of the selected one. */
-export interface ContextList {
+interface ContextList {
   entries: readonly ContextEntry[];
   selected?: string;
 }

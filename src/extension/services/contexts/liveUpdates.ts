@@ -33,7 +33,7 @@ const maxBackoffMs = 15_000;
 export type RefreshCallback = (api: JetStreamApi, hasAdvisory: boolean) => Promise<void>;
 
 /** Receives the error when a context could not be refreshed. */
-export type RefreshErrorCallback = (error: BackupError) => void;
+type RefreshErrorCallback = (error: BackupError) => void;
 
 /**
  * Refreshes the open items of a view every few seconds and whenever the servers send a change advisory. Pauses while

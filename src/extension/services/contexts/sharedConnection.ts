@@ -21,7 +21,7 @@ export type ConnectionState =
   | { kind: 'failed'; error: BackupError };
 
 /** Settings and callbacks that the owner of a shared connection provides. */
-export interface SharedConnectionOptions {
+interface SharedConnectionOptions {
   settings(signal: AbortSignal): Promise<ConnectionSettings>;
   /** Time in milliseconds that the connection stays open without being used. */
   idleMs: number;

@@ -18,7 +18,7 @@ import type { PersistentText } from './persistentText';
 import { tabsOf } from './tabs';
 
 /** A document in which the user writes the requested changes. Nothing is sent until the user approves its plan. */
-export interface Draft {
+interface Draft {
   kind: 'change';
   /** Tab name, such as `Change 3 streams of prod`. */
   name: string;

@@ -21,7 +21,7 @@ export interface ConfigurationDiff {
 }
 
 /** Names of the two sides in titles, such as `backup 2026-11-23 12:00` or `live in prod`. */
-export interface DiffSides {
+interface DiffSides {
   /** Name of the left side. Omitted if the file name is sufficient. */
   left?: string;
   right: string;

@@ -18,7 +18,7 @@ import { tabsOf } from './tabs';
 import { completeWalkthroughStep } from '../../ui/walkthrough';
 
 /** The user's decision on a plan. */
-export type PlanDecision = 'apply' | 'applyCreations' | 'cancel';
+type PlanDecision = 'apply' | 'applyCreations' | 'cancel';
 
 /** A plan document, which first awaits a decision and then shows the outcome. */
 export interface PlanPage extends ShownPlan {

@@ -18,7 +18,7 @@ export interface ResultPage {
 }
 
 /** Reads a restored stream from its server. */
-export type ReadRestoredStream = (context: string, stream: string) => Promise<LiveStream>;
+type ReadRestoredStream = (context: string, stream: string) => Promise<LiveStream>;
 
 /** Maximum number of result documents kept in this window, so that a reopened editor still shows its content. */
 const maxPages = 20;

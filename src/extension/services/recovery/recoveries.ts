@@ -17,7 +17,7 @@ import { Runner } from '../runs/runner';
 import type { Settings } from '../settings';
 import { ContextRecovery, type ShownRecovery } from './contextRecovery';
 
-export interface RecoveryChange {
+interface RecoveryChange {
   context: string;
   /** Whether the change affects what the user has to do, as opposed to a time or a lag. */
   isSignificant: boolean;

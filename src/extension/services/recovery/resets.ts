@@ -15,7 +15,7 @@ import type { Recoveries } from './recoveries';
  * The streams of a context that have lost messages since a backup (a reset) without the user accepting the loss, and
  * the assessment that found them.
  */
-export interface UnacceptedResets {
+interface UnacceptedResets {
   report: RecoveryReport;
   streams: SavedStream[];
 }

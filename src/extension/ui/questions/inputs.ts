@@ -50,7 +50,7 @@ export interface PickStep<T> extends BaseStep {
 }
 
 /** A step that prompts for any number of items. An empty selection is a valid answer. */
-export interface MultiPickStep<T> extends BaseStep {
+interface MultiPickStep<T> extends BaseStep {
   kind: 'tick';
   choices: Choices<T>;
   ticked: readonly T[];
@@ -62,7 +62,7 @@ export interface MultiPickStep<T> extends BaseStep {
 export type Step = TextStep | PickStep<any> | MultiPickStep<any>;
 
 /** Position of a prompt within a sequence of prompts. */
-export interface StepPosition {
+interface StepPosition {
   title: string;
   /** Number of the prompt and of all prompts. Undefined if no counter is shown. */
   counter: { step: number; totalSteps: number } | undefined;
@@ -70,7 +70,7 @@ export interface StepPosition {
 }
 
 /** The user's answer: a text or the labels of the chosen items. Opaque outside this module. */
-export interface StepAnswer {
+interface StepAnswer {
   value: string | readonly string[] | undefined;
 }
 

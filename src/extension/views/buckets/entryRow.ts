@@ -10,7 +10,7 @@ import { Row } from '../row';
 export type EntryAction = 'open' | 'compare' | 'history' | 'restore';
 
 /** The parts of an entry's row that depend on where it is shown. */
-export interface EntryAppearance {
+interface EntryAppearance {
   id: string;
   /** The available actions. A click runs the first one, which must not be `restore`. */
   actions: readonly EntryAction[];

@@ -4,7 +4,7 @@ import type { ConnectionState } from '../../services/contexts/sharedConnection';
 import { t } from '../../ui/l10n';
 
 /** Icon and text that a context row shows for its connection state or for an unreadable context file. */
-export interface ConnectionAppearance {
+interface ConnectionAppearance {
   icon: ThemeIcon;
   text: string;
 }

@@ -9,7 +9,7 @@ import type { TooltipLine, TooltipNote } from '../buildTooltip';
 export type DriftMarkKind = 'differs' | 'withoutFile' | 'onlyInFiles' | 'unreadable';
 
 /** Drift decoration of a row, with its tooltip text. */
-export interface DriftMark {
+interface DriftMark {
   kind: DriftMarkKind;
   text: string;
 }

@@ -16,7 +16,7 @@ import { buildTooltip, type TooltipLine, type TooltipNote } from '../buildToolti
 import type { RowMark } from './decorations';
 
 /** Warnings and drift details that are shown at the top of a tooltip. */
-export interface TooltipRemarks {
+interface TooltipRemarks {
   notes: readonly (TooltipNote | undefined)[];
   /** Tooltip lines for the fields whose live value differs from the configuration file. */
   changes: readonly TooltipLine[];

@@ -10,14 +10,14 @@ interface SubjectTrieNode {
 }
 
 /** A subject of one stream and an overlapping subject of another stream. */
-export interface SubjectOverlap {
+interface SubjectOverlap {
   subject: string;
   taken: string;
   stream: string;
 }
 
 /** The account resources that a stream reserves: `max_bytes` for each replica. */
-export interface Reservation {
+interface Reservation {
   inMemory: boolean;
   replicas: bigint;
   /** The stream's `max_bytes`, or 0 if it has no limit. */

@@ -9,7 +9,7 @@ import { findReaderObstacle, fullFormatOf, planIncrement } from './planIncrement
 /** Maximum total bytes in flight for small increments. */
 const maxInFlightBytes = 4 * 1024 * 1024;
 
-export interface PlannedIncrement extends StreamRead {
+interface PlannedIncrement extends StreamRead {
   predecessor: Predecessor;
 }
 

@@ -19,8 +19,7 @@ import type { OperationContext } from '../../run/operationContext';
 import { removeLeftovers } from '../../sets/removeLeftovers';
 import { addMetricsFailure, writeJobMetrics } from '../../status/metrics';
 
-export interface BackupJobRequest
-  extends Omit<BackupRequest, 'settings' | 'streams' | 'selection' | 'safety'>, BackupScope {
+interface BackupJobRequest extends Omit<BackupRequest, 'settings' | 'streams' | 'selection' | 'safety'>, BackupScope {
   /** Name of the backups' folder in the location. */
   context: string;
   /** Returns the connection settings. If it throws, the run is recorded as failed. */
@@ -29,7 +28,7 @@ export interface BackupJobRequest
   metricsFile?: string | undefined;
 }
 
-export type BackupJobOutcome = RunReport & ({ result: BackupResult } | { error: PlainError });
+type BackupJobOutcome = RunReport & ({ result: BackupResult } | { error: PlainError });
 
 /**
  * Times to wait for the record and the metrics file of a canceled run, in milliseconds. A hung disk or bucket must not

@@ -8,7 +8,7 @@ import type { ConfigurationPlan, ConfigurationRequest, PlannedConfiguration } fr
 import { Planner, type PlannedServer } from './planner';
 
 /** A plan evaluated with updates both enabled and disabled, and a summary of its server validation. */
-export type EvaluatedPlan = Pick<ConfigurationPlan, 'items' | 'switched' | 'asked'>;
+type EvaluatedPlan = Pick<ConfigurationPlan, 'items' | 'switched' | 'asked'>;
 
 /**
  * Plans each source twice: with `updateStreams` as requested and with the opposite value. Toggling the option can

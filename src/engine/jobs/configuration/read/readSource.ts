@@ -20,7 +20,7 @@ import { isWithin } from '../../../storage/address';
 import { parentOf } from '../../../backupSet/layout/storedFiles';
 
 /** A configuration source and the streams to read from it. */
-export interface SourceSelection {
+interface SourceSelection {
   /** Absolute path of a backup set, folder or file that contains configurations. */
   source: string;
   /** Streams to read, with their consumers. Default: all streams in the source. */

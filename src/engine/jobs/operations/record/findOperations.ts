@@ -73,10 +73,7 @@ async function readOperation(folder: string): Promise<UnfinishedOperation> {
  *
  * @throws BackupError if a record of that location cannot be read, because it may refer to the set
  */
-export async function findOperationUsingSet(
-  set: string,
-  find = findOperations,
-): Promise<UnfinishedOperation | undefined> {
+async function findOperationUsingSet(set: string, find = findOperations): Promise<UnfinishedOperation | undefined> {
   const { operations, problems } = await find(dirname(dirname(set)));
   if (problems[0] !== undefined) throw problems[0];
   return operations.find(({ original, replacement }) =>

@@ -12,7 +12,7 @@ import { buildShellCommand } from './buildShellCommand';
 import { describeBackupTimes, describeResetCaveats } from './streamStepParts';
 
 /** Information available while no server responds. */
-export interface OfflineState {
+interface OfflineState {
   context: string;
   /** Latest verified backup of each stream, by stream name. */
   backups: ReadonlyMap<string, VerifiedBackup>;

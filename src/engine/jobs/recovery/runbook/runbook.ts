@@ -37,7 +37,7 @@ export interface Runbook {
   memory: RunbookMemory;
 }
 
-export interface RunbookMemory {
+interface RunbookMemory {
   /** Names of all streams or servers that each step has ever applied to. */
   namesByStepKind: Partial<Record<RunbookStepKind, string[]>>;
   /** Unhealthy streams, including those that are missing from the account and still need to be recovered. */

@@ -2,7 +2,7 @@
  * A restored stream (`origin`), a stream that mirrors or sources it (`reader`), and the origin's last sequence in the
  * backup (`end`).
  */
-export interface OriginDependentPair {
+interface OriginDependentPair {
   origin: string;
   reader: string;
   end: bigint;

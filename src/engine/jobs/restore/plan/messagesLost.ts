@@ -9,7 +9,7 @@ import { isServerTime, parseTimeToNanoseconds } from '../../../util/serverTime';
 import type { PlannedUpload } from './restorePlan';
 
 /** How an existing stream relates to the backup that replaces it. */
-export interface NewerMessages {
+interface NewerMessages {
   /** Upper bound for the number of messages that were stored after the backup's last message. */
   count: number;
   /** Whether the stream reused sequences of the backup for other messages, because it was recreated or rewound. */

@@ -8,7 +8,7 @@ import type { TargetServer } from '../checks/targetServer';
 import type { PlannedStream, PlannedUpload, RestoreRequest } from './restorePlan';
 
 /** How a plan handles the outputs of a stream: its push consumers, `republish` and message schedules. */
-export interface PlannedOutputs extends Pick<PlannedStream, 'outputs' | 'warnings'> {
+interface PlannedOutputs extends Pick<PlannedStream, 'outputs' | 'warnings'> {
   upload: PlannedUpload;
 }
 

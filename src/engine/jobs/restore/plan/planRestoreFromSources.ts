@@ -5,7 +5,7 @@ import { planRestore } from './planRestore';
 import { discardRestorePlan, type RestorePlan, type RestoreRequest } from './restorePlan';
 import { inspectStreams } from '../../../backupSet/read/inspectStreams';
 
-export interface MultiSourceRestoreRequest extends Omit<RestoreRequest, 'source' | 'streams' | 'before'> {
+interface MultiSourceRestoreRequest extends Omit<RestoreRequest, 'source' | 'streams' | 'before'> {
   /** Absolute path of the backup of each stream, by stream name. */
   sources: ReadonlyMap<string, string>;
 }

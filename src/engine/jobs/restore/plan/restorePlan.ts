@@ -137,7 +137,7 @@ export interface PlannedStream {
   upload?: PlannedUpload;
 }
 
-export interface ReplacementEffect {
+interface ReplacementEffect {
   state: StreamState;
   /** Upper bound for the number of existing messages that the restored stream does not have. */
   lostMessages: number;

@@ -16,7 +16,7 @@ interface SourcingConsumer {
   reader: { stream: string; account: string; domain: string };
 }
 
-export interface SourcingConsumerPlan {
+interface SourcingConsumerPlan {
   /** Names of the consumers to delete after the restore. */
   staleConsumers: string[];
   warnings: string[];

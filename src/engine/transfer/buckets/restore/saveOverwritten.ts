@@ -29,7 +29,7 @@ interface Cursor {
   messages: AsyncIterator<RawMessage, void>;
 }
 
-export interface SavedRevisions {
+interface SavedRevisions {
   /** Absolute path of the backup. Undefined if none of the revisions exists anymore. */
   folder?: string;
   /** The revisions that the backup contains. */

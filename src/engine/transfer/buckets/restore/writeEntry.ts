@@ -21,7 +21,7 @@ const maxBytesInFlight = 2 * 1024 * 1024;
 const rejectionCodes: readonly BackupError['code'][] = ['invalidOption', 'limitExceeded', 'changedMeanwhile'];
 
 /** The restore of one entry. */
-export interface EntryWrite {
+interface EntryWrite {
   backup: BucketSource;
   target: WritableBucket;
   saved: Revision;

@@ -7,7 +7,7 @@ import { groupByRecoveryStatus, statusShapeOf } from '../../../ui/recoveryStatus
 export type MapEntry = StreamRecovery | SavedStream;
 
 /** The streams that have the same status. */
-export interface StatusGroup {
+interface StatusGroup {
   status: Mark;
   isAtRisk: boolean;
   entries: readonly MapEntry[];

@@ -23,7 +23,7 @@ import {
   type ReviewRow,
 } from './reviewRow';
 
-export type FieldErrors = Partial<Record<FieldName, string>>;
+type FieldErrors = Partial<Record<FieldName, string>>;
 
 /** The result of validating the choices in a row. */
 export interface RowChoice {

@@ -14,7 +14,7 @@ export interface ReviewTarget {
   unfinished: ReadonlyMap<string, readonly string[]>;
 }
 
-export interface ReviewServices extends PlanningEngine {
+interface ReviewServices extends PlanningEngine {
   readTarget(): Promise<ReviewTarget>;
   /** Called whenever the review must be rendered again. */
   onChange(): void;

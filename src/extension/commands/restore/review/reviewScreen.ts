@@ -25,7 +25,7 @@ import type { BatchRequest } from './planBatches';
 import { RestoreReview, type ApprovedRestore, type ReviewTarget } from './restoreReview';
 import type { ExistingStream, RestorePreset, ReviewRow, ReviewSource } from './reviewRow';
 
-export interface ReviewRequest<Confirmation, Result> {
+interface ReviewRequest<Confirmation, Result> {
   context: string;
   sources: readonly (ReviewSource & { streams: readonly string[] })[];
   preset: RestorePreset;
