@@ -38,14 +38,14 @@ async function writeFieldTable() {
 
 async function writeSchemas() {
   const { outputFiles } = await build({
-    entryPoints: [join(root, 'src', 'engine', 'config', 'schema', 'schemaText.ts')],
+    entryPoints: [join(root, 'scripts', 'schema', 'schemaText.ts')],
     bundle: true,
     format: 'esm',
     platform: 'node',
     write: false,
   });
   const bundle = Buffer.from(outputFiles[0]?.contents ?? []).toString('base64');
-  /** @type {typeof import('../src/engine/config/schema/schemaText.js')} */
+  /** @type {typeof import('./schema/schemaText.js')} */
   const { draftSchemaText, schemaText } = await import(`data:text/javascript;base64,${bundle}`);
   for (const kind of /** @type {const} */ (['stream', 'consumer'])) {
     await writeFormattedFile(join(root, 'media', 'schemas', `${kind}.schema.json`), schemaText(kind));

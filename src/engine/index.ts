@@ -1,6 +1,6 @@
 /** The engine's operations and their types. Front ends import only this file and `helpers.ts`. */
 export * from './errors';
-export * from './lazyOperations';
+export * from './lazyLoading/operations';
 export * from './model';
 export * from './progress';
 export * from './results/bucketResults';
@@ -46,7 +46,7 @@ export { readLocation } from './catalog/readLocation';
 export type { Deployment } from './catalog/judgement/deployment';
 export { judgeLiveStream } from './catalog/liveState';
 export { findOpenResets, latestBackupOf, listBackupsBeforeResets, restorableBackupOf } from './catalog/recoveryBackups';
-export type { RetentionRule } from './catalog/retentionSlots';
+export type { RetentionRule } from './catalog/retention/retentionSlots';
 export {
   AmbiguousRestoreError,
   listLossAlternatives,
@@ -204,7 +204,7 @@ export {
   unavailableStreamProblem,
   type ReplicaProblem,
   type ReplicaProblemKind,
-} from './nats/api/replicaProblem';
+} from './nats/cluster/replicaProblem';
 export { subscribeToStreamAdvisories } from './nats/api/streamAdvisories';
 export { connectServer } from './nats/connection/connect';
 export { readOnlyContextError } from './nats/connection/readOnly';

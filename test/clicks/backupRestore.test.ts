@@ -5,7 +5,7 @@ import { useCleanUp } from '../support/disk/cleanUp';
 import { useTempDir } from '../support/disk/tempDir';
 import { eventually } from '../support/eventually';
 import { startNatsServer, type NatsServer } from '../support/servers/natsServer';
-import { startRelay } from '../support/servers/relay';
+import { startRelay } from '../support/servers/network/relay';
 import { natsServerVersions } from '../support/servers/tools';
 import { createBigStream } from '../support/streams/bigStream';
 import { deleteStream, createSampleStreams, readStream, withClient } from '../support/streams/sampleStreams';

@@ -10,7 +10,7 @@ import { acrossLeafNode } from '../support/servers/acrossLeafNode';
 import { startNatsServer } from '../support/servers/natsServer';
 import { natsServerVersions } from '../support/servers/tools';
 import { openWithContexts } from '../support/vscode/openWithContexts';
-import { anySetRow } from '../support/vscode/rowText';
+import { anySetRow } from '../support/vscode/trees/rowText';
 import type { VscodeOptions } from '../support/vscode/servedVscode';
 
 const goodFlags = '{"checkout":true,"limit":100}';

@@ -6,7 +6,7 @@ import { eventually } from '../support/eventually';
 import { startNatsServer } from '../support/servers/natsServer';
 import { natsServerVersions } from '../support/servers/tools';
 import { createSampleStreams } from '../support/streams/sampleStreams';
-import { locatePageButton } from '../support/vscode/locatePageButton';
+import { locatePageButton } from '../support/vscode/pages/locatePageButton';
 import { openWithContexts } from '../support/vscode/openWithContexts';
 import type { VscodePage } from '../support/vscode/vscodePage';
 

@@ -8,8 +8,8 @@ import { startNatsServer } from '../support/servers/natsServer';
 import { natsServerPath, natsServerVersions } from '../support/servers/tools';
 import { useS3Server } from '../support/storage/s3Server';
 import { createSampleStreams, readStream } from '../support/streams/sampleStreams';
-import { HistoryPage } from '../support/vscode/historyPage';
-import { RecoveryMapPage } from '../support/vscode/recoveryMapPage';
+import { HistoryPage } from '../support/vscode/pages/historyPage';
+import { RecoveryMapPage } from '../support/vscode/pages/recoveryMapPage';
 import { openVscode } from '../support/vscode/servedVscode';
 import type { VscodePage } from '../support/vscode/vscodePage';
 

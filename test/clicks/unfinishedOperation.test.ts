@@ -5,7 +5,7 @@ import { plainSettings } from '../support/engine/engineRun';
 import { backUpStream, killDuring, planReplace, readPayloads } from '../support/engine/replaceRun';
 import { eventually } from '../support/eventually';
 import { startNatsServer } from '../support/servers/natsServer';
-import { startRelay } from '../support/servers/relay';
+import { startRelay } from '../support/servers/network/relay';
 import { natsServerVersions } from '../support/servers/tools';
 import { withClient } from '../support/streams/sampleStreams';
 import { openWithContexts } from '../support/vscode/openWithContexts';

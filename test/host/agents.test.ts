@@ -3,7 +3,7 @@ import { symlinkSync, unlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { commands, LanguageModelTextPart, lm, window, workspace } from 'vscode';
 import { useSuiteTempDir } from '../support/disk/tempDir';
-import { startRelay } from '../support/servers/relay';
+import { startRelay } from '../support/servers/network/relay';
 import { eventually } from '../support/eventually';
 import { startNatsServer, type NatsServer } from '../support/servers/natsServer';
 import { natsServerVersions } from '../support/servers/tools';

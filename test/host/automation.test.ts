@@ -6,7 +6,7 @@ import { findNewestSet } from '../../src/engine';
 import { useSuiteTempDir } from '../support/disk/tempDir';
 import { eventually } from '../support/eventually';
 import { startNatsServer, type NatsServer } from '../support/servers/natsServer';
-import { startRelay } from '../support/servers/relay';
+import { startRelay } from '../support/servers/network/relay';
 import { natsServerPath, natsServerVersions } from '../support/servers/tools';
 import { withClient } from '../support/streams/sampleStreams';
 import { writeContext } from '../support/vscode/hostContext';

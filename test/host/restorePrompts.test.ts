@@ -13,7 +13,7 @@ import { damageMessage } from '../support/streams/damageMessage';
 import { deleteStream, readStream, withClient } from '../support/streams/sampleStreams';
 import { createTwoDaysOfBackups } from '../support/streams/twoDaysOfBackups';
 import { writeContext } from '../support/vscode/hostContext';
-import { pressPageButton } from '../support/vscode/pageButtons';
+import { pressPageButton } from '../support/vscode/pages/pageButtons';
 import { useScriptedPrompts } from '../support/vscode/scriptedPrompts';
 
 const [, olderVersion = '', newestVersion = ''] = natsServerVersions;

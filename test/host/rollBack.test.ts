@@ -9,7 +9,7 @@ import { natsServerVersions } from '../support/servers/tools';
 import { createOrdersWithGarbage } from '../support/streams/ordersWithGarbage';
 import { deleteStream, readStream, withClient } from '../support/streams/sampleStreams';
 import { writeContext } from '../support/vscode/hostContext';
-import { pressPageButton } from '../support/vscode/pageButtons';
+import { pressPageButton } from '../support/vscode/pages/pageButtons';
 import { useScriptedPrompts } from '../support/vscode/scriptedPrompts';
 
 const context = 'roll-back-host';

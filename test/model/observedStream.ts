@@ -1,4 +1,4 @@
-import { inParallel } from '../../src/engine/util/inParallel';
+import { inParallel } from '../../src/engine/util/async/inParallel';
 import type { PlainClient } from './plainClient';
 
 /** A message as the server stores it. The headers and body are Base64-encoded. */

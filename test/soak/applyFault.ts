@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { SlowDisk } from '../support/disk/slowDisk';
 import type { EngineProcess } from '../support/engine/engineProcess';
-import type { Relay } from '../support/servers/relay';
+import type { Relay } from '../support/servers/network/relay';
 import { streamNameOnServer } from './fill';
 import type { OtherClient } from './otherClient';
 import type { Deployment } from './deployment';

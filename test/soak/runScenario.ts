@@ -7,7 +7,7 @@ import type { SlowDisk } from '../support/disk/slowDisk';
 import { EngineProcess } from '../support/engine/engineProcess';
 import { backupRequest, plainSettings } from '../support/engine/engineRun';
 import { eventually } from '../support/eventually';
-import { startRelay, type Relay } from '../support/servers/relay';
+import { startRelay, type Relay } from '../support/servers/network/relay';
 import { withClient } from '../support/streams/sampleStreams';
 import { readAccount } from './streamContents';
 import { withDestination } from './destination';

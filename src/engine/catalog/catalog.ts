@@ -1,5 +1,5 @@
 import type { StreamReset, VerifiedBackup } from '../results/recoveryResults';
-import { mapYielding } from '../util/eventLoopYielder';
+import { mapYielding } from '../util/async/eventLoopYielder';
 import { Chains } from './chains';
 import { mergeHistoryLogs } from './historyLog';
 import type { HistoryLog } from './judgement/records';

@@ -3,7 +3,7 @@ import type { JsonObject } from '../model';
 import { listOf, numberOf, objectOf, textOf } from '../nats/api/replies';
 import { isRemote, joinPath } from '../storage/address';
 import { storageOf } from '../storage/storageOf';
-import { inParallel } from '../util/inParallel';
+import { inParallel } from '../util/async/inParallel';
 import { catalogPath, listCatalogFolder, readCatalogFile, setExists, writeCatalogFile } from './catalogFolder';
 import { GapLog } from './gapLog';
 import { renameWithRetry } from '../disk/retryWhileFileBusy';

@@ -1,6 +1,6 @@
 import { BackupError } from '../errors';
 import type { JsonObject, JsonValue } from '../model';
-import { decodeText, decodeTextLeniently, EncodingError } from '../util/decodeText';
+import { decodeText, decodeTextLeniently, EncodingError } from '../util/text/decodeText';
 import { explainSyntaxError } from '../util/json/explainSyntaxError';
 import { parseJson, stringifyJson } from '../util/json/losslessJson';
 import { foldName, RepeatedNameError } from '../util/json/repeatedName';

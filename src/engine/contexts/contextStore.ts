@@ -7,7 +7,7 @@ import { removeWithRetry, renameWithRetry } from '../disk/retryWhileFileBusy';
 import { replaceFile } from '../disk/replaceFile';
 import { isRenameTargetTaken } from '../disk/isRenameTargetTaken';
 import { BackupError, isBackupError } from '../errors';
-import { decodeTextLeniently } from '../util/decodeText';
+import { decodeTextLeniently } from '../util/text/decodeText';
 import { checkContextName, findContextNameProblem } from './contextName';
 import { checkContextFile } from './checkContextFile';
 import { configRoot } from './configRoot';

@@ -1,6 +1,6 @@
 import { BackupError, ContextError } from '../errors';
 import type { ConnectionSettings, Credentials, TlsSettings } from '../model';
-import { throwIfAborted } from '../util/abort';
+import { throwIfAborted } from '../util/async/abort';
 import { findMisplacedKeyProblem, findSubjectFieldProblem, findTlsProblem } from './checkContextFile';
 import type { ContextFile } from './contextFile';
 import { selectCredentialFields, type CredentialField } from './credentialFields';

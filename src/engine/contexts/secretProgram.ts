@@ -2,7 +2,7 @@ import { execFile, type ExecFileException } from 'node:child_process';
 import { BackupError } from '../errors';
 import type { JsonObject } from '../model';
 import { parseJson } from '../util/json/losslessJson';
-import { throwIfAborted } from '../util/abort';
+import { throwIfAborted } from '../util/async/abort';
 import { homeFolder } from './configRoot';
 import type { ContextFieldRef } from './fieldValue';
 

@@ -1,7 +1,7 @@
 import { readFile, stat } from 'node:fs/promises';
 import { isAbsolute } from 'node:path';
 import { BackupError } from '../errors';
-import { decodeText, decodeTextLeniently, EncodingError } from '../util/decodeText';
+import { decodeText, decodeTextLeniently, EncodingError } from '../util/text/decodeText';
 import {
   expandPath,
   classifyFieldValue,

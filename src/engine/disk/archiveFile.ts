@@ -1,7 +1,7 @@
 import type { BigIntStats } from 'node:fs';
 import { open, stat, type FileHandle } from 'node:fs/promises';
 import { BackupError } from '../errors';
-import { throwIfAborted } from '../util/abort';
+import { throwIfAborted } from '../util/async/abort';
 import { withFileErrors } from './fileError';
 
 /**

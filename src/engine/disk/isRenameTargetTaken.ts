@@ -1,6 +1,6 @@
 import { lstat, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { foldCase } from '../util/foldCase';
+import { foldCase } from '../util/text/foldCase';
 import { ifExists } from './readJson';
 
 /**

@@ -1,7 +1,7 @@
 import { mkdir, rm, rmdir, stat, utimes, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { throwIfAborted } from '../util/abort';
+import { throwIfAborted } from '../util/async/abort';
 import { ignoreDiskFull, systemErrorCodeOf, withFileErrors } from './fileError';
 import { claimFolder, isAbandoned, ownerFile, startHeartbeat, type Heartbeat } from './owner';
 import { createPrivateFolder, privateFileMode, privateFolderMode } from './privateFile';

@@ -3,7 +3,7 @@ import type { Stats } from 'node:fs';
 import { open, stat } from 'node:fs/promises';
 import { BackupError, messageOf } from '../errors';
 import type { JsonObject, JsonValue } from '../model';
-import { EncodingError, toUtf8 } from '../util/decodeText';
+import { EncodingError, toUtf8 } from '../util/text/decodeText';
 import { explainSyntaxError } from '../util/json/explainSyntaxError';
 import { JsonComplexityGuard, JsonLimitError, type JsonLimits } from '../util/json/jsonComplexityGuard';
 import { parseJsonInSlices } from '../util/json/jsonInSlices';

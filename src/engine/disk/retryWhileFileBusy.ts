@@ -1,6 +1,6 @@
 import type { RmOptions } from 'node:fs';
 import { rename, rm } from 'node:fs/promises';
-import { retry } from '../util/retry';
+import { retry } from '../util/async/retry';
 import { systemErrorCodeOf } from './fileError';
 
 /** Error codes that Windows reports while a virus scanner or another program has a file open. */

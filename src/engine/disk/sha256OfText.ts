@@ -1,4 +1,4 @@
-import { EncodingError, toUtf8 } from '../util/decodeText';
+import { EncodingError, toUtf8 } from '../util/text/decodeText';
 import { sha256Of } from './privateFile';
 import { readSmallFile, statRegularFile } from './readJson';
 

@@ -1,7 +1,7 @@
 import { withFileErrors } from '../disk/fileError';
 import { readSmallFile, statRegularFile } from '../disk/readJson';
 import { BackupError } from '../errors';
-import { decodeTextLeniently, EncodingError } from '../util/decodeText';
+import { decodeTextLeniently, EncodingError } from '../util/text/decodeText';
 import { parseIdentities, parseRecipients } from './parseKeys';
 
 const maxKeyFileBytes = 1024 * 1024;

@@ -8,7 +8,7 @@ import { createPrivateFolder, exclusiveCreateFlags, privateFileMode } from '../d
 import { ifExists, readSmallFile } from '../disk/readJson';
 import { removeWithRetry, renameWithRetry } from '../disk/retryWhileFileBusy';
 import { replaceFile } from '../disk/replaceFile';
-import { inParallel } from '../util/inParallel';
+import { inParallel } from '../util/async/inParallel';
 import type { FileTransferOptions, Storage, StorageListing, StoredFile, TransferredFile } from './storage';
 
 const maxConcurrentStats = 16;

@@ -1,7 +1,7 @@
 import type { Worker } from 'node:worker_threads';
 import { BackupError, fromPlainError, isCancelled, messageOf, toPlainError } from '../errors';
 import { rememberSecrets } from '../redact';
-import { onAbort, raceWithAbort, throwIfAborted } from '../util/abort';
+import { onAbort, raceWithAbort, throwIfAborted } from '../util/async/abort';
 import { startThread } from '../util/startThread';
 import { parseS3Address } from './address';
 import type { StorageAccess } from './s3Settings';

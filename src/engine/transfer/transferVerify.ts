@@ -9,7 +9,7 @@ import type { ConfigurationKind } from '../results/configurationResults';
 import { BackupError, toBackupError } from '../errors';
 import type { ArchiveSummary, JsonObject } from '../model';
 import type { TransferProgress } from '../progress';
-import { throwIfAborted } from '../util/abort';
+import { throwIfAborted } from '../util/async/abort';
 import { openArchiveStream } from './archiveStream';
 import { createArchiveHash, createInlineHash, type Sha256 } from './threads/hashThread';
 import type { VerifyTask, VerifyTaskResult } from './threads/transferTasks';

@@ -7,7 +7,7 @@ import type { PlanPage, PlanPages } from '../services/documents/planPages';
 import { createCommandTarget } from '../ui/commandTarget';
 import { countOf } from '../ui/format';
 import { t } from '../ui/l10n';
-import { sumLossesByStream } from '../ui/sumLossesByStream';
+import { sumLossesByStream } from '../ui/texts/sumLossesByStream';
 import type { PageButton } from './page/pageLine';
 import type { PageProvider } from './page/pageTexts';
 import { renderPlan } from './planText';

@@ -1,10 +1,10 @@
 import { describeKnownServer, type PlannedChange, type RestoreConfigurationResult } from '../../engine';
 import { groupDigits } from '../../engine/helpers';
 import type { PlanPage } from '../services/documents/planPages';
-import { describeSources } from '../ui/describeSource';
+import { describeSources } from '../ui/texts/describeSource';
 import { countOf } from '../ui/format';
 import { t } from '../ui/l10n';
-import { sumLossesByStream } from '../ui/sumLossesByStream';
+import { sumLossesByStream } from '../ui/texts/sumLossesByStream';
 import { arrangeButtons, escapeLine, styled, type LineStyle, type PageButton, type PageLine } from './page/pageLine';
 import { renderPlanEntries, type PlanEntry, type PlanSection } from './planEntries';
 

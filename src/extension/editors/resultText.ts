@@ -3,7 +3,7 @@ import { mapYielding } from '../../engine/helpers';
 import type { RestoredStream } from '../services/documents/restoredStreams';
 import type { ResultPage } from '../services/documents/resultPages';
 import { countOf, describeTime, formatStreamCount, withLocalTimes } from '../ui/format';
-import { alignLabels, renderStreamInformation, type LabeledLine } from '../ui/informationText';
+import { alignLabels, renderStreamInformation, type LabeledLine } from '../ui/texts/informationText';
 import { t } from '../ui/l10n';
 import { escapeLine, styled, type PageLine } from './page/pageLine';
 import { styleInformation } from './page/styleInformation';

@@ -9,7 +9,7 @@ import { groupDigits } from '../../engine/helpers';
 import type { RunbookPage } from '../services/recovery/runbooks';
 import { describeTime, joinNames, withLocalTimes } from '../ui/format';
 import { t } from '../ui/l10n';
-import { groupByRecoveryStatus } from '../ui/recoveryStatusLabels';
+import { groupByRecoveryStatus } from '../ui/texts/recoveryStatusLabels';
 import { arrangeButtons, escapeLine, styled, type PageLine } from './page/pageLine';
 import { createCommandButton } from './runbookButtons';
 

@@ -24,7 +24,7 @@ import { readRetentionRule } from '../commands/sets/pruneBackups';
 import { signalOf } from '../services/runs/cancellation';
 import { t } from '../ui/l10n';
 import { confirm } from '../ui/questions/ask';
-import { describeReleasedStreams } from '../ui/releasedStreams';
+import { describeReleasedStreams } from '../ui/texts/releasedStreams';
 
 interface LocationTaskRun {
   verbs: JetStreamVerbs;

@@ -8,7 +8,7 @@ import { useTempDir } from '../../support/disk/tempDir';
 import { useLocationTool } from '../../support/engine/locationTool';
 import { scriptModule } from '../../support/scriptModule';
 import { startNatsServer, type NatsServer } from '../../support/servers/natsServer';
-import { startRelay } from '../../support/servers/relay';
+import { startRelay } from '../../support/servers/network/relay';
 import { natsServerVersions } from '../../support/servers/tools';
 import { deleteStream, withClient } from '../../support/streams/sampleStreams';
 

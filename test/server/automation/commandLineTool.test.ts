@@ -8,7 +8,7 @@ import { StorageType } from 'nats';
 import type { BackupResult, PlainError, RunReport, VerifyResult } from '../../../src/engine';
 import { useTempDir } from '../../support/disk/tempDir';
 import { startNatsServer, type NatsServer } from '../../support/servers/natsServer';
-import { startRelay } from '../../support/servers/relay';
+import { startRelay } from '../../support/servers/network/relay';
 import { hasArchiveV2, natsServerVersions, repositoryRoot } from '../../support/servers/tools';
 import { deleteStream, createSampleStreams, withClient } from '../../support/streams/sampleStreams';
 import { writeContextFiles } from '../../support/vscode/contextFiles';

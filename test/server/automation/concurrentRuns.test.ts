@@ -5,7 +5,7 @@ import type { BackupListing } from '../../../src/engine';
 import { useTempDir } from '../../support/disk/tempDir';
 import { useLocationTool } from '../../support/engine/locationTool';
 import { startNatsServer, type NatsServer } from '../../support/servers/natsServer';
-import { startRelay } from '../../support/servers/relay';
+import { startRelay } from '../../support/servers/network/relay';
 import { natsServerVersions } from '../../support/servers/tools';
 import { createSampleStreams } from '../../support/streams/sampleStreams';
 

@@ -8,7 +8,7 @@ import { readPayloads } from '../../support/engine/replaceRun';
 import { toolFile, useTool } from '../../support/engine/useTool';
 import { eventually } from '../../support/eventually';
 import { startNatsServer, withNatsServer, type NatsServer } from '../../support/servers/natsServer';
-import { startRelay } from '../../support/servers/relay';
+import { startRelay } from '../../support/servers/network/relay';
 import { natsServerVersions } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
 import { writeContextFiles } from '../../support/vscode/contextFiles';

@@ -10,7 +10,7 @@ import type { StreamBackupResult } from '../../../src/engine/results/runResults'
 import { transferVerify } from '../../../src/engine/transfer/transferVerify';
 import { backupRequest, plainSettings, runBackup } from '../../support/engine/engineRun';
 import { withNatsServer } from '../../support/servers/natsServer';
-import { startRelay } from '../../support/servers/relay';
+import { startRelay } from '../../support/servers/network/relay';
 import { natsServerVersions } from '../../support/servers/tools';
 import { createBigStream } from '../../support/streams/bigStream';
 import { withClient } from '../../support/streams/sampleStreams';

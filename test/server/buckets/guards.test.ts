@@ -12,7 +12,7 @@ import { useBuckets } from '../../support/engine/useBuckets';
 import { eventually } from '../../support/eventually';
 import { eachServer } from '../../support/servers/eachServer';
 import { startNatsServer } from '../../support/servers/natsServer';
-import { startRelay, type Relay, type RelayOptions } from '../../support/servers/relay';
+import { startRelay, type Relay, type RelayOptions } from '../../support/servers/network/relay';
 import { withClient } from '../../support/streams/sampleStreams';
 
 eachServer('restoring entries under difficult conditions', (server, version) => {

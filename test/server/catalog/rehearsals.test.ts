@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { useToolSite, type ToolSite } from '../../support/history/toolSite';
-import { startRelay } from '../../support/servers/relay';
+import { startRelay } from '../../support/servers/network/relay';
 import { writeContextFiles } from '../../support/vscode/contextFiles';
 
 describe('the effect of a restore on the status of its location', () => {

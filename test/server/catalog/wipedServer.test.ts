@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { RetentionPolicy, StorageType } from 'nats';
 import type { BackupStatus } from '../../../src/engine';
 import { useToolSite, type ToolSite } from '../../support/history/toolSite';
-import { startRelay } from '../../support/servers/relay';
+import { startRelay } from '../../support/servers/network/relay';
 
 const queue = { retention: RetentionPolicy.Workqueue };
 

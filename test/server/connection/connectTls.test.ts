@@ -4,11 +4,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { ConnectionSettings, TlsSettings } from '../../../src/engine/model';
 import { connectServer } from '../../../src/engine/nats/connection/connect';
-import { createCertificate, type Certificate } from '../../support/servers/certificates';
+import { createCertificate, type Certificate } from '../../support/servers/network/certificates';
 import { useCleanUp } from '../../support/disk/cleanUp';
 import { natsCli } from '../../support/servers/natsCli';
 import { startNatsServer } from '../../support/servers/natsServer';
-import { startTlsBalancer } from '../../support/servers/tlsBalancer';
+import { startTlsBalancer } from '../../support/servers/network/tlsBalancer';
 import { startRecorder } from '../../support/streams/tcpRecorder';
 import { natsServerVersions } from '../../support/servers/tools';
 

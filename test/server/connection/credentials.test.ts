@@ -7,7 +7,7 @@ import type { ContextFile } from '../../../src/engine/contexts/contextFile';
 import { ContextStore } from '../../../src/engine/contexts/contextStore';
 import { resolveContext } from '../../../src/engine/contexts/resolveContext';
 import { connectServer } from '../../../src/engine/nats/connection/connect';
-import { createCertificate } from '../../support/servers/certificates';
+import { createCertificate } from '../../support/servers/network/certificates';
 import { natsCli, runNatsCliOrThrow } from '../../support/servers/natsCli';
 import { startNatsServer, type NatsServer } from '../../support/servers/natsServer';
 import { createOperatorSetup } from '../../support/servers/operator';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { connectServer } from '../../../src/engine/nats/connection/connect';
 import { plainSettings } from '../../support/engine/engineRun';
 import { withNatsServer } from '../../support/servers/natsServer';
-import { startRelay } from '../../support/servers/relay';
+import { startRelay } from '../../support/servers/network/relay';
 import { natsServerVersions } from '../../support/servers/tools';
 
 const version = natsServerVersions.at(-1) ?? '';

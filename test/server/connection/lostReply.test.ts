@@ -3,7 +3,7 @@ import { connectServer } from '../../../src/engine/nats/connection/connect';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import { plainSettings } from '../../support/engine/engineRun';
 import { eachServer } from '../../support/servers/eachServer';
-import { startRelay } from '../../support/servers/relay';
+import { startRelay } from '../../support/servers/network/relay';
 import { withClient } from '../../support/streams/sampleStreams';
 
 eachServer('a change request whose reply is lost with the connection', (server) => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { assessBackup } from '../../../src/engine/jobs/report/assessBackup';
 import { apiRequest } from '../../../src/engine/nats/api/apiRequest';
 import { collectReplies } from '../../../src/engine/nats/api/collectReplies';
-import { publishToStream } from '../../../src/engine/nats/api/publishToStream';
+import { publishToStream } from '../../../src/engine/nats/messages/publishToStream';
 import { connectServer } from '../../../src/engine/nats/connection/connect';
 import type { ServerConnection } from '../../../src/engine/nats/connection/serverConnection';
 import { parseSubject } from '../../../src/engine/nats/connection/subject';

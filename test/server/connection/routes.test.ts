@@ -8,7 +8,7 @@ import { backupRequest, finishRun, restoreRequest, runBackup, runRestore } from 
 import { eventually } from '../../support/eventually';
 import { startCluster } from '../../support/servers/cluster';
 import { runNatsCliOrThrow } from '../../support/servers/natsCli';
-import { useRoutes, webSocketConfig, webSocketPortOf } from '../../support/servers/routes';
+import { useRoutes, webSocketConfig, webSocketPortOf } from '../../support/servers/network/routes';
 import { natsServerVersions } from '../../support/servers/tools';
 import { deleteStream, readStream, withClient } from '../../support/streams/sampleStreams';
 import { writeContextFiles } from '../../support/vscode/contextFiles';

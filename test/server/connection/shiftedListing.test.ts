@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { AckPolicy } from 'nats';
 import { connectServer } from '../../../src/engine/nats/connection/connect';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
-import { inParallel } from '../../../src/engine/util/inParallel';
+import { inParallel } from '../../../src/engine/util/async/inParallel';
 import { plainSettings } from '../../support/engine/engineRun';
 import { withNatsServer } from '../../support/servers/natsServer';
-import { startRelay } from '../../support/servers/relay';
+import { startRelay } from '../../support/servers/network/relay';
 import { natsServerVersions } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
 

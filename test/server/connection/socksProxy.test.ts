@@ -5,7 +5,7 @@ import { connect } from 'node:net';
 import type { ContextFile } from '../../../src/engine/contexts/contextFile';
 import { eventually } from '../../support/eventually';
 import { assertNoSecret } from '../../support/servers/leaks';
-import { useRoutes } from '../../support/servers/routes';
+import { useRoutes } from '../../support/servers/network/routes';
 
 describe('a connection through a SOCKS proxy', () => {
   const routes = useRoutes();

@@ -4,7 +4,7 @@ import { subscribeToStreamAdvisories } from '../../../src/engine/nats/api/stream
 import { connectServer } from '../../../src/engine/nats/connection/connect';
 import { eventually } from '../../support/eventually';
 import { eachServer } from '../../support/servers/eachServer';
-import { startRelay } from '../../support/servers/relay';
+import { startRelay } from '../../support/servers/network/relay';
 import { withClient } from '../../support/streams/sampleStreams';
 
 const users = `

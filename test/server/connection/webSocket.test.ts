@@ -3,10 +3,10 @@ import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { eventually } from '../../support/eventually';
-import { createCertificate } from '../../support/servers/certificates';
+import { createCertificate } from '../../support/servers/network/certificates';
 import { assertNoSecret } from '../../support/servers/leaks';
-import { useRoutes, webSocketConfig, webSocketPortOf } from '../../support/servers/routes';
-import { startTlsBalancer } from '../../support/servers/tlsBalancer';
+import { useRoutes, webSocketConfig, webSocketPortOf } from '../../support/servers/network/routes';
+import { startTlsBalancer } from '../../support/servers/network/tlsBalancer';
 
 function acceptUpgrade(socket: Socket, frames: Buffer): void {
   socket.once('data', (request: Buffer) => {

@@ -8,7 +8,7 @@ import { inspectMirror } from '../../../src/engine/jobs/promote/inspectMirror';
 import { findRollup } from '../../../src/engine/jobs/restore/upload/findRollup';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import { connectForRun } from '../../../src/engine/jobs/run/connectForRun';
-import { inParallel } from '../../../src/engine/util/inParallel';
+import { inParallel } from '../../../src/engine/util/async/inParallel';
 import { useTempDir } from '../../support/disk/tempDir';
 import {
   backupRequest,

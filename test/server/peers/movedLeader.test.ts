@@ -3,7 +3,7 @@ import { stepDown } from '../../../src/engine/jobs/peers/stepDown';
 import { useTempDir } from '../../support/disk/tempDir';
 import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../../support/engine/engineRun';
 import { eachCluster } from '../../support/servers/cluster';
-import { startRelay, type Relay } from '../../support/servers/relay';
+import { startRelay, type Relay } from '../../support/servers/network/relay';
 import { createBigStream } from '../../support/streams/bigStream';
 import { withClient } from '../../support/streams/sampleStreams';
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { useTempDir } from '../../support/disk/tempDir';
 import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../../support/engine/engineRun';
 import { startCluster, type Cluster } from '../../support/servers/cluster';
-import { startRelay, type Relay } from '../../support/servers/relay';
+import { startRelay, type Relay } from '../../support/servers/network/relay';
 import { natsServerVersions } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
 

@@ -12,7 +12,7 @@ import { outlineSet } from '../../../src/engine/backupSet/read/outlineSet';
 import { SetSummaryCache } from '../../../src/engine/backupSet/read/setSummaryCache';
 import { writeUploadMarker } from '../../../src/engine/backupSet/remote/uploadMarker';
 import { readConfigurations } from '../../../src/engine/backupSet/sources/readConfigurations';
-import { inParallel } from '../../../src/engine/util/inParallel';
+import { inParallel } from '../../../src/engine/util/async/inParallel';
 import { useRemoteBackups } from '../../support/storage/useRemoteBackups';
 import { createBigStream } from '../../support/streams/bigStream';
 import { deleteStream } from '../../support/streams/sampleStreams';

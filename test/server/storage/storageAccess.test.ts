@@ -12,7 +12,7 @@ import type { S3Settings, StorageAccess } from '../../../src/engine/storage/s3Se
 import { configureStorage, storageOf } from '../../../src/engine/storage/storageOf';
 import { useCleanUp } from '../../support/disk/cleanUp';
 import { useTempDir } from '../../support/disk/tempDir';
-import { createCertificate } from '../../support/servers/certificates';
+import { createCertificate } from '../../support/servers/network/certificates';
 import { errorReply, useFaultyProxy } from '../../support/storage/faultyProxy';
 import { useS3Server } from '../../support/storage/s3Server';
 

@@ -5,7 +5,7 @@ import { sha256Of } from '../../../src/engine/disk/privateFile';
 import { testLocation } from '../../../src/engine/jobs/sets/testLocation';
 import { isRemote, joinPath } from '../../../src/engine/storage/address';
 import { storageOf } from '../../../src/engine/storage/storageOf';
-import { inParallel } from '../../../src/engine/util/inParallel';
+import { inParallel } from '../../../src/engine/util/async/inParallel';
 import { useTempDir } from '../../support/disk/tempDir';
 import { useS3Server } from '../../support/storage/s3Server';
 

@@ -1,6 +1,6 @@
 import type { BackupRequest } from '../../../src/engine/jobs/backup/common/backupRequest';
 import type { BackupResult } from '../../../src/engine/results/runResults';
-import { startRelay } from '../servers/relay';
+import { startRelay } from '../servers/network/relay';
 import { runBackup, type CompletedRun } from './engineRun';
 
 /** Strings in a backup's network traffic that identify points at which it can be paused. */

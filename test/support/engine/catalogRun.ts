@@ -1,5 +1,5 @@
 import { CatalogReader } from '../../../src/engine/catalog/catalogReader';
-import type { RetentionRule } from '../../../src/engine/catalog/retentionSlots';
+import type { RetentionRule } from '../../../src/engine/catalog/retention/retentionSlots';
 import { pruneSets, type PruneSetsRequest } from '../../../src/engine/jobs/sets/pruneSets';
 import type { VerifiedBackup } from '../../../src/engine/results/recoveryResults';
 import type { PrunedSet } from '../../../src/engine/results/runResults';

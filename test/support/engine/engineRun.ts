@@ -9,7 +9,7 @@ import { type Emit, type RunEvent } from '../../../src/engine/progress';
 import type { BackupResult, RestoreResult, StreamRestoreResult } from '../../../src/engine/results/runResults';
 import type { Runtime } from '../../../src/engine/transfer/threads/workerPool';
 import { WorkerThreads } from '../../../src/engine/transfer/threads/workerThreads';
-import { neverAborted } from '../../../src/engine/util/abort';
+import { neverAborted } from '../../../src/engine/util/async/abort';
 import { testKeyring } from '../encryption/testKeys';
 import { repositoryRoot } from '../servers/tools';
 import type { BackupRequest } from '../../../src/engine/jobs/backup/common/backupRequest';

@@ -1,4 +1,4 @@
-import type { RetentionRule } from '../../../src/engine/catalog/retentionSlots';
+import type { RetentionRule } from '../../../src/engine/catalog/retention/retentionSlots';
 
 /** `log` and `outbox` have limits retention, `queue` is a work queue, and `ttl` is a bucket whose keys expire overnight. */
 export type StreamKind = 'log' | 'outbox' | 'queue' | 'ttl';

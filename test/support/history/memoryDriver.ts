@@ -6,8 +6,8 @@ import type { HistoryLog } from '../../../src/engine/catalog/judgement/records';
 import { deferJudgement, judgeRun } from '../../../src/engine/catalog/judgement/judgeRun';
 import type { Sighting } from '../../../src/engine/catalog/judgement/streamReplay';
 import type { CatalogSet, RestorePoint } from '../../../src/engine/catalog/restorePoint';
-import { applyRetention } from '../../../src/engine/catalog/retention';
-import type { RetentionRule } from '../../../src/engine/catalog/retentionSlots';
+import { applyRetention } from '../../../src/engine/catalog/retention/applyRetention';
+import type { RetentionRule } from '../../../src/engine/catalog/retention/retentionSlots';
 import {
   AmbiguousRestoreError,
   selectDefaultRestorePoints,

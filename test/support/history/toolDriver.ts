@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { basename, join, relative, sep } from 'node:path';
 import { nanos, RetentionPolicy, type StreamConfig } from 'nats';
 import type { BackupResult, BackupStatus, RunReport } from '../../../src/engine';
-import type { RetentionRule } from '../../../src/engine/catalog/retentionSlots';
+import type { RetentionRule } from '../../../src/engine/catalog/retention/retentionSlots';
 import { flipBit } from '../disk/flipBit';
 import type { NatsServer } from '../servers/natsServer';
 import { deleteStream, withClient } from '../streams/sampleStreams';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { RetentionRule } from '../../../src/engine/catalog/retentionSlots';
+import type { RetentionRule } from '../../../src/engine/catalog/retention/retentionSlots';
 import { isStreamSelected } from '../../../src/engine/util/streamSelection';
 import type { SeededRandom } from '../mutation/seededRandom';
 import type { BackupJob, HistoryDriver, LocationName, ServerChange, StreamKind } from './historyDriver';

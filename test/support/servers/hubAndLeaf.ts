@@ -3,7 +3,7 @@ import { plainSettings } from '../engine/engineRun';
 import { eventually } from '../eventually';
 import { withClient } from '../streams/sampleStreams';
 import { startNatsServer, type NatsServer } from './natsServer';
-import { startRelay, type Relay, type RelayOptions } from './relay';
+import { startRelay, type Relay, type RelayOptions } from './network/relay';
 
 /** A hub whose JetStream API is reached through a leaf node that also runs JetStream. */
 export interface HubAndLeaf {

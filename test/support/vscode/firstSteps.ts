@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { locatePageButton } from './locatePageButton';
+import { locatePageButton } from './pages/locatePageButton';
 import { retryInputUntil } from './retryInputUntil';
 import type { VscodePage } from './vscodePage';
 import { inputTimeoutMs } from './vscodeWindow';

@@ -7,7 +7,7 @@ import type * as Tools from '../../../scripts/tools/vscodeServer.mjs';
 import type * as UserData from '../../../scripts/vscode/userData.mjs';
 import { waitForFailureDiagnostics, collectFailureDiagnostics, reportOnFailure } from '../failureDiagnostics';
 import { notificationCenterShortcut } from './notifications';
-import { describePage, readExtensionLog } from './pageState';
+import { describePage, readExtensionLog } from './pages/pageState';
 import { scriptModule } from '../scriptModule';
 import { VscodePage } from './vscodePage';
 import { toggleThemeShortcut } from './vscodeWindow';

@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Locator } from 'playwright-core';
-import { ContextMenu } from './contextMenu';
-import { RowCommands } from './rowCommands';
+import { ContextMenu } from './trees/contextMenu';
+import { RowCommands } from './trees/rowCommands';
 import { retryInputUntil } from './retryInputUntil';
 import { VscodePrompts } from './vscodePrompts';
 import { inputTimeoutMs } from './vscodeWindow';

@@ -3,7 +3,7 @@ import { readdirSync } from 'node:fs';
 import type { Locator } from 'playwright-core';
 import { eventually } from '../eventually';
 import { retryInputUntil } from './retryInputUntil';
-import { ReviewPage } from './reviewPage';
+import { ReviewPage } from './pages/reviewPage';
 import { inputTimeoutMs, VscodeWindow } from './vscodeWindow';
 
 /** Page object for VS Code's prompts: the Command Palette, quick picks, input boxes and dialogs. */

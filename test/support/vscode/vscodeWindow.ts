@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { Locator, Page } from 'playwright-core';
 import { eventually } from '../eventually';
 import { findNotification, shownNotifications } from './notifications';
-import { countStartedExtensionHosts } from './pageState';
+import { countStartedExtensionHosts } from './pages/pageState';
 import { waitTimeoutMs } from '../waitTimeout';
 import { repositoryRoot } from '../servers/tools';
 import { retryInputUntil } from './retryInputUntil';

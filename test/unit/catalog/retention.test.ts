@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { cpSync, renameSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { updateDrillFailures } from '../../../src/engine/catalog/drillLog';
-import type { RetentionRule } from '../../../src/engine/catalog/retentionSlots';
+import type { RetentionRule } from '../../../src/engine/catalog/retention/retentionSlots';
 import { planPruning } from '../../../src/engine/jobs/sets/planPruning';
 import { useTempDir } from '../../support/disk/tempDir';
 import { writeSet, type FakeStream, type SetOptions } from './catalogSets';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { RecoveryReport, StreamRecovery } from '../../../src/engine';
-import { formatBackupAge } from '../../../src/extension/ui/formatBackupAge';
+import { formatBackupAge } from '../../../src/extension/ui/texts/formatBackupAge';
 import { createRecoveryBadge } from '../../../src/extension/views/recovery/recoveryBadge';
 
 const dayMs = 24 * 60 * 60 * 1000;

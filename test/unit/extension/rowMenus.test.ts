@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { viewIds } from '../../../src/extension/ids';
-import { allRowCommands, buildRowMenu, listCommands, type RowMenu } from '../../support/vscode/rowMenu';
+import { allRowCommands, buildRowMenu, listCommands, type RowMenu } from '../../support/vscode/trees/rowMenu';
 
 const maxTopLevelCommands = 6;
 const maxTopLevelEntries = 8;

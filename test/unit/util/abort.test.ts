@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
-import { abandonIfHungAfterAbort } from '../../../src/engine/util/abort';
+import { abandonIfHungAfterAbort } from '../../../src/engine/util/async/abort';
 
 describe('abandonIfHungAfterAbort', () => {
   const hangingProbe = () => new Promise<never>(() => undefined);

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { decodeText, decodeTextLeniently } from '../../../src/engine/util/decodeText';
+import { decodeText, decodeTextLeniently } from '../../../src/engine/util/text/decodeText';
 import { textEncodings } from '../../support/disk/textEncodings';
 
 describe('decodeText', () => {

@@ -1,5 +1,5 @@
-import { inParallel } from '../../../src/engine/util/inParallel';
-import { EventLoopYielder } from '../../../src/engine/util/eventLoopYielder';
+import { inParallel } from '../../../src/engine/util/async/inParallel';
+import { EventLoopYielder } from '../../../src/engine/util/async/eventLoopYielder';
 import { assertNonBlocking } from '../../support/vscode/threadLoad';
 
 describe('EventLoopYielder', () => {

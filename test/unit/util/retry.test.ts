@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { poll, retry } from '../../../src/engine/util/retry';
+import { poll, retry } from '../../../src/engine/util/async/retry';
 
 describe('retry', () => {
   const createFailingOperation = (times: number) => {

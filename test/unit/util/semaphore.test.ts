@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { Semaphore } from '../../../src/engine/util/semaphore';
+import { Semaphore } from '../../../src/engine/util/async/semaphore';
 
 describe('Semaphore', () => {
   const setUp = (capacity: number) => {

@@ -8,7 +8,7 @@ import type { RecordTally, ScannedBlock } from './messageBlock';
 import { limits, requireWithinLimit } from '../bytes/limits';
 import { SequenceSet } from '../bytes/sequenceSet';
 import { countBlockMessages, type StreamIndex } from './streamIndex';
-import { countOf } from '../../util/countOf';
+import { countOf } from '../../util/text/countOf';
 import { formatNanosecondTime } from '../../util/serverTime';
 
 /** The fields of an archive summary that describe its messages. */

@@ -17,7 +17,7 @@ import { loadWasm, messageFlags } from '../bytes/wasm';
 import { isUint64Greater, uint64FromHalves } from '../bytes/uint64';
 import { decodeConsumerStateJson, parseUint64, readPosition } from './consumerStateJson';
 import { RejectionRiskTracker } from './rejectionRiskTracker';
-import { countOf } from '../../util/countOf';
+import { countOf } from '../../util/text/countOf';
 
 /** Magic string at the start of the uncompressed content of a V2 archive. */
 export const natsArchiveMagic = 'NATSARC1';

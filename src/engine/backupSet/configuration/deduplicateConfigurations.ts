@@ -4,7 +4,7 @@ import { diffConfigurations } from '../../config/fields/differences';
 import { entityKey } from '../../config/names/entityKey';
 import type { ConfigurationProblem, SourceConfiguration } from './configurationSource';
 import type { FoundConfiguration } from './collectedConfigurations';
-import { EventLoopYielder } from '../../util/eventLoopYielder';
+import { EventLoopYielder } from '../../util/async/eventLoopYielder';
 
 /**
  * Selects one configuration per stream and consumer, sorted by stream name with each stream before its consumers. A

@@ -13,7 +13,7 @@ import {
 } from '../layout/names';
 import type { ConfigurationReadResult } from './readConfigurationFile';
 import { findExistingNameProblem } from '../../util/existingName';
-import { EventLoopYielder } from '../../util/eventLoopYielder';
+import { EventLoopYielder } from '../../util/async/eventLoopYielder';
 
 type ParsedFile = Extract<ConfigurationReadResult, { parsed: unknown }>;
 

@@ -2,7 +2,7 @@ import { opendir, stat } from 'node:fs/promises';
 import { basename } from 'node:path';
 import { BackupError, toBackupError } from '../../errors';
 import { systemErrorCodeOf, withFileErrors } from '../../disk/fileError';
-import { inParallel } from '../../util/inParallel';
+import { inParallel } from '../../util/async/inParallel';
 import {
   archiveFileNames,
   backupJsonName,

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { foldCase } from '../../util/foldCase';
+import { foldCase } from '../../util/text/foldCase';
 
 /**
  * Maximum UTF-8 length of the stream or consumer part of a file name. The longest name,

@@ -1,7 +1,7 @@
 import { sha256Of } from '../../disk/privateFile';
 import { toBackupError, type BackupError, type ErrorCode } from '../../errors';
 import { storageOf } from '../../storage/storageOf';
-import { inParallel } from '../../util/inParallel';
+import { inParallel } from '../../util/async/inParallel';
 import { hashFile } from '../../disk/hashFile';
 import { assertInsideFolder } from '../../disk/assertInsideFolder';
 import { isConvertedContent, isConvertedText, maxConvertedBytesOf } from '../../disk/sha256OfText';

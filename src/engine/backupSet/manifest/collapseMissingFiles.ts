@@ -1,6 +1,6 @@
 import { BackupError } from '../../errors';
-import { EventLoopYielder } from '../../util/eventLoopYielder';
-import { groupDigits } from '../../util/groupDigits';
+import { EventLoopYielder } from '../../util/async/eventLoopYielder';
+import { groupDigits } from '../../util/text/groupDigits';
 import { listFolderIfExists } from '../layout/listFolder';
 import { manifestName } from '../layout/layout';
 import type { Manifest, ManifestFileEntry } from './manifest';

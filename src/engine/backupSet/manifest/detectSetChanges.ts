@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
 import { BackupError } from '../../errors';
-import { mapYielding, EventLoopYielder } from '../../util/eventLoopYielder';
+import { mapYielding, EventLoopYielder } from '../../util/async/eventLoopYielder';
 import { dataFolder, isSystemFolderName, manifestName } from '../layout/layout';
 import { checkFiles, type FileProblem } from './checkFiles';
 import type { Manifest } from './manifest';

@@ -7,8 +7,8 @@ import { claimFolder, heartbeatIntervalMs, isAbandoned, ownerFile } from '../../
 import { holdSharedCopies } from '../../disk/packed/sharedCopies';
 import { privateFolderMode, writePrivateFile } from '../../disk/privateFile';
 import { removeWithRetry } from '../../disk/retryWhileFileBusy';
-import { raceWithAbort } from '../../util/abort';
-import { settledWithin } from '../../util/withTimeout';
+import { raceWithAbort } from '../../util/async/abort';
+import { settledWithin } from '../../util/async/withTimeout';
 import { isDriveRoot } from '../../util/isDriveRoot';
 import { isReadLockName, readLockPathOf } from '../layout/layout';
 import { findEnclosingSet } from './identifySource';

@@ -1,8 +1,8 @@
 import { access } from 'node:fs/promises';
 import { basename, relative } from 'node:path';
 import { BackupError } from '../../errors';
-import { throwIfAborted } from '../../util/abort';
-import { inParallel } from '../../util/inParallel';
+import { throwIfAborted } from '../../util/async/abort';
+import { inParallel } from '../../util/async/inParallel';
 import { countConfigurations, listUndoSubfolders } from './configurationFiles';
 import { countFlatFolderArchives } from './flatFolder';
 import {

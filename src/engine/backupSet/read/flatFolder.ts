@@ -2,7 +2,7 @@ import { basename, join } from 'node:path';
 import { stat } from 'node:fs/promises';
 import { assertInsideFolder } from '../../disk/assertInsideFolder';
 import { BackupError, toBackupError } from '../../errors';
-import { inParallel } from '../../util/inParallel';
+import { inParallel } from '../../util/async/inParallel';
 import type { FoundConfiguration } from '../configuration/collectedConfigurations';
 import { isConfigurationFileName, streamNameOfStandaloneArchive, withoutDecryptedCopies } from '../layout/layout';
 import { streamFileName } from '../layout/names';

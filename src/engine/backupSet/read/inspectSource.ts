@@ -31,11 +31,11 @@ import { readAccountFolder } from './readAccountFolder';
 import { readListedStreams, readSet } from './readSet';
 import { readStreamFolder } from './readStreamFolder';
 import { withUnreadableManifest, type BackupSource, type SourceStream } from './source';
-import { countOf } from '../../util/countOf';
+import { countOf } from '../../util/text/countOf';
 import { isRemote, joinPath, resolvePath } from '../../storage/address';
 import { localOnlyError, parentOf, pathExists, toFileProblem } from '../layout/storedFiles';
 import { assertNotUnfinished } from '../remote/remoteSetState';
-import { raceWithAbort } from '../../util/abort';
+import { raceWithAbort } from '../../util/async/abort';
 
 /** File types by their first bytes in hex. `isPacked` marks formats that can contain a backup but are not read. */
 const fileTypes: readonly { start: RegExp; description: string; isPacked?: true }[] = [

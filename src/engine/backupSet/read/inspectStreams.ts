@@ -1,5 +1,5 @@
 import { isRemote, resolvePath } from '../../storage/address';
-import { raceWithAbort } from '../../util/abort';
+import { raceWithAbort } from '../../util/async/abort';
 import { toFileProblem } from '../layout/storedFiles';
 import { readManifest } from '../manifest/manifestFile';
 import { inspectSource } from './inspectSource';

@@ -1,6 +1,6 @@
 import { basename } from 'node:path';
 import { BackupError } from '../../errors';
-import { joinNames } from '../../util/joinNames';
+import { joinNames } from '../../util/text/joinNames';
 import { compareNewestFirst, formatSetFolderName, isSetFolderName, manifestName } from '../layout/layout';
 import { listFolderIfExists, listSubfolders, type FolderListing } from '../layout/listFolder';
 import { contextFolderName } from '../layout/names';
@@ -9,7 +9,7 @@ import { isRemote, joinPath } from '../../storage/address';
 import { parentOf, pathExists, toFileProblem } from '../layout/storedFiles';
 import { hasLostManifest } from '../remote/remoteSetState';
 import { groupBy } from '../../util/groupBy';
-import { inParallel } from '../../util/inParallel';
+import { inParallel } from '../../util/async/inParallel';
 import { readManifest } from '../manifest/manifestFile';
 
 const maxConcurrentRequests = 16;

@@ -1,7 +1,7 @@
 import { basename } from 'node:path';
 import { BackupError } from '../../errors';
-import { inParallel } from '../../util/inParallel';
-import { mapYielding } from '../../util/eventLoopYielder';
+import { inParallel } from '../../util/async/inParallel';
+import { mapYielding } from '../../util/async/eventLoopYielder';
 import { streamNameOfStandaloneArchive } from '../layout/layout';
 import { isEmptyFolder, isStreamFolder, isSystemFolder, listSubfolders, listFolder } from '../layout/listFolder';
 import { readStreamFolder } from './readStreamFolder';

@@ -1,7 +1,7 @@
 import { basename, dirname } from 'node:path';
 import { BackupError, toBackupError } from '../../errors';
-import { inParallel } from '../../util/inParallel';
-import { mapYielding } from '../../util/eventLoopYielder';
+import { inParallel } from '../../util/async/inParallel';
+import { mapYielding } from '../../util/async/eventLoopYielder';
 import { backupJsonName, dataFolder, incrementJsonName } from '../layout/layout';
 import { listFolder } from '../layout/listFolder';
 import type { Manifest, ManifestFileEntry, ManifestStream } from '../manifest/manifest';

@@ -1,7 +1,7 @@
 import { joinPath } from '../../storage/address';
 import type { RequestOptions } from '../../storage/storage';
 import { storageOf } from '../../storage/storageOf';
-import { inParallel } from '../../util/inParallel';
+import { inParallel } from '../../util/async/inParallel';
 import { claimNamePrefix, manifestName, uploadMarkerName } from '../layout/layout';
 import { readUploadMarker } from './uploadMarker';
 

@@ -1,13 +1,13 @@
 import { tmpdir } from 'node:os';
 import { readFileIdentity, type FileIdentity } from '../../disk/archiveFile';
 import { readFreeDiskBytes } from '../../disk/freeSpace';
-import { createTemporaryFile, type TemporaryEntry } from '../../disk/temporaryFolder';
+import { createTemporaryFile, type TemporaryEntry } from '../../disk/temporary/temporaryFolder';
 import { BackupError, toBackupError } from '../../errors';
 import type { ArchiveSummary, JsonObject, StreamConfig } from '../../model';
 import type { FileTransferOptions, TransferredFile } from '../../storage/storage';
 import { storageOf } from '../../storage/storageOf';
-import { throwIfAborted } from '../../util/abort';
-import { formatBytes } from '../../util/formatBytes';
+import { throwIfAborted } from '../../util/async/abort';
+import { formatBytes } from '../../util/text/formatBytes';
 import { parentOf } from '../layout/storedFiles';
 import { downloadFile, type RemoteFile } from './downloadFile';
 import { assertNotDeleted, listPossibleSets } from './remoteSetState';

@@ -4,9 +4,9 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { readFileIdentity } from '../../disk/archiveFile';
-import { CopyCache, type TemporaryCopy } from '../../disk/copyCache';
+import { CopyCache, type TemporaryCopy } from '../../disk/temporary/copyCache';
 import type { FileTransferOptions } from '../../storage/storage';
-import { raceWithAbort } from '../../util/abort';
+import { raceWithAbort } from '../../util/async/abort';
 import { readStoredFingerprint } from '../layout/storedFiles';
 import { assertDownloadSpace, downloadArchive, type DownloadedArchive } from './downloadArchive';
 import type { RemoteFile } from './downloadFile';

@@ -1,6 +1,6 @@
 import { basename, relative, sep } from 'node:path';
 import { ConfigurationError } from '../../config/text/configurationError';
-import { inParallel } from '../../util/inParallel';
+import { inParallel } from '../../util/async/inParallel';
 import { isInsideFolder } from '../../util/isInsideFolder';
 import { readDataConfigurations } from './fromData';
 import { skippedFolderNames } from '../read/findBackups';

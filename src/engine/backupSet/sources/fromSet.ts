@@ -1,5 +1,5 @@
 import { BackupError } from '../../errors';
-import { mapYielding } from '../../util/eventLoopYielder';
+import { mapYielding } from '../../util/async/eventLoopYielder';
 import type { ConfigurationArchive, ConfigurationProblem } from '../configuration/configurationSource';
 import type { FoundConfiguration, CollectedConfigurations } from '../configuration/collectedConfigurations';
 import {

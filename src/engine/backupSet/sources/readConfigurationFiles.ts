@@ -4,8 +4,8 @@ import { ConfigurationError } from '../../config/text/configurationError';
 import { looksLikeConfiguration } from '../../config/text/looksLikeConfiguration';
 import { readLeadingBytes } from '../../disk/compressionFormat';
 import { withFileErrors } from '../../disk/fileError';
-import { decodeTextLeniently } from '../../util/decodeText';
-import { inParallel } from '../../util/inParallel';
+import { decodeTextLeniently } from '../../util/text/decodeText';
+import { inParallel } from '../../util/async/inParallel';
 import {
   maxConfigurationBytes,
   readConfigurationFile,

@@ -26,7 +26,7 @@ import { readSetConfigurations, type SetConfigurations } from './fromSet';
 import { isRemote, isWithin, joinPath, resolvePath } from '../../storage/address';
 import { parentOf, pathExists } from '../layout/storedFiles';
 import { assertNotUnfinished, isRemoteSetPrefix } from '../remote/remoteSetState';
-import { raceWithAbort } from '../../util/abort';
+import { raceWithAbort } from '../../util/async/abort';
 
 /**
  * Reads the configurations at a path. The path can be a backup set or part of one, a folder of `stream_*.json` files

@@ -2,7 +2,7 @@
 import type { SequenceRange } from '../../model';
 import { numberOf, textOf } from '../../nats/api/replies';
 import type { MessageRange } from '../../results/recoveryResults';
-import { countOf } from '../../util/countOf';
+import { countOf } from '../../util/text/countOf';
 import { clipRanges, countSequences } from '../../util/sequenceRanges';
 import { isKnownTime, type StreamSample } from '../streamSample';
 

@@ -1,4 +1,4 @@
-import { EventLoopYielder } from '../../util/eventLoopYielder';
+import { EventLoopYielder } from '../../util/async/eventLoopYielder';
 import { groupBy } from '../../util/groupBy';
 import { isStreamSelected } from '../../util/streamSelection';
 import type { CatalogSet, RestorePoint } from '../restorePoint';

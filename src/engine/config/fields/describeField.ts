@@ -1,9 +1,9 @@
 import type { ConfigurationKind, ComparedField, PlainValue } from '../../results/configurationResults';
 import type { Integer } from '../../model';
 import { isSecretFieldName } from '../../redact';
-import { formatBytes } from '../../util/formatBytes';
-import { formatDuration } from '../../util/formatDuration';
-import { groupDigits } from '../../util/groupDigits';
+import { formatBytes } from '../../util/text/formatBytes';
+import { formatDuration } from '../../util/text/formatDuration';
+import { groupDigits } from '../../util/text/groupDigits';
 import type { FieldUnit } from './fieldTypes';
 import { fieldAt } from './knownFields';
 

@@ -1,5 +1,5 @@
-import { formatDuration } from '../../util/formatDuration';
-import { groupDigits } from '../../util/groupDigits';
+import { formatDuration } from '../../util/text/formatDuration';
+import { groupDigits } from '../../util/text/groupDigits';
 import type { declaredFields } from './declaredFields';
 import type { FieldMeaning, FieldUnit } from './fieldTypes';
 

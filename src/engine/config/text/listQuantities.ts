@@ -1,6 +1,6 @@
 import { findNodeAtLocation, type Node } from 'jsonc-parser';
 import type { ConfigurationKind } from '../../results/configurationResults';
-import { formatBytes } from '../../util/formatBytes';
+import { formatBytes } from '../../util/text/formatBytes';
 import { parseJsonTree } from '../../util/json/jsonc';
 import { describeField } from '../fields/describeField';
 import { fieldAt } from '../fields/knownFields';

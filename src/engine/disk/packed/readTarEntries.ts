@@ -4,7 +4,7 @@ import { createGunzip } from 'node:zlib';
 import { Header, type HeaderData } from 'tar/header';
 import { Pax } from 'tar/pax';
 import { BackupError, messageOf } from '../../errors';
-import { throwIfAborted } from '../../util/abort';
+import { throwIfAborted } from '../../util/async/abort';
 import { readCompressionFormat } from '../compressionFormat';
 import { fileError, systemErrorCodeOf } from '../fileError';
 

@@ -7,9 +7,9 @@ import { BackupError } from '../../errors';
 import { isInsideFolder } from '../../util/isInsideFolder';
 import { readFileFingerprint } from '../readFileFingerprint';
 import { ifExists } from '../readJson';
-import { isInTemporaryFolder } from '../temporaryFolder';
+import { isInTemporaryFolder } from '../temporary/temporaryFolder';
 import { createUnpackedCopy, type UnpackedCopy } from './unpackedCopy';
-import { CopyCache } from '../copyCache';
+import { CopyCache } from '../temporary/copyCache';
 
 interface SharedCopy extends UnpackedCopy {
   /** Fingerprint of the tar file before it was unpacked. */

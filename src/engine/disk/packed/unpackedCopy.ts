@@ -1,7 +1,7 @@
 import { basename, join } from 'node:path';
 import { BackupError, toBackupError } from '../../errors';
 import { createPrivateFolder } from '../privateFile';
-import { createTemporaryFolder } from '../temporaryFolder';
+import { createTemporaryFolder } from '../temporary/temporaryFolder';
 import { unpackTar, type SkippedEntry } from './unpackTar';
 
 /** The contents of a tar file in a private temporary folder. */

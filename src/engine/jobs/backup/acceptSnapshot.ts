@@ -4,7 +4,7 @@ import { hasPlaceholderSubject, createPlaceholderSubjectError } from '../../conf
 import { canonicalStreamConfig } from '../../config/text/canonicalJson';
 import type { ArchiveSummary, StreamInfo } from '../../model';
 import type { ComparedArchive, StreamBackupResult } from '../../results/runResults';
-import { formatBytes } from '../../util/formatBytes';
+import { formatBytes } from '../../util/text/formatBytes';
 import { buildNotRestorableField } from '../run/notRestorable';
 import type { ServerWatch } from '../run/serverWatch';
 import type { ListedStream, StreamBackup } from './common/buildBackupManifest';

@@ -11,7 +11,7 @@ import { type Emit } from '../../progress';
 import type { BackupResult } from '../../results/runResults';
 import { isRemote } from '../../storage/address';
 import { checkStreamNames } from '../../util/existingName';
-import { abandonIfHungAfterAbort, throwIfAborted, raceWithAbort } from '../../util/abort';
+import { abandonIfHungAfterAbort, throwIfAborted, raceWithAbort } from '../../util/async/abort';
 import type { OperationContext } from '../run/operationContext';
 import { BackupScheduler } from './backupScheduler';
 import { buildBackupManifest, type StreamBackup } from './common/buildBackupManifest';

@@ -10,7 +10,7 @@ import type { ListedStream } from './common/buildBackupManifest';
 import { checkCompleteness, explainMissingMessages } from './completeness';
 import { findOmittedConsumers, type OmittedConsumers } from './omittedConsumers';
 import { findVanishedMessages, type VanishedMessages } from './common/vanishedMessages';
-import { countOf } from '../../util/countOf';
+import { countOf } from '../../util/text/countOf';
 
 /** Result of comparing a snapshot with the live stream. */
 export interface SnapshotComparison extends OmittedConsumers {

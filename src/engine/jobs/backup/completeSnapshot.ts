@@ -13,8 +13,8 @@ import type {
   TailTask,
 } from '../../transfer/threads/transferTasks';
 import type { WorkerPool } from '../../transfer/threads/workerPool';
-import type { Semaphore } from '../../util/semaphore';
-import { countOf } from '../../util/countOf';
+import type { Semaphore } from '../../util/async/semaphore';
+import { countOf } from '../../util/text/countOf';
 import { countSubjectsAtRisk, wereExpiredOrConsumed } from './omittedSubjects';
 
 /**

@@ -1,8 +1,8 @@
 import { damagedStoreAdvice } from '../../archive/bytes/archiveErrors';
 import { BackupError } from '../../errors';
 import type { ArchiveFormat, ArchiveSummary, ConsumerSnapshot, StreamConfig, StreamState } from '../../model';
-import { countOf } from '../../util/countOf';
-import { groupDigits } from '../../util/groupDigits';
+import { countOf } from '../../util/text/countOf';
+import { groupDigits } from '../../util/text/groupDigits';
 
 /**
  * Checks that a well-formed archive contains the messages that the server announced. For an idle stream the count must

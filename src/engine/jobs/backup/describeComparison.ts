@@ -1,6 +1,6 @@
 import type { StreamBackupResult } from '../../results/runResults';
-import { countOf } from '../../util/countOf';
-import { groupDigits } from '../../util/groupDigits';
+import { countOf } from '../../util/text/countOf';
+import { groupDigits } from '../../util/text/groupDigits';
 
 type ComparedStream = Pick<
   StreamBackupResult,

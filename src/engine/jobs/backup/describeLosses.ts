@@ -1,7 +1,7 @@
 import type { StreamInfo } from '../../model';
 import type { BackupResult, FoundReset } from '../../results/runResults';
-import { countOf } from '../../util/countOf';
-import { joinFirstNames } from '../../util/joinNames';
+import { countOf } from '../../util/text/countOf';
+import { joinFirstNames } from '../../util/text/joinNames';
 import { isStreamSelected } from '../../util/streamSelection';
 
 const maxListedStreams = 5;

@@ -5,7 +5,7 @@ import type { StreamInfo } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import type { Emit } from '../../progress';
 import { isRemote } from '../../storage/address';
-import { formatBytes } from '../../util/formatBytes';
+import { formatBytes } from '../../util/text/formatBytes';
 import type { BackupRequest } from './common/backupRequest';
 
 /**

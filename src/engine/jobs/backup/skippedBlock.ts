@@ -2,7 +2,7 @@ import { BackupError, type PlainError } from '../../errors';
 import type { StreamConfig } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { toStreamState } from '../../nats/api/replies';
-import { poll } from '../../util/retry';
+import { poll } from '../../util/async/retry';
 import { describeSkippedBlocks } from '../run/describeOmittedBlock';
 import type { Snapshot } from './completeSnapshot';
 

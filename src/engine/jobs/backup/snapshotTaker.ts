@@ -4,8 +4,8 @@ import { isConsumerUnreachable, isSnapshotInProgress } from '../../nats/api/serv
 import type { TransferProgress } from '../../progress';
 import type { BackupTask, BackupTaskResult } from '../../transfer/threads/transferTasks';
 import { maxSmallTransfersPerWorker } from '../../transfer/threads/workerPool';
-import { retry } from '../../util/retry';
-import { Semaphore } from '../../util/semaphore';
+import { retry } from '../../util/async/retry';
+import { Semaphore } from '../../util/async/semaphore';
 import { InFlightLimiter, maxSmallStreamBytes } from '../run/inFlightLimiter';
 import { acceptSnapshot, type AcceptSnapshotContext, type EarlierAttempts } from './acceptSnapshot';
 import type { ListedStream, StreamBackup } from './common/buildBackupManifest';

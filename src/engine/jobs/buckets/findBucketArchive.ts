@@ -7,7 +7,7 @@ import type { Emit } from '../../progress';
 import type { BucketArchive } from '../../transfer/threads/bucketTasks';
 import type { VerifyTask } from '../../transfer/threads/transferTasks';
 import { bucketOf, streamNameOf } from '../../util/bucketNames';
-import { joinNames } from '../../util/joinNames';
+import { joinNames } from '../../util/text/joinNames';
 import type { Downloads } from '../run/downloads';
 import { buildVerifyTask } from '../verify/archiveStatistics';
 import type { BackedUpBucket } from './bucketRequests';

@@ -7,8 +7,8 @@ import { BackupError, isCancelled, toBackupError, toPlainError } from '../../err
 import type { ConsumerConfig, JsonObject, StreamConfig } from '../../model';
 import { JetStreamApi, maxConcurrentApiRequests } from '../../nats/api/jetstreamApi';
 import { assertWritable } from '../../nats/connection/readOnly';
-import { throwIfAborted } from '../../util/abort';
-import { inParallel } from '../../util/inParallel';
+import { throwIfAborted } from '../../util/async/abort';
+import { inParallel } from '../../util/async/inParallel';
 import type { OperationContext } from '../run/operationContext';
 import { ServerWatch } from '../run/serverWatch';
 import type { ApplyRequest, ConfigurationPlan, PlannedConfiguration } from './plan/plan';

@@ -3,7 +3,7 @@ import { isServerOwnedConsumer } from '../../config/names/serverOwned';
 import type { BackupConfigurationResult } from '../../results/configurationResults';
 import { toBackupError, toPlainError } from '../../errors';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jetstreamApi';
-import { inParallel } from '../../util/inParallel';
+import { inParallel } from '../../util/async/inParallel';
 
 interface OrphanConfirmation {
   /** Files whose stream or consumer does not exist, according to the server. */

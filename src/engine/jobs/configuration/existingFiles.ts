@@ -13,7 +13,7 @@ import {
 import { readFolderConfigurations } from '../../backupSet/sources/fromFolder';
 import { withFileErrors } from '../../disk/fileError';
 import { ifExists } from '../../disk/readJson';
-import { foldCase } from '../../util/foldCase';
+import { foldCase } from '../../util/text/foldCase';
 
 interface Entity {
   stream: string;

@@ -1,6 +1,6 @@
 import { BackupError, toBackupError } from '../../errors';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
-import { neverAborted, throwIfAborted } from '../../util/abort';
+import { neverAborted, throwIfAborted } from '../../util/async/abort';
 import { retryRequest } from '../restore/upload/retryRequest';
 import { keptOfflineError, notKnownLostError } from '../restore/plan/lostStreams';
 import {

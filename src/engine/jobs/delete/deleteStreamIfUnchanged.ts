@@ -2,7 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { BackupError, toBackupError } from '../../errors';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { type Emit } from '../../progress';
-import { neverAborted, throwIfAborted } from '../../util/abort';
+import { neverAborted, throwIfAborted } from '../../util/async/abort';
 import { findAssignedStream } from '../run/findAssignedStream';
 import { omitStreamFromIdentity } from '../run/knownServer';
 import type { OperationContext } from '../run/operationContext';

@@ -1,6 +1,6 @@
 import { toPlainError, type ErrorCode } from '../../errors';
 import type { RemovedFrom, RemoveResult } from '../../results/runResults';
-import { throwIfAborted } from '../../util/abort';
+import { throwIfAborted } from '../../util/async/abort';
 import { assertSameStream, identifyServer, type KnownServer } from '../run/knownServer';
 import type { OperationContext } from '../run/operationContext';
 import { withoutStreamIdentity, deleteStream, withDeleteLock } from './deleteStreamIfUnchanged';

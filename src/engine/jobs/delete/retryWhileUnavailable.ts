@@ -2,7 +2,7 @@ import { toBackupError, type ErrorCode } from '../../errors';
 import { serverCodes } from '../../nats/api/apiRequest';
 import { type Emit } from '../../progress';
 import type { RestoreRequest } from '../restore/plan/restorePlan';
-import { retry } from '../../util/retry';
+import { retry } from '../../util/async/retry';
 
 /** Time to wait for a server to restart, including one that has a lot of data to recover. */
 const defaultRestartTimeoutMs = 60_000;

@@ -1,7 +1,7 @@
 import { withoutServerMetadata } from '../../config/text/canonicalJson';
 import { BackupError, toBackupError } from '../../errors';
-import { offlineDetectionTimeoutMs } from '../../nats/api/replicaActivity';
-import { retry } from '../../util/retry';
+import { offlineDetectionTimeoutMs } from '../../nats/cluster/replicaActivity';
+import { retry } from '../../util/async/retry';
 import { planRestore } from '../restore/plan/planRestore';
 import { uploadStreams } from '../restore/upload/uploadStreams';
 import type { EmptyOriginal, PlannedUpload, RestoreRequest } from '../restore/plan/restorePlan';

@@ -3,7 +3,7 @@ import { hasPlaceholderSubject, createPlaceholderSubjectError } from '../../conf
 import { BackupError, toBackupError, toPlainError } from '../../errors';
 import type { StreamConfig, StreamInfo } from '../../model';
 import type { ReplacedStream, ReplacementStep } from '../../results/runResults';
-import { neverAborted, throwIfAborted } from '../../util/abort';
+import { neverAborted, throwIfAborted } from '../../util/async/abort';
 import { optionName } from '../../util/userTerms';
 import { isUnusedStream, stopCreatorAdvice } from '../run/emptyStreams';
 import { assertSameServer, assertSameStream, type KnownServer } from '../run/knownServer';

@@ -3,7 +3,7 @@ import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import type { StreamRestoreResult } from '../../results/runResults';
 import type { DrillTask, DrillTaskResult } from '../../transfer/threads/drillTask';
 import type { VerifyTask } from '../../transfer/threads/transferTasks';
-import { formatBytes } from '../../util/formatBytes';
+import { formatBytes } from '../../util/text/formatBytes';
 import type { PlannedUpload } from '../restore/plan/restorePlan';
 import { buildVerifyTask } from '../verify/archiveStatistics';
 import { evaluateComparison } from './evaluateComparison';

@@ -3,7 +3,7 @@ import { connectServer } from '../../nats/connection/connect';
 import type { RunProgress } from '../../progress';
 import type { StreamRestoreResult } from '../../results/runResults';
 import { withWorkers } from '../../transfer/threads/workerPool';
-import { inParallel } from '../../util/inParallel';
+import { inParallel } from '../../util/async/inParallel';
 import type { RestorePlan } from '../restore/plan/restorePlan';
 import type { Downloads } from '../run/downloads';
 import { RunMeter } from '../run/runMeter';

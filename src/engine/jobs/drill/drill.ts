@@ -1,7 +1,7 @@
 import { withReadLock } from '../../backupSet/manifest/readLocks';
 import type { DrillResult } from '../../results/drillResults';
 import { compareNames } from '../../nats/api/jetstreamApi';
-import { countOf } from '../../util/countOf';
+import { countOf } from '../../util/text/countOf';
 import type { OperationContext } from '../run/operationContext';
 import { drillBackup } from './drillBackup';
 import type { DrillRequest, DrillRun } from './drillRequest';

@@ -2,7 +2,7 @@ import type { ConsumerInfo } from '../../model';
 import type { ServerRules } from '../../nats/api/serverRules';
 import type { Difference, StreamFigures } from '../../results/runResults';
 import type { DrillTaskResult, UnmatchedMessages } from '../../transfer/threads/drillTask';
-import { countOf } from '../../util/countOf';
+import { countOf } from '../../util/text/countOf';
 import { predictLimitRemovals } from '../restore/checks/limitRemovals';
 import type { PlannedUpload } from '../restore/plan/restorePlan';
 

@@ -2,7 +2,7 @@ import { readFreeDiskBytes } from '../../disk/freeSpace';
 import { withPlannedCopies } from '../../disk/packed/sharedCopies';
 import { BackupError } from '../../errors';
 import type { StreamRestoreResult } from '../../results/runResults';
-import { formatBytes } from '../../util/formatBytes';
+import { formatBytes } from '../../util/text/formatBytes';
 import { planRestore } from '../restore/plan/planRestore';
 import { discardRestorePlan, type RestorePlan, type RestoreRequest } from '../restore/plan/restorePlan';
 import { uploadStreams } from '../restore/upload/uploadStreams';

@@ -2,11 +2,11 @@ import { randomUUID } from 'node:crypto';
 import { BackupError, isBackupError } from '../../errors';
 import type { StreamInfo } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
-import { publishToStream, type OutgoingMessage } from '../../nats/api/publishToStream';
+import { publishToStream, type OutgoingMessage } from '../../nats/messages/publishToStream';
 import { isStreamFull } from '../../nats/api/serverTexts';
 import { parseSubject } from '../../nats/connection/subject';
 import type { WriteProbe } from '../../results/drillResults';
-import { poll } from '../../util/retry';
+import { poll } from '../../util/async/retry';
 import type { PlannedUpload } from '../restore/plan/restorePlan';
 import { isBusySubject } from './isolatePlan';
 

@@ -9,11 +9,12 @@ import { ifExists } from '../../disk/readJson';
 import { renameWithRetry } from '../../disk/retryWhileFileBusy';
 import { BackupError, isCancelled, toBackupError, toPlainError, type PlainError } from '../../errors';
 import type { ArchiveSummary, StreamConfig } from '../../model';
+import type { RunProgress } from '../../progress';
 import type { ExtractedStream } from '../../results/runResults';
 import type { StoreOwner } from '../../serverStore/findStore';
 import type { ExtractTask } from '../../transfer/threads/transferTasks';
 import { withWorkers, type WorkerPool } from '../../transfer/threads/workerPool';
-import { inParallel } from '../../util/inParallel';
+import { inParallel } from '../../util/async/inParallel';
 import { assertFieldSpelling } from '../configuration/plan/overrides';
 import { chooseStreams, type ChosenStreams } from '../restore/plan/chooseStreams';
 import {

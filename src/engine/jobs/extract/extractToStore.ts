@@ -8,7 +8,7 @@ import type { ExtractToStoreResult } from '../../results/runResults';
 import { assertServerStopped } from '../../serverStore/assertServerStopped';
 import { findStore, type StoreOwner } from '../../serverStore/findStore';
 import { readAccount } from '../../serverStore/readAccount';
-import { formatBytes } from '../../util/formatBytes';
+import { formatBytes } from '../../util/text/formatBytes';
 import { optionName } from '../../util/userTerms';
 import { checkSubjects } from '../restore/checks/checkSubjects';
 import type { OperationContext } from '../run/operationContext';

@@ -13,7 +13,7 @@ import { resumeAfterSequence } from '../../config/fields/consumerSettings';
 import type { VerifiedSource } from '../restore/plan/verifySources';
 import { describeMalformedMessages } from '../verify/compareArchive';
 import type { ExtractRequest } from './extractRequest';
-import { countOf } from '../../util/countOf';
+import { countOf } from '../../util/text/countOf';
 
 /** A stream in the form in which a standalone server loads it from disk. */
 interface StoredForm {

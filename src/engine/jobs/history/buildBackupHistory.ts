@@ -1,5 +1,5 @@
 import { Catalog } from '../../catalog/catalog';
-import { mapYielding } from '../../util/eventLoopYielder';
+import { mapYielding } from '../../util/async/eventLoopYielder';
 import type { OpenFailure } from '../status/backupStatus';
 import { reportStatus } from '../status/reportStatus';
 import type { BackupHistory, HistoryEvent, HistoryRun, SetEvent } from './backupHistory';

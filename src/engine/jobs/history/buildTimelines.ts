@@ -1,7 +1,7 @@
 import type { Catalog } from '../../catalog/catalog';
 import type { RestorePoint } from '../../catalog/restorePoint';
 import type { Reset } from '../../catalog/judgement/streamHistory';
-import { EventLoopYielder } from '../../util/eventLoopYielder';
+import { EventLoopYielder } from '../../util/async/eventLoopYielder';
 import { groupBy } from '../../util/groupBy';
 import { conditionOf } from '../status/listBackups';
 import type { ResetEvent, StreamPoint } from './backupHistory';

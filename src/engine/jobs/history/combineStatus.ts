@@ -1,5 +1,5 @@
 import type { Catalog } from '../../catalog/catalog';
-import { EventLoopYielder } from '../../util/eventLoopYielder';
+import { EventLoopYielder } from '../../util/async/eventLoopYielder';
 import type { BackupStatus, StreamBackupState, StreamStatus } from '../status/backupStatus';
 import { assessLocation, type LocationRecords } from '../status/readStatus';
 

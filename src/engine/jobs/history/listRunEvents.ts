@@ -5,7 +5,7 @@ import type { UnreadableSet } from '../../catalog/readLocation';
 import type { CatalogSet } from '../../catalog/restorePoint';
 import type { DrillRecord } from '../../results/drillResults';
 import { joinPath } from '../../storage/address';
-import { mapYielding } from '../../util/eventLoopYielder';
+import { mapYielding } from '../../util/async/eventLoopYielder';
 import { groupBy } from '../../util/groupBy';
 import { exitCodes } from '../report/report';
 import type { FailedRun } from '../schedule/failedRuns';

@@ -3,8 +3,8 @@ import { shownOfBody, type MessagePage, type MessageQuery, type StoredMessage } 
 import type { StreamState } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { canReadMessages, describeUnreadable, safeReplyBytes } from '../../nats/api/leafNodeLimits';
-import { readNextMessage } from '../../nats/api/storedMessages';
-import { inParallel } from '../../util/inParallel';
+import { readNextMessage } from '../../nats/messages/storedMessages';
+import { inParallel } from '../../util/async/inParallel';
 import { parseTimeToNanoseconds } from '../../util/serverTime';
 
 /** Maximum number of requests in flight. */

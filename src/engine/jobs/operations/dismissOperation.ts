@@ -1,6 +1,6 @@
 import { createPlaceholderSubjectError } from '../../config/names/pausedSubject';
 import type { ConnectionSettings } from '../../model';
-import { neverAborted } from '../../util/abort';
+import { neverAborted } from '../../util/async/abort';
 import { readInterruptedOperation } from './record/findOperations';
 import { removeRecord } from './record/recordedOperation';
 import { withApi } from '../delete/withApi';

@@ -4,14 +4,14 @@ import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jets
 import type { ReplicaOutcome } from '../../results/peerResults';
 import type { RunProgress } from '../../progress';
 import type { RecoveryPeer } from '../../results/recoveryResults';
-import { inParallel } from '../../util/inParallel';
-import { mapYielding } from '../../util/eventLoopYielder';
+import { inParallel } from '../../util/async/inParallel';
+import { mapYielding } from '../../util/async/eventLoopYielder';
 import { formatServerNames } from '../recovery/peerStates';
 import { ServerStatusTracker } from '../recovery/serverStatusTracker';
 import type { OperationContext } from '../run/operationContext';
 import type { ServerWatch } from '../run/serverWatch';
-import { countOf } from '../../util/countOf';
-import { poll } from '../../util/retry';
+import { countOf } from '../../util/text/countOf';
+import { poll } from '../../util/async/retry';
 
 const pollIntervalMs = 1000;
 /**

@@ -1,9 +1,9 @@
 import { BackupError, toPlainError, type PlainError } from '../../errors';
 import type { ConnectionSettings } from '../../model';
 import { serverCodes } from '../../nats/api/apiRequest';
-import { removeStreamPeer } from '../../nats/api/clusterRequests';
+import { removeStreamPeer } from '../../nats/cluster/clusterRequests';
 import { JetStreamApi } from '../../nats/api/jetstreamApi';
-import { isRecentlyActiveReplica } from '../../nats/api/replicaActivity';
+import { isRecentlyActiveReplica } from '../../nats/cluster/replicaActivity';
 import { assertWritable } from '../../nats/connection/readOnly';
 import type { RemovePeerResult, ReplicaOutcome } from '../../results/peerResults';
 import { queryReplica } from '../recovery/discoverStreams';

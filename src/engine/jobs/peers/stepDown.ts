@@ -1,10 +1,10 @@
 import { BackupError } from '../../errors';
 import type { ClusterInfo, ConnectionSettings } from '../../model';
-import { stepDown as askToStepDown, type RaftGroupTarget } from '../../nats/api/clusterRequests';
+import { stepDown as askToStepDown, type RaftGroupTarget } from '../../nats/cluster/clusterRequests';
 import { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { serverRules } from '../../nats/api/serverRules';
-import { readServers } from '../../nats/api/readServerReports';
-import type { ServerReport } from '../../nats/api/serverReports';
+import { readServers } from '../../nats/cluster/readServerReports';
+import type { ServerReport } from '../../nats/cluster/serverReports';
 import { assertWritable } from '../../nats/connection/readOnly';
 import type { ServerConnection } from '../../nats/connection/serverConnection';
 import type { StepDownResult } from '../../results/peerResults';
@@ -12,7 +12,7 @@ import { optionName } from '../../util/userTerms';
 import { groupByMetaGroup, formatGroupLabel } from '../recovery/metaGroup';
 import { connectForRun } from '../run/connectForRun';
 import { withSystemConnection } from './withSystemConnection';
-import { poll } from '../../util/retry';
+import { poll } from '../../util/async/retry';
 
 /** Time to wait for a new leader. An election that is not expedited can take up to 10 seconds. */
 const electionTimeoutMs = 15_000;

@@ -1,4 +1,4 @@
-import { createTemporaryFolder } from '../../disk/temporaryFolder';
+import { createTemporaryFolder } from '../../disk/temporary/temporaryFolder';
 import { BackupError } from '../../errors';
 import type { MessageFilter, StreamConfig } from '../../model';
 import { createSafetyBackup, type SafetyBackupRequest } from '../delete/createSafetyBackup';

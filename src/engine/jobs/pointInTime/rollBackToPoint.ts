@@ -2,7 +2,7 @@ import { removeSet } from '../../backupSet/write/removeSet';
 import { BackupError, toBackupError } from '../../errors';
 import { assertWritable } from '../../nats/connection/readOnly';
 import type { RestoreResult, StreamRestoreResult } from '../../results/runResults';
-import { countOf } from '../../util/countOf';
+import { countOf } from '../../util/text/countOf';
 import { SafeDeletion } from '../delete/safeDeletion';
 import { withApi } from '../delete/withApi';
 import { createStabilityCheck } from '../replace/createStabilityCheck';

@@ -5,7 +5,7 @@ import type { SeenMirror } from '../../results/recoveryResults';
 import type { RestoreResult } from '../../results/runResults';
 import { optionName } from '../../util/userTerms';
 import type { PlannedStream, RestorePlan, RestoreRequest } from '../restore/plan/restorePlan';
-import { groupDigits } from '../../util/groupDigits';
+import { groupDigits } from '../../util/text/groupDigits';
 import { describeUnusableBucket, findUsableBucketName } from './bucketMirror';
 import type { MirrorOnServer } from './inspectMirror';
 import { assertSameServerIdentity } from '../run/knownServer';

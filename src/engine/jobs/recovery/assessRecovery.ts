@@ -1,9 +1,9 @@
 import { judgeLiveAccount } from '../../catalog/liveState';
 import { isBackupError, isCancelled } from '../../errors';
 import type { StreamInfo, StreamListing } from '../../model';
-import { findReachableServers } from '../../nats/api/contextAccount';
+import { findReachableServers } from '../../nats/cluster/contextAccount';
 import { compareNames, JetStreamApi } from '../../nats/api/jetstreamApi';
-import type { ServerReport } from '../../nats/api/serverReports';
+import type { ServerReport } from '../../nats/cluster/serverReports';
 import type {
   LeftByRestore,
   RecoveryPicture,
@@ -11,8 +11,8 @@ import type {
   SavedStream,
   VerifiedBackup,
 } from '../../results/recoveryResults';
-import { throwIfAborted } from '../../util/abort';
-import { mapYielding } from '../../util/eventLoopYielder';
+import { throwIfAborted } from '../../util/async/abort';
+import { mapYielding } from '../../util/async/eventLoopYielder';
 import { deploymentOf, identifyServer } from '../run/knownServer';
 import type { OperationContext } from '../run/operationContext';
 import { ServerWatch } from '../run/serverWatch';
@@ -28,8 +28,8 @@ import { querySystemAccount, type SystemAccount } from './systemAccount';
 import { addressedDomainOf } from './systemPairing';
 import { assessStreams } from './assessStreams';
 import { assignedStreamsOf } from '../run/streamAvailability';
-import { countOf } from '../../util/countOf';
-import { joinNames } from '../../util/joinNames';
+import { countOf } from '../../util/text/countOf';
+import { joinNames } from '../../util/text/joinNames';
 
 /**
  * Determines for each stream of an account whether it would survive a failure and how to recover it. Changes nothing.

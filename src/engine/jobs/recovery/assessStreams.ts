@@ -8,13 +8,13 @@ import type {
   SeenStream,
   StreamRecovery,
 } from '../../results/recoveryResults';
-import { mapYielding } from '../../util/eventLoopYielder';
+import { mapYielding } from '../../util/async/eventLoopYielder';
 import { assessRestartedOrigin, assessUnreachable, describeMirrorAhead } from './assessUnreachable';
 import { evaluateRecoveryConditions } from './conditions';
 import { describeDamage, describeReset } from './describeResetBackups';
 import { formatServerNames, isOffline, quorumOf, type StreamVerdict } from './peerStates';
 import { describeRestoreLeftover } from './restoreLeftovers';
-import { countOf } from '../../util/countOf';
+import { countOf } from '../../util/text/countOf';
 
 /** Determines the recovery status of every stream of an account. The result depends only on the arguments. */
 export async function assessStreams(

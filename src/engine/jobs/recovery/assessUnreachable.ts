@@ -1,6 +1,6 @@
 import { restorableBackupOf } from '../../catalog/recoveryBackups';
 import type { SeenStream, VerifiedBackup } from '../../results/recoveryResults';
-import { countOf } from '../../util/countOf';
+import { countOf } from '../../util/text/countOf';
 import { describeDamage, describeOtherResets } from './describeResetBackups';
 import { hasRestartedBehindMirror } from './hasRestartedBehindMirror';
 import { formatServerNames, hasQuorum, isOffline, type StreamVerdict } from './peerStates';

@@ -1,5 +1,5 @@
 import type { JsonObject, StreamInfo } from '../../model';
-import type { ServerReport } from '../../nats/api/serverReports';
+import type { ServerReport } from '../../nats/cluster/serverReports';
 import { listOf, numberOf, objectOf, textOf } from '../../nats/api/replies';
 import type {
   HeldMessages,
@@ -9,7 +9,7 @@ import type {
   StreamExtent,
   VerifiedBackup,
 } from '../../results/recoveryResults';
-import { mapYielding } from '../../util/eventLoopYielder';
+import { mapYielding } from '../../util/async/eventLoopYielder';
 import type { ServerStatusTracker } from './serverStatusTracker';
 
 /** All information collected about the streams of an account. */

@@ -8,7 +8,7 @@ import type {
   FailedRestore,
   LeftByRestore,
 } from '../../results/recoveryResults';
-import { throwIfAborted } from '../../util/abort';
+import { throwIfAborted } from '../../util/async/abort';
 import type { OperationContext } from '../run/operationContext';
 import { ServerWatch } from '../run/serverWatch';
 import { describeRestoreLeftover, findRestoreLeftovers, observeAccount } from './restoreLeftovers';

@@ -1,5 +1,5 @@
 import type { RecoveryCondition, RecoveryConditions, RecoveryPicture, SeenStream } from '../../results/recoveryResults';
-import { countOf } from '../../util/countOf';
+import { countOf } from '../../util/text/countOf';
 import { evaluateSpareServer } from './evaluateSpareServer';
 import { formatServerNames, isOffline, quorumOf } from './peerStates';
 

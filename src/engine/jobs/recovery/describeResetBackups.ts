@@ -1,6 +1,6 @@
 import type { VerifiedBackup } from '../../results/recoveryResults';
-import { countOf } from '../../util/countOf';
-import { joinNames } from '../../util/joinNames';
+import { countOf } from '../../util/text/countOf';
+import { joinNames } from '../../util/text/joinNames';
 
 const maxListedBackups = 3;
 

@@ -1,4 +1,4 @@
-import type { ServerReport } from '../../nats/api/serverReports';
+import type { ServerReport } from '../../nats/cluster/serverReports';
 import type { MetaQuorum } from '../../results/recoveryResults';
 import { isOffline, quorumOf } from './peerStates';
 import type { ServerStatusTracker } from './serverStatusTracker';

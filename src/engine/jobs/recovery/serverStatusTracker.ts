@@ -1,6 +1,6 @@
 import type { ClusterInfo, ReplicaInfo, StreamInfo } from '../../model';
-import type { ServerReport } from '../../nats/api/serverReports';
-import { isRecentlyActiveReplica, isUnresponsiveReplica } from '../../nats/api/replicaActivity';
+import type { ServerReport } from '../../nats/cluster/serverReports';
+import { isRecentlyActiveReplica, isUnresponsiveReplica } from '../../nats/cluster/replicaActivity';
 import type { RecoveryPeer, RecoveryServer } from '../../results/recoveryResults';
 
 const unknownServerNamePattern = /^Server name unknown at this time \(peerID: (\w+)\)$/;

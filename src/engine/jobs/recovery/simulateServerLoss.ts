@@ -1,6 +1,6 @@
 import { BackupError } from '../../errors';
 import type { RecoveryPeer, RecoveryReport, SeenStream, StreamRecovery } from '../../results/recoveryResults';
-import { mapYielding } from '../../util/eventLoopYielder';
+import { mapYielding } from '../../util/async/eventLoopYielder';
 import { isOffline } from './peerStates';
 import { assessStreams } from './assessStreams';
 

@@ -1,9 +1,9 @@
 import { BackupError } from '../../errors';
-import { findClientAccount, findReachableServers, readUserAccount } from '../../nats/api/contextAccount';
+import { findClientAccount, findReachableServers, readUserAccount } from '../../nats/cluster/contextAccount';
 import { isApiImported } from '../../nats/api/importedApi';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
-import { readAccounts, readServers } from '../../nats/api/readServerReports';
-import type { ServerReport } from '../../nats/api/serverReports';
+import { readAccounts, readServers } from '../../nats/cluster/readServerReports';
+import type { ServerReport } from '../../nats/cluster/serverReports';
 import type { ServerConnection } from '../../nats/connection/serverConnection';
 import { groupByMetaGroup } from './metaGroup';
 

@@ -1,9 +1,9 @@
 import type { StreamInfo } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
-import { isRecentlyActiveReplica, offlineDetectionTimeoutMs } from '../../nats/api/replicaActivity';
-import { mayBeRestoreLeftover } from '../../nats/api/replicaProblem';
-import { joinNames } from '../../util/joinNames';
-import { poll } from '../../util/retry';
+import { isRecentlyActiveReplica, offlineDetectionTimeoutMs } from '../../nats/cluster/replicaActivity';
+import { mayBeRestoreLeftover } from '../../nats/cluster/replicaProblem';
+import { joinNames } from '../../util/text/joinNames';
+import { poll } from '../../util/async/retry';
 import { withApi, type ServerTarget } from '../delete/withApi';
 import { probePlacement } from '../restore/plan/probePlacement';
 import type { PlannedStream } from '../restore/plan/restorePlan';

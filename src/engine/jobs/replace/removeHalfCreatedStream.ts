@@ -1,8 +1,8 @@
 import { BackupError } from '../../errors';
 import type { StreamConfig, StreamInfo } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
-import { neverAborted } from '../../util/abort';
-import { poll } from '../../util/retry';
+import { neverAborted } from '../../util/async/abort';
+import { poll } from '../../util/async/retry';
 import type { SafetyBackupRequest } from '../delete/createSafetyBackup';
 import { deleteLostStream } from '../delete/deleteLostStream';
 import { deleteStream, deleteStreamIfUnchanged, withDeleteLock } from '../delete/deleteStreamIfUnchanged';

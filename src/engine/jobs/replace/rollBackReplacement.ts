@@ -4,7 +4,7 @@ import type { SafetyBackupRequest } from '../delete/createSafetyBackup';
 import { recreateEmptyStream, rollBackStream, type FailedUpload } from '../delete/rollback';
 import type { SafeDeletion } from '../delete/safeDeletion';
 import type { ServerTarget } from '../delete/withApi';
-import { describeMqttRestart } from '../restore/plan/mqttWarnings';
+import { describeMqttRestart } from '../restore/plan/effects/mqttWarnings';
 import type { EmptyOriginal, PlannedStream } from '../restore/plan/restorePlan';
 import type { KnownServer } from '../run/knownServer';
 import type { OperationContext } from '../run/operationContext';

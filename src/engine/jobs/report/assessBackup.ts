@@ -1,8 +1,8 @@
 import type { AccountBackup, BackupResult, StreamBackupResult } from '../../results/runResults';
-import { countOf } from '../../util/countOf';
-import { formatBytes } from '../../util/formatBytes';
+import { countOf } from '../../util/text/countOf';
+import { formatBytes } from '../../util/text/formatBytes';
 import { groupBy } from '../../util/groupBy';
-import { joinFirstNames, joinNames } from '../../util/joinNames';
+import { joinFirstNames, joinNames } from '../../util/text/joinNames';
 import { describeComparison } from '../backup/describeComparison';
 import { describeLosses } from '../backup/describeLosses';
 import { describeRolledBackConsumers } from '../run/describeRolledBackConsumers';

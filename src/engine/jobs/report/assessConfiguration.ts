@@ -4,7 +4,7 @@ import type {
   PlannedChange,
   RestoreConfigurationResult,
 } from '../../results/configurationResults';
-import { countOf } from '../../util/countOf';
+import { countOf } from '../../util/text/countOf';
 import { optionName } from '../../util/userTerms';
 import { createAssessment, toFindings, type Assessment } from './assessment';
 

@@ -1,6 +1,6 @@
 import { formatChangedValues } from '../../config/fields/describeField';
 import type { ComparedConfiguration, CompareWithLiveResult, LiveState } from '../../results/configurationResults';
-import { countOf } from '../../util/countOf';
+import { countOf } from '../../util/text/countOf';
 import { createAssessment, toFindings, type Assessment } from './assessment';
 
 type LiveComparison = ComparedConfiguration<LiveState>;

@@ -1,8 +1,8 @@
 import type { DrillOutcome, DrillResult, ExpiredMessages, StreamDrillResult } from '../../results/drillResults';
 import type { Difference } from '../../results/runResults';
-import { countOf } from '../../util/countOf';
-import { formatAge } from '../../util/formatDuration';
-import { joinNames } from '../../util/joinNames';
+import { countOf } from '../../util/text/countOf';
+import { formatAge } from '../../util/text/formatDuration';
+import { joinNames } from '../../util/text/joinNames';
 import { createAssessment, toFindings, type Assessment } from './assessment';
 import type { RunStatus } from './report';
 

@@ -1,8 +1,8 @@
 import { basename } from 'node:path';
 import type { PruneBackupsResult, PrunedSet } from '../../results/runResults';
 import { isRemote } from '../../storage/address';
-import { countOf } from '../../util/countOf';
-import { formatBytes } from '../../util/formatBytes';
+import { countOf } from '../../util/text/countOf';
+import { formatBytes } from '../../util/text/formatBytes';
 import { createAssessment, toFindings, type Assessment, type Finding } from './assessment';
 import type { RunReport } from './report';
 

@@ -1,7 +1,7 @@
 import { isDamageCode, type PlainError } from '../../errors';
 import type { Difference, ReplacedStream, RestoreResult, StreamRestoreResult } from '../../results/runResults';
-import { countOf } from '../../util/countOf';
-import { formatBytes } from '../../util/formatBytes';
+import { countOf } from '../../util/text/countOf';
+import { formatBytes } from '../../util/text/formatBytes';
 import { keepExpiredAdvice } from '../restore/checks/limitRemovals';
 import { describeMessageFilter } from '../restore/rewrite/messageFilter';
 import type { PlannedStream, RestorePlan } from '../restore/plan/restorePlan';

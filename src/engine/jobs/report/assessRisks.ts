@@ -1,5 +1,5 @@
 import type { RecoveryReport, RecoveryVerdict, SavedStream, StreamRecovery } from '../../results/recoveryResults';
-import { countOf } from '../../util/countOf';
+import { countOf } from '../../util/text/countOf';
 import { describeReset } from '../recovery/describeResetBackups';
 import { createAssessment, type Assessment, type Finding, type Severity } from './assessment';
 import type { RunStatus } from './report';

@@ -1,5 +1,5 @@
 import type { VerifyProblem, VerifyResult } from '../../results/runResults';
-import { countOf } from '../../util/countOf';
+import { countOf } from '../../util/text/countOf';
 import { findDamage, isInconclusive } from '../verify/isInconclusive';
 import { createAssessment, toFindings, type Assessment, type Finding } from './assessment';
 import type { RunStatus } from './report';

@@ -1,7 +1,7 @@
 import type { DrillResult, StreamDrillResult, WriteProbe } from '../../results/drillResults';
-import { escapeMarkdown } from '../../util/escapeMarkdown';
-import { formatAge } from '../../util/formatDuration';
-import { groupDigits } from '../../util/groupDigits';
+import { escapeMarkdown } from '../../util/text/escapeMarkdown';
+import { formatAge } from '../../util/text/formatDuration';
+import { groupDigits } from '../../util/text/groupDigits';
 import { describeDifference, describeExpiry, drillOutcomeLabels, assessDrill } from './assessDrill';
 
 const writeLabels: Readonly<Record<WriteProbe, string>> = {

@@ -1,7 +1,7 @@
 import type { ConnectionSettings } from '../../model';
 import { connectServer, type ConnectOptions } from '../../nats/connection/connect';
 import type { ServerConnection } from '../../nats/connection/serverConnection';
-import { onAbort } from '../../util/abort';
+import { onAbort } from '../../util/async/abort';
 
 /**
  * Opens the connection that a run uses for API requests and listings. The signal aborts the connection attempt but does

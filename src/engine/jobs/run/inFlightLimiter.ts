@@ -1,4 +1,4 @@
-import { Semaphore } from '../../util/semaphore';
+import { Semaphore } from '../../util/async/semaphore';
 
 /**
  * Maximum size of a small stream in bytes. This much data may always be in flight: a 0.5 Mbit/s network transfers it in

@@ -4,11 +4,11 @@ import { BackupError, isBackupError } from '../../errors';
 import type { Credentials, StreamInfo } from '../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jetstreamApi';
 import { orDenial } from '../../nats/api/orDenial';
-import { inParallel } from '../../util/inParallel';
+import { inParallel } from '../../util/async/inParallel';
 import { listRoutes } from '../../nats/connection/listRoutes';
 import { accountOfJwt } from '../../nats/connection/userJwt';
 import { assignedStreamsOf } from './streamAvailability';
-import { countOf } from '../../util/countOf';
+import { countOf } from '../../util/text/countOf';
 
 const accountPrefix = 'account ';
 

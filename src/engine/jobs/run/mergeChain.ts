@@ -5,7 +5,7 @@ import { decodeStoredSequences } from '../../backupSet/read/storedSequences';
 import { assertDownloadSpace, downloadArchive, type DownloadedArchive } from '../../backupSet/remote/downloadArchive';
 import type { VerificationLog } from '../../catalog/verificationLog';
 import { withoutNullFields } from '../../config/fields/withoutNullFields';
-import { createTemporaryFile } from '../../disk/temporaryFolder';
+import { createTemporaryFile } from '../../disk/temporary/temporaryFolder';
 import { BackupError, fromPlainError, isDamageCode, toBackupError } from '../../errors';
 import type { SequenceRange } from '../../model';
 import type { Phase } from '../../progress';

@@ -1,7 +1,7 @@
 import { toBackupError } from '../../errors';
 import type { Emit, RunProgress } from '../../progress';
 import type { Runtime } from '../../transfer/threads/workerPool';
-import { neverAborted } from '../../util/abort';
+import { neverAborted } from '../../util/async/abort';
 
 /**
  * Everything that an operation needs besides its request. Every operation has the form `(request, ctx) => Promise`. The

@@ -5,8 +5,8 @@ import { hasLockWaiter, acquireLock } from '../../disk/lock';
 import { isCancelled, messageOf } from '../../errors';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import type { ServerFacts } from '../../nats/connection/serverConnection';
-import { throwIfAborted } from '../../util/abort';
-import { Semaphore } from '../../util/semaphore';
+import { throwIfAborted } from '../../util/async/abort';
+import { Semaphore } from '../../util/async/semaphore';
 import type { OperationContext } from './operationContext';
 
 /**

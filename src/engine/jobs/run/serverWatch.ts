@@ -2,9 +2,9 @@ import { ContextError, isBackupError, type ErrorCode } from '../../errors';
 import type { ConnectionSettings } from '../../model';
 import { toNatsError } from '../../nats/connection/requestErrors';
 import type { ServerConnection } from '../../nats/connection/serverConnection';
-import { onAbort, throwIfAborted } from '../../util/abort';
+import { onAbort, throwIfAborted } from '../../util/async/abort';
 import { connectForRun } from './connectForRun';
-import { poll } from '../../util/retry';
+import { poll } from '../../util/async/retry';
 
 const heartbeatIntervalMs = 500;
 

@@ -1,4 +1,4 @@
-import type { RetentionRule } from '../../catalog/retentionSlots';
+import type { RetentionRule } from '../../catalog/retention/retentionSlots';
 import { nextScheduledTime } from './timeOfDay';
 
 /** A schedule that backs up an entire account at a fixed interval. */

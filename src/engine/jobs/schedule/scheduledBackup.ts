@@ -9,7 +9,7 @@ import { acquireLock } from '../../disk/lock';
 import { redact } from '../../redact';
 import type { BackupResult, PruneBackupsResult } from '../../results/runResults';
 import { isRemote } from '../../storage/address';
-import { throwIfAborted } from '../../util/abort';
+import { throwIfAborted } from '../../util/async/abort';
 import { reportError, type RunReport } from '../report/report';
 import { assessBackup } from '../report/assessBackup';
 import type { PruneRequest } from '../sets/planPruning';

@@ -11,7 +11,7 @@ import { summarizeManifest, type SetSummary } from '../../backupSet/manifest/sum
 import type { Catalog } from '../../catalog/catalog';
 import { CatalogReader } from '../../catalog/catalogReader';
 import { ignoreUnreadable } from '../../catalog/catalogFolder';
-import { findPointsBeforeKeyChange } from '../../catalog/keyChanges';
+import { findPointsBeforeKeyChange } from '../../catalog/retention/keyChanges';
 import { BackupError, toBackupError } from '../../errors';
 import { isRemote, joinPath, resolvePath } from '../../storage/address';
 import { DependentFinder } from './dependentFinder';

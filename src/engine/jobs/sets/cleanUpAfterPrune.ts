@@ -8,7 +8,7 @@ import { appendToHistory, trimHistory } from '../../catalog/historyLog';
 import type { Finding } from '../../catalog/judgement/records';
 import { missingReason } from '../../catalog/judgement/streamReplay';
 import { isRemote } from '../../storage/address';
-import { inParallel } from '../../util/inParallel';
+import { inParallel } from '../../util/async/inParallel';
 
 const maxConcurrentRequests = 16;
 

@@ -10,8 +10,8 @@ import { isAbandoned } from '../../disk/owner';
 import { BackupError, isDamageCode } from '../../errors';
 import { isRemote, joinPath } from '../../storage/address';
 import { groupBy } from '../../util/groupBy';
-import { inParallel } from '../../util/inParallel';
-import { joinNames } from '../../util/joinNames';
+import { inParallel } from '../../util/async/inParallel';
+import { joinNames } from '../../util/text/joinNames';
 
 const maxConcurrentSets = 8;
 

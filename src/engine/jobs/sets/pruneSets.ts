@@ -4,7 +4,7 @@ import { CatalogReader } from '../../catalog/catalogReader';
 import type { RestorePoint } from '../../catalog/restorePoint';
 import type { PruneBackupsResult, PrunedSet } from '../../results/runResults';
 import { isRemote } from '../../storage/address';
-import { throwIfAborted } from '../../util/abort';
+import { throwIfAborted } from '../../util/async/abort';
 import { groupBy } from '../../util/groupBy';
 import type { OperationContext } from '../run/operationContext';
 import { cleanUpAfterPrune } from './cleanUpAfterPrune';

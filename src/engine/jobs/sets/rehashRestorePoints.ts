@@ -13,7 +13,7 @@ import { isDamageCode, toBackupError, type PlainError } from '../../errors';
 import type { TransferProgress } from '../../progress';
 import { isRemote } from '../../storage/address';
 import { withWorkers } from '../../transfer/threads/workerPool';
-import { mapYielding } from '../../util/eventLoopYielder';
+import { mapYielding } from '../../util/async/eventLoopYielder';
 import { reportProgress, type OperationContext } from '../run/operationContext';
 import { RunMeter } from '../run/runMeter';
 import type { ReplacementChecker } from './replacementChecker';

@@ -7,9 +7,9 @@ import { ignoreUnreadable } from '../../catalog/catalogFolder';
 import type { CatalogSet, RestorePoint } from '../../catalog/restorePoint';
 import type { VerificationLog } from '../../catalog/verificationLog';
 import { isRemote } from '../../storage/address';
-import { mapYielding } from '../../util/eventLoopYielder';
+import { mapYielding } from '../../util/async/eventLoopYielder';
 import { groupBy } from '../../util/groupBy';
-import { inParallel } from '../../util/inParallel';
+import { inParallel } from '../../util/async/inParallel';
 import { isSameObject, readUploadState } from '../../backupSet/remote/readUploadState';
 
 const maxConcurrentSets = 8;

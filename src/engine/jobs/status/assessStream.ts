@@ -3,8 +3,8 @@ import type { Catalog } from '../../catalog/catalog';
 import type { JobRecord } from '../../catalog/jobs/jobLog';
 import type { RestorePoint } from '../../catalog/restorePoint';
 import type { Reset } from '../../catalog/judgement/streamHistory';
-import { countOf } from '../../util/countOf';
-import { formatAge } from '../../util/formatDuration';
+import { countOf } from '../../util/text/countOf';
+import { formatAge } from '../../util/text/formatDuration';
 import type { StreamBackupState, StreamStatus } from './backupStatus';
 
 /**

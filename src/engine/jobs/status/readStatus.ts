@@ -8,12 +8,12 @@ import { readDrillRecords } from '../../catalog/drillLog';
 import { readJobs, type JobRecord } from '../../catalog/jobs/jobLog';
 import { readLocation, type ContextBackups } from '../../catalog/readLocation';
 import type { CatalogSet } from '../../catalog/restorePoint';
-import { applyRetention, type KeepReason } from '../../catalog/retention';
+import { applyRetention, type KeepReason } from '../../catalog/retention/applyRetention';
 import { BackupError } from '../../errors';
 import type { DrillRecord } from '../../results/drillResults';
 import { joinPath } from '../../storage/address';
-import { mapYielding } from '../../util/eventLoopYielder';
-import { joinNames } from '../../util/joinNames';
+import { mapYielding } from '../../util/async/eventLoopYielder';
+import { joinNames } from '../../util/text/joinNames';
 import {
   describeUnmatchedPatterns,
   isStreamSelected,

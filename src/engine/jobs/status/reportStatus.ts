@@ -1,7 +1,7 @@
 import { basename } from 'node:path';
-import { countOf } from '../../util/countOf';
-import { formatBytes } from '../../util/formatBytes';
-import { formatAge } from '../../util/formatDuration';
+import { countOf } from '../../util/text/countOf';
+import { formatBytes } from '../../util/text/formatBytes';
+import { formatAge } from '../../util/text/formatDuration';
 import { groupBy } from '../../util/groupBy';
 import type { RunReport } from '../report/report';
 import type { BackupStatus, HeldSet, OpenFailure, StreamBackupState } from './backupStatus';

@@ -8,7 +8,7 @@ import { BackupError } from '../../errors';
 import type { ArchiveSummary, JsonObject } from '../../model';
 import { toStreamState } from '../../nats/api/replies';
 import { hasLostLastSequence } from '../run/announcedState';
-import { countOf } from '../../util/countOf';
+import { countOf } from '../../util/text/countOf';
 import { clipRanges, countSequences } from '../../util/sequenceRanges';
 
 /**

@@ -1,6 +1,6 @@
 import type { SourceStream } from '../../backupSet/read/source';
 import { maxVerificationsPerWorker } from '../../transfer/threads/workerPool';
-import { inParallel } from '../../util/inParallel';
+import { inParallel } from '../../util/async/inParallel';
 import { chainBytesOf } from '../run/remoteArchive';
 
 /** Maximum size of a small archive, in bytes. Many small archives are verified concurrently. */

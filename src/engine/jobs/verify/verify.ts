@@ -18,7 +18,7 @@ import { toVerifyProblem } from '../run/toVerifyProblem';
 import { verifyArchives } from './verifyArchives';
 import { verifyPackedBackup } from './verifyPackedBackup';
 import type { VerifyRequest } from './verifyRequest';
-import { countOf } from '../../util/countOf';
+import { countOf } from '../../util/text/countOf';
 import { VerificationLog } from '../../catalog/verificationLog';
 import { recordDecryptedStreams, recordVerification } from './recordVerification';
 import { isRemote, joinPath, resolvePath } from '../../storage/address';

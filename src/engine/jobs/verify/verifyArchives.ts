@@ -5,7 +5,7 @@ import { BackupError, isCancelled, toBackupError } from '../../errors';
 import type { ArchiveSummary } from '../../model';
 import type { TransferProgress } from '../../progress';
 import type { VerifiedArchive, VerifyProblem } from '../../results/runResults';
-import { formatBytes } from '../../util/formatBytes';
+import { formatBytes } from '../../util/text/formatBytes';
 import type { OperationContext } from '../run/operationContext';
 import {
   checkAgainstDeclaredState,
@@ -26,7 +26,7 @@ import { AncestorVerifier } from './ancestorVerifier';
 import { recordGap, warnIfDiskFull } from './recordVerification';
 import type { VerifyRequest } from './verifyRequest';
 import { buildVerifyTask, emptyStatistics, statisticsOfArchive, statisticsOfManifestEntry } from './archiveStatistics';
-import { countOf } from '../../util/countOf';
+import { countOf } from '../../util/text/countOf';
 import { joinPath } from '../../storage/address';
 import { fitToFreeSpace, VerificationDownloads } from './verificationDownloads';
 import { readKeys } from '../../encryption/keyRequests';

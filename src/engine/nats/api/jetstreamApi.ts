@@ -9,8 +9,8 @@ import type {
   StreamInfo,
   StreamListing,
 } from '../../model';
-import { inParallel } from '../../util/inParallel';
-import { EventLoopYielder } from '../../util/eventLoopYielder';
+import { inParallel } from '../../util/async/inParallel';
+import { EventLoopYielder } from '../../util/async/eventLoopYielder';
 import { ApiServer, isClusterExtension } from './apiServer';
 import { readBoundedPages } from './boundedListing';
 import { apiRequest, sendChangeRequest, serverCodes } from './apiRequest';

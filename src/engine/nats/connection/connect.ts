@@ -3,7 +3,7 @@ import type { NatsConnectionImpl } from 'nats/lib/nats-base-client/internal_mod'
 import type { BackupError } from '../../errors';
 import type { ConnectionSettings } from '../../model';
 import { rememberSecrets } from '../../redact';
-import { onAbort, throwIfAborted } from '../../util/abort';
+import { onAbort, throwIfAborted } from '../../util/async/abort';
 import { toAllServersFailedError, toConnectError } from './connectErrors';
 import { ServerConnection, type ConnectionStatus } from './serverConnection';
 import type { DialOptions } from './serverTransport';

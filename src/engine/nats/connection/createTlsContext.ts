@@ -1,8 +1,8 @@
 import { createSecureContext, type SecureContext } from 'node:tls';
-import { hasPlatformStore } from '../../disk/platformAuthorities';
-import { getSystemAuthorities } from '../../disk/systemAuthorities';
+import { hasPlatformStore } from '../../disk/authorities/platformAuthorities';
+import { getSystemAuthorities } from '../../disk/authorities/systemAuthorities';
 import type { TlsSettings } from '../../model';
-import { mapYielding } from '../../util/eventLoopYielder';
+import { mapYielding } from '../../util/async/eventLoopYielder';
 
 /**
  * Creates the TLS context of one connection. As in the NATS CLI, a context's `ca` replaces all other authorities.

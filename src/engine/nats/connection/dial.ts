@@ -7,9 +7,9 @@ import {
   type NatsConnection,
 } from 'nats';
 import { NatsConnectionImpl, setTransportFactory } from 'nats/lib/nats-base-client/internal_mod';
-import { reloadSystemAuthorities } from '../../disk/systemAuthorities';
+import { reloadSystemAuthorities } from '../../disk/authorities/systemAuthorities';
 import type { Credentials } from '../../model';
-import { raceWithAbort } from '../../util/abort';
+import { raceWithAbort } from '../../util/async/abort';
 import { isUntrustedCertificateError, toUntrustedError } from './connectErrors';
 import { ServerTransport, type DialOptions } from './serverTransport';
 

@@ -3,7 +3,7 @@ import { checkServerIdentity, connect as connectTls, type SecureContext, type TL
 import { ErrorCode, NatsError, type ConnectionOptions, type ServerInfo } from 'nats';
 import { NodeTransport } from 'nats/lib/src/node_transport';
 import type { SocksProxy } from '../../model';
-import { onAbort } from '../../util/abort';
+import { onAbort } from '../../util/async/abort';
 import { NoGreetingError } from './connectErrors';
 import { createTlsContext } from './createTlsContext';
 import { MessageInterceptor } from './messageInterceptor';

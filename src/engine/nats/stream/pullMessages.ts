@@ -1,5 +1,5 @@
 import { BackupError } from '../../errors';
-import { onAbort } from '../../util/abort';
+import { onAbort } from '../../util/async/abort';
 import type { MessageBytes, ServerConnection } from '../connection/serverConnection';
 
 /** A message that a consumer delivered, with its exact bytes. */

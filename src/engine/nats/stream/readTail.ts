@@ -1,6 +1,6 @@
 import { BackupError } from '../../errors';
-import { throwIfAborted } from '../../util/abort';
-import type { RawMessage } from '../api/storedMessages';
+import { throwIfAborted } from '../../util/async/abort';
+import type { RawMessage } from '../messages/storedMessages';
 
 /**
  * Bounds on the number of requests in flight. The server drops its whole API queue, for all clients, at 10,000 waiting

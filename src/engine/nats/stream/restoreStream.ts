@@ -1,8 +1,8 @@
 import { BackupError, isBackupError, toBackupError } from '../../errors';
 import type { JsonObject, StreamState } from '../../model';
-import { onAbort } from '../../util/abort';
+import { onAbort } from '../../util/async/abort';
 import { stringifyJson } from '../../util/json/losslessJson';
-import { withTimeout } from '../../util/withTimeout';
+import { withTimeout } from '../../util/async/withTimeout';
 import { readReply } from '../api/apiRequest';
 import { isUnknownArchiveFormat } from '../api/serverTexts';
 import { toNatsError } from '../connection/requestErrors';

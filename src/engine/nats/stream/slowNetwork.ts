@@ -1,5 +1,5 @@
 import { BackupError, isBackupError } from '../../errors';
-import { formatBytes } from '../../util/formatBytes';
+import { formatBytes } from '../../util/text/formatBytes';
 import type { SendingWindow } from './snapshotAckPacer';
 
 /** The server's default `write_deadline` in seconds. It disconnects a client that takes longer to receive a window. */

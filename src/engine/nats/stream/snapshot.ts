@@ -1,6 +1,6 @@
 import { BackupError, toBackupError } from '../../errors';
 import type { JsonObject, StreamConfig } from '../../model';
-import { onAbort } from '../../util/abort';
+import { onAbort } from '../../util/async/abort';
 import { stringifyJson } from '../../util/json/losslessJson';
 import { readReply } from '../api/apiRequest';
 import { toNatsError } from '../connection/requestErrors';

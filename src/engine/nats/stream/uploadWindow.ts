@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { BackupError, toBackupError } from '../../errors';
-import { settledWithin, withTimeout } from '../../util/withTimeout';
+import { settledWithin, withTimeout } from '../../util/async/withTimeout';
 import { readReply } from '../api/apiRequest';
 import { toNatsError } from '../connection/requestErrors';
 import type { ReceivedMessage, ServerConnection } from '../connection/serverConnection';

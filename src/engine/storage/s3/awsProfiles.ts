@@ -1,6 +1,6 @@
 import { parseKnownFiles } from '@smithy/core/config';
 import { BackupError } from '../../errors';
-import { Semaphore } from '../../util/semaphore';
+import { Semaphore } from '../../util/async/semaphore';
 import type { S3Settings } from '../s3Settings';
 
 export type Profile = Record<string, string | undefined>;

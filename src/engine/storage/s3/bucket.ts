@@ -1,9 +1,9 @@
 import type { S3Client } from '@aws-sdk/client-s3';
-import { reloadSystemAuthorities } from '../../disk/systemAuthorities';
+import { reloadSystemAuthorities } from '../../disk/authorities/systemAuthorities';
 import { isBackupError } from '../../errors';
-import { raceWithAbort, throwIfAborted } from '../../util/abort';
-import { retry } from '../../util/retry';
-import { Semaphore } from '../../util/semaphore';
+import { raceWithAbort, throwIfAborted } from '../../util/async/abort';
+import { retry } from '../../util/async/retry';
+import { Semaphore } from '../../util/async/semaphore';
 import type { S3Settings } from '../s3Settings';
 import { createClient, type Connection } from './createClient';
 import { diagnoseFailure, toStorageError, type S3Action } from './diagnoseFailure';

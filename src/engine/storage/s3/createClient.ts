@@ -3,7 +3,7 @@ import { Agent as HttpAgent } from 'node:http';
 import { Agent as HttpsAgent } from 'node:https';
 import { createSecureContext, rootCertificates } from 'node:tls';
 import { readSmallFile } from '../../disk/readJson';
-import { getSystemAuthorities } from '../../disk/systemAuthorities';
+import { getSystemAuthorities } from '../../disk/authorities/systemAuthorities';
 import { BackupError, messageOf } from '../../errors';
 import type { S3Settings } from '../s3Settings';
 import { readEnvironment, withProfiles } from './awsProfiles';

@@ -1,5 +1,5 @@
 import { BackupError, isBackupError, messageOf } from '../../errors';
-import { escapeInvisible } from '../../util/escapeInvisible';
+import { escapeInvisible } from '../../util/text/escapeInvisible';
 import { isStorageFailure } from '../storage';
 
 /** The verb for each request in an error message, by the name of the permission that it needs. */

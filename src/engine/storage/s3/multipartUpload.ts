@@ -1,7 +1,7 @@
 import { CompleteMultipartUploadCommand, CreateMultipartUploadCommand, UploadPartCommand } from '@aws-sdk/client-s3';
 import { createHash } from 'node:crypto';
 import { BackupError } from '../../errors';
-import { onAbort, throwIfAborted } from '../../util/abort';
+import { onAbort, throwIfAborted } from '../../util/async/abort';
 import type { S3Call } from './bucket';
 import { InvalidReplyError, serviceCodeOf } from './diagnoseFailure';
 import { statObject } from './listObjects';

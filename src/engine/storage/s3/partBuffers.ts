@@ -1,4 +1,4 @@
-import { Semaphore } from '../../util/semaphore';
+import { Semaphore } from '../../util/async/semaphore';
 
 const mebibyte = 1024 * 1024;
 /** Size of a part, unless the file needs larger ones. A file up to this size is uploaded in one request. */

@@ -1,6 +1,6 @@
 import { AbortMultipartUploadCommand, DeleteObjectCommand, ListMultipartUploadsCommand } from '@aws-sdk/client-s3';
 import { BackupError } from '../../errors';
-import { inParallel } from '../../util/inParallel';
+import { inParallel } from '../../util/async/inParallel';
 import type { S3Call } from './bucket';
 import { InvalidReplyError, serviceCodeOf, statusOf } from './diagnoseFailure';
 import { decodeKey, listAll, statObject } from './listObjects';

@@ -4,7 +4,7 @@ import { open } from 'node:fs/promises';
 import { withFileErrors } from '../../disk/fileError';
 import { statRegularFile } from '../../disk/readJson';
 import { BackupError } from '../../errors';
-import { retry } from '../../util/retry';
+import { retry } from '../../util/async/retry';
 import type { TransferredFile } from '../storage';
 import type { S3Call } from './bucket';
 import { InvalidReplyError } from './diagnoseFailure';

@@ -2,8 +2,8 @@ import { createHash, type Hash } from 'node:crypto';
 import type { Worker } from 'node:worker_threads';
 import { BackupError, fromPlainError } from '../../errors';
 import type { SnapshotAnnouncement } from '../../nats/stream/snapshot';
-import { raceWithAbort } from '../../util/abort';
-import { settledWithin } from '../../util/withTimeout';
+import { raceWithAbort } from '../../util/async/abort';
+import { settledWithin } from '../../util/async/withTimeout';
 import { ByteRing } from '../threads/byteRing';
 import type {
   FromSpoolMessage,

@@ -2,7 +2,7 @@ import type { MessageIndex, Section } from '../../archive/messages/messageIndex'
 import type { MessageRecord } from '../../archive/messages/messageRecord';
 import { readMessages, type ArchiveBytes } from '../../archive/messages/readSections';
 import type { Bucket } from '../../model';
-import type { RawMessage } from '../../nats/api/storedMessages';
+import type { RawMessage } from '../../nats/messages/storedMessages';
 import { formatNanosecondTime } from '../../util/serverTime';
 import type { BucketSource, IdBatch, MessageRequest } from './bucketSource';
 import { BucketSubjects } from './bucketSubjects';

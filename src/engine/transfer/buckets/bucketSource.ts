@@ -1,5 +1,5 @@
 import type { Bucket } from '../../model';
-import type { RawMessage } from '../../nats/api/storedMessages';
+import type { RawMessage } from '../../nats/messages/storedMessages';
 import type { BucketSubjects } from './bucketSubjects';
 
 /** An entry's message to read. See {@link BucketSubjects} for IDs. */

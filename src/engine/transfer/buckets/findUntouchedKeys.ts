@@ -1,6 +1,6 @@
 import { readSections } from '../../archive/messages/readSections';
 import { listDeletedSequences } from '../../nats/api/streamDetails';
-import { inParallel } from '../../util/inParallel';
+import { inParallel } from '../../util/async/inParallel';
 import { parseTimeToNanoseconds } from '../../util/serverTime';
 import type { ArchivedBucket } from './archivedBucket';
 import type { ServerBucket } from './serverBucket';

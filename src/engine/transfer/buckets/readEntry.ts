@@ -1,8 +1,8 @@
 import { BackupError } from '../../errors';
 import type { BucketEntry, EntrySelector } from '../../results/bucketResults';
-import { raceWithAbort } from '../../util/abort';
+import { raceWithAbort } from '../../util/async/abort';
 import { streamNameOf } from '../../util/bucketNames';
-import { formatBytes } from '../../util/formatBytes';
+import { formatBytes } from '../../util/text/formatBytes';
 import { describeEntry, type BucketSource } from './bucketSource';
 import { ObjectDamagedError, readObject } from './readObject';
 import { findIds, toRevision, type Revision } from './revisions';

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { sha256Of } from '../../disk/privateFile';
 import { objectOf, textOf } from '../../nats/api/replies';
-import type { RawMessage } from '../../nats/api/storedMessages';
+import type { RawMessage } from '../../nats/messages/storedMessages';
 import type { BucketEntry, EntrySelector, EntryState } from '../../results/bucketResults';
 import { readMessageHeaders } from '../../util/messageHeaders';
 import { formatNanosecondTime, parseTimeToNanoseconds } from '../../util/serverTime';

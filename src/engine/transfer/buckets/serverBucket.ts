@@ -2,7 +2,7 @@ import { BackupError } from '../../errors';
 import type { Bucket, StreamInfo } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { canReadMessages, describeUnreadable } from '../../nats/api/leafNodeLimits';
-import { readLastRawMessage, readNextRawMessage, type RawMessage } from '../../nats/api/storedMessages';
+import { readLastRawMessage, readNextRawMessage, type RawMessage } from '../../nats/messages/storedMessages';
 import { listSubjects } from '../../nats/api/streamDetails';
 import { streamNameOf } from '../../util/bucketNames';
 import type { BucketSource, IdBatch, MessageRequest } from './bucketSource';

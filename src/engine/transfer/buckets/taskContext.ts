@@ -1,5 +1,5 @@
 import type { Phase, TransferProgress } from '../../progress';
-import { throwIfAborted } from '../../util/abort';
+import { throwIfAborted } from '../../util/async/abort';
 import type { VerifyTask } from '../threads/transferTasks';
 import type { WriteOutput } from '../threads/workerPool';
 import type { OpenArchive } from './archivedBucket';

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import type { MessageFields } from '../../archive/messages/messageRecord';
 import { isBackupError } from '../../errors';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
-import { readNextRawMessage } from '../../nats/api/storedMessages';
+import { readNextRawMessage } from '../../nats/messages/storedMessages';
 import { pullMessages } from '../../nats/stream/pullMessages';
 import { parseTimeToNanoseconds } from '../../util/serverTime';
 

@@ -1,5 +1,5 @@
 import type { Checkpoint } from '../../model';
-import type { LiveSequences } from '../../nats/api/readLiveSequences';
+import type { LiveSequences } from '../../nats/messages/readLiveSequences';
 import { clipRanges, containsAllRanges, containsRange, countSequences } from '../../util/sequenceRanges';
 import type { IncrementParent } from '../threads/incrementTasks';
 

@@ -3,7 +3,7 @@ import { MessageRecord, type MessageFields } from '../../archive/messages/messag
 import { EntryWriter } from '../../archive/write/entryWriter';
 import type { ArchiveSink } from '../../backupSet/write/openArchiveFile';
 import type { Checkpoint, SequenceRange } from '../../model';
-import { readLiveSequences, type LiveSequences } from '../../nats/api/readLiveSequences';
+import { readLiveSequences, type LiveSequences } from '../../nats/messages/readLiveSequences';
 import type { ServerConnection } from '../../nats/connection/serverConnection';
 import { TemporaryConsumer } from '../../nats/stream/temporaryConsumer';
 import { appendRange, clipRanges, containsAllRanges, countSequences } from '../../util/sequenceRanges';

@@ -7,7 +7,7 @@ import { readOwnFile } from '../../encryption/encryptedFile';
 import { createKeyForFile } from '../../encryption/fileKeys';
 import type { Checkpoint } from '../../model';
 import { readNames } from '../../nats/api/pages';
-import { estimateBytesAfter, readLiveSequences, type LiveSequences } from '../../nats/api/readLiveSequences';
+import { estimateBytesAfter, readLiveSequences, type LiveSequences } from '../../nats/messages/readLiveSequences';
 import { isBackupConsumerName } from '../../nats/connection/readOnly';
 import type { ServerConnection } from '../../nats/connection/serverConnection';
 import type { TransferProgress } from '../../progress';

@@ -10,7 +10,7 @@ import { BackupError } from '../../errors';
 import type { JsonObject, StreamConfig } from '../../model';
 import { hasSubject } from '../../nats/api/streamDetails';
 import type { ServerConnection } from '../../nats/connection/serverConnection';
-import { countOf } from '../../util/countOf';
+import { countOf } from '../../util/text/countOf';
 import type { TransferConnectionPool } from '../threads/transferConnectionPool';
 import type { TailTask, SnapshotRewriteResult } from '../threads/transferTasks';
 import { replaceSnapshot } from './replaceSnapshot';

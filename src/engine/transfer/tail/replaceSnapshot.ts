@@ -1,7 +1,7 @@
 import { writeBackupJson } from '../../backupSet/read/backupJson';
 import { removeSnapshot } from '../../backupSet/write/removeSnapshot';
 import { toPlainError } from '../../errors';
-import { throwIfAborted } from '../../util/abort';
+import { throwIfAborted } from '../../util/async/abort';
 import type { SnapshotRewriteResult, SnapshotToRewrite } from '../threads/transferTasks';
 import type { RewrittenArchive } from './rewriteArchive';
 

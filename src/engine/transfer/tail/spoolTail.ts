@@ -3,7 +3,7 @@ import { EntryWriter } from '../../archive/write/entryWriter';
 import type { ArchiveSink } from '../../backupSet/write/openArchiveFile';
 import { BackupError } from '../../errors';
 import { apiRequest } from '../../nats/api/apiRequest';
-import { readNextRawMessage, type RawMessage } from '../../nats/api/storedMessages';
+import { readNextRawMessage, type RawMessage } from '../../nats/messages/storedMessages';
 import type { ServerConnection } from '../../nats/connection/serverConnection';
 import { readTail } from '../../nats/stream/readTail';
 import { parseTimeToNanoseconds } from '../../util/serverTime';

@@ -1,7 +1,7 @@
 import { connectServer } from '../../nats/connection/connect';
 import type { ServerConnection } from '../../nats/connection/serverConnection';
 import type { ConnectionSettings } from '../../model';
-import { raceWithAbort } from '../../util/abort';
+import { raceWithAbort } from '../../util/async/abort';
 
 /** A pooled connection and the number of transfers that use it. */
 interface PoolEntry {

@@ -1,4 +1,4 @@
-import { groupDigits } from '../groupDigits';
+import { groupDigits } from '../text/groupDigits';
 
 const quote = 0x22;
 const comma = 0x2c;

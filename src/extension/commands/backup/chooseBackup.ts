@@ -5,11 +5,11 @@ import type { BackupSets } from '../../services/backups/backupSets';
 import type { ListedBackup, UnreadLocation } from '../../services/backups/listedBackup';
 import { withWaitingIndicator } from '../../ui/progress';
 import { pickOne, type Choice } from '../../ui/questions/ask';
-import { nameOfConfigurationFolder } from '../../ui/describeAccount';
+import { nameOfConfigurationFolder } from '../../ui/texts/describeAccount';
 import { showOpenDialog } from '../../ui/questions/dialogs';
 import { countOf, describeAge, describeTime, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import { safetyLabel } from '../../ui/safetyLabel';
+import { safetyLabel } from '../../ui/texts/safetyLabel';
 
 /** What the caller needs from a backup: only its configuration, its messages, or the backup set itself. */
 type BackupPurpose = 'configuration' | 'data' | 'set';

@@ -6,7 +6,7 @@ import { differencePageSize, type BucketViewState } from '../../services/buckets
 import type { EntryDocuments } from '../../services/buckets/entryDocuments';
 import type { EntryContent } from '../../services/buckets/readEntryContent';
 import type { FileContexts } from '../../services/configuration/fileContexts';
-import { quoteEntryName } from '../../ui/describeEntry';
+import { quoteEntryName } from '../../ui/texts/describeEntry';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
 import { showSaveDialog } from '../../ui/questions/saveDialog';

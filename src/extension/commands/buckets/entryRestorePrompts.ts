@@ -13,7 +13,7 @@ import type { EntryTarget } from '../../ids';
 import type { Buckets } from '../../services/buckets/buckets';
 import type { WritePermit } from '../../services/contexts/contextGuard';
 import { SharedCancellationToken } from '../../services/runs/cancellation';
-import { quoteEntryName } from '../../ui/describeEntry';
+import { quoteEntryName } from '../../ui/texts/describeEntry';
 import { t } from '../../ui/l10n';
 import type { Log } from '../../ui/log';
 import type { Notifier } from '../../ui/notify';

@@ -1,6 +1,6 @@
 import type { Bucket, EntryRestoreResult, PlannedEntry, RestoredEntry } from '../../../engine';
 import { escapeInvisible, streamNameOf } from '../../../engine/helpers';
-import { countEntries, describeRevision, quoteEntryName } from '../../ui/describeEntry';
+import { countEntries, describeRevision, quoteEntryName } from '../../ui/texts/describeEntry';
 import { t } from '../../ui/l10n';
 
 /** The plan for the entries of one bucket in one backup. */

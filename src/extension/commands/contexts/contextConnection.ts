@@ -5,7 +5,7 @@ import type { Connections } from '../../services/contexts/connections';
 import type { Contexts } from '../../services/contexts/contexts';
 import { signalOf } from '../../services/runs/cancellation';
 import { confirm } from '../../ui/questions/ask';
-import { describeAccount } from '../../ui/describeAccount';
+import { describeAccount } from '../../ui/texts/describeAccount';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
 import { withCancelableIndicator, withViewProgress } from '../../ui/progress';

@@ -2,7 +2,7 @@ import type { HistoryView } from '../../../webview/protocol/backupHistory';
 import { t } from '../../ui/l10n';
 import { sanitizeLine } from '../../ui/sanitize';
 import { describeTime } from '../../ui/format';
-import { createNote } from '../../ui/displayText';
+import { createNote } from '../../ui/texts/displayText';
 import { buildTimelineView } from './buildTimelineView';
 import { describeDetails } from './describeDetails';
 import type { HistoryState } from './historyState';

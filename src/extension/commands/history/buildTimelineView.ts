@@ -5,7 +5,7 @@ import { countOf, describeTime, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { formatRange, paginate } from '../../ui/listView';
 import { sanitizeName } from '../../ui/sanitize';
-import { toDisplayText } from '../../ui/displayText';
+import { toDisplayText } from '../../ui/texts/displayText';
 import { describeAbsence, labelOf, markOf, summarizeEvent } from './describeEvent';
 import { streamsPerPage, type HistoryState } from './historyState';
 import { findPauses, placeTicks } from './timeAxis';

@@ -5,7 +5,7 @@ import type { Note } from '../../../webview/protocol/note';
 import { countOf, describeTime, formatFirstNames, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { sanitizeLine } from '../../ui/sanitize';
-import { createNote, toDisplayText } from '../../ui/displayText';
+import { createNote, toDisplayText } from '../../ui/texts/displayText';
 import { describeAbsence, describeContents, labelOf, markOf } from './describeEvent';
 import type { SelectedPoint } from './historyState';
 import { actions, findPointBackup } from './pointActions';

@@ -3,7 +3,7 @@ import { formatBytes, isRemote } from '../../../engine/helpers';
 import type { Mark } from '../../../webview/protocol/backupHistory';
 import { countOf, formatStreamNameOrCount, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import { safetyLabel } from '../../ui/safetyLabel';
+import { safetyLabel } from '../../ui/texts/safetyLabel';
 
 /** Returns the symbol of an event, or of a stream's part in it. */
 export function markOf(event: HistoryEvent, point?: StreamPoint): Mark {

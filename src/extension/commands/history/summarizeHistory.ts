@@ -4,7 +4,7 @@ import type { Note } from '../../../webview/protocol/note';
 import { countOf, describeAge, describeTime, formatStreamNameOrCount, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { sanitizeLine } from '../../ui/sanitize';
-import { createNote } from '../../ui/displayText';
+import { createNote } from '../../ui/texts/displayText';
 import { labelOf, markOf } from './describeEvent';
 
 const maxProblems = 4;

@@ -14,7 +14,7 @@ import type { Operations } from '../../services/runs/operations';
 import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
-import { operationLabel } from '../../ui/operationLabel';
+import { operationLabel } from '../../ui/texts/operationLabel';
 import { runPromptSteps, confirm, pickOne } from '../../ui/questions/ask';
 import { createTypedConfirmationStep } from '../../ui/questions/typedName';
 import { WritePrompts } from '../contexts/writePrompts';

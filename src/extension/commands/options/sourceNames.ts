@@ -1,6 +1,6 @@
 import { workspace } from 'vscode';
 import { BackupError, identifySource } from '../../../engine';
-import { describeSource } from '../../ui/describeSource';
+import { describeSource } from '../../ui/texts/describeSource';
 import { appendOmittedCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
 

@@ -14,7 +14,7 @@ import type { Configurations } from '../../services/configuration/configurations
 import type { WritePermit } from '../../services/contexts/contextGuard';
 import type { PlanPage, PlanPages } from '../../services/documents/planPages';
 import { showOpenDialog } from '../../ui/questions/dialogs';
-import { describeSources } from '../../ui/describeSource';
+import { describeSources } from '../../ui/texts/describeSource';
 import { countOf } from '../../ui/format';
 import { describeFindings, joinSentences, type Summary } from '../../ui/describeFindings';
 import { t } from '../../ui/l10n';

@@ -4,7 +4,7 @@ import { runPromptSteps, type Step } from '../../ui/questions/ask';
 import { showModal } from '../../ui/questions/dialogs';
 import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import { sumLossesByStream, type StreamLoss } from '../../ui/sumLossesByStream';
+import { sumLossesByStream, type StreamLoss } from '../../ui/texts/sumLossesByStream';
 import { createTypedConfirmationSteps } from '../../ui/questions/typedName';
 import type { BackupPrompts } from '../backup/backupPrompts';
 

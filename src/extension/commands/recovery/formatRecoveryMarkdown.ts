@@ -8,8 +8,12 @@ import {
 import { escapeMarkdown, mapYielding } from '../../../engine/helpers';
 import { joinWithAnd } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import { formatRecoveryStatusCounts, formatRecoveryStatus, compareBySeverity } from '../../ui/recoveryStatusLabels';
-import { describeMetaGroup } from '../../ui/recoveryTexts';
+import {
+  formatRecoveryStatusCounts,
+  formatRecoveryStatus,
+  compareBySeverity,
+} from '../../ui/texts/recoveryStatusLabels';
+import { describeMetaGroup } from '../../ui/texts/recoveryTexts';
 
 /**
  * Formats a recovery report as Markdown for sharing: the totals, then each stream with its recovery status and the

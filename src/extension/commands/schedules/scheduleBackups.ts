@@ -10,7 +10,7 @@ import {
 } from '../../services/schedules/scheduleSetting';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
-import { describeRetention } from '../../ui/scheduleText';
+import { describeRetention } from '../../ui/texts/scheduleText';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import {
   assertSavesMessages,

@@ -2,7 +2,7 @@ import { isTimeOfDay, type BackupSchedule, type RetentionRule } from '../../../e
 import { isValidIntervalHours, maxIntervalHours } from '../../services/schedules/scheduleSetting';
 import { t } from '../../ui/l10n';
 import { runPromptSteps, pickOne } from '../../ui/questions/ask';
-import { describeIntervalHours, describeRetention } from '../../ui/scheduleText';
+import { describeIntervalHours, describeRetention } from '../../ui/texts/scheduleText';
 import { promptForRetentionRule } from '../sets/retentionRule';
 
 const presetIntervalHours = [1, 6, 12, 24];

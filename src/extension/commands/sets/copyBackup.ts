@@ -3,7 +3,7 @@ import { resolvePath } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { BackupSetManager } from '../../services/backups/backupSetManager';
 import { runSequentially } from '../../services/runs/cancellation';
-import { describeStoredSize } from '../../ui/describeSource';
+import { describeStoredSize } from '../../ui/texts/describeSource';
 import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';

@@ -4,7 +4,7 @@ import { escapeInvisible, isRemote, resolvePath } from '../../../engine/helpers'
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { BackupSetManager } from '../../services/backups/backupSetManager';
 import { runPromptSteps, confirm } from '../../ui/questions/ask';
-import { describeStoredSize } from '../../ui/describeSource';
+import { describeStoredSize } from '../../ui/texts/describeSource';
 import { countOf, describeAge, describeTime, joinNames, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { withWaitingIndicator } from '../../ui/progress';

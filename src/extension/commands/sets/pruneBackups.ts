@@ -5,12 +5,12 @@ import type { BackupSets } from '../../services/backups/backupSets';
 import type { PruneParameters, BackupSetManager } from '../../services/backups/backupSetManager';
 import { findLocation } from '../../services/storage/locationSetting';
 import { confirm, pickMany, type Choice } from '../../ui/questions/ask';
-import { describeStoredSize } from '../../ui/describeSource';
+import { describeStoredSize } from '../../ui/texts/describeSource';
 import { countOf, describeAge, describeTime, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
 import { withWaitingIndicator } from '../../ui/progress';
-import { describeReleasedStreams } from '../../ui/releasedStreams';
+import { describeReleasedStreams } from '../../ui/texts/releasedStreams';
 import { readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import {

@@ -18,7 +18,7 @@ import {
 } from '../../../engine';
 import { isWithin, streamNameOf } from '../../../engine/helpers';
 import type { BucketTarget, EntryTarget } from '../../ids';
-import { countEntries } from '../../ui/describeEntry';
+import { countEntries } from '../../ui/texts/describeEntry';
 import { t } from '../../ui/l10n';
 import type { BackupSets } from '../backups/backupSets';
 import type { UnreadLocation } from '../backups/listedBackup';

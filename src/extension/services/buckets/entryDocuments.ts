@@ -2,7 +2,7 @@ import { commands, EventEmitter, TabInputTextDiff, Uri, window, workspace, type 
 import { BackupError } from '../../../engine';
 import { bucketOf, escapeInvisible, isObject, parseJson, streamNameOf } from '../../../engine/helpers';
 import { uriSchemes, type EntryTarget } from '../../ids';
-import { shortenEntryName } from '../../ui/describeEntry';
+import { shortenEntryName } from '../../ui/texts/describeEntry';
 import { t } from '../../ui/l10n';
 import { sanitizeLine } from '../../ui/sanitize';
 import { Disposables } from '../disposables';

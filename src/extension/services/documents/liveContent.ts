@@ -1,6 +1,6 @@
 import { isBackupError, type JetStreamApi, type NamedConfiguration } from '../../../engine';
 import { escapeInvisible } from '../../../engine/helpers';
-import { renderConsumerInformation, renderStreamInformation } from '../../ui/informationText';
+import { renderConsumerInformation, renderStreamInformation } from '../../ui/texts/informationText';
 import { t } from '../../ui/l10n';
 import type { LiveConfiguration } from './uris';
 

@@ -1,6 +1,6 @@
 import { compareNames, toBackupError, type StreamRestoreResult } from '../../../engine';
 import { inParallel } from '../../../engine/helpers';
-import type { LiveStream } from '../../ui/informationText';
+import type { LiveStream } from '../../ui/texts/informationText';
 import { isServerUnreachable } from '../contexts/isServerUnreachable';
 
 /** A restored stream and its live information. `live` is undefined if the server did not respond. */

@@ -2,7 +2,7 @@ import { EventEmitter, languages, Uri, window, workspace, type Disposable, type 
 import type { RestoreResult, StreamRestoreResult } from '../../../engine';
 import { uriSchemes } from '../../ids';
 import { countOf } from '../../ui/format';
-import type { LiveStream } from '../../ui/informationText';
+import type { LiveStream } from '../../ui/texts/informationText';
 import { t } from '../../ui/l10n';
 import { readRestoredStreams, type RestoredStream } from './restoredStreams';
 

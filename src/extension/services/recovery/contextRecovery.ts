@@ -1,6 +1,6 @@
 import { simulateServerLoss, toBackupError, type BackupError, type RecoveryReport } from '../../../engine';
 import { mapYielding } from '../../../engine/helpers';
-import { formatBackupAge } from '../../ui/formatBackupAge';
+import { formatBackupAge } from '../../ui/texts/formatBackupAge';
 
 /** The state that the Recovery view and the Recovery map show for a context. */
 export interface ShownRecovery {

@@ -8,7 +8,7 @@ import {
   type VerifiedBackup,
 } from '../../../engine';
 import { t } from '../../ui/l10n';
-import type { StreamOrder } from '../../ui/recoveryStatusLabels';
+import type { StreamOrder } from '../../ui/texts/recoveryStatusLabels';
 import type { BackupSets } from '../backups/backupSets';
 import type { UnreadLocation } from '../backups/listedBackup';
 import { signalOf } from '../runs/cancellation';

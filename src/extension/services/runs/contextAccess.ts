@@ -13,7 +13,7 @@ import type { Connections } from '../contexts/connections';
 import type { Protection } from '../contexts/contextGuard';
 import type { Contexts } from '../contexts/contexts';
 import type { ConnectionState } from '../contexts/sharedConnection';
-import type { LiveStream } from '../../ui/informationText';
+import type { LiveStream } from '../../ui/texts/informationText';
 
 /** Information about a context that is available without querying its server. */
 export interface KnownContext {

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { EventEmitter, workspace, type Disposable, type Event } from 'vscode';
 import { joinNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import { hasScheduleWarning, type ScheduleState } from '../../ui/scheduleText';
+import { hasScheduleWarning, type ScheduleState } from '../../ui/texts/scheduleText';
 import { Disposables } from '../disposables';
 import type { RefreshRequests } from '../refreshRequests';
 import { ScheduleRunner, type ScheduleServices } from './scheduleRunner';

@@ -4,7 +4,7 @@ import { isSetFolderName, type BackupError } from '../../../engine';
 import { formatBytes, groupDigits, isRemote } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { ListedBackup } from '../../services/backups/listedBackup';
-import { nameOfContextFolder } from '../../ui/describeAccount';
+import { nameOfContextFolder } from '../../ui/texts/describeAccount';
 import { countOf, describeAge, describeTime, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { buildTooltip, type TooltipLine, type TooltipNote } from '../buildTooltip';
@@ -21,7 +21,7 @@ import {
 import { encryptedIcons, icons, stateNames, createTreeItem, type RowItem } from './createTreeItem';
 import { PartialRow } from './partialRow';
 import { loadStreamRows } from './backupStreamRows';
-import { safetyLabel } from '../../ui/safetyLabel';
+import { safetyLabel } from '../../ui/texts/safetyLabel';
 
 /**
  * Returns the rows for the backups of one context, or for those that have no context.

@@ -3,7 +3,7 @@ import { listConfigurationFiles, type BackupError, type StreamFile } from '../..
 import { joinPath } from '../../../engine/helpers';
 import type { ListedBackup } from '../../services/backups/listedBackup';
 import { parseFolderTimestamp } from '../../services/configuration/comparisons';
-import { nameOfConfigurationFolder } from '../../ui/describeAccount';
+import { nameOfConfigurationFolder } from '../../ui/texts/describeAccount';
 import { countOf, describeTime, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { buildTooltip } from '../buildTooltip';

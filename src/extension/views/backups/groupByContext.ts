@@ -1,6 +1,6 @@
 import { basename, dirname } from 'node:path';
 import type { ListedBackup } from '../../services/backups/listedBackup';
-import { nameOfContextFolder } from '../../ui/describeAccount';
+import { nameOfContextFolder } from '../../ui/texts/describeAccount';
 
 /** The entries of one location that belong to one context. */
 export interface ContextGroup {

@@ -2,7 +2,7 @@ import { basename, dirname } from 'node:path';
 import type { MarkdownString, TreeItem } from 'vscode';
 import { parseSetFolderTime } from '../../../engine';
 import type { ListedBackup } from '../../services/backups/listedBackup';
-import { nameOfContextFolder } from '../../ui/describeAccount';
+import { nameOfContextFolder } from '../../ui/texts/describeAccount';
 import { describeTime } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { buildTooltip } from '../buildTooltip';

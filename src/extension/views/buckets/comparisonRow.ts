@@ -4,7 +4,7 @@ import { streamNameOf } from '../../../engine/helpers';
 import type { EntryListTarget, EntryTarget } from '../../ids';
 import type { BucketPair } from '../../services/buckets/buckets';
 import { differencePageSize, type BucketViewState, type ShownComparison } from '../../services/buckets/bucketViewState';
-import { countEntries, describeEntry, describeRevision } from '../../ui/describeEntry';
+import { countEntries, describeEntry, describeRevision } from '../../ui/texts/describeEntry';
 import { joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { InfoRow } from '../noteRows';

@@ -1,7 +1,7 @@
 import { ThemeColor, ThemeIcon, TreeItem, type MarkdownString } from 'vscode';
 import type { BucketEntry } from '../../../engine';
 import { commandId, type EntryTarget } from '../../ids';
-import { describeEntry, describeEntryContent } from '../../ui/describeEntry';
+import { describeEntry, describeEntryContent } from '../../ui/texts/describeEntry';
 import { t } from '../../ui/l10n';
 import { buildTooltip, type TooltipLine } from '../buildTooltip';
 import { Row } from '../row';

@@ -3,7 +3,7 @@ import { BackupError, type BackedUpRevision } from '../../../engine';
 import { streamNameOf } from '../../../engine/helpers';
 import type { BucketTarget, EntryListTarget } from '../../ids';
 import type { BucketViewState, ShownHistory } from '../../services/buckets/bucketViewState';
-import { describeEntry } from '../../ui/describeEntry';
+import { describeEntry } from '../../ui/texts/describeEntry';
 import { countOf, formatFirstNames, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { ErrorRow, InfoRow } from '../noteRows';

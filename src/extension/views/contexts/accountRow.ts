@@ -1,6 +1,6 @@
 import { ThemeColor, ThemeIcon, TreeItem, type MarkdownString } from 'vscode';
 import type { AccountInfo } from '../../../engine';
-import { describeAccount, maxUsageRatio } from '../../ui/describeAccount';
+import { describeAccount, maxUsageRatio } from '../../ui/texts/describeAccount';
 import { t } from '../../ui/l10n';
 import { Row } from '../row';
 import { buildAccountTooltip } from './tooltips';

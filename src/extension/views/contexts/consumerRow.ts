@@ -1,7 +1,7 @@
 import { ThemeIcon, TreeItem, type MarkdownString } from 'vscode';
 import { findGroupReplicaProblem, type ConsumerInfo, type ReplicaProblem } from '../../../engine';
 import type { DriftTracker } from '../../services/configuration/drift';
-import { describeBacklog } from '../../ui/describeAccount';
+import { describeBacklog } from '../../ui/texts/describeAccount';
 import { t } from '../../ui/l10n';
 import { Row } from '../row';
 import { createMarkUri, type RowMark } from './decorations';

@@ -19,7 +19,7 @@ import {
   hasScheduleWarning,
   buildScheduleTooltipLines,
   buildScheduleWarning,
-} from '../../ui/scheduleText';
+} from '../../ui/texts/scheduleText';
 import { buildTooltip, type TooltipLine } from '../buildTooltip';
 import { ErrorRow } from '../noteRows';
 import { Row } from '../row';

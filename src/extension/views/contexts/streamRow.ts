@@ -10,8 +10,8 @@ import {
   type VerifiedBackup,
 } from '../../../engine';
 import { bucketOf } from '../../../engine/helpers';
-import { formatBackupAge } from '../../ui/formatBackupAge';
-import { describeStream, streamKindOf, streamKindNames, type StreamKind } from '../../ui/describeAccount';
+import { formatBackupAge } from '../../ui/texts/formatBackupAge';
+import { describeStream, streamKindOf, streamKindNames, type StreamKind } from '../../ui/texts/describeAccount';
 import { countOf, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { ErrorRow, InfoRow } from '../noteRows';

@@ -9,7 +9,7 @@ import {
 } from '../../../engine';
 import { formatBytes, groupDigits } from '../../../engine/helpers';
 import type { UnreadLocation } from '../../services/backups/listedBackup';
-import { formatByteUsage, describeConsumer } from '../../ui/describeAccount';
+import { formatByteUsage, describeConsumer } from '../../ui/texts/describeAccount';
 import { countOf, describeAge, describeTime, withLocalTimes } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { buildTooltip, type TooltipLine, type TooltipNote } from '../buildTooltip';

@@ -9,7 +9,7 @@ import type { ShownRecovery } from '../../services/recovery/contextRecovery';
 import type { Recoveries } from '../../services/recovery/recoveries';
 import type { RefreshRequests } from '../../services/refreshRequests';
 import type { Operations } from '../../services/runs/operations';
-import { operationLabel } from '../../ui/operationLabel';
+import { operationLabel } from '../../ui/texts/operationLabel';
 import { completeWalkthroughStep } from '../../ui/walkthrough';
 import { buildTooltip } from '../buildTooltip';
 import { ErrorRow } from '../noteRows';

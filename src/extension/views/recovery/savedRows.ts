@@ -1,13 +1,13 @@
 import { ThemeIcon, TreeItem, TreeItemCollapsibleState, type MarkdownString } from 'vscode';
 import { restorableBackupOf, type SavedStream } from '../../../engine';
 import { groupDigits } from '../../../engine/helpers';
-import { formatBackupAge } from '../../ui/formatBackupAge';
+import { formatBackupAge } from '../../ui/texts/formatBackupAge';
 import { countOf, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import { describeSavedStream } from '../../ui/recoveryTexts';
+import { describeSavedStream } from '../../ui/texts/recoveryTexts';
 import { buildTooltip } from '../buildTooltip';
 import { Row } from '../row';
-import { safetyLabel } from '../../ui/safetyLabel';
+import { safetyLabel } from '../../ui/texts/safetyLabel';
 import { recoveryStatusIcons } from './recoveryStatusIcons';
 
 /**

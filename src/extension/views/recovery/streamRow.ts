@@ -2,16 +2,16 @@ import { ThemeIcon, TreeItem, TreeItemCollapsibleState, type MarkdownString } fr
 import { riskOf, type RecoveryPeer, type RecoveryReport, type StreamRecovery } from '../../../engine';
 import { createCommandTarget } from '../../ui/commandTarget';
 import { countOf, joinWithDots } from '../../ui/format';
-import { formatBackupAge } from '../../ui/formatBackupAge';
+import { formatBackupAge } from '../../ui/texts/formatBackupAge';
 import { t } from '../../ui/l10n';
-import { formatRecoveryStatus } from '../../ui/recoveryStatusLabels';
+import { formatRecoveryStatus } from '../../ui/texts/recoveryStatusLabels';
 import {
   conditionStateLabels,
   conditionTitles,
   describeBackupAge,
   describePeerState,
   newestBackupOf,
-} from '../../ui/recoveryTexts';
+} from '../../ui/texts/recoveryTexts';
 import { buildTooltip } from '../buildTooltip';
 import { Row } from '../row';
 import { createStateIcon, DetailRow } from './detailRow';

@@ -3,7 +3,7 @@ import { planRestore } from '../../../../src/engine/jobs/restore/plan/planRestor
 import { uploadStreams } from '../../../../src/engine/jobs/restore/upload/uploadStreams';
 import { useSuiteTempDir } from '../../../support/disk/tempDir';
 import { backupRequest, finishRun, plainSettings, restoreRequest, runBackup } from '../../../support/engine/engineRun';
-import { startRelay, type Relay } from '../../../support/servers/relay';
+import { startRelay, type Relay } from '../../../support/servers/network/relay';
 import { startNatsServer, type NatsServer } from '../../../support/servers/natsServer';
 import { natsServerVersions } from '../../../support/servers/tools';
 import { createBigStream } from '../../../support/streams/bigStream';

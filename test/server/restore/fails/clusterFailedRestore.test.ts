@@ -19,7 +19,7 @@ import {
   runRestore,
 } from '../../../support/engine/engineRun';
 import { eventually } from '../../../support/eventually';
-import { startRelay, type Relay } from '../../../support/servers/relay';
+import { startRelay, type Relay } from '../../../support/servers/network/relay';
 import { withClient } from '../../../support/streams/sampleStreams';
 import { natsServerVersions } from '../../../support/servers/tools';
 

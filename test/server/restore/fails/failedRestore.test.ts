@@ -19,7 +19,7 @@ import {
   runRestore,
 } from '../../../support/engine/engineRun';
 import { withNatsServer } from '../../../support/servers/natsServer';
-import { startRelay, type Relay } from '../../../support/servers/relay';
+import { startRelay, type Relay } from '../../../support/servers/network/relay';
 import { withClient } from '../../../support/streams/sampleStreams';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { hasArchiveV2, natsServerVersions } from '../../../support/servers/tools';

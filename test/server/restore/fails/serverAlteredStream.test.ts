@@ -8,7 +8,7 @@ import {
   type NatsConnection,
 } from 'nats';
 import { verifyBackup } from '../../../../src/engine/jobs/verify/verify';
-import { countOf } from '../../../../src/engine/util/countOf';
+import { countOf } from '../../../../src/engine/util/text/countOf';
 import { useTempDir } from '../../../support/disk/tempDir';
 import {
   backupRequest,

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../../../support/engine/engineRun';
 import { eachServerTiered } from '../../../support/servers/eachServer';
-import { startRelay, type Relay } from '../../../support/servers/relay';
+import { startRelay, type Relay } from '../../../support/servers/network/relay';
 import { createBigStream } from '../../../support/streams/bigStream';
 import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
 

@@ -8,7 +8,7 @@ import { finishRun } from '../../../support/engine/engineRun';
 import { buildDeleteStreamRequest } from '../../../support/engine/replaceRun';
 import { startHubAndLeaf } from '../../../support/servers/hubAndLeaf';
 import { withNatsServer } from '../../../support/servers/natsServer';
-import { startRelay } from '../../../support/servers/relay';
+import { startRelay } from '../../../support/servers/network/relay';
 import { withClient } from '../../../support/streams/sampleStreams';
 
 const neverAborted = new AbortController().signal;

@@ -14,7 +14,7 @@ import {
 import { eventually } from '../../../support/eventually';
 import { eachCluster } from '../../../support/servers/cluster';
 import { startNatsServer } from '../../../support/servers/natsServer';
-import { startRelay, type Relay } from '../../../support/servers/relay';
+import { startRelay, type Relay } from '../../../support/servers/network/relay';
 import { natsServerVersions } from '../../../support/servers/tools';
 import { withClient } from '../../../support/streams/sampleStreams';
 

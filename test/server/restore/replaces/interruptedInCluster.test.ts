@@ -19,7 +19,7 @@ import {
 } from '../../../support/engine/replaceRun';
 import { eventually } from '../../../support/eventually';
 import { eachCluster } from '../../../support/servers/cluster';
-import { startRelay } from '../../../support/servers/relay';
+import { startRelay } from '../../../support/servers/network/relay';
 import { withClient } from '../../../support/streams/sampleStreams';
 
 eachCluster('an interrupted replace of a replicated stream', (cluster) => {

@@ -22,7 +22,7 @@ import {
 import { eventually } from '../../../support/eventually';
 import { eachServerTiered } from '../../../support/servers/eachServer';
 import { withNatsServer } from '../../../support/servers/natsServer';
-import { startRelay, type Relay } from '../../../support/servers/relay';
+import { startRelay, type Relay } from '../../../support/servers/network/relay';
 import { withClient } from '../../../support/streams/sampleStreams';
 
 eachServerTiered('an operation that is killed', (server, version) => {

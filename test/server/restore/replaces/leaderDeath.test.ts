@@ -7,7 +7,7 @@ import { createContext } from '../../../support/engine/engineRun';
 import { backUpStream, planReplace, readPayloads } from '../../../support/engine/replaceRun';
 import { eventually } from '../../../support/eventually';
 import { startCluster } from '../../../support/servers/cluster';
-import { startRelay } from '../../../support/servers/relay';
+import { startRelay } from '../../../support/servers/network/relay';
 import { natsServerVersions } from '../../../support/servers/tools';
 import { withClient } from '../../../support/streams/sampleStreams';
 

@@ -15,7 +15,7 @@ import {
   runRestore,
 } from '../../../support/engine/engineRun';
 import { startNatsServer, type NatsServer } from '../../../support/servers/natsServer';
-import { startRelay } from '../../../support/servers/relay';
+import { startRelay } from '../../../support/servers/network/relay';
 import { natsServerVersions } from '../../../support/servers/tools';
 import {
   deleteStream,

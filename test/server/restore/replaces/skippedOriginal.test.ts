@@ -11,7 +11,7 @@ import {
   runReplace,
 } from '../../../support/engine/replaceRun';
 import { startNatsServer, type NatsServer } from '../../../support/servers/natsServer';
-import { startRelay, type Relay } from '../../../support/servers/relay';
+import { startRelay, type Relay } from '../../../support/servers/network/relay';
 import { natsServerVersions } from '../../../support/servers/tools';
 import { withClient } from '../../../support/streams/sampleStreams';
 

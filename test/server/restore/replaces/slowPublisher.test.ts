@@ -15,7 +15,7 @@ import { useTempDir } from '../../../support/disk/tempDir';
 import { createContext, finishRun } from '../../../support/engine/engineRun';
 import { backUpStream, planReplace, readPayloads, type PlannedReplace } from '../../../support/engine/replaceRun';
 import { withNatsServer } from '../../../support/servers/natsServer';
-import { startRelay } from '../../../support/servers/relay';
+import { startRelay } from '../../../support/servers/network/relay';
 import { natsServerVersions } from '../../../support/servers/tools';
 import { withClient } from '../../../support/streams/sampleStreams';
 

@@ -9,7 +9,7 @@ import { useTempDir } from '../../../support/disk/tempDir';
 import { finishRun } from '../../../support/engine/engineRun';
 import { buildDeleteStreamRequest } from '../../../support/engine/replaceRun';
 import { eachCluster } from '../../../support/servers/cluster';
-import { startRelay, type Relay } from '../../../support/servers/relay';
+import { startRelay, type Relay } from '../../../support/servers/network/relay';
 import { withClient } from '../../../support/streams/sampleStreams';
 
 eachCluster('a delete without a reply', (cluster) => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { join, sep } from 'node:path';
 import { identifySource } from '../../../../src/engine/backupSet/manifest/identifySource';
-import { describeSource } from '../../../../src/extension/ui/describeSource';
+import { describeSource } from '../../../../src/extension/ui/texts/describeSource';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { buildManifestContent, startSampleSet, writeStreamData } from '../sampleSet';
 

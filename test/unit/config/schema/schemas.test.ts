@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { SchemaObject } from 'ajv';
-import { draftSchemaText, schemaText } from '../../../../src/engine/config/schema/schemaText';
+import { draftSchemaText, schemaText } from '../../../../scripts/schema/schemaText';
 import {
   readSchema,
   listSchemaFields,

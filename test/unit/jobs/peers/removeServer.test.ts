@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { isPeerOnline } from '../../../../src/engine/jobs/peers/removeServer';
-import type { ServerReport } from '../../../../src/engine/nats/api/serverReports';
+import type { ServerReport } from '../../../../src/engine/nats/cluster/serverReports';
 import { idleServer } from '../recovery/pictures';
 
 describe('the online check before a server removal', () => {

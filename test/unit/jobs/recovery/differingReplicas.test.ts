@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { findDifferingReplicas } from '../../../../src/engine/jobs/recovery/findDifferingReplicas';
 import { toStreamInfo } from '../../../../src/engine/nats/api/replies';
-import type { ServerReport } from '../../../../src/engine/nats/api/serverReports';
+import type { ServerReport } from '../../../../src/engine/nats/cluster/serverReports';
 import { idleServer } from './pictures';
 
 /** Builds the reports of three servers for one stream led by n1, from each server's last sequence and message count. */

@@ -6,8 +6,8 @@ import type { ConsumerConfig, ConsumerListing, ConsumerSnapshot, StreamInfo } fr
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { orDenial } from '../../../nats/api/orDenial';
 import type { StreamBackupResult } from '../../../results/runResults';
-import { throwIfAborted } from '../../../util/abort';
-import { inParallel } from '../../../util/inParallel';
+import { throwIfAborted } from '../../../util/async/abort';
+import { inParallel } from '../../../util/async/inParallel';
 import type { BackupRequest } from './backupRequest';
 import type { StreamBackup } from './buildBackupManifest';
 import { offlineConsumersError, mergeIntoErrorField } from './incompleteBackup';

@@ -1,6 +1,6 @@
 import type { PlainError } from '../../../errors';
 import type { ArchiveSummary, StreamConfig, StreamInfo, StreamState } from '../../../model';
-import { countOf } from '../../../util/countOf';
+import { countOf } from '../../../util/text/countOf';
 
 /** Consecutive messages form a long run if they reach this number, or if several of them reach this size. */
 const minLongRun = { messages: 100, bytes: 1024 * 1024 };

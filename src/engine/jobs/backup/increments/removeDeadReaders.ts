@@ -2,7 +2,7 @@ import { isBackupError, messageOf } from '../../../errors';
 import { serverCodes } from '../../../nats/api/apiRequest';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { deleteTemporaryConsumer } from '../../../nats/stream/temporaryConsumer';
-import { inParallel } from '../../../util/inParallel';
+import { inParallel } from '../../../util/async/inParallel';
 import type { ListedStream } from '../common/buildBackupManifest';
 import type { DataBackupRun } from '../common/dataBackupRun';
 import { findAccessObstacle } from './planIncrement';

@@ -6,8 +6,8 @@ import type { ComparisonProblem, LiveState } from '../../../results/configuratio
 import { toPlainError } from '../../../errors';
 import type { ConnectionSettings, JsonObject, StreamConfig, StreamInfo } from '../../../model';
 import { JetStreamApi, maxConcurrentApiRequests } from '../../../nats/api/jetstreamApi';
-import { throwIfAborted } from '../../../util/abort';
-import { inParallel } from '../../../util/inParallel';
+import { throwIfAborted } from '../../../util/async/abort';
+import { inParallel } from '../../../util/async/inParallel';
 import type { OperationContext } from '../../run/operationContext';
 import { compareSides, type ComparedPair, type NamedConfiguration, type StateNames } from './comparison';
 import { createDamageCheck, mayAffectStreams } from './coverage';

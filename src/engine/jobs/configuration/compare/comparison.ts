@@ -5,7 +5,7 @@ import { entityKey } from '../../../config/names/entityKey';
 import type { ComparedConfiguration, ComparedField } from '../../../results/configurationResults';
 import type { ConsumerConfig, StreamConfig } from '../../../model';
 import { compareNames } from '../../../nats/api/jetstreamApi';
-import { EventLoopYielder } from '../../../util/eventLoopYielder';
+import { EventLoopYielder } from '../../../util/async/eventLoopYielder';
 
 /** The configuration of a stream or consumer on the server. */
 export type NamedConfiguration =

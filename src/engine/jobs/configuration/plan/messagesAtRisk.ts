@@ -6,16 +6,16 @@ import { isBackupError, messageOf } from '../../../errors';
 import type { JsonObject, StreamConfig, StreamInfo } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { listDeletedSequences, findFirstMessageFrom, countMessagesBySubject } from '../../../nats/api/streamDetails';
-import { throwIfAborted } from '../../../util/abort';
-import { formatBytes } from '../../../util/formatBytes';
-import { formatDuration } from '../../../util/formatDuration';
-import { inParallel } from '../../../util/inParallel';
+import { throwIfAborted } from '../../../util/async/abort';
+import { formatBytes } from '../../../util/text/formatBytes';
+import { formatDuration } from '../../../util/text/formatDuration';
+import { inParallel } from '../../../util/async/inParallel';
 import { isServerVersionAtLeast } from '../../../util/serverVersion';
-import { EventLoopYielder } from '../../../util/eventLoopYielder';
+import { EventLoopYielder } from '../../../util/async/eventLoopYielder';
 import { StreamInterest, findInterestLoss } from './streamInterest';
 import type { PlannedConfiguration } from './plan';
-import { countOf } from '../../../util/countOf';
-import { groupDigits } from '../../../util/groupDigits';
+import { countOf } from '../../../util/text/countOf';
+import { groupDigits } from '../../../util/text/groupDigits';
 
 /** Maximum number of streams queried for details concurrently. */
 const maxConcurrentStreams = 4;

@@ -13,8 +13,8 @@ import type { FieldChange, JudgedBy, PlanAction } from '../../../results/configu
 import { BackupError, toPlainError } from '../../../errors';
 import type { ConsumerConfig, JsonObject, StreamConfig } from '../../../model';
 import { isServerVersionAtLeast } from '../../../util/serverVersion';
-import { throwIfAborted } from '../../../util/abort';
-import { EventLoopYielder } from '../../../util/eventLoopYielder';
+import { throwIfAborted } from '../../../util/async/abort';
+import { EventLoopYielder } from '../../../util/async/eventLoopYielder';
 import { publishedCommandError } from './commandChecks';
 import { describeConsequences } from './consequences';
 import type { ServerValidations } from './validateOnServer';

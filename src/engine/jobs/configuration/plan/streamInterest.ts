@@ -7,9 +7,9 @@ import type { MessagesAtStake } from '../../../results/configurationResults';
 import type { ConsumerConfig, ConsumerInfo, JsonObject, StreamConfig, StreamInfo } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { countMessagesBySubject } from '../../../nats/api/streamDetails';
-import { formatDuration } from '../../../util/formatDuration';
+import { formatDuration } from '../../../util/text/formatDuration';
 import { isServerVersionAtLeast } from '../../../util/serverVersion';
-import { EventLoopYielder } from '../../../util/eventLoopYielder';
+import { EventLoopYielder } from '../../../util/async/eventLoopYielder';
 
 /** The subjects whose messages a consumer no longer retains in an interest stream after the consumer is updated. */
 interface InterestLoss {

@@ -10,9 +10,9 @@ import { isBackupError, messageOf } from '../../../errors';
 import type { JsonObject, StreamConfig } from '../../../model';
 import { dryRunConsumer, dryRunStream, type DryRunResult } from '../../../nats/api/dryRun';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
-import { throwIfAborted } from '../../../util/abort';
-import { inParallel } from '../../../util/inParallel';
-import { EventLoopYielder } from '../../../util/eventLoopYielder';
+import { throwIfAborted } from '../../../util/async/abort';
+import { inParallel } from '../../../util/async/inParallel';
+import { EventLoopYielder } from '../../../util/async/eventLoopYielder';
 import type { ValidationSummary, PlannedConfiguration } from './plan';
 
 /**

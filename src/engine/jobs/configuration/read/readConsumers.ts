@@ -2,8 +2,8 @@ import { isServerOwnedConsumer } from '../../../config/names/serverOwned';
 import { toBackupError, type BackupError } from '../../../errors';
 import type { ConsumerInfo, ConsumerListing, StreamInfo } from '../../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
-import { throwIfAborted } from '../../../util/abort';
-import { inParallel } from '../../../util/inParallel';
+import { throwIfAborted } from '../../../util/async/abort';
+import { inParallel } from '../../../util/async/inParallel';
 import { hasNoConsumers } from '../../run/hasNoConsumers';
 
 /** A live stream with the user's durable consumers. */

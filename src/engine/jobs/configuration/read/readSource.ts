@@ -11,7 +11,7 @@ import { isServerOwnedConsumer } from '../../../config/names/serverOwned';
 import type { SourceProblem } from '../../../results/configurationResults';
 import { BackupError, toPlainError } from '../../../errors';
 import type { ArchiveSummary } from '../../../model';
-import { inParallel } from '../../../util/inParallel';
+import { inParallel } from '../../../util/async/inParallel';
 import { reportProgress, type OperationContext } from '../../run/operationContext';
 import { RunMeter } from '../../run/runMeter';
 import { WorkerPool } from '../../../transfer/threads/workerPool';

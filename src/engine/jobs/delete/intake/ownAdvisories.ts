@@ -5,7 +5,7 @@ import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { safeReplyBytes } from '../../../nats/api/leafNodeLimits';
 import { orDenial } from '../../../nats/api/orDenial';
 import { objectOf, textOf } from '../../../nats/api/replies';
-import { readNextRawMessage } from '../../../nats/api/storedMessages';
+import { readNextRawMessage } from '../../../nats/messages/storedMessages';
 import { parseJson } from '../../../util/json/losslessJson';
 
 /** Maximum number of new messages that are inspected. A safety backup causes about twenty advisories. */

@@ -5,9 +5,9 @@ import { withFileErrors } from '../../../disk/fileError';
 import { readTarEntries } from '../../../disk/packed/readTarEntries';
 import { createPrivateFolder, flush } from '../../../disk/privateFile';
 import { removeWithRetry, renameWithRetry } from '../../../disk/retryWhileFileBusy';
-import { createTemporaryFile } from '../../../disk/temporaryFolder';
+import { createTemporaryFile } from '../../../disk/temporary/temporaryFolder';
 import { BackupError, isBackupError, messageOf } from '../../../errors';
-import { throwIfAborted } from '../../../util/abort';
+import { throwIfAborted } from '../../../util/async/abort';
 import { isPlainVersion } from '../../../util/serverVersion';
 import { readZipEntry } from './readZipEntry';
 

@@ -1,14 +1,14 @@
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { endOrphanedProcess, pidFileOf } from '../../../disk/endOrphanedProcess';
+import { endOrphanedProcess, pidFileOf } from '../../../disk/temporary/endOrphanedProcess';
 import { writePrivateFile } from '../../../disk/privateFile';
-import { createTemporaryFolder, type TemporaryFolder } from '../../../disk/temporaryFolder';
+import { createTemporaryFolder, type TemporaryFolder } from '../../../disk/temporary/temporaryFolder';
 import { BackupError } from '../../../errors';
 import type { ConnectionSettings } from '../../../model';
 import { isMachineFailure } from '../../../nats/api/serverTexts';
-import { raceWithAbort } from '../../../util/abort';
-import { settledWithin, withTimeout } from '../../../util/withTimeout';
+import { raceWithAbort } from '../../../util/async/abort';
+import { settledWithin, withTimeout } from '../../../util/async/withTimeout';
 import { startSupervised, type Supervisor } from './supervisor';
 
 const startTimeoutMs = 60_000;

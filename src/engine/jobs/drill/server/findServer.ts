@@ -4,7 +4,7 @@ import { homedir } from 'node:os';
 import { delimiter, isAbsolute, join } from 'node:path';
 import { promisify } from 'node:util';
 import { BackupError } from '../../../errors';
-import { raceWithAbort } from '../../../util/abort';
+import { raceWithAbort } from '../../../util/async/abort';
 import { isPlainVersion, minorVersionOf, olderVersionOf } from '../../../util/serverVersion';
 import { downloadRelease, locateRelease, programNameOf } from './downloadRelease';
 

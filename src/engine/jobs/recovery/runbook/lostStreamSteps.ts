@@ -1,6 +1,6 @@
 import { restorableBackupOf } from '../../../catalog/recoveryBackups';
 import type { StreamRecovery } from '../../../results/recoveryResults';
-import { countOf } from '../../../util/countOf';
+import { countOf } from '../../../util/text/countOf';
 import { describeMirrorAhead, findMirrorAhead } from '../assessUnreachable';
 import { hasQuorum } from '../peerStates';
 import { buildShellCommand } from './buildShellCommand';

@@ -1,6 +1,6 @@
 import { serverRules } from '../../../nats/api/serverRules';
 import type { RecoveryReport, RecoveryServer, StreamRecovery } from '../../../results/recoveryResults';
-import { EventLoopYielder } from '../../../util/eventLoopYielder';
+import { EventLoopYielder } from '../../../util/async/eventLoopYielder';
 import { isOffline } from '../peerStates';
 import {
   evacuateServerRule,

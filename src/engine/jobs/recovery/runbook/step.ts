@@ -1,7 +1,7 @@
 import type { ServerRules } from '../../../nats/api/serverRules';
 import type { RecoveryReport, RecoveryVerdict, StreamRecovery } from '../../../results/recoveryResults';
-import { joinNames } from '../../../util/joinNames';
-import { groupDigits } from '../../../util/groupDigits';
+import { joinNames } from '../../../util/text/joinNames';
+import { groupDigits } from '../../../util/text/groupDigits';
 
 /** Kind of action that a step performs. */
 export type RunbookStepKind =

@@ -5,7 +5,7 @@ import type { ArchiveSummary, StreamConfig } from '../../../model';
 import { removeUnsafeRepublish } from '../../configuration/plan/commandChecks';
 import { withOverrides, type RestoreOverrides } from '../../configuration/plan/overrides';
 import type { TargetServer } from './targetServer';
-import { groupDigits } from '../../../util/groupDigits';
+import { groupDigits } from '../../../util/text/groupDigits';
 
 /** A `max_consumers` value that no stream reaches in practice. */
 const effectivelyUnlimitedConsumers = 1_000_000;

@@ -21,7 +21,7 @@ import { describeLaterEffects } from './laterEffects';
 import { predictLimitRemovals, describeLimitRemovals } from './limitRemovals';
 import { checkMessages } from './messageChecks';
 import type { StreamToRestore, TargetServer } from './targetServer';
-import { countOf } from '../../../util/countOf';
+import { countOf } from '../../../util/text/countOf';
 
 /**
  * Checks a stream for anything that the server would reject, possibly only after the entire upload, or would accept and

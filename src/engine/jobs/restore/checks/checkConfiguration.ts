@@ -6,8 +6,8 @@ import { checkMaxWaitingCrash } from '../../../config/verdict/server/serverCrash
 import type { FieldChange } from '../../../results/configurationResults';
 import { BackupError } from '../../../errors';
 import type { ConsumerConfig, StreamConfig } from '../../../model';
-import { countOf } from '../../../util/countOf';
-import { EventLoopYielder } from '../../../util/eventLoopYielder';
+import { countOf } from '../../../util/text/countOf';
+import { EventLoopYielder } from '../../../util/async/eventLoopYielder';
 import { optionName } from '../../../util/userTerms';
 import { findRelaxedLimits, withRelaxedLimits } from './findRelaxedLimits';
 import type { StreamToRestore, TargetServer } from './targetServer';

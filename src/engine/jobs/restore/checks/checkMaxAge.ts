@@ -1,6 +1,6 @@
 import { BackupError } from '../../../errors';
 import type { ArchiveSummary, StreamConfig } from '../../../model';
-import { formatDuration } from '../../../util/formatDuration';
+import { formatDuration } from '../../../util/text/formatDuration';
 import { haveAllExpired, lastTimeOf } from './limitRemovals';
 
 /**

@@ -1,5 +1,5 @@
 import type { ArchiveSummary, StreamConfig } from '../../../model';
-import { formatDuration } from '../../../util/formatDuration';
+import { formatDuration } from '../../../util/text/formatDuration';
 import type { TargetServer } from './targetServer';
 
 /** The server's default for `duplicate_window`, in nanoseconds. */

@@ -1,6 +1,6 @@
 import type { StreamConfig } from '../../../model';
 import type { ReplicasByPlacement, TargetServer } from './targetServer';
-import { countOf } from '../../../util/countOf';
+import { countOf } from '../../../util/text/countOf';
 
 /**
  * Returns the highest replica count in use for each placement.

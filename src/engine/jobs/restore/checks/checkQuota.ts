@@ -2,7 +2,7 @@ import { tierNameOf } from '../../../config/verdict/server/accountRules';
 import { integerField } from '../../../config/verdict/server/normalForm';
 import { BackupError } from '../../../errors';
 import type { StreamConfig } from '../../../model';
-import { formatBytes } from '../../../util/formatBytes';
+import { formatBytes } from '../../../util/text/formatBytes';
 import { computeStoredBytes } from './storedBytes';
 import type { StreamToRestore, TargetServer } from './targetServer';
 

@@ -2,7 +2,7 @@ import { isSourcingConsumer } from '../../../config/names/serverOwned';
 import { defaultMaxConsumers } from '../../../config/verdict/consumers/consumerLimitRules';
 import type { Integer, StreamConfig } from '../../../model';
 import type { ServerRules } from '../../../nats/api/serverRules';
-import { countOf } from '../../../util/countOf';
+import { countOf } from '../../../util/text/countOf';
 import { mayIgnoreTtls } from './limitRemovals';
 import type { StreamToRestore } from './targetServer';
 

@@ -3,8 +3,8 @@ import { isFieldSupported } from '../../../config/fields/serverFields';
 import { fieldsOf } from '../../../config/fields/knownFields';
 import { integerField, objectField, stringField } from '../../../config/verdict/server/normalForm';
 import type { ConsumerSnapshot } from '../../../model';
-import { countOf } from '../../../util/countOf';
-import { formatDuration } from '../../../util/formatDuration';
+import { countOf } from '../../../util/text/countOf';
+import { formatDuration } from '../../../util/text/formatDuration';
 import type { StreamToRestore, TargetServer } from './targetServer';
 
 /** Returns warnings about messages and durable consumers that expire or stay paused after the restore. */

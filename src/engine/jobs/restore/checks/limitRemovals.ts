@@ -1,9 +1,9 @@
 import type { ArchiveSummary, Integer, MessagePart, StreamConfig } from '../../../model';
 import { textOf } from '../../../nats/api/replies';
 import type { ServerRules } from '../../../nats/api/serverRules';
-import { formatDuration } from '../../../util/formatDuration';
-import { countOf } from '../../../util/countOf';
-import { groupDigits } from '../../../util/groupDigits';
+import { formatDuration } from '../../../util/text/formatDuration';
+import { countOf } from '../../../util/text/countOf';
+import { groupDigits } from '../../../util/text/groupDigits';
 
 type LimitField = 'max_msgs' | 'max_bytes' | 'max_age' | 'max_msgs_per_subject';
 

@@ -5,7 +5,7 @@ import { BackupError } from '../../../errors';
 import type { ConsumerListing, JsonObject, StreamInfo } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import type { ConfigurationKind } from '../../../results/configurationResults';
-import { countOf } from '../../../util/countOf';
+import { countOf } from '../../../util/text/countOf';
 import { canStopIntake } from '../../delete/intake/intakeWarnings';
 import { toFingerprint } from '../../delete/intake/streamFingerprint';
 import type { PlannedStream, PlannedUpload } from './restorePlan';

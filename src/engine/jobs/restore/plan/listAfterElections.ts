@@ -1,9 +1,9 @@
 import type { AccountInfo, StreamListing } from '../../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
-import { inParallel } from '../../../util/inParallel';
+import { inParallel } from '../../../util/async/inParallel';
 import { isMetaLeaderMissing, leaderlessStreamError } from '../../run/streamAvailability';
 import { awaitStreamLeader, electionTimeoutMs, isUnreachable, type UnreachableStream } from './streamAvailability';
-import { retry } from '../../../util/retry';
+import { retry } from '../../../util/async/retry';
 
 const retryDelayMs = 500;
 

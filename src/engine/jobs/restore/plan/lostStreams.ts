@@ -1,6 +1,6 @@
 import { BackupError } from '../../../errors';
 import { serverCodes } from '../../../nats/api/apiRequest';
-import { countOf } from '../../../util/countOf';
+import { countOf } from '../../../util/text/countOf';
 import { optionName } from '../../../util/userTerms';
 import { checkPlacement } from '../checks/checkPlacement';
 import type { TargetServer } from '../checks/targetServer';

@@ -7,8 +7,8 @@ import { originStreamNamesOf, sortOriginsFirst } from '../../../config/names/ori
 import { connectServer } from '../../../nats/connection/connect';
 import { assertOwnAccount } from '../../../nats/api/importedApi';
 import { JetStreamApi, maxConcurrentApiRequests } from '../../../nats/api/jetstreamApi';
-import { inParallel } from '../../../util/inParallel';
-import { mapYielding, EventLoopYielder } from '../../../util/eventLoopYielder';
+import { inParallel } from '../../../util/async/inParallel';
+import { mapYielding, EventLoopYielder } from '../../../util/async/eventLoopYielder';
 import { toStreamState } from '../../../nats/api/replies';
 import {
   validateAllOnServer,
@@ -23,17 +23,17 @@ import { checkMaxAge } from '../checks/checkMaxAge';
 import { replicasByPlacement } from '../checks/checkPlacement';
 import { computeStoredBytes, addStoredBytes } from '../checks/storedBytes';
 import type { StoredBytes, TargetServer } from '../checks/targetServer';
-import { addDependentWarnings } from './dependents';
+import { addDependentWarnings } from './effects/dependents';
 import { isFilledByRun, streamNotEmptyError } from './emptyReplacement';
 import { describeSkippedEmptyStream, isUnusedStream } from '../../run/emptyStreams';
-import { buildInterestRetentionWarnings } from './interest';
+import { buildInterestRetentionWarnings } from './effects/interest';
 import { resolveNewNames } from './newNames';
 import { subtractStreamUsage, planReplacement, partitionReplacedStreams } from './replacement';
 import { raiseToOriginLimits } from './raiseToOriginLimits';
 import { readTarget } from './readTarget';
 import { planServerOwnedObjects } from './serverOwnedObjects';
 import { planRestoreOverMissingStream } from './lostStreams';
-import { describeFilterEffects } from './filterWarnings';
+import { describeFilterEffects } from './effects/filterWarnings';
 import { findArchiveChanges } from './findArchiveChanges';
 import { prepareUpload, type PreparedStream, type PreparedUpload } from './prepareUpload';
 import { RewrittenArchives } from '../rewrite/rewrittenArchives';

@@ -8,7 +8,7 @@ import { buildStateMismatchWarnings } from '../checks/buildStateMismatchWarnings
 import type { TargetServer } from '../checks/targetServer';
 import { renameBucketConfig, type BucketRename } from '../rewrite/renameBucket';
 import { buildRenameWarnings, type StreamRenames } from './newNames';
-import { planOutputs } from './outputs';
+import { planOutputs } from './effects/outputs';
 import type { PlannedStream, PlannedUpload, RestoreRequest, RewrittenUpload } from './restorePlan';
 import type { SourceVerification } from './verifySources';
 

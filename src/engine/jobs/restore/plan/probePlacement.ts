@@ -2,7 +2,7 @@ import { BackupError, toBackupError } from '../../../errors';
 import type { StreamConfig } from '../../../model';
 import { serverCodes } from '../../../nats/api/apiRequest';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
-import { countOf } from '../../../util/countOf';
+import { countOf } from '../../../util/text/countOf';
 import type { PlannedStream } from './restorePlan';
 
 /**

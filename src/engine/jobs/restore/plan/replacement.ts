@@ -5,9 +5,9 @@ import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { planIntakeWarnings } from '../../delete/intake/intakeWarnings';
 import { checkClusterSize } from '../checks/checkClusterSize';
 import { describeStreamPlacement } from '../checks/checkPlacement';
-import { describeConsumerChanges } from './consumerChanges';
+import { describeConsumerChanges } from './effects/consumerChanges';
 import { planEmptyReplacement } from './emptyReplacement';
-import { describeMessagesLost, findNewerMessages } from './messagesLost';
+import { describeMessagesLost, findNewerMessages } from './effects/messagesLost';
 import { rejectPlannedStream, type PlannedStream, type RestoreRequest } from './restorePlan';
 
 /** Splits the listed streams into those that a backup replaces and those that are kept. */

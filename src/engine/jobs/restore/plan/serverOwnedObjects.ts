@@ -1,10 +1,10 @@
 import { originStreamNamesOf } from '../../../config/names/origins';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
-import { readUserAccount } from '../../../nats/api/contextAccount';
+import { readUserAccount } from '../../../nats/cluster/contextAccount';
 import type { ListedAccount } from './listAfterElections';
-import { describeMqttRestore } from './mqttWarnings';
+import { describeMqttRestore } from './effects/mqttWarnings';
 import type { PlannedStream, PlannedUpload } from './restorePlan';
-import { findSourcingConsumers, planSourcingConsumers, type StreamLocation } from './sourcingConsumers';
+import { findSourcingConsumers, planSourcingConsumers, type StreamLocation } from './effects/sourcingConsumers';
 
 /**
  * Adds the consequences for the streams and consumers that the server manages itself: MQTT streams and sourcing

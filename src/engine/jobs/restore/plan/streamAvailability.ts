@@ -4,9 +4,9 @@ import { apiRequest, serverCodes } from '../../../nats/api/apiRequest';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { toStreamInfo } from '../../../nats/api/replies';
 import { offlineReasonOf } from '../../../nats/api/serverTexts';
-import { raceWithAbort } from '../../../util/abort';
+import { raceWithAbort } from '../../../util/async/abort';
 import { isMetaLeaderMissing, leaderlessStreamError } from '../../run/streamAvailability';
-import { poll } from '../../../util/retry';
+import { poll } from '../../../util/async/retry';
 
 /** Time to wait for a leader. An election takes up to 9 s, and a replica without a leader replies only after 10 s. */
 export const electionTimeoutMs = 12_000;

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import type { SourceStream } from '../../../backupSet/read/source';
-import { createTemporaryFolder, type TemporaryFolder } from '../../../disk/temporaryFolder';
+import { createTemporaryFolder, type TemporaryFolder } from '../../../disk/temporary/temporaryFolder';
 import { removeWithRetry } from '../../../disk/retryWhileFileBusy';
 import type { StreamConfig } from '../../../model';
 import type { TransferProgress } from '../../../progress';

@@ -1,7 +1,7 @@
 import type { StreamState } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import type { StreamRestoreResult } from '../../../results/runResults';
-import { poll } from '../../../util/retry';
+import { poll } from '../../../util/async/retry';
 import { predictLimitRemovals } from '../checks/limitRemovals';
 import type { PlannedUpload } from '../plan/restorePlan';
 

@@ -12,9 +12,9 @@ import type { PlannedUpload } from '../plan/restorePlan';
 import { hasLostLastSequence } from '../../run/announcedState';
 import { hasNoConsumers } from '../../run/hasNoConsumers';
 import { statisticsOfState } from '../../verify/archiveStatistics';
-import { countOf } from '../../../util/countOf';
-import { groupDigits } from '../../../util/groupDigits';
-import { poll } from '../../../util/retry';
+import { countOf } from '../../../util/text/countOf';
+import { groupDigits } from '../../../util/text/groupDigits';
+import { poll } from '../../../util/async/retry';
 
 /**
  * Time without progress after which consumer differences are final. A cluster proposes restored consumers one by one

@@ -3,7 +3,7 @@ import type { StreamInfo } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { canReadMessages } from '../../../nats/api/leafNodeLimits';
 import { orDenial } from '../../../nats/api/orDenial';
-import { readNextMessage } from '../../../nats/api/storedMessages';
+import { readNextMessage } from '../../../nats/messages/storedMessages';
 
 const maxInspectedMessages = 100;
 

@@ -1,6 +1,6 @@
 import { originStreamNamesOf } from '../../../config/names/origins';
 import { maxSmallTransfersPerWorker } from '../../../transfer/threads/workerPool';
-import { Semaphore } from '../../../util/semaphore';
+import { Semaphore } from '../../../util/async/semaphore';
 import { runInDependencyOrder } from '../../run/runInDependencyOrder';
 import { InFlightLimiter, maxSmallStreamBytes } from '../../run/inFlightLimiter';
 import type { PlannedStream } from '../plan/restorePlan';

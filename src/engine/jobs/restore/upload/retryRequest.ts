@@ -1,8 +1,8 @@
 import { BackupError, toBackupError, type ErrorCode } from '../../../errors';
 import type { ServerConnection } from '../../../nats/connection/serverConnection';
-import { raceWithAbort } from '../../../util/abort';
-import { withTimeout } from '../../../util/withTimeout';
-import { retry } from '../../../util/retry';
+import { raceWithAbort } from '../../../util/async/abort';
+import { withTimeout } from '../../../util/async/withTimeout';
+import { retry } from '../../../util/async/retry';
 
 /** Maximum time to keep retrying while the server is reachable. */
 const retryTimeoutMs = 60_000;

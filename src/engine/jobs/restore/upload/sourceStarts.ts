@@ -6,7 +6,7 @@ import { bigintOf, textOf } from '../../../nats/api/replies';
 import { findArchivedSourcePosition } from '../../../nats/api/sourcePosition';
 import { findFirstSequenceSince, computeStreamIdentity } from '../../../nats/api/streamIdentity';
 import type { Explained, StreamRestoreResult } from '../../../results/runResults';
-import { mayRecopySource } from '../plan/restoredReaders';
+import { mayRecopySource } from '../plan/effects/restoredReaders';
 import type { PlannedStream, PlannedUpload } from '../plan/restorePlan';
 
 interface SourceStarts {

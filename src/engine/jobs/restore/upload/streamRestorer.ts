@@ -3,8 +3,8 @@ import { BackupError, fromPlainError, toBackupError, toPlainError, type PlainErr
 import type { StreamInfo, StreamState } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import type { Compared, StreamFigures, StreamRestoreResult } from '../../../results/runResults';
-import { onAbort, throwIfAborted } from '../../../util/abort';
-import { formatBytes } from '../../../util/formatBytes';
+import { onAbort, throwIfAborted } from '../../../util/async/abort';
+import { formatBytes } from '../../../util/text/formatBytes';
 import type { OperationContext } from '../../run/operationContext';
 import {
   describeLimitToReset,
@@ -37,7 +37,7 @@ import type {
 import type { WorkerPool } from '../../../transfer/threads/workerPool';
 import { statisticsOfState } from '../../verify/archiveStatistics';
 import { classifyLeftover, isLoadedFromExistingFiles, startsWithArchiveData } from './classifyLeftover';
-import { countOf } from '../../../util/countOf';
+import { countOf } from '../../../util/text/countOf';
 import { withAddress } from '../../run/remoteArchive';
 
 /** Maximum attempts to create a consumer if it starts at an earlier sequence than expected. */

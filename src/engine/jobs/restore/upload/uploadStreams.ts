@@ -6,7 +6,7 @@ import { orDenial } from '../../../nats/api/orDenial';
 import { BackupError, isBackupError, messageOf, toPlainError } from '../../../errors';
 import { type Emit, type RunEvent } from '../../../progress';
 import type { RestoreResult, StreamRestoreResult } from '../../../results/runResults';
-import { EventLoopYielder } from '../../../util/eventLoopYielder';
+import { EventLoopYielder } from '../../../util/async/eventLoopYielder';
 import { applyConfiguration } from '../../configuration/apply';
 import type { ConfigurationPlan } from '../../configuration/plan/plan';
 import { assertSameServer } from '../../run/knownServer';

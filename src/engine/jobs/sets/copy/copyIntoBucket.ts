@@ -6,7 +6,7 @@ import { assertDownloadSpace } from '../../../backupSet/remote/downloadArchive';
 import { downloadFile } from '../../../backupSet/remote/downloadFile';
 import { SetUpload } from '../../../backupSet/remote/setUpload';
 import { assertInsideFolder } from '../../../disk/assertInsideFolder';
-import { createTemporaryFolder } from '../../../disk/temporaryFolder';
+import { createTemporaryFolder } from '../../../disk/temporary/temporaryFolder';
 import { removeWithRetry } from '../../../disk/retryWhileFileBusy';
 import { isRemote, joinPath } from '../../../storage/address';
 import type { FileTransferOptions } from '../../../storage/storage';

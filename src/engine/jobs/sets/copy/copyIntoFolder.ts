@@ -11,7 +11,7 @@ import { removeWithRetry } from '../../../disk/retryWhileFileBusy';
 import { BackupError } from '../../../errors';
 import { isRemote, joinPath } from '../../../storage/address';
 import { withWorkers } from '../../../transfer/threads/workerPool';
-import { formatBytes } from '../../../util/formatBytes';
+import { formatBytes } from '../../../util/text/formatBytes';
 import { alreadyExistsError, transferFiles, type SetCopy } from './setCopy';
 
 /**

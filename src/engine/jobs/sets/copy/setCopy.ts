@@ -3,8 +3,8 @@ import { maxConcurrentUploads } from '../../../backupSet/remote/setUpload';
 import { BackupError } from '../../../errors';
 import type { FileTransferOptions } from '../../../storage/storage';
 import type { CopiedFile } from '../../../transfer/threads/transferTasks';
-import { inParallel } from '../../../util/inParallel';
-import { Semaphore } from '../../../util/semaphore';
+import { inParallel } from '../../../util/async/inParallel';
+import { Semaphore } from '../../../util/async/semaphore';
 import type { OperationContext } from '../../run/operationContext';
 
 /** Total size of the files that are transferred concurrently. A larger file is transferred alone. */

@@ -1,7 +1,7 @@
 import { maxRecordOverhead } from '../../../archive/v1/messageBlock';
 import { BackupError } from '../../../errors';
 import type { StreamConfig } from '../../../model';
-import { measureMessage } from '../../../nats/api/publishToStream';
+import { measureMessage } from '../../../nats/messages/publishToStream';
 import { stringifyJson } from '../../../util/json/losslessJson';
 import { describeEntry } from '../bucketSource';
 import type { Revision } from '../revisions';

@@ -1,5 +1,5 @@
 import type { StreamConfig } from '../../../model';
-import type { Headers } from '../../../nats/api/publishToStream';
+import type { Headers } from '../../../nats/messages/publishToStream';
 import type { Revision } from '../revisions';
 
 export const ttlHeader = 'Nats-TTL';

@@ -1,8 +1,8 @@
 import { BackupError, toPlainError } from '../../../errors';
-import { measureMessage } from '../../../nats/api/publishToStream';
+import { measureMessage } from '../../../nats/messages/publishToStream';
 import type { EntrySelector, PlannedEntry } from '../../../results/bucketResults';
-import { countOf } from '../../../util/countOf';
-import { joinNames } from '../../../util/joinNames';
+import { countOf } from '../../../util/text/countOf';
+import { joinNames } from '../../../util/text/joinNames';
 import type { BucketResultsByKind } from '../../threads/bucketTasks';
 import { describeEntry, type BucketSource } from '../bucketSource';
 import { findUnusableRevisionError } from '../readEntry';

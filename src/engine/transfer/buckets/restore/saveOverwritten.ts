@@ -16,7 +16,7 @@ import { readOwnFile } from '../../../encryption/encryptedFile';
 import { createKeyForFile, type Encryption } from '../../../encryption/fileKeys';
 import { requestKeys } from '../../../encryption/keyRequests';
 import { BackupError } from '../../../errors';
-import type { RawMessage } from '../../../nats/api/storedMessages';
+import type { RawMessage } from '../../../nats/messages/storedMessages';
 import { parseTimeToNanoseconds } from '../../../util/serverTime';
 import type { Revision } from '../revisions';
 import type { ServerBucket } from '../serverBucket';

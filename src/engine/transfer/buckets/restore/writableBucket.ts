@@ -3,7 +3,7 @@ import type { StreamConfig } from '../../../model';
 import { readReply, serverCodes } from '../../../nats/api/apiRequest';
 import { leafNodeChunkBytes, maxMessageBytesOf, safeMessageBytes } from '../../../nats/api/leafNodeLimits';
 import { mayCrossLeafNode } from '../../../nats/api/leafNodeRoute';
-import { measureMessage, publishToStream, type Headers } from '../../../nats/api/publishToStream';
+import { measureMessage, publishToStream, type Headers } from '../../../nats/messages/publishToStream';
 import { objectOf } from '../../../nats/api/replies';
 import { parseSubject, type Subject } from '../../../nats/connection/subject';
 import { bucketSubjectsOf } from '../../../util/bucketNames';

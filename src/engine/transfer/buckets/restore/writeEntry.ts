@@ -1,6 +1,6 @@
 import { createHash, randomUUID } from 'node:crypto';
 import { BackupError, toBackupError, toPlainError } from '../../../errors';
-import { isPublishRejection } from '../../../nats/api/publishToStream';
+import { isPublishRejection } from '../../../nats/messages/publishToStream';
 import { objectOf } from '../../../nats/api/replies';
 import type { RestoredEntry } from '../../../results/bucketResults';
 import { stringifyJson } from '../../../util/json/losslessJson';

@@ -4,9 +4,9 @@ import type { ContextRecovery } from '../../../services/recovery/contextRecovery
 import { formatFirstNames, joinWithDots } from '../../../ui/format';
 import { t } from '../../../ui/l10n';
 import type { ListState } from '../../../ui/listView';
-import { conditionTitles, describeMetaGroup, describeOffline } from '../../../ui/recoveryTexts';
+import { conditionTitles, describeMetaGroup, describeOffline } from '../../../ui/texts/recoveryTexts';
 import { sanitizeName } from '../../../ui/sanitize';
-import { toDisplayText } from '../../../ui/displayText';
+import { toDisplayText } from '../../../ui/texts/displayText';
 import { describeStream, markCondition, replicaMarks, type MapSource } from './describeStream';
 import { listContextActions, stopSimulationAction, toPageAction } from './mapActions';
 import { selectPage } from './selectPage';

@@ -9,10 +9,10 @@ import {
   describePeerState,
   describeSavedStream,
   newestBackupOf,
-} from '../../../ui/recoveryTexts';
-import { safetyLabel } from '../../../ui/safetyLabel';
+} from '../../../ui/texts/recoveryTexts';
+import { safetyLabel } from '../../../ui/texts/safetyLabel';
 import { sanitizeName } from '../../../ui/sanitize';
-import { toDisplayText } from '../../../ui/displayText';
+import { toDisplayText } from '../../../ui/texts/displayText';
 import { listStreamActions, toPageAction } from './mapActions';
 import { isLive, type MapEntry } from './mapEntries';
 

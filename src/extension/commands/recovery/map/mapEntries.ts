@@ -1,7 +1,7 @@
 import { riskOf, type RecoveryReport, type SavedStream, type StreamRecovery } from '../../../../engine';
 import type { Mark } from '../../../../webview/protocol/recoveryMap';
 import { t } from '../../../ui/l10n';
-import { groupByRecoveryStatus, statusShapeOf } from '../../../ui/recoveryStatusLabels';
+import { groupByRecoveryStatus, statusShapeOf } from '../../../ui/texts/recoveryStatusLabels';
 
 /** A row of the map: a stream of the account, or one that exists only in backups. */
 export type MapEntry = StreamRecovery | SavedStream;

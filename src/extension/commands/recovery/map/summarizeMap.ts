@@ -5,8 +5,8 @@ import type { MapView, Mark } from '../../../../webview/protocol/recoveryMap';
 import type { ShownRecovery } from '../../../services/recovery/contextRecovery';
 import { countOf, describeTimestamp, formatFirstNames, joinWithDots } from '../../../ui/format';
 import { t } from '../../../ui/l10n';
-import { describeMetaGroup, newestBackupOf } from '../../../ui/recoveryTexts';
-import { createNote, toDisplayText } from '../../../ui/displayText';
+import { describeMetaGroup, newestBackupOf } from '../../../ui/texts/recoveryTexts';
+import { createNote, toDisplayText } from '../../../ui/texts/displayText';
 import { groupEntries } from './mapEntries';
 
 /** Maximum number of servers that a sentence names. */

@@ -6,7 +6,7 @@ import { t } from '../../../ui/l10n';
 import { paginate } from '../../../ui/listView';
 import { describeFields } from './describeFields';
 import { describeRow, listNotes, type RawNote } from './describeRow';
-import { createNote, toDisplayText } from '../../../ui/displayText';
+import { createNote, toDisplayText } from '../../../ui/texts/displayText';
 import { sharedFields } from './parseReviewMessage';
 import type { RestoreReview } from './restoreReview';
 import { isUpload, listActions } from './reviewRow';

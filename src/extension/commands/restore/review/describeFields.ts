@@ -3,7 +3,7 @@ import type { FieldName, FieldView } from '../../../../webview/protocol/restoreR
 import { describeTimestamp, formatFirstNames } from '../../../ui/format';
 import { t } from '../../../ui/l10n';
 import { sanitizeName } from '../../../ui/sanitize';
-import { toDisplayText } from '../../../ui/displayText';
+import { toDisplayText } from '../../../ui/texts/displayText';
 import { sharedFields } from './parseReviewMessage';
 import type { RowChoice } from './readChoices';
 import type { RestoreReview } from './restoreReview';

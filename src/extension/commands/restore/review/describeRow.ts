@@ -6,7 +6,7 @@ import { countOf } from '../../../ui/format';
 import { t } from '../../../ui/l10n';
 import { sanitizeName } from '../../../ui/sanitize';
 import { describeRowFields, findPlanFieldError } from './describeFields';
-import { createNote, toDisplayText } from '../../../ui/displayText';
+import { createNote, toDisplayText } from '../../../ui/texts/displayText';
 import type { RowChoice } from './readChoices';
 import { isRestorable, type RestoreReview } from './restoreReview';
 import { isUpload, listActions, targetOf } from './reviewRow';

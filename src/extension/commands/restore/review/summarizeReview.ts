@@ -3,7 +3,7 @@ import { formatBytes } from '../../../../engine/helpers';
 import type { ReviewView } from '../../../../webview/protocol/restoreReview';
 import { countOf, formatStreamNameOrCount } from '../../../ui/format';
 import { t } from '../../../ui/l10n';
-import { toDisplayText } from '../../../ui/displayText';
+import { toDisplayText } from '../../../ui/texts/displayText';
 import type { RowChoice } from './readChoices';
 import { isRestorable, type RestoreReview } from './restoreReview';
 import { isUpload } from './reviewRow';

@@ -1,0 +1,123 @@
+import { rmSync } from 'node:fs';
+import { mkdtemp, readdir, rm, stat } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { endOrphanedProcess } from './endOrphanedProcess';
+import { withFileErrors } from '../fileError';
+import { claimFolder, isAbandoned, mayOwnerBeSuspended } from '../owner';
+import { removeWithRetry } from '../retryWhileFileBusy';
+
+const purposes = ['unpacked', 'rewritten', 'upload', 'download', 'drill'] as const;
+/** The contents of a temporary folder: an unpacked tar file, rewritten archives, remote files, or a drill's store. */
+type TemporaryFolderPurpose = (typeof purposes)[number];
+
+const removeOptions = { recursive: true, force: true };
+
+/** A temporary file or folder. */
+export interface TemporaryEntry {
+  path: string;
+  /** Removes the file or folder. Never throws. */
+  remove: () => Promise<void>;
+}
+
+/** A private folder in the system's temporary folder. It contains an owner file. */
+export type TemporaryFolder = TemporaryEntry;
+
+const ownFolders = new Set<string>();
+/** The folder that currently holds the temporary files of each purpose, with the number of its files. */
+const sharedFolders = new Map<TemporaryFolderPurpose, { created: Promise<TemporaryFolder>; files: number }>();
+let nextFileNumber = 1;
+
+/**
+ * Creates a temporary folder that is removed at the latest when the process exits. Also removes the folders of killed
+ * processes, and ends the programs that are still running in them.
+ *
+ * @param action Verb phrase for error messages, such as "unpack backup.tgz".
+ * @throws BackupError `fileAccess`
+ */
+export async function createTemporaryFolder(purpose: TemporaryFolderPurpose, action: string): Promise<TemporaryFolder> {
+  await removeAbandonedFolders();
+  const path = await withFileErrors(action, tmpdir(), () => mkdtemp(pathPrefixOf(purpose)));
+  if (ownFolders.size === 0) process.on('exit', removeOwnFolders);
+  ownFolders.add(path);
+  const claimed = claimFolder(path);
+  const remove = async () => {
+    await claimed.then((heartbeat) => heartbeat.stop()).catch(() => undefined);
+    await removeWithRetry(path, removeOptions).catch(() => undefined);
+    ownFolders.delete(path);
+    if (ownFolders.size === 0) process.off('exit', removeOwnFolders);
+  };
+  try {
+    await claimed;
+  } catch (error) {
+    await remove();
+    throw error;
+  }
+  return { path, remove };
+}
+
+/**
+ * Returns an unused path for a temporary file. The files of one purpose share a folder, which is removed with its last
+ * file.
+ *
+ * @throws BackupError `fileAccess`
+ */
+export async function createTemporaryFile(purpose: TemporaryFolderPurpose, action: string): Promise<TemporaryEntry> {
+  const known = sharedFolders.get(purpose);
+  const shared = known ?? { created: createTemporaryFolder(purpose, action), files: 0 };
+  sharedFolders.set(purpose, shared);
+  shared.files += 1;
+  const stopSharing = () => void (sharedFolders.get(purpose) === shared && sharedFolders.delete(purpose));
+  const folder = await shared.created.catch((error: unknown) => {
+    stopSharing();
+    throw error;
+  });
+  const path = join(folder.path, `${nextFileNumber++}.tmp`);
+  const remove = async () => {
+    await rm(path, { force: true }).catch(() => undefined);
+    if (--shared.files > 0) return;
+    stopSharing();
+    await folder.remove();
+  };
+  if (known !== undefined && (await stat(folder.path).catch(() => undefined)) === undefined) {
+    // The system has cleaned its temporary folder.
+    stopSharing();
+    await remove();
+    return await createTemporaryFile(purpose, action);
+  }
+  let removal: Promise<void> | undefined;
+  return { path, remove: () => (removal ??= remove()) };
+}
+
+/** Returns whether a path is inside a temporary folder, which may no longer exist. */
+export function isInTemporaryFolder(purpose: TemporaryFolderPurpose, path: string): boolean {
+  return path.startsWith(pathPrefixOf(purpose));
+}
+
+function pathPrefixOf(purpose: TemporaryFolderPurpose): string {
+  return join(tmpdir(), `jetstream-backup-${purpose}-`);
+}
+
+function removeOwnFolders(): void {
+  for (const path of ownFolders) {
+    try {
+      rmSync(path, removeOptions);
+    } catch {
+      // The next process that creates a temporary folder removes this one.
+    }
+  }
+}
+
+async function removeAbandonedFolders(): Promise<void> {
+  const folder = tmpdir();
+  const prefixes = purposes.map(pathPrefixOf);
+  for (const name of await readdir(folder).catch(() => [])) {
+    const path = join(folder, name);
+    if (!prefixes.some((prefix) => path.startsWith(prefix)) || ownFolders.has(path)) continue;
+    // The folder can belong to another user.
+    if (!(await isAbandoned(path).catch(() => false)) || (await mayOwnerBeSuspended(path).catch(() => true))) continue;
+    await endOrphanedProcess(path);
+    // Do not retry, because a folder that this user cannot delete would delay every operation.
+    await rm(path, removeOptions).catch(() => undefined);
+  }
+}

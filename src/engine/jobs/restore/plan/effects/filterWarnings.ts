@@ -1,0 +1,96 @@
+import type { ConsumerSnapshot, MessageFilter, StreamConfig } from '../../../../model';
+import { countOf } from '../../../../util/text/countOf';
+import { findStoredBucket } from '../../rewrite/renameBucket';
+import type { RewrittenArchive } from '../../rewrite/rewrittenArchives';
+import type { PlannedUpload } from '../restorePlan';
+
+/** Maximum number of consumers that one warning names. */
+const maxListedConsumers = 20;
+
+/** Returns the plan's warnings about a filter: its effect on the stream and on each consumer, and its limits. */
+export function describeFilterEffects(upload: PlannedUpload): string[] {
+  const { config, summary, rewritten } = upload;
+  const filter = rewritten?.changes.filter;
+  if (rewritten === undefined || filter === undefined) return [];
+  const limit =
+    filter.until === undefined
+      ? []
+      : [
+          'Messages that were overwritten, deleted or expired before the backup cannot come back from it, even if ' +
+            'they existed at the chosen point. An earlier backup may have them.',
+        ];
+  if (rewritten.dropped === 0) return ['The filter drops no message of the backup.', ...limit];
+  return [
+    ...(summary.messages === 0 ? [describeEmptyResult(upload, filter)] : []),
+    ...describeBucketCut(upload, filter),
+    ...describeOriginEffects(config),
+    `No sequence is reused: the next message gets sequence ${summary.lastSeq + 1n}.`,
+    ...describeConsumers(upload, rewritten),
+    ...limit,
+  ];
+}
+
+function describeEmptyResult({ source: { config } }: PlannedUpload, filter: MessageFilter): string {
+  if (filter.subjects === undefined) return 'All messages are after the chosen point, so the stream will be empty.';
+  const hint = config.subjects ? ` The stream's subjects are ${config.subjects.join(', ')}.` : '';
+  return `No message matches the filter, so the restored stream is empty.${hint}`;
+}
+
+function describeBucketCut({ source }: PlannedUpload, { until, subjects }: MessageFilter): string[] {
+  const bucket = findStoredBucket(source.config);
+  if (bucket === undefined) return [];
+  const warnings = {
+    kv: {
+      until: 'A key that changed after the chosen point is missing, unless its history has an earlier value.',
+      subjects: [],
+    },
+    object: {
+      until: 'An object that was replaced after the chosen point is missing.',
+      subjects: ['An object is readable only if the filter keeps both its metadata and its chunks.'],
+    },
+  }[bucket.kind];
+  return [
+    ...(until === undefined ? [] : [`${warnings.until} Restore it from an earlier backup.`]),
+    ...(subjects === undefined ? [] : warnings.subjects),
+  ];
+}
+
+function describeOriginEffects({ name, mirror, sources = [] }: StreamConfig): string[] {
+  if (mirror !== undefined)
+    return [
+      `Mirror ${name} continues after the backup's last sequence, so it keeps a gap that its origin does not have.`,
+    ];
+  if (sources.length === 0) return [];
+  return [`${name} can fetch the dropped messages from its sources again. To prevent that, remove "sources".`];
+}
+
+/** Groups the consumers by whether they have received any dropped message. */
+function describeConsumers({ summary, source }: PlannedUpload, rewritten: RewrittenArchive): string[] {
+  const { original, firstDroppedSeq = 0n } = rewritten;
+  const pendingBefore = new Map(original.consumers.map(({ name, position }) => [name, position.ackPending]));
+  const label = ({ name, position }: ConsumerSnapshot) => {
+    const removed = (pendingBefore.get(name) ?? 0) - position.ackPending;
+    const pending = removed > 0 ? `, ${countOf(removed, 'unacknowledged message')} dropped` : '';
+    return `${name} (at sequence ${position.delivered.stream}${pending})`;
+  };
+  const consumers = [...summary.consumers, ...source.missingConsumers];
+  const isPastCut = ({ position }: ConsumerSnapshot) => position.delivered.stream >= firstDroppedSeq;
+  const describeGroup = (group: ConsumerSnapshot[], singular: string, plural: string) => {
+    if (group.length === 0) return [];
+    const labels = group.slice(0, maxListedConsumers).map(label).join(', ');
+    const others = group.length > maxListedConsumers ? ` and ${group.length - maxListedConsumers} more` : '';
+    return [group.length === 1 ? `Consumer ${labels} ${singular}` : `Consumers ${labels}${others} ${plural}`];
+  };
+  return [
+    ...describeGroup(
+      consumers.filter(isPastCut),
+      'keeps its position. It may already have delivered dropped messages.',
+      'keep their positions. They may already have delivered dropped messages.',
+    ),
+    ...describeGroup(
+      consumers.filter((consumer) => !isPastCut(consumer)),
+      'keeps its position and skips the dropped messages.',
+      'keep their positions and skip the dropped messages.',
+    ),
+  ];
+}

@@ -1,0 +1,50 @@
+/**
+ * Stand-ins that load the code of an operation when it first runs, because the activation of the extension needs none of
+ * them. There are two groups, so that a backup does not load the code for restores.
+ */
+type Call = (...args: never[]) => Promise<unknown>;
+
+const loadReading = () => import('./readingChunk.js');
+const loadChanging = () => import('./changingChunk.js');
+
+function lazy<Name extends string, Group extends Record<Name, Call>>(
+  load: () => Promise<Group>,
+  name: Name,
+): Group[Name] {
+  const call: Call = async (...args) => await (await load())[name](...args);
+  return call as Group[Name];
+}
+
+export const assessRecovery = lazy(loadReading, 'assessRecovery');
+export const backup = lazy(loadReading, 'backup');
+export const backupAccounts = lazy(loadReading, 'backupAccounts');
+export const backupConfiguration = lazy(loadReading, 'backupConfiguration');
+export const compareBackups = lazy(loadReading, 'compareBackups');
+export const compareConfiguration = lazy(loadReading, 'compareConfiguration');
+export const planServerRemoval = lazy(loadReading, 'planServerRemoval');
+export const runBackupJob = lazy(loadReading, 'runBackupJob');
+export const verifyBackup = lazy(loadReading, 'verifyBackup');
+
+export const applyConfiguration = lazy(loadChanging, 'applyConfiguration');
+export const awaitReplicas = lazy(loadChanging, 'awaitReplicas');
+export const cleanUpRestore = lazy(loadChanging, 'cleanUpRestore');
+export const copySet = lazy(loadChanging, 'copySet');
+export const copyStandaloneSet = lazy(loadChanging, 'copyStandaloneSet');
+export const copyStreams = lazy(loadChanging, 'copyStreams');
+export const drill = lazy(loadChanging, 'drill');
+export const exportTgz = lazy(loadChanging, 'exportTgz');
+export const extractToStore = lazy(loadChanging, 'extractToStore');
+export const inspectMirror = lazy(loadChanging, 'inspectMirror');
+export const planConfiguration = lazy(loadChanging, 'planConfiguration');
+export const planPointInTime = lazy(loadChanging, 'planPointInTime');
+export const planResolution = lazy(loadChanging, 'planResolution');
+export const planRestore = lazy(loadChanging, 'planRestore');
+export const planRestoreFromSources = lazy(loadChanging, 'planRestoreFromSources');
+export const planStreamChange = lazy(loadChanging, 'planStreamChange');
+export const promoteMirror = lazy(loadChanging, 'promoteMirror');
+export const removeFromStreams = lazy(loadChanging, 'removeFromStreams');
+export const removePeer = lazy(loadChanging, 'removePeer');
+export const resolveOperation = lazy(loadChanging, 'resolveOperation');
+export const restore = lazy(loadChanging, 'restore');
+export const rollBackToPoint = lazy(loadChanging, 'rollBackToPoint');
+export const scaleReplicas = lazy(loadChanging, 'scaleReplicas');

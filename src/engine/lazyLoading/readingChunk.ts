@@ -1,0 +1,10 @@
+/** The operations that back up, verify, compare and assess. Only `operations.ts` imports this file. */
+export { backup } from '../jobs/backup/backup';
+export { backupAccounts } from '../jobs/backup/backupAccounts';
+export { backupConfiguration } from '../jobs/configuration/backupConfiguration';
+export { compareBackups } from '../jobs/configuration/compare/compareBackups';
+export { compareConfiguration } from '../jobs/configuration/compare/compareLive';
+export { planServerRemoval } from '../jobs/peers/planServerRemoval';
+export { assessRecovery } from '../jobs/recovery/assessRecovery';
+export { runBackupJob } from '../jobs/backup/job/runBackupJob';
+export { verifyBackup } from '../jobs/verify/verify';

@@ -1,0 +1,67 @@
+import type { ClusterInfo, StreamInfo } from '../../model';
+import { isUnresponsiveReplica } from './replicaActivity';
+import { countOf } from '../../util/text/countOf';
+
+/** Kinds of problems in a stream's Raft group, most severe first. */
+export type ReplicaProblemKind = 'lostQuorum' | 'noLeader' | 'offlineReplica' | 'laggingReplica';
+
+export interface ReplicaProblem {
+  kind: ReplicaProblemKind;
+  /** One-sentence description for a tooltip. */
+  text: string;
+}
+
+/** The problem reported for a stream for which no server responded during a listing. */
+export const unavailableStreamProblem: ReplicaProblem = {
+  kind: 'noLeader',
+  text: 'The stream is not responding. It has no leader, its servers are unavailable, or an attempt to restore it failed.',
+};
+
+/**
+ * Returns whether a stream looks like the leftover of a failed restore: it never had a message, it has no consumers,
+ * and a replica is inactive. This is not conclusive, because an unreachable server looks the same for minutes.
+ */
+export function mayBeRestoreLeftover({ state, cluster }: StreamInfo): boolean {
+  if (state.lastSeq > 0n || state.consumerCount > 0 || cluster?.leader === undefined) return false;
+  return cluster.replicas.some((replica) => !replica.offline && isUnresponsiveReplica(replica));
+}
+
+/**
+ * Returns a stream's replication problem as seen by its leader. Returns undefined for a healthy stream or a standalone
+ * server.
+ */
+export function findStreamReplicaProblem(info: StreamInfo): ReplicaProblem | undefined {
+  const { config, cluster } = info;
+  if (cluster === undefined) return undefined;
+  const problem = findGroupReplicaProblem(cluster, config.num_replicas ?? 1);
+  if (problem === undefined || !mayBeRestoreLeftover(info)) return problem;
+  return { ...problem, text: `${problem.text} The stream is empty and may have been left by a failed restore.` };
+}
+
+/**
+ * Returns the most severe problem of a Raft group, or undefined if the group is healthy.
+ *
+ * @param replicas Configured number of replicas. The quorum is the smallest majority of them.
+ */
+export function findGroupReplicaProblem(
+  { leader, replicas: peers }: ClusterInfo,
+  replicas: number,
+): ReplicaProblem | undefined {
+  const offline = peers.filter((peer) => peer.offline);
+  const lagging = peers.filter((peer) => !peer.offline && !peer.current);
+  const quorum = Math.floor(replicas / 2) + 1;
+  const reachable = replicas - offline.length;
+  if (reachable < quorum) {
+    const quorumText = quorum === 1 ? '1 is needed' : `${quorum} are needed`;
+    const text = `Quorum is lost: ${reachable} of ${countOf(replicas, 'replica')} can be reached, but ${quorumText}.`;
+    return { kind: 'lostQuorum', text: `${text} Offline: ${formatPeerNames(offline)}.` };
+  }
+  if (leader === undefined) return { kind: 'noLeader', text: 'There is no leader, so nothing can be written or read.' };
+  if (offline.length > 0) return { kind: 'offlineReplica', text: `Offline: ${formatPeerNames(offline)}.` };
+  if (lagging.length > 0) return { kind: 'laggingReplica', text: `Not current: ${formatPeerNames(lagging)}.` };
+  return undefined;
+}
+
+function formatPeerNames(peers: ClusterInfo['replicas']): string {
+  return peers.map((peer) => peer.name).join(', ');
+}

@@ -1,0 +1,59 @@
+import { BackupError } from '../../errors';
+import { assertWritable } from '../connection/readOnly';
+import { toNatsError } from '../connection/requestErrors';
+import type { ServerConnection } from '../connection/serverConnection';
+import { isPublishReply } from '../connection/serverReplies';
+import type { Subject } from '../connection/subject';
+import { readReply } from '../api/apiRequest';
+import { bigintOf } from '../api/replies';
+
+const ackTimeoutMs = 15_000;
+
+export type Headers = readonly (readonly [name: string, value: string])[];
+
+export interface OutgoingMessage {
+  subject: Subject;
+  headers: Headers;
+  body: Uint8Array;
+}
+
+/** Returns the size of a message as `max_payload` and `max_msg_size` count it. */
+export function measureMessage(headers: Headers, bodySize: number): number {
+  if (headers.length === 0) return bodySize;
+  const lines = headers.map(([name, value]) => `${name}: ${value}\r\n`);
+  return Buffer.byteLength(`NATS/1.0\r\n${lines.join('')}\r\n`) + bodySize;
+}
+
+/**
+ * Returns whether an error of {@link publishToStream} proves that the message was not stored.
+ */
+export function isPublishRejection({ code, serverCode = 0, cause }: BackupError): boolean {
+  const hasNoResponders = cause instanceof BackupError && cause.code === 'jetStreamNotEnabled';
+  return serverCode > 0 || hasNoResponders || code === 'permissionDenied' || code === 'readOnlyContext';
+}
+
+/**
+ * Publishes a message and returns the sequence at which a stream stored it.
+ *
+ * @param operation Description of the write for error messages, such as `Writing key "a"`.
+ * @throws BackupError `readOnlyContext`, `permissionDenied`, or `serverError`, `timeout`, `connectionLost`. The message
+ * may have been stored unless {@link isPublishRejection} accepts the error.
+ */
+export async function publishToStream(
+  connection: ServerConnection,
+  { subject, headers, body }: OutgoingMessage,
+  operation: string,
+): Promise<bigint> {
+  assertWritable(connection.settings);
+  const ack = await connection
+    .request(subject, body, ackTimeoutMs, headers, isPublishReply)
+    .catch((thrown: unknown) => {
+      const error = toNatsError(thrown, operation, connection.lostReason);
+      if (error.code !== 'jetStreamNotEnabled') throw error;
+      const text =
+        `${operation}: no stream receives the subject ${subject}. Check that the stream has a leader. With a JetStream ` +
+        'domain or API prefix, this subject must also be routed or imported.';
+      throw new BackupError('serverError', text, { cause: error });
+    });
+  return bigintOf(readReply(ack, operation)['seq']);
+}

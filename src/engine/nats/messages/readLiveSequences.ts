@@ -1,0 +1,56 @@
+import { BackupError } from '../../errors';
+import type { JsonObject, SequenceRange, StreamInfo, StreamState } from '../../model';
+import { appendRange, countSequences } from '../../util/sequenceRanges';
+import type { ServerConnection } from '../connection/serverConnection';
+import { apiRequest } from '../api/apiRequest';
+import { listOf, numberOf, objectOf, toStreamInfo } from '../api/replies';
+
+/** A stream at one moment. */
+export interface LiveSequences extends StreamInfo {
+  /** The state as the server sent it, without the list of deleted sequences. */
+  stateJson: JsonObject;
+  /** The sequences of the messages. Undefined if the server cannot list them. */
+  ranges: SequenceRange[] | undefined;
+}
+
+/**
+ * Reads a stream's configuration and state together with the sequences of its messages.
+ *
+ * @throws BackupError as `apiRequest`; `serverError` if the stream has no leader
+ */
+export async function readLiveSequences(connection: ServerConnection, stream: string): Promise<LiveSequences> {
+  const read = async (body?: JsonObject): Promise<LiveSequences> => {
+    const reply = await apiRequest(connection, ['STREAM', 'INFO', stream], `Reading stream ${stream}`, body, 30_000);
+    const { deleted, ...stateJson } = objectOf(reply['state']);
+    const info = toStreamInfo(reply);
+    // Without a leader, any replica replies, however far behind it is.
+    if (info.cluster !== undefined && info.cluster.leader === undefined)
+      throw new BackupError('serverError', `Stream ${stream} has no leader.`);
+    return { ...info, stateJson, ranges: buildRanges(info, listOf(deleted).map(numberOf)) };
+  };
+  const live = await read();
+  const { firstSeq, lastSeq, messages } = live.state;
+  // The list has no pages, and a reply above `max_payload` would close a leaf node connection.
+  const listBytes = (Number(lastSeq - firstSeq) + 1 - messages) * `${lastSeq},`.length;
+  const shouldList = live.ranges === undefined && listBytes <= connection.info.maxPayload / 2;
+  return shouldList ? await read({ deleted_details: true }) : live;
+}
+
+/** Estimates the size of a stream's messages above a sequence from their average size. */
+export function estimateBytesAfter({ bytes, messages, lastSeq }: StreamState, seq: bigint): number {
+  return Math.round(bytes * Math.min(1, Math.max(0, Number(lastSeq - seq)) / Math.max(1, messages)));
+}
+
+/** Returns undefined if the list does not explain the message count. Server 2.9.10 returns incomplete lists. */
+function buildRanges({ state }: StreamInfo, deleted: number[]): SequenceRange[] | undefined {
+  if (state.lastSeq > Number.MAX_SAFE_INTEGER) return undefined;
+  if (state.messages === 0) return [];
+  const ranges: SequenceRange[] = [];
+  const lastSeq = Number(state.lastSeq);
+  let next = Number(state.firstSeq);
+  for (const seq of [...deleted.filter((each) => each <= lastSeq).sort((a, b) => a - b), lastSeq + 1]) {
+    if (seq > next) appendRange(ranges, next, seq - 1);
+    next = Math.max(next, seq + 1);
+  }
+  return countSequences(ranges) === state.messages ? ranges : undefined;
+}

@@ -1,0 +1,93 @@
+import { setMaxListeners } from 'node:events';
+import { setTimeout as delay } from 'node:timers/promises';
+import { BackupError } from '../../errors';
+import { settledWithin } from './withTimeout';
+
+/** The signal for work that must finish even after a cancellation, such as a rollback. */
+export const neverAborted: AbortSignal = new AbortController().signal;
+setMaxListeners(0, neverAborted);
+
+/**
+ * Throws if the signal is aborted. `operation` names the canceled operation in the error message.
+ *
+ * @throws BackupError `cancelled`
+ */
+export function throwIfAborted(signal: AbortSignal | undefined, operation: string): void {
+  if (signal?.aborted) throw new BackupError('cancelled', `${operation} was canceled.`);
+}
+
+/**
+ * Calls `listener` once when the signal is aborted, or immediately if it already is. Returns a function that removes
+ * the listener.
+ */
+export function onAbort(signal: AbortSignal | undefined, listener: () => void): () => void {
+  if (signal === undefined) return () => undefined;
+  if (signal.aborted) {
+    listener();
+    return () => undefined;
+  }
+  // Disable the listener leak warning: the signal of a run has one listener per stream in progress.
+  setMaxListeners(0, signal);
+  signal.addEventListener('abort', listener, { once: true });
+  return () => signal.removeEventListener('abort', listener);
+}
+
+/**
+ * Settles like `work`, or rejects immediately on abort. The work itself is not stopped.
+ *
+ * @throws BackupError `cancelled`
+ */
+export async function raceWithAbort<T>(
+  work: Promise<T>,
+  signal: AbortSignal | undefined,
+  operation: string,
+): Promise<T> {
+  let stopListening: () => void = () => undefined;
+  const aborted = new Promise<never>((_, reject) => {
+    stopListening = onAbort(signal, () => reject(new BackupError('cancelled', `${operation} was canceled.`)));
+  });
+  try {
+    return await Promise.race([work, aborted]);
+  } finally {
+    stopListening();
+  }
+}
+
+/**
+ * Interval and timeout of the probe that detects a hung resource after an abort. With these values, a canceled run on a
+ * hung disk returns within 2 seconds, including its cleanup.
+ */
+const probeIntervalMs = 1000;
+const probeTimeoutMs = 300;
+
+/**
+ * Settles like `work`, unless the work is stuck on a hung resource after an abort. In that case the work is abandoned
+ * and `fallback` provides the result. Work that is merely slow is awaited, because its own result is the accurate one.
+ *
+ * @param probe Liveness probe that settles quickly unless the resource hangs.
+ */
+export async function abandonIfHungAfterAbort<T>(
+  work: Promise<T>,
+  signal: AbortSignal,
+  probe: () => Promise<unknown>,
+  fallback: () => T,
+): Promise<T> {
+  let isFinished = false;
+  let stopListening: () => void = () => undefined;
+  const hangDetected = new Promise<'hangs'>((resolve) => {
+    stopListening = onAbort(signal, () => {
+      void (async () => {
+        do await delay(probeIntervalMs, undefined, { ref: false });
+        while (!isFinished && (await settledWithin(probe(), probeTimeoutMs)));
+        resolve('hangs');
+      })();
+    });
+  });
+  try {
+    const outcome = await Promise.race([work.then((result) => ({ result })), hangDetected]);
+    return outcome === 'hangs' ? fallback() : outcome.result;
+  } finally {
+    isFinished = true;
+    stopListening();
+  }
+}

@@ -1,0 +1,52 @@
+import type { Integer } from '../../model';
+
+const nanosecondsPerSecond = 1_000_000_000n;
+
+/** Units of a minute or more, each with the minimum duration at which it is used. Days are used from 48 hours. */
+const largeUnits: [unit: string, length: bigint, from: bigint][] = [
+  ['d', 86_400n * nanosecondsPerSecond, 172_800n * nanosecondsPerSecond],
+  ['h', 3600n * nanosecondsPerSecond, 3600n * nanosecondsPerSecond],
+  ['min', 60n * nanosecondsPerSecond, 60n * nanosecondsPerSecond],
+];
+
+const smallUnits: [unit: string, length: bigint][] = [
+  ['s', nanosecondsPerSecond],
+  ['ms', 1_000_000n],
+  ['µs', 1000n],
+  ['ns', 1n],
+];
+
+/**
+ * Formats nanoseconds without rounding: `24 h`, `7 d 12 h`, `1 min 30 s`, `1.5 ms`. Negative values get a minus sign.
+ */
+export function formatDuration(nanoseconds: Integer): string {
+  const total = BigInt(nanoseconds);
+  if (total < 0n) return `-${formatDuration(-total)}`;
+  const words: string[] = [];
+  let rest = total;
+  for (const [unit, length, from] of largeUnits) {
+    if (rest < from) continue;
+    words.push(`${rest / length} ${unit}`);
+    rest %= length;
+  }
+  if (rest > 0n || words.length === 0)
+    words.push(words.length === 0 ? formatBelowMinute(rest) : formatDecimal(rest, nanosecondsPerSecond, 's'));
+  return words.join(' ');
+}
+
+function formatBelowMinute(nanoseconds: bigint): string {
+  for (const [unit, length] of smallUnits) if (nanoseconds >= length) return formatDecimal(nanoseconds, length, unit);
+  return '0 s';
+}
+
+function formatDecimal(nanoseconds: bigint, length: bigint, unit: string): string {
+  const digits = length.toString().length - 1;
+  const fraction = (nanoseconds % length).toString().padStart(digits, '0').replace(/0+$/, '');
+  return `${nanoseconds / length}${fraction === '' || digits === 0 ? '' : `.${fraction}`} ${unit}`;
+}
+
+/** Formats an age in whole minutes or, below a minute, in whole seconds. */
+export function formatAge(milliseconds: number): string {
+  const unitMs = milliseconds < 60_000 ? 1000 : 60_000;
+  return formatDuration(BigInt(Math.max(0, Math.floor(milliseconds / unitMs)) * unitMs) * 1_000_000n);
+}

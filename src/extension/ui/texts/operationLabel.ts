@@ -1,0 +1,7 @@
+import type { UnfinishedOperation } from '../../../engine';
+import { t } from '../l10n';
+
+/** Returns the short name of an interrupted operation, for a tree item or a quick pick. */
+export function operationLabel({ kind, stream }: UnfinishedOperation): string {
+  return kind === 'replace' ? t('Unfinished replacement of {0}', stream) : t('Unfinished deletion of {0}', stream);
+}

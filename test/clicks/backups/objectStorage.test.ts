@@ -1,0 +1,130 @@
+import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { generateKey } from '../../../src/engine';
+import { useCleanUp } from '../../support/disk/cleanUp';
+import { useTempDir } from '../../support/disk/tempDir';
+import { runtime } from '../../support/engine/engineRun';
+import { useTool } from '../../support/engine/useTool';
+import { eventually } from '../../support/eventually';
+import { startNatsServer } from '../../support/servers/natsServer';
+import { startRelay } from '../../support/servers/network/relay';
+import { natsServerVersions } from '../../support/servers/tools';
+import { startFaultyProxy } from '../../support/storage/faultyProxy';
+import { useS3Server } from '../../support/storage/s3Server';
+import { createSampleStreams, readStream } from '../../support/streams/sampleStreams';
+import { writeContextFiles } from '../../support/vscode/contextFiles';
+import { openWithContexts } from '../../support/vscode/openWithContexts';
+import type { VscodePage } from '../../support/vscode/vscodePage';
+
+async function answer(vscode: VscodePage, prompt: RegExp, text: string): Promise<void> {
+  await vscode.waitForInputPrompt(prompt);
+  await vscode.typeInput(text);
+}
+
+describe('an encrypted backup in a bucket', () => {
+  // Register cleanup first. Hooks run in registration order, so VS Code closes before its folder is removed.
+  const cleanUp = useCleanUp();
+  const s3 = useS3Server();
+  const tool = useTool();
+  const startServer = async () =>
+    cleanUp(await startNatsServer({ version: natsServerVersions.at(-1) ?? '' }), (each) => each.stop());
+
+  it("is restored in a new profile that has only the private key and the bucket's credentials", async () => {
+    const original = await startServer();
+    const replacement = await startServer();
+    await createSampleStreams(original.url);
+    const url = await s3.newLocation();
+    const key = await generateKey(runtime.threads);
+    writeContextFiles(tool.folder(), { shop: { url: original.url } });
+    Object.assign(tool.env, s3.env);
+    const destination = ['--directory', url, '--s3-endpoint', s3.endpoint];
+    await tool.run(0, 'backup', '--context', 'shop', ...destination);
+    await tool.run(0, 'backup', '--context', 'shop', ...destination, '--recipient', key.recipient);
+    writeFileSync(tool.folder('key.txt'), key.fileText);
+    const relay = cleanUp(await startRelay({ target: new URL(s3.endpoint).host }), (each) => each.cut());
+
+    const vscode = await openWithContexts(tool.folder('new-computer'), { shop: { url: replacement.url } });
+    cleanUp(vscode, (each) => each.close());
+    await vscode.openContainer('JetStream');
+    await vscode.widenSideBar(520);
+    await vscode.clickTitleButton('Backups', 'Add Backup Location…');
+    await answer(vscode, /Address of the bucket/, url);
+    await answer(vscode, /URL of the S3-compatible service/, `${s3.endpoint}/mistyped`);
+    await vscode.quickPickRow('Access keys').waitFor();
+    await vscode.clickQuickInputButton('Back');
+    await answer(vscode, /URL of the S3-compatible service/, `http://${new URL(relay.url).host}`);
+    await vscode.quickPickRow('Access keys').waitFor();
+    await vscode.screenshot('location-credentials');
+    await vscode.pickQuickPick('Access keys');
+    await answer(vscode, /Access key ID/, s3.credentials.accessKeyId);
+    await answer(vscode, /Secret access key/, 'mistyped-secret-key');
+    await vscode.answerDialog('Change Credentials…');
+    await vscode.pickQuickPick('Access keys');
+    await answer(vscode, /Access key ID/, s3.credentials.accessKeyId);
+    await answer(vscode, /Secret access key/, s3.credentials.secretAccessKey);
+    await vscode.waitForNotification(/Connected to s3:/);
+
+    await vscode.runContextMenuEntry('Backups', / streams · (?!.*encrypted)/, 'Delete Backup…');
+    await vscode.waitForDialog(/last good backup of .*ORDERS from before the encryption keys changed/);
+    await vscode.answerDialog('Cancel');
+
+    const set = / streams · .*encrypted/;
+    await vscode.runContextMenuEntry('Backups', set, 'Open File…');
+    await vscode.pickQuickPick('manifest.json');
+    await eventually(async () => assert.match(await vscode.editorText(), /jetstream-backup-set/));
+    const entries = await vscode.readMenuEntries('Backups', set);
+    assert.deepEqual(
+      entries.filter((entry) => /Rename|Reveal|Copy Path/.test(entry)),
+      ['Copy Path'],
+    );
+    await vscode.clickRowButton('Backups', set, 'Restore Streams…');
+    await vscode.quickPickRow('In a key file').waitFor();
+    await vscode.screenshot('location-private-key');
+    await vscode.pickQuickPick('In a key file');
+    await answer(vscode, /Path of the key file/, tool.folder('key.txt'));
+    await vscode.review.button('Restore').waitFor();
+    await vscode.screenshot('location-review');
+    await vscode.review.press('Restore');
+    await vscode.waitForNotification(/Restored .* into shop/);
+    for (const stream of ['ORDERS', 'EVENTS', 'KV_settings'])
+      assert.deepEqual(await readStream(replacement.url, stream), await readStream(original.url, stream));
+
+    await relay.cut();
+    await vscode.clickTitleButton('Backups', 'Refresh');
+    assert.deepEqual(await vscode.readMenuEntries('Backups', /^Backup location unreachable/), ['Retry']);
+    await vscode.screenshot('location-unreachable');
+  });
+});
+
+describe('a new location with a slow listing', () => {
+  const cleanUp = useCleanUp();
+  const s3 = useS3Server();
+  const temp = useTempDir();
+
+  it('does not close the Command Palette when its row is selected', async () => {
+    const proxy = cleanUp(await startFaultyProxy(s3.endpoint), (each) => each.stop());
+    let finishListing = () => {};
+    const listing = new Promise<undefined>((resolve) => (finishListing = () => resolve(undefined)));
+    // The connection test ends with a deletion.
+    const isTested = () => proxy.requests.some(({ method }) => method === 'DELETE');
+    proxy.inject(({ key }) => (key === '' && isTested() ? listing : undefined));
+    const vscode = cleanUp(await openWithContexts(temp(), {}), (each) => each.close());
+    await vscode.runCommand('JetStream: Add Backup Location…');
+    await answer(vscode, /Address of the bucket/, await s3.newLocation());
+    await answer(vscode, /URL of the S3-compatible service/, proxy.endpoint);
+    await vscode.pickQuickPick('Access keys');
+    await answer(vscode, /Access key ID/, s3.credentials.accessKeyId);
+    await answer(vscode, /Secret access key/, s3.credentials.secretAccessKey);
+    await vscode.waitForNotification(/Connected to s3:/);
+    await vscode.view('Backups').waitFor();
+
+    await vscode.page.keyboard.press('F1');
+    await vscode.quickInput.waitFor();
+    finishListing();
+    await vscode.view('Backups').locator('.monaco-list-row.selected').waitFor();
+    await vscode.treeRow('Backups', /No backups in this location/);
+    await vscode.page.keyboard.type('Schedule Backups');
+    await vscode.screenshot('location-selected');
+    assert.equal(await vscode.page.locator('.quick-input-box input').inputValue(), '>Schedule Backups');
+  });
+});

@@ -1,0 +1,48 @@
+import { useCleanUp } from '../../support/disk/cleanUp';
+import { useTempDir } from '../../support/disk/tempDir';
+import { startNatsServer } from '../../support/servers/natsServer';
+import { natsServerVersions } from '../../support/servers/tools';
+import { createSampleStreams } from '../../support/streams/sampleStreams';
+import { openWithContexts } from '../../support/vscode/openWithContexts';
+
+describe('a failed scheduled backup', () => {
+  // Register cleanup first. Hooks run in registration order, so VS Code closes before its folder is removed.
+  const cleanUp = useCleanUp();
+  const temp = useTempDir();
+
+  it('shows a warning icon and a badge, also after a reload, until a backup succeeds', async () => {
+    // Leave the server empty, because the backup of an account without streams fails.
+    const { url } = cleanUp(await startNatsServer({ version: natsServerVersions.at(-1) ?? '' }), (each) => each.stop());
+    const vscode = cleanUp(await openWithContexts(temp(), { prod: { url } }), (each) => each.close());
+    const badge = vscode.page
+      .locator('.activitybar')
+      .getByRole('tab', { name: 'JetStream' })
+      .locator('.badge-content')
+      .getByText('1', { exact: true });
+    const icon = vscode.view('Contexts').locator('.monaco-list-row .codicon-warning');
+    await vscode.openContainer('JetStream');
+    await vscode.runContextMenuEntry('Contexts', /^prod/, 'Schedule Backups…');
+    await vscode.pickQuickPick('Every 24 hours');
+    await vscode.waitForInputPrompt(/^Local time/);
+    await vscode.typeInput('02:30');
+    await vscode.pickQuickPick('Configuration and data');
+    await vscode.quickPickRow('Keep all backups').waitFor();
+    await vscode.screenshot('schedule-retention');
+    await vscode.pickQuickPick('Delete old backups using a retention rule…');
+    await vscode.pickQuickPick('The last 10');
+    await vscode.waitForNotification(/scheduled backup of prod did not succeed/);
+    await Promise.all([icon.waitFor(), badge.waitFor()]);
+
+    await vscode.open();
+    await badge.waitFor();
+    await vscode.openContainer('JetStream');
+    await vscode.treeRow('Contexts', /^prod.*backup failed/);
+    await icon.waitFor();
+    await vscode.readRowTooltip('Contexts', /^prod/, 'schedule-failed');
+
+    await createSampleStreams(url);
+    await vscode.runContextMenuEntry('Contexts', /^prod/, 'Back Up Account');
+    await vscode.treeRow('Contexts', /^prod.*next backup .*02:30/);
+    await Promise.all([icon.waitFor({ state: 'hidden' }), badge.waitFor({ state: 'hidden' })]);
+  });
+});

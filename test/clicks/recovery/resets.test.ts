@@ -1,0 +1,155 @@
+import assert from 'node:assert/strict';
+import { existsSync, mkdirSync, symlinkSync } from 'node:fs';
+import { backdateSet, createBackup } from '../../support/disk/backupSetFixtures';
+import { useCleanUp } from '../../support/disk/cleanUp';
+import { flipBit } from '../../support/disk/flipBit';
+import { useTempDir } from '../../support/disk/tempDir';
+import { readPayloads } from '../../support/engine/replaceRun';
+import { eventually } from '../../support/eventually';
+import { startNatsServer } from '../../support/servers/natsServer';
+import { natsServerVersions } from '../../support/servers/tools';
+import { withClient } from '../../support/streams/sampleStreams';
+import { openWithContexts } from '../../support/vscode/openWithContexts';
+import { writeSet } from '../../unit/catalog/catalogSets';
+
+describe('Stream resets and pruning in the workbench', () => {
+  // Register cleanup first. Hooks run in registration order, so VS Code closes before its folder is removed.
+  const cleanUp = useCleanUp();
+  const temp = useTempDir();
+  const backupFolder = () => temp('workspace', 'jetstream-backups');
+
+  async function startScenario() {
+    const { url } = cleanUp(await startNatsServer({ version: natsServerVersions.at(-1) ?? '' }), (each) => each.stop());
+    const recreateStream = (name: string, count: number) =>
+      withClient(url, async (nc, jsm) => {
+        await jsm.streams.delete(name).catch(() => undefined);
+        await jsm.streams.add({ name, subjects: [name] });
+        await Promise.all(Array.from({ length: count }, (_, id) => nc.jetstream().publish(name, `order ${id}`)));
+      });
+    const openWorkbench = async () => {
+      const vscode = cleanUp(await openWithContexts(temp(), { shop: { url } }), (each) => each.close());
+      await vscode.openContainer('JetStream');
+      await vscode.widenSideBar(560);
+      await vscode.expandTreeRow('Contexts', /^shop/);
+      return vscode;
+    };
+    return {
+      url,
+      create: recreateStream,
+      open: openWorkbench,
+      backUp: () => createBackup(url, 'shop', backupFolder()),
+    };
+  }
+
+  it('marks a stream as reset until the user restores it or accepts the reset', async () => {
+    const { url, create: recreateStream, open: openWorkbench, backUp } = await startScenario();
+    await recreateStream('ORDERS', 500);
+    await recreateStream('EVENTS', 20);
+    await backUp();
+    await recreateStream('ORDERS', 0);
+    await recreateStream('EVENTS', 1);
+    await backUp();
+    const vscode = await openWorkbench();
+    await vscode.treeRow('Contexts', /^ORDERS.*reset/);
+    assert.match(await vscode.readRowTooltip('Contexts', /^ORDERS/, 'reset-tooltip'), /was reset.*500 messages/s);
+    await vscode.runContextMenuEntry('Contexts', /^ORDERS/, 'Restore Streams…');
+    await vscode.quickPickRow('ORDERS was reset, so no backup is preselected. Choose a backup below.').waitFor();
+    await vscode.screenshot('reset-picker');
+    await vscode.page.keyboard.press('Escape');
+
+    await vscode.runContextMenuEntry('Contexts', /^shop/, 'Assess Recovery…');
+    await vscode.treeRow('Recovery', /^ORDERS.*messages lost/);
+    await vscode.clickRowButton('Recovery', /^ORDERS/, 'Restore Streams…');
+    await vscode.quickPickRow('After the reset').waitFor();
+    await vscode.screenshot('reset-choice');
+    await vscode.pickQuickPick('Before the reset');
+    await vscode.review.replace('ORDERS', 'Replace', /ORDERS will be restored: 500 messages/);
+    await vscode.typeInput('ORDERS');
+    await vscode.treeRow('Recovery', /^ORDERS.*healthy/);
+    assert.equal((await readPayloads(url, 'ORDERS')).length, 500);
+    await vscode.treeRow('Backups', /safety backup before a replacement/);
+
+    await vscode.clickRowButton('Recovery', /^EVENTS/, 'Accept Reset…');
+    await vscode.waitForDialog(/Accept the reset of EVENTS\?.*20 messages/);
+    await vscode.screenshot('reset-accept');
+    await vscode.answerDialog('Accept Reset');
+    await vscode.treeRow('Recovery', /^EVENTS.*healthy/);
+    await vscode.waitForTreeRowRemoval('Contexts', /reset/);
+
+    await vscode.runContextMenuEntry('Contexts', /^ORDERS/, 'Restore Streams…');
+    await eventually(async () => {
+      const focused = await vscode.page.locator('.quick-input-list .monaco-list-row.focused').innerText();
+      assert.match(focused, /latest backup of ORDERS/);
+    });
+    await vscode.screenshot('reset-repaired');
+  });
+
+  it('shows the streams that a wipe has lost before the next backup, and offers the backup from before each reset', async () => {
+    const { url, create: recreateStream, open: openWorkbench, backUp } = await startScenario();
+    await recreateStream('ORDERS', 10);
+    await recreateStream('PAYMENTS', 20);
+    await recreateStream('QUEUE', 0);
+    await backUp();
+    await recreateStream('ORDERS', 300);
+    await backUp();
+    await withClient(url, async (_, jsm) => {
+      for (const name of ['ORDERS', 'PAYMENTS']) await jsm.streams.delete(name);
+    });
+    await recreateStream('QUEUE', 0);
+    const vscode = await openWorkbench();
+    await vscode.runContextMenuEntry('Contexts', /^shop/, 'Assess Recovery…');
+    await vscode.treeRow('Recovery', /^PAYMENTS.*lost/);
+    await vscode.screenshot('reset-wipe');
+    await vscode.clickRowButton('Recovery', /^ORDERS/, 'Restore Streams…');
+    await vscode.quickPickRow('Before an earlier reset').waitFor();
+    await vscode.screenshot('reset-several');
+    await vscode.page.keyboard.press('Escape');
+
+    await vscode.clickRowButton('Recovery', /^ORDERS/, 'Accept Reset…');
+    await vscode.answerDialog('Accept Reset');
+    await vscode.waitForTreeRowRemoval('Recovery', /^ORDERS.*lost/);
+    await vscode.treeRow('Recovery', /^PAYMENTS.*lost/);
+  });
+
+  it('still treats a set as damaged after a reload, and keeps damaged, configuration-only and future-dated sets when it prunes a symlinked folder', async () => {
+    const { create: recreateStream, open: openWorkbench, backUp } = await startScenario();
+    mkdirSync(temp('disk'));
+    mkdirSync(backupFolder(), { recursive: true });
+    symlinkSync(temp('disk'), temp('workspace', 'jetstream-backups', 'shop'), 'junction');
+    await recreateStream('ORDERS', 500);
+    const oldest = backdateSet(await backUp(), '2026-01-01');
+    const intact = backdateSet(await backUp(), '2026-01-02');
+    const damaged = backdateSet(await backUp(), '2026-01-03');
+    const lessComplete = await writeSet(
+      backupFolder(),
+      Date.now(),
+      { ORDERS: { first: 1, last: 500 } },
+      { context: 'shop', data: false },
+    );
+    const future = await writeSet(
+      backupFolder(),
+      '2099-01-01',
+      { ORDERS: { first: 1, last: 500 } },
+      { context: 'shop' },
+    );
+    flipBit(damaged, 'ORDERS');
+    const vscode = await openWorkbench();
+    await vscode.runCommand('JetStream: Verify Backup…');
+    await vscode.page.locator('.quick-input-list .monaco-list-row', { hasText: damaged }).last().click();
+    await vscode.waitForNotification(/damaged/);
+    await vscode.open();
+    await vscode.openContainer('JetStream');
+    await vscode.expandTreeRow('Contexts', /^shop/);
+    await eventually(async () => assert.ok((await vscode.readRowTooltip('Contexts', /^ORDERS/)).includes(intact)));
+
+    await vscode.runCommand('JetStream: Prune Backups…');
+    await vscode.pickQuickPick('Other…');
+    await vscode.typeInput('last 1');
+    await vscode.page.getByText('Its date is in the future').waitFor();
+    await vscode.screenshot('prune-plan');
+    await vscode.pickMany([]);
+    await vscode.typeInput('delete');
+    await vscode.waitForNotification(/Deleted 1 backup/);
+    assert.deepEqual([oldest, intact, damaged, lessComplete, future].map(existsSync), [false, true, true, true, true]);
+  });
+});

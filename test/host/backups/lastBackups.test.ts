@@ -1,0 +1,108 @@
+import assert from 'node:assert/strict';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { StorageType } from 'nats';
+import { commands, ConfigurationTarget, workspace } from 'vscode';
+import type { BackupResult } from '../../../src/extension/api';
+import { Disposables } from '../../../src/extension/services/disposables';
+import { eventually } from '../../support/eventually';
+import { startNatsServer, type NatsServer } from '../../support/servers/natsServer';
+import { natsServerVersions } from '../../support/servers/tools';
+import { withClient } from '../../support/streams/sampleStreams';
+import { createContextsTree } from '../../support/vscode/trees/contextsTree';
+import { writeContext } from '../../support/vscode/hostContext';
+
+const backupFolder = join(workspace.workspaceFolders?.[0]?.uri.fsPath ?? '', 'jetstream-backups');
+
+/** The newest server version that cannot snapshot memory streams. */
+const version = natsServerVersions.at(-2) ?? '';
+
+describe('the last verified backup in the Contexts tree', () => {
+  const disposables = new Disposables();
+  let server: NatsServer;
+
+  before(async () => {
+    server = await startNatsServer({ version });
+    await withClient(server.url, async (nc, jsm) => {
+      await jsm.streams.add({ name: 'ORDERS', subjects: ['orders'] });
+      await jsm.streams.add({ name: 'COPY', mirror: { name: 'ORDERS' } });
+      await jsm.streams.add({ name: 'CACHE', subjects: ['cache'], storage: StorageType.Memory });
+      await nc.jetstream().views.kv('settings');
+    });
+    writeContext('reminded', { url: server.url });
+  });
+  after(async () => {
+    await setReminderDays(undefined);
+    disposables.dispose();
+    await server.stop();
+    rmSync(join(backupFolder, 'reminded'), { recursive: true, force: true });
+  });
+
+  const setReminderDays = async (days: number | undefined) =>
+    await workspace.getConfiguration('jetstream').update('backupReminderDays', days, ConfigurationTarget.Global);
+
+  it('is shown for every stream that has a backup on disk, and is marked overdue after the reminder period', async () => {
+    const { tree, lastBackups } = createContextsTree(disposables);
+    const context = (await tree.getChildren()).find((row) => row.context === 'reminded');
+    const streams = async () => (await tree.getChildren(context)).filter(({ stream }) => stream !== undefined);
+    /**
+     * Returns each stream's name with its backup status, such as `ORDERS backup 3 h ago`, or only the name if it has no
+     * status.
+     */
+    const readStatuses = async () =>
+      (await streams()).map((row) => {
+        const status = /backup (?:overdue: )?[^·]+/.exec(String(row.item().description));
+        // On a busy machine, a minute can pass before the row is read.
+        return `${row.stream} ${status?.[0] ?? ''}`.trim().replace(/\d+ min ago$/, 'just now');
+      });
+    const expectStatuses = async (...expected: string[]) =>
+      await eventually(async () => assert.deepEqual(await readStatuses(), expected));
+    const rendered: unknown[] = [];
+    disposables.add(tree.onDidChangeTreeData((row) => void rendered.push(row?.stream)));
+
+    await expectStatuses('CACHE', 'COPY', 'KV_settings', 'ORDERS');
+    const backup = await commands.executeCommand<BackupResult>('jetstream.backupAccount', {
+      context: 'reminded',
+      data: true,
+    });
+    await expectStatuses('CACHE', 'COPY backup just now', 'KV_settings backup just now', 'ORDERS backup just now');
+    assert.deepEqual(
+      rendered.filter(Boolean).sort(),
+      ['COPY', 'KV_settings', 'ORDERS'],
+      'other rows were rendered again',
+    );
+    const tooltip = (await streams()).at(-1)?.tooltip()?.value.replaceAll('&nbsp;', ' ') ?? '';
+    assert.match(tooltip, /Last verified backup: \d{4}.*, (just now|\d+ min ago), 0 messages/);
+
+    const manifest = join(backup.directory ?? '', 'manifest.json');
+    const old = readFileSync(manifest, 'utf8').replaceAll(/"(started|takenAt)": "\d{4}/g, '"$1": "2020');
+    writeFileSync(manifest, old);
+    const age = /\d+ days ago/;
+    await eventually(async () => assert.match((await readStatuses()).at(-1) ?? '', /^ORDERS backup \d{4} days ago$/));
+    assert.deepEqual([...(lastBackups.allOverdue().get('reminded') ?? [])], []);
+    await setReminderDays(7);
+    await eventually(async () => {
+      const statuses = (await readStatuses()).map((text) => text.replace(age, 'long ago'));
+      const overdueStatus = 'backup overdue: long ago';
+      assert.deepEqual(statuses, [
+        'CACHE',
+        `COPY ${overdueStatus}`,
+        `KV_settings ${overdueStatus}`,
+        `ORDERS ${overdueStatus}`,
+      ]);
+    });
+    assert.match((await streams()).at(-1)?.tooltip()?.value ?? '', /No verified backup in the last 7 days/);
+
+    rmSync(backup.directory ?? '', { recursive: true });
+    const noBackupStatus = 'backup overdue: none verified';
+    await expectStatuses(
+      'CACHE',
+      `COPY ${noBackupStatus}`,
+      `KV_settings ${noBackupStatus}`,
+      `ORDERS ${noBackupStatus}`,
+    );
+    assert.deepEqual([...(lastBackups.allOverdue().get('reminded') ?? [])], ['COPY', 'KV_settings', 'ORDERS']);
+    await setReminderDays(undefined);
+    await expectStatuses('CACHE', 'COPY', 'KV_settings', 'ORDERS');
+  });
+});

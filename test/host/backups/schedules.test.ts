@@ -1,0 +1,154 @@
+import assert from 'node:assert/strict';
+import { existsSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { commands, ConfigurationTarget, workspace, type ThemeIcon } from 'vscode';
+import { Disposables } from '../../../src/extension/services/disposables';
+import { RefreshRequests } from '../../../src/extension/services/refreshRequests';
+import type { ScheduleServices } from '../../../src/extension/services/schedules/scheduleRunner';
+import { Schedules } from '../../../src/extension/services/schedules/schedules';
+import { readSchedules } from '../../../src/extension/services/schedules/scheduleSetting';
+import { createContextsBadge } from '../../../src/extension/views/contexts/contextsBadge';
+import { backdateSet, createBackup } from '../../support/disk/backupSetFixtures';
+import { useTempDir } from '../../support/disk/tempDir';
+import { eventually } from '../../support/eventually';
+import { startNatsServer, type NatsServer } from '../../support/servers/natsServer';
+import { natsServerVersions } from '../../support/servers/tools';
+import { withClient } from '../../support/streams/sampleStreams';
+import { createContextsTree } from '../../support/vscode/trees/contextsTree';
+import { writeContext } from '../../support/vscode/hostContext';
+import { useScriptedPrompts } from '../../support/vscode/scriptedPrompts';
+
+const context = 'scheduled';
+
+describe('backup schedules', () => {
+  const prompts = useScriptedPrompts();
+  let server: NatsServer;
+  let disposables: Disposables;
+  beforeEach(async () => {
+    disposables = new Disposables();
+    server = await startNatsServer({ version: natsServerVersions.at(-1) ?? '' });
+    writeContext(context, { url: server.url });
+    await commands.executeCommand('jetstream.refresh', {});
+  });
+  afterEach(async () => {
+    disposables.dispose();
+    await writeSetting(undefined);
+    await server.stop();
+  });
+  const temp = useTempDir();
+
+  const writeSetting = (value: object | undefined) =>
+    workspace.getConfiguration('jetstream').update('schedules', value, ConfigurationTarget.Global);
+  const schedule = async (options: object) =>
+    await commands.executeCommand('jetstream.scheduleBackups', { context, hours: 24, directory: temp(), ...options });
+  const addStream = () => withClient(server.url, (_, jsm) => jsm.streams.add({ name: 'ORDERS' }));
+  const createOldSet = async (day: string) => backdateSet(await createBackup(server.url, context, temp()), day);
+  const assertOneFailedRun = () =>
+    assert.equal(
+      readdirSync(temp(context, '.catalog', 'failed-runs')).filter((name) => name.endsWith('.json')).length,
+      1,
+    );
+
+  /**
+   * Simulates another VS Code window that never runs a backup itself. Returns a function that reads the warning icon,
+   * badge and tooltip shown in that window.
+   */
+  function simulateOtherWindow() {
+    const services = { contexts: { canAutoConnect: () => false }, notifier: { warn: () => undefined } };
+    const requests = disposables.add(new RefreshRequests());
+    const schedules = disposables.add(new Schedules(services as unknown as ScheduleServices, requests, temp('state')));
+    const { tree } = createContextsTree(disposables, schedules);
+    return async () => {
+      requests.request();
+      const row = (await tree.getChildren()).find((each) => each.context === context) ?? assert.fail('no row');
+      assert.ok(schedules.stateOf(context));
+      return {
+        isWarned: (row.item().iconPath as ThemeIcon).id === 'warning',
+        badge: createContextsBadge(schedules.listContextsWithWarnings(), new Map())?.value,
+        tooltip: (row.tooltip()?.value ?? '').replaceAll('&nbsp;', ' '),
+      };
+    };
+  }
+
+  it('warn about a failed backup in a new window until a backup succeeds', async () => {
+    // The backup of an account without streams fails.
+    await schedule({});
+    await eventually(assertOneFailedRun);
+    const readWarningState = simulateOtherWindow();
+    await eventually(async () => {
+      const { isWarned, badge, tooltip } = await readWarningState();
+      assert.deepEqual([isWarned, badge], [true, 1]);
+      assert.match(tooltip, /The account has no streams/);
+    });
+    await addStream();
+    await commands.executeCommand('jetstream.backupAccount', { context, data: true, directory: temp() });
+    await eventually(async () => {
+      const { isWarned, badge } = await readWarningState();
+      assert.deepEqual([isWarned, badge], [false, undefined]);
+    });
+  });
+
+  it('warn about an overdue backup', async () => {
+    await addStream();
+    await createOldSet('2020-01-01');
+    const settings = workspace.getConfiguration('jetstream');
+    await settings.update('protectedContexts', [context], ConfigurationTarget.Global);
+    try {
+      await schedule({});
+      const readWarningState = simulateOtherWindow();
+      await eventually(async () => {
+        const { isWarned, badge, tooltip } = await readWarningState();
+        assert.deepEqual([isWarned, badge], [true, 1]);
+        assert.match(tooltip, /has been overdue since 2020/);
+      });
+    } finally {
+      await writeSetting(undefined);
+      await settings.update('protectedContexts', undefined, ConfigurationTarget.Global);
+    }
+  });
+
+  it('apply the retention rule after a successful backup', async () => {
+    await addStream();
+    const sets = [await createOldSet('2020-01-01'), await createOldSet('2020-01-02'), await createOldSet('2020-01-03')];
+    await schedule({ retention: { keepLast: 2 } });
+    await eventually(() =>
+      assert.deepEqual(
+        sets.map((set) => existsSync(join(set, 'manifest.json'))),
+        [false, false, true],
+      ),
+    );
+  });
+
+  it('save the time of day and the retention rule that the user enters', async () => {
+    await addStream();
+    await createBackup(server.url, context, temp());
+    await schedule({});
+    const done = prompts.run('scheduleBackups', { context });
+    await prompts.pick('Every 24 hours');
+    await prompts.type(/Local time/, '2:30');
+    await prompts.pick(/^Configuration and data/);
+    await prompts.pick(/^Delete old backups/);
+    await prompts.pick('The last 10');
+    await done;
+    assert.deepEqual(readSchedules().schedules, [
+      { context, hours: 24, directory: temp(), data: true, timeOfDay: '02:30', retention: { keepLast: 10 } },
+    ]);
+  });
+
+  it('reject an invalid time of day, retention rule or stream pattern', async () => {
+    const invalid = [
+      { timeOfDay: '24:00' },
+      { timeOfDay: '02:30', hours: 5 },
+      { retention: {} },
+      { retention: { keepLast: 0 } },
+      { retention: { keepLast: 1, montly: 12 } },
+      { retention: { keepDeletedDays: 30 } },
+      { expectResets: ['a b'] },
+    ];
+    for (const options of invalid) {
+      await assert.rejects(schedule(options), /"(timeOfDay|retention|expectResets)"/);
+      await writeSetting({ [context]: { hours: 24, directory: temp(), ...options } });
+      assert.deepEqual(readSchedules(), { schedules: [], invalid: [context] });
+    }
+  });
+});

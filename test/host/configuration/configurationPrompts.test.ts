@@ -1,0 +1,216 @@
+import assert from 'node:assert/strict';
+import { existsSync, readdirSync, rmSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { commands, TabInputTextDiff, window, workspace } from 'vscode';
+import { findNewestSet } from '../../../src/engine';
+import type { BackupResult } from '../../../src/extension/api';
+import { eventually } from '../../support/eventually';
+import { deleteStream } from '../../support/streams/sampleStreams';
+import { pressPageButton } from '../../support/vscode/pages/pageButtons';
+import { useSampleContext } from '../../support/vscode/sampleContext';
+import { useScriptedPrompts } from '../../support/vscode/scriptedPrompts';
+
+const context = 'prompted';
+
+describe('interactive configuration commands', () => {
+  const prompts = useScriptedPrompts();
+  const sample = useSampleContext(context);
+
+  const tabLabels = () => window.tabGroups.all.flatMap(({ tabs }) => tabs.map(({ label }) => label));
+  const writeFiles = () => commands.executeCommand('jetstream.backupConfiguration', { context });
+  const backUp = async (command: 'backupAccount' | 'backupStream', options: object = {}) => {
+    const { directory } = await commands.executeCommand<BackupResult>(`jetstream.${command}`, { context, ...options });
+    return directory ?? assert.fail('no backup set was written');
+  };
+  /** Waits until the active editor is a diff, and returns its label and the text of its right side. */
+  const readDiff = () =>
+    eventually(async () => {
+      const tab = window.tabGroups.activeTabGroup.activeTab;
+      assert.ok(tab?.input instanceof TabInputTextDiff, `no diff is active among: ${tabLabels().join(', ')}`);
+      return { label: tab.label, right: (await workspace.openTextDocument(tab.input.modified)).getText() };
+    });
+
+  describe('backupConfiguration', () => {
+    it('opens the changed files from its notification', async () => {
+      await writeFiles();
+      await sample.updateOrders({ max_msgs: 5000 });
+      rmSync(sample.path('config', 'stream_ORDERS_consumer_NEW.json'));
+      await prompts.run('backupConfiguration', { context });
+      await prompts.notification(/2 files written, 3 unchanged/, 'Open Changed Files');
+      await eventually(() =>
+        assert.deepEqual(tabLabels().sort(), ['stream_ORDERS.json', 'stream_ORDERS_consumer_NEW.json']),
+      );
+    });
+
+    it('shows an error if a changed file was deleted before it is opened', async () => {
+      await prompts.run('backupConfiguration', { context });
+      const summary = /Configuration of prompted: 5 files written/;
+      await prompts.waitFor('notification', summary);
+      rmSync(sample.path('config', 'stream_EVENTS.json'));
+      await prompts.notification(summary, 'Open Changed Files');
+      await prompts.notification(/nonexistent file.*stream_EVENTS\.json/);
+    });
+
+    it('removes the file of a deleted stream only after confirmation', async () => {
+      const file = sample.path('config', 'stream_EVENTS.json');
+      await writeFiles();
+      await deleteStream(sample.url(), 'EVENTS');
+      await prompts.run('backupConfiguration', { context });
+      await prompts.notification(
+        /Found 1 file for streams or consumers that no longer exist on the server: stream_EVENTS\.json\./,
+        'Remove Obsolete Files…',
+      );
+      const prompt = /^Remove 1 file for streams or consumers that no longer exist in prompted\?/;
+      await prompts.waitFor('dialog', prompt);
+      assert.ok(existsSync(file));
+      await prompts.answerDialog(prompt, 'Remove');
+      await prompts.notification(/Removed 1 file for deleted streams or consumers/);
+      assert.ok(!existsSync(file));
+    });
+  });
+
+  describe('restoreConfiguration', () => {
+    it('reports the streams that it created and updated', async () => {
+      await writeFiles();
+      await deleteStream(sample.url(), 'EVENTS');
+      sample.editFile('stream_ORDERS.json', '"max_msgs": -1', '"max_msgs": 100000');
+      const running = prompts.run('restoreConfiguration', { context });
+      await prompts.pick('Configuration files of prompted');
+      await pressPageButton('Update Existing Streams: Off (Turn On)');
+      await pressPageButton('Apply (2)');
+      await prompts.notification(/Configuration of prompted: 1 created, 1 updated/);
+      await running;
+    });
+
+    it('deletes messages only after the user accepts a warning and types the stream name', async () => {
+      const readOrders = async () => {
+        const { config, state } = await sample.readOrders();
+        return { maxMsgs: config.max_msgs, maxAge: config.max_age, messages: state.messages };
+      };
+      const warning = /^Applying this plan will delete messages in prompted\./;
+      await writeFiles();
+      sample.editFile('stream_ORDERS.json', '"max_msgs": -1', '"max_msgs": 100');
+      const running = prompts.run('restoreConfiguration', { context, source: sample.path('config') });
+      await pressPageButton('Apply (1)');
+      await prompts.answerDialog(warning);
+
+      await pressPageButton('Apply (1)');
+      await prompts.answerDialog(warning, 'Back Up First');
+      const confirmation = /ORDERS will lose 400 messages\. Type the name of the stream/;
+      await prompts.typeInvalid(confirmation, 'orders', /^Type ORDERS to confirm/);
+      assert.ok(existsSync(join(await findNewestSet(sample.path('..'), context), 'data', 'ORDERS')));
+      assert.deepEqual(await readOrders(), { maxMsgs: -1, maxAge: 0, messages: 500 });
+
+      await prompts.type(confirmation, 'ORDERS');
+      const summary = /Configuration of prompted: 1 updated/;
+      await prompts.waitFor('notification', summary);
+      await running;
+      assert.deepEqual(await readOrders(), { maxMsgs: 100, maxAge: 0, messages: 100 });
+
+      // Undo restores the limit, but not the messages.
+      await prompts.notification(summary, 'Undo');
+      await pressPageButton('Apply (1)');
+      await prompts.notification(/Configuration of prompted: 1 updated/);
+      assert.deepEqual(await readOrders(), { maxMsgs: -1, maxAge: 0, messages: 100 });
+    });
+  });
+
+  describe('restoreStream of an existing stream', () => {
+    let source: string;
+    beforeEach(async () => {
+      source = await backUp('backupStream', { streams: 'ORDERS' });
+      await sample.updateOrders({ max_msgs: 100 });
+    });
+
+    it('opens a diff from the review screen and restores nothing', async () => {
+      const running = prompts.run('restoreStream', { context, source });
+      const review = await prompts.review('Restore ORDERS into prompted');
+      review.follow('ORDERS', 'compare');
+      review.dispose();
+      await running;
+      assert.match((await readDiff()).label, /stream_ORDERS\.json.*live in prompted/);
+      assert.equal((await sample.readOrders()).config.max_msgs, 100);
+    });
+
+    it('leaves the messages unchanged if the user updates only the configuration', async () => {
+      const running = prompts.run('restoreStream', { context, source });
+      const review = await prompts.review('Restore ORDERS into prompted');
+      review.choose('ORDERS', 'Update configuration only');
+      await review.press('Preview Changes');
+      await pressPageButton('Apply (1)');
+      await prompts.notification(/Configuration of prompted: 1 updated/);
+      await running;
+      const { config, state } = await sample.readOrders();
+      assert.deepEqual([config.max_msgs, config.max_age, state.messages], [-1, 0, 100]);
+    });
+  });
+
+  describe('compareWithLive', () => {
+    beforeEach(writeFiles);
+
+    it('reports no difference if the server matches the configuration files', async () => {
+      await prompts.run('compareWithLive', { context });
+      await prompts.notification(
+        /No difference in configuration: jetstream-backups\/prompted\/config ↔ the server of prompted, 3 streams and 2 consumers/,
+      );
+    });
+
+    it('compares only the selected stream', async () => {
+      sample.editFile('stream_ORDERS.json', '"max_age": 0', '"max_age": 86400000000000');
+      await deleteStream(sample.url(), 'EVENTS');
+      await prompts.run('compareWithLive', { context, stream: 'ORDERS' });
+      const { label, right } = await readDiff();
+      assert.equal(label, 'stream_ORDERS.json ↔ live in prompted');
+      assert.match(right, /"ORDERS"/);
+    });
+
+    it('opens all differences of a context in one editor', async () => {
+      sample.editFile('stream_ORDERS.json', '"max_age": 0', '"max_age": 86400000000000');
+      sample.editFile('stream_ORDERS_consumer_DISPATCH.json', '"max_deliver": 5', '"max_deliver": 9');
+      await deleteStream(sample.url(), 'EVENTS');
+      await prompts.run('compareWithLive', { context });
+      await eventually(() =>
+        assert.deepEqual(tabLabels(), ['jetstream-backups/prompted/config ↔ live in prompted (3 files)']),
+      );
+    });
+  });
+
+  describe('compareBackups', () => {
+    let older: string;
+    let newer: string;
+    beforeEach(async () => {
+      await writeFiles();
+      older = await backUp('backupAccount', { data: false });
+      await sample.updateOrders({ max_msgs: 7000 });
+      newer = await backUp('backupAccount', { data: false });
+    });
+
+    it('shows the newer of two selected backups on the right', async () => {
+      await prompts.run('compareBackups', { source: newer }, { source: older });
+      const { label, right } = await readDiff();
+      assert.match(label, /stream_ORDERS\.json \(backup .*\) ↔ backup /);
+      assert.match(right, /"max_msgs": 7000/);
+    });
+
+    it('offers only the other backups if one is selected', async () => {
+      const running = prompts.run('compareBackups', { source: newer });
+      const items = await prompts.itemsIncluding('Choose a Folder…');
+      const offered = items.flatMap(({ detail }) => (detail?.startsWith(sample.path()) ? basename(detail) : []));
+      assert.deepEqual(offered.sort(), [basename(older), 'config']);
+      await prompts.pick(context);
+      await running;
+      assert.match((await readDiff()).label, /backup .* ↔ jetstream-backups\/prompted\/config/);
+    });
+  });
+
+  describe('backupAccountConfiguration', () => {
+    it('writes a backup set without messages', async () => {
+      const running = prompts.run('backupAccountConfiguration', { context });
+      await prompts.notification(/Saved the configuration/);
+      await running;
+      const [set = ''] = readdirSync(sample.path()).filter((name) => !name.startsWith('.'));
+      assert.ok(existsSync(sample.path(set, 'config', 'stream_ORDERS.json')));
+      assert.ok(!existsSync(sample.path(set, 'data', 'ORDERS')));
+    });
+  });
+});

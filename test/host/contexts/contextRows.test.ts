@@ -1,0 +1,181 @@
+import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { workspace } from 'vscode';
+import { useCleanUp } from '../../support/disk/cleanUp';
+import { useTempDir } from '../../support/disk/tempDir';
+import { eventually } from '../../support/eventually';
+import { assertNoSecret, recognizableCredentials } from '../../support/servers/leaks';
+import { runNatsCliOrThrow } from '../../support/servers/natsCli';
+import { startNatsServer, type NatsServerOptions } from '../../support/servers/natsServer';
+import { natsServerVersions } from '../../support/servers/tools';
+import { withClient } from '../../support/streams/sampleStreams';
+import { createStreamsOfEveryKind } from '../../support/streams/streamsOfEveryKind';
+import { writeContextFiles } from '../../support/vscode/contextFiles';
+import { ContextsTreeDriver } from '../../support/vscode/trees/contextsTreeDriver';
+
+const version = natsServerVersions.at(-1) ?? '';
+
+const accounts = `
+accounts {
+  SHOP {
+    jetstream { max_mem: 64MB, max_file: 1GB, max_streams: 20, max_consumers: 100 }
+    users [ { user: shop, password: shop } ]
+  }
+  PLAIN { users [ { user: plain, password: plain } ] }
+}`;
+const shopUser = { user: 'shop', pass: 'shop' };
+
+describe('Contexts tree rows', () => {
+  const cleanUp = useCleanUp();
+  const temp = useTempDir();
+  const setRefreshSeconds = async (seconds: number | undefined) =>
+    await workspace.getConfiguration('jetstream').update('liveRefreshSeconds', seconds, true);
+  before(() => setRefreshSeconds(1));
+  after(() => setRefreshSeconds(undefined));
+
+  const startServer = async (options: Partial<NatsServerOptions> = {}) =>
+    cleanUp(await startNatsServer({ version, ...options }), (server) => server.stop());
+
+  function openTree(contexts: Parameters<typeof writeContextFiles>[1]): ContextsTreeDriver {
+    writeContextFiles(temp(), contexts);
+    return cleanUp(new ContextsTreeDriver(temp()), (tree) => Promise.resolve(tree.dispose()));
+  }
+
+  it('explain why a context cannot be used', async () => {
+    const [server, stalled, stopped] = await Promise.all([
+      startServer({ config: accounts }),
+      startServer(),
+      startServer(),
+    ]);
+    stalled.signal('SIGSTOP');
+    await stopped.stop();
+    const tree = openTree({
+      damaged: '{ "url": ',
+      'no-jetstream': { url: server.url, user: 'plain', password: 'plain' },
+      stalled: { url: stalled.url },
+      stopped: { url: stopped.url },
+      'wrong-user': { url: server.url, user: 'shop', password: 'not-the-password' },
+    });
+    const errors = {
+      damaged: 'Invalid context | The file for context "damaged" is not valid JSON: a value is missing (line 1).',
+      'no-jetstream':
+        'JetStream is not enabled | Reading the JetStream account: JetStream not enabled for account (10039). Enable JetStream on the server or for this account.',
+      stalled: `Timed out | cannot connect to 127.0.0.1:${stalled.port}: the connection timed out. Check the address, the network and whether the server is stalled. If the server expects the TLS handshake first, set "tls_first". If the port is for WebSocket, use ws:// or wss://.`,
+      stopped: `Connection refused | cannot connect to 127.0.0.1:${stopped.port}: connection refused. Start the server or correct the address.`,
+      'wrong-user': `Not authorized | cannot connect to 127.0.0.1:${server.port}: the server rejected the user name or password ("Authorization Violation"). Check the context's credentials.`,
+    };
+    await Promise.all(
+      Object.entries(errors).map(([name, error]) =>
+        eventually(async () => assert.deepEqual(await tree.rows(name), [error])),
+      ),
+    );
+    assert.deepEqual(await tree.rows(), [
+      'damaged | damaged file',
+      `no-jetstream | ${server.url}`,
+      `stalled | not connected · ${stalled.url}`,
+      `stopped | not connected · ${stopped.url}`,
+      `wrong-user | not connected · ${server.url}`,
+    ]);
+    assert.match(await tree.tooltip('damaged'), /^damaged\nError: .* is not valid JSON: .*\nFile: \S+$/);
+    const rejected = await tree.tooltip('wrong-user');
+    assert.match(rejected, /Connection: cannot connect/);
+    assert.doesNotMatch(rejected, /not-the-password/);
+  });
+
+  it('hide secrets that were pasted into the wrong fields of a context', async () => {
+    const seed = recognizableCredentials[0] ?? assert.fail('there is no sample key');
+    const address = `127.0.0.1:${(await startServer()).port}`;
+    const tree = openTree({
+      pasted: { url: `nats://joe:p@ss/word@${address}`, nkey: seed.value, description: seed.value },
+    });
+    assert.deepEqual(await tree.rows('pasted'), [
+      'Invalid context | "nkey" contains a key instead of a file path; save the key in a file that only you can read. Edit the context.',
+    ]);
+    assert.deepEqual(await tree.rows(), [`pasted | not connected · ${address}`]);
+    const tooltip = await tree.tooltip('pasted');
+    assert.match(tooltip, /Description: …seed…/);
+    assertNoSecret(tooltip, { ...seed, secrets: [...seed.secrets, 'ss/word'] }, 'a tooltip');
+  });
+
+  it('describe the account and each kind of stream and consumer', async () => {
+    const { url } = await startServer({ config: accounts });
+    await createStreamsOfEveryKind(url, shopUser);
+    const tree = openTree({ shop: { url, user: 'shop', password: 'shop' } });
+    await eventually(async () =>
+      assert.deepEqual(await tree.rows('shop'), [
+        'Account | file 1.3 MiB of 1.0 GiB · memory 26 B of 64 MiB · 7 of 20 streams · 6 of 100 consumers',
+        'CACHE | 1 message · 26 B',
+        'KV_settings | 1 message · 53 B',
+        'OBJ_photos | 4 messages · 293 KiB',
+        'ORDERS | 1,200 messages · 316 KiB',
+        'ORDERS_COPY | 1,200 messages · 316 KiB',
+        'TOGETHER | 1,201 messages · 380 KiB',
+        'YEAR_2025 | 1 message · 45 B',
+      ]),
+    );
+    assert.deepEqual(await tree.rows('shop', 'ORDERS'), [
+      'DISPATCH | 1,195 pending · 5 unacknowledged',
+      'PUSHED | 0 pending',
+      'passing | 1,200 pending · ephemeral',
+    ]);
+    const orders = await tree.tooltip('shop', 'ORDERS');
+    assert.match(orders, /Subjects: orders\.>\nMessages: 1,200\n/);
+    assert.match(orders, /Created: \d{4}-\d\d-\d\d \d\d:\d\d:\d\d$/);
+    assert.match(await tree.tooltip('shop', 'TOGETHER'), /Sources: ORDERS, CACHE\n/);
+    assert.match(await tree.tooltip('shop', 'ORDERS', 'DISPATCH'), /Delivered up to: stream sequence 5, /);
+    assert.match(await tree.tooltip('shop', 'Account'), /Streams: 7\nConsumers: 6\n/);
+  });
+
+  it('report a lost connection, then resume live updates after the server restarts', async () => {
+    const server = await startServer();
+    const { url, port } = server;
+    const tree = openTree({ shop: { url } });
+    assert.equal((await tree.rows('shop')).at(-1), 'No streams');
+    await server.stop();
+    await eventually(async () =>
+      assert.deepEqual(await tree.rows(), [`shop | connection lost, reconnecting · ${url}`]),
+    );
+
+    await startServer({ port });
+    await withClient(url, (_, jsm) => jsm.streams.add({ name: 'NEW', subjects: ['new'] }));
+    await eventually(async () => assert.deepEqual(await tree.rows(), [`shop | ${url}`]));
+    await eventually(async () => assert.match((await tree.rows('shop')).at(-1) ?? '', /^NEW \| 0 messages/));
+    await withClient(url, (nc) => nc.jetstream().publish('new', 'x'));
+    await eventually(async () => assert.match((await tree.rows('shop')).at(-1) ?? '', /^NEW \| 1 message/));
+  });
+
+  it('show a context as selected if it is selected right after the contexts are first read', async function () {
+    // Run only on Linux. On other operating systems, the extension relies on VS Code's file watcher, which starts
+    // later.
+    if (process.platform !== 'linux') this.skip();
+    const { url } = await startServer();
+    const tree = openTree({ shop: { url } });
+    assert.deepEqual(await tree.rows(), [`shop | ${url}`]);
+    writeFileSync(temp('nats', 'context.txt'), 'shop');
+    await eventually(async () => assert.deepEqual(await tree.rows(), [`shop | selected · ${url}`]));
+  });
+
+  it('reflect changes that the NATS CLI makes to contexts', async () => {
+    const [first, second] = await Promise.all([startServer(), startServer({ config: accounts })]);
+    await withClient(first.url, (_, jsm) => jsm.streams.add({ name: 'FIRST' }));
+    await withClient(second.url, (_, jsm) => jsm.streams.add({ name: 'SECOND' }), shopUser);
+    const tree = openTree({ shop: { url: first.url } });
+    writeFileSync(temp('nats', 'context.txt'), 'shop');
+    const runCli = (...args: string[]) => runNatsCliOrThrow(['context', ...args], { configHome: temp() });
+    const expectContexts = (...rows: string[]) => eventually(async () => assert.deepEqual(await tree.rows(), rows));
+    const expectStream = (row: RegExp) =>
+      eventually(async () => assert.match((await tree.rows('cli')).at(-1) ?? '', row));
+    await expectContexts(`shop | selected · ${first.url}`);
+
+    await runCli('add', 'cli', '--server', first.url);
+    await expectContexts(`cli | ${first.url}`, `shop | selected · ${first.url}`);
+    await runCli('select', 'cli');
+    await expectContexts(`cli | selected · ${first.url}`, `shop | ${first.url}`);
+    await expectStream(/^FIRST/);
+    await runCli('add', 'cli', '--server', second.url, '--user', 'shop', '--password', 'shop');
+    await expectStream(/^SECOND/);
+    await runCli('select', 'shop');
+    await runCli('rm', '--force', 'cli');
+    await expectContexts(`shop | selected · ${first.url}`);
+  });
+});

@@ -1,0 +1,59 @@
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import type { BackupRequest } from '../../../../src/engine/jobs/backup/common/backupRequest';
+import { useTempDir } from '../../../support/disk/tempDir';
+import { backupRequest, plainSettings, runBackup } from '../../../support/engine/engineRun';
+import { withNatsServer } from '../../../support/servers/natsServer';
+import { startRelay } from '../../../support/servers/network/relay';
+import { withClient } from '../../../support/streams/sampleStreams';
+
+/** Network speed in Mbit/s. At the default, an 8 MiB window takes far longer than the servers' `write_deadline`. */
+const megabits = Number(process.env['JETSTREAM_TEST_MBIT'] ?? 8);
+/** The default `write_deadline` of 10 s applies at 1 Mbit/s. Faster networks get a shorter one, to save time. */
+const config = `write_deadline: "${Math.max(2, 10 / megabits)}s"`;
+const messageCount = 140;
+
+describe('the backup of a large stream over a slow network', function () {
+  this.timeout(15 * 60_000);
+  const folder = useTempDir();
+
+  const backUpSlowly = (version: string, extra: Partial<BackupRequest> = {}, streams = ['BIG']) =>
+    withNatsServer({ version, config }, async ({ url }) => {
+      await withClient(url, async (nc, jsm) => {
+        for (const name of streams) {
+          await jsm.streams.add({ name });
+          for (let id = 0; id < messageCount; id += 1) await nc.jetstream().publish(name, randomBytes(100_000));
+        }
+      });
+      const relay = await startRelay({ target: new URL(url).host, bytesPerSecond: megabits * 125_000 });
+      try {
+        return await runBackup(backupRequest(plainSettings(relay.url), folder(), extra));
+      } finally {
+        await relay.cut();
+      }
+    });
+
+  for (const [version, streams] of [
+    ['2.14.9', ['BIG']],
+    ['2.15.2', ['BIG', 'NEXT']],
+  ] as const) {
+    it(`completes after one retry with a smaller window on nats-server ${version}`, async () => {
+      const { result, messages } = await backUpSlowly(version, { parallel: 1 }, [...streams]);
+      assert.deepEqual(
+        result.streams.map(({ outcome, messages, error }) => [outcome, messages, error]),
+        streams.map(() => ['backedUp', messageCount, undefined]),
+      );
+      assert.equal(messages.filter((text) => text.includes('with a smaller window')).length, 1, messages.join('\n'));
+    });
+  }
+
+  it('keeps a windowSize that the user chose, and names it in the error', async () => {
+    const { result } = await backUpSlowly('2.15.2', { windowSize: 16 * 1024 * 1024 });
+    assert.match(result.streams[0]?.error?.message ?? '', /too slow.*windowSize.*write_deadline/);
+  });
+
+  it('names write_deadline in the error on nats-server 2.9.10', async () => {
+    const { result } = await backUpSlowly('2.9.10');
+    assert.match(result.streams[0]?.error?.message ?? '', /too slow.*write_deadline.*2\.12\.5/);
+  });
+});

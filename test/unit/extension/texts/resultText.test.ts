@@ -1,0 +1,76 @@
+import assert from 'node:assert/strict';
+import type { StreamRestoreResult } from '../../../../src/engine';
+import { layOutLine } from '../../../../src/extension/editors/page/pageLine';
+import { renderResultPage } from '../../../../src/extension/editors/resultText';
+import type { ResultPage } from '../../../../src/extension/services/documents/resultPages';
+
+describe('the restore result document', () => {
+  const counts = { messages: 1, bytes: 10, firstSeq: '1', lastSeq: '1', consumers: 1 };
+  const createRestoredStream = (name: string, overrides: Partial<StreamRestoreResult> = {}) => ({
+    result: {
+      name,
+      restoredAs: name,
+      outcome: 'restored',
+      compared: 'equal',
+      expected: counts,
+      actual: counts,
+      differences: [],
+      explained: [],
+      leftBehind: 'nothing',
+      ...overrides,
+    } as StreamRestoreResult,
+  });
+  const renderLines = async (streams: ResultPage['streams'], incomplete: StreamRestoreResult[] = []) =>
+    (
+      await renderResultPage({
+        context: 'prod',
+        from: 'the latest backup of prod',
+        at: new Date(2026, 10, 23, 12),
+        streams,
+        lacking: incomplete,
+      } as ResultPage)
+    ).map((line) => layOutLine(line).text);
+
+  it('names the source backup, then describes each stream', async () => {
+    const lines = await renderLines([createRestoredStream('A'), createRestoredStream('B', { restoredAs: 'COPY' })]);
+    assert.equal(lines[0], 'Restored to context prod at 2026-11-23 12:00:00 from the latest backup of prod.');
+    assert.deepEqual(
+      lines.filter((line) => line.startsWith('Information')),
+      ['Information for Stream A', 'Information for Stream COPY, named B in the backup'],
+    );
+  });
+
+  it('starts with the number of streams that match the backup, and lists those that differ or were not restored', async () => {
+    assert.equal(
+      (await renderLines([createRestoredStream('A'), createRestoredStream('B')]))[2],
+      'Matches the backup: 2 streams.',
+    );
+    const incomplete = [
+      createRestoredStream('C', { outcome: 'cancelled' }).result,
+      createRestoredStream('D', { outcome: 'failed', error: { code: 'stalled', message: 'It stalled.' } }).result,
+    ];
+    const lines = await renderLines(
+      [createRestoredStream('A'), createRestoredStream('B', { compared: 'notCompared' })],
+      incomplete,
+    );
+    assert.deepEqual(lines.slice(1, lines.indexOf('Information for Stream A')).filter(Boolean), [
+      'Restored and verified against the backup: only 1 of 4 streams.',
+      'Restored, but different or not compared: B.',
+      'Not restored:',
+      '  C: canceled',
+      '  D: It stalled.',
+    ]);
+  });
+
+  it('uses the singular for a count of one', async () => {
+    const differences = [{ what: 'messages', expected: '2', actual: '1' }];
+    const lines = await renderLines([
+      createRestoredStream('A'),
+      createRestoredStream('B', { compared: 'differs', differences }),
+    ]);
+    assert.ok(
+      lines.includes('Matches the backup: messages, bytes, sequences and 1 consumer, including consumer positions.'),
+    );
+    assert.ok(lines.includes('Compared with the backup: 1 difference.'));
+  });
+});

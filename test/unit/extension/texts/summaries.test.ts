@@ -1,0 +1,155 @@
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import type { BackupResult, StreamBackupResult, StreamRestoreResult } from '../../../../src/engine';
+import { createEmptyStreamResult } from '../../../../src/engine/jobs/backup/common/backupStreams';
+import { summarizeBackup } from '../../../../src/extension/commands/backup/summarizeBackup';
+import { summarizeRestore } from '../../../../src/extension/commands/restore/summarizeRestore';
+import { shortenNotification } from '../../../../src/extension/ui/shortenNotification';
+
+const displayPath = (path: string) => path;
+const createMany = <T>(count: number, create: (name: string) => T) =>
+  Array.from({ length: count }, (_, id) => create(`S${id}`));
+const cancelError = (name: string) => ({ code: 'cancelled', message: `The run of ${name} was canceled.` }) as const;
+const connectionError = (name: string) => ({ code: 'connectionLost', message: `${name} lost its server.` }) as const;
+
+describe('the notification after a backup', () => {
+  const backedUpStream = (name: string): StreamBackupResult => ({
+    ...createEmptyStreamResult(name),
+    outcome: 'backedUp',
+    messages: 1,
+  });
+  const createBackupResult = (streams: StreamBackupResult[]): BackupResult => ({
+    directory: 'set',
+    seconds: 2,
+    streams,
+  });
+  const formatNotification = (streams: StreamBackupResult[]) =>
+    shortenNotification(summarizeBackup(createBackupResult(streams), displayPath).text);
+
+  it('shows the statistics of a complete backup', () => {
+    assert.equal(
+      formatNotification(createMany(3, backedUpStream)),
+      'Backed up and verified 3 streams: 3 messages, 0 B, in 2.0 s. Written to set.',
+    );
+    assert.ok(!summarizeBackup(createBackupResult(createMany(3, backedUpStream)), displayPath).needsAttention);
+  });
+
+  it('reports a cancellation first and counts the canceled streams', () => {
+    const cancelled = createMany(7620, (name) => ({
+      ...createEmptyStreamResult(name),
+      outcome: 'cancelled' as const,
+      error: cancelError(name),
+    }));
+    assert.equal(
+      formatNotification([...createMany(2380, backedUpStream), ...cancelled]),
+      'The backup was canceled. Backed up and verified 2,380 of 10,000 streams: 2,380 messages, 0 B, in 2.0 s. ' +
+        'The backups of 7,620 streams were canceled. Written to set.',
+    );
+  });
+
+  it('reports an incomplete backup first and refers to the log for most of the errors', () => {
+    const failed = createMany(200, (name) => ({
+      ...createEmptyStreamResult(name),
+      outcome: 'failed' as const,
+      error: connectionError(name),
+    }));
+    const text = formatNotification([...createMany(100, backedUpStream), ...failed]);
+    assert.match(text, /^The backup is incomplete\. Backed up and verified 100 of 300 streams.* S0 lost its server\./);
+    assert.match(text, /its server\. See the log for the full message\.$/);
+    assert.ok(text.length < 650, text);
+  });
+
+  it('shows a stream that cannot be restored, regardless of how many other notes there are', () => {
+    const streamsWithNotes = createMany(200, (name) => ({ ...backedUpStream(name), missingConsumers: ['A'] }));
+    assert.match(
+      formatNotification([...streamsWithNotes, { ...backedUpStream('ODD'), notRestorable: 'ODD cannot be restored.' }]),
+      /ODD cannot be/,
+    );
+  });
+
+  it('warns if the stream listing may have omitted a stream', () => {
+    const result = { ...createBackupResult(createMany(3, backedUpStream)), mayLackStreams: 'A stream may be missing.' };
+    assert.ok(summarizeBackup(result, displayPath).needsAttention);
+    assert.match(summarizeBackup(result, displayPath).text, /A stream may be missing\.$/);
+  });
+});
+
+describe('the notification after a restore', () => {
+  const stream = (name: string, overrides: Partial<StreamRestoreResult>) =>
+    ({
+      name,
+      restoredAs: name,
+      expected: { messages: 0, bytes: 0, firstSeq: '0', lastSeq: '0', consumers: 0 },
+      differences: [],
+      explained: [],
+      leftBehind: 'nothing',
+      ...overrides,
+    }) as StreamRestoreResult;
+  const restored = createMany(71, (name) => stream(name, { outcome: 'restored', compared: 'equal' }));
+  const formatNotification = (streams: StreamRestoreResult[]) =>
+    shortenNotification(summarizeRestore('prod', { streams, seconds: 2 }, displayPath).text);
+
+  it('states how many messages had expired, and does not claim that the stream matches', () => {
+    const expired = { messages: 3, exact: true };
+    assert.equal(
+      formatNotification([stream('KV_leader', { outcome: 'restored', compared: 'equal', expired })]),
+      'Restored KV_leader into prod: 0 messages in 2.0 s. KV_leader: 3 messages had expired. ' +
+        'To keep them, restore the stream with a longer max_age, or with max_age 0.',
+    );
+  });
+
+  it('reports a cancellation first and counts the streams that were not restored', () => {
+    assert.equal(
+      formatNotification([
+        ...restored,
+        ...createMany(229, (name) => stream(name, { outcome: 'cancelled', error: cancelError(name) })),
+      ]),
+      'The restore was canceled. Restored 71 of 300 streams into prod: 0 messages in 2.0 s. ' +
+        'The restored state was read back and matches the backup. The restores of 229 streams were canceled.',
+    );
+  });
+
+  it('names the folder of the safety backups once if several streams were replaced', () => {
+    const replaced = (name: string) =>
+      stream(name, {
+        outcome: 'restored',
+        compared: 'equal',
+        replaced: { now: 'replaced', savedIn: join('safe', name), steps: [] },
+      });
+    assert.match(
+      formatNotification(createMany(3, replaced)),
+      /matches the backup\. The safety backups of 3 streams are in safe\.$/,
+    );
+  });
+
+  it('names the unverified copy of a damaged stream that was replaced or kept', () => {
+    const format = (now: 'replaced' | 'asItWas') =>
+      formatNotification([stream('BAD', { replaced: { now, unverifiedCopy: 'copy', steps: [] } })]);
+    assert.match(format('replaced'), /The damaged original stream BAD was deleted\. Its unverified copy is copy\./);
+    assert.match(format('asItWas'), /BAD is unchanged\. Its unverified copy is copy\./);
+  });
+
+  it('shows problems that need user action, regardless of how many other streams failed', () => {
+    const text = formatNotification([
+      ...restored,
+      ...createMany(200, (name) => stream(name, { outcome: 'failed', error: connectionError(name) })),
+      stream('HALF', { outcome: 'failed', error: connectionError('HALF'), leftBehind: 'partial' }),
+      stream('GONE', {
+        outcome: 'failed',
+        error: connectionError('A long cause. '.repeat(70)),
+        replaced: { now: 'onlyInBackup', savedIn: 'safe', steps: [] },
+      }),
+    ]);
+    assert.match(
+      text,
+      /^The restore is incomplete\..* GONE was deleted and could not be rolled back\. Restore it from safe\..* an incomplete copy of stream HALF/,
+    );
+  });
+});
+
+describe('a notification that is too long', () => {
+  it('is truncated mid-sentence if it has no sentence boundary', () => {
+    assert.equal(shortenNotification('a'.repeat(1001)), `${'a'.repeat(600)}… See the log for the full message.`);
+    assert.equal(shortenNotification('a'.repeat(1000)), 'a'.repeat(1000));
+  });
+});
