@@ -56,9 +56,10 @@ export async function describeBackupNames(location: string): Promise<string> {
 }
 
 /**
- * Returns the settings for a connection that cannot change the server. They carry the backups' name.
+ * Returns the settings for a connection that cannot change the server. Their `context` is the name under which the
+ * backups are stored.
  *
- * @param defaultName Name to use if there is neither a context nor `--name`. Default: the command fails.
+ * @param defaultName Name to use if there is neither a context nor `--name`. Without it, that case is an error.
  * @throws BackupError if the settings cannot be used.
  */
 export async function resolveReadOnlySettings(
@@ -79,10 +80,10 @@ export async function resolveReadOnlySettings(
 }
 
 /**
- * Returns the settings for a command that writes to the server. They carry the context's name, because `--name` then
- * selects the backups to read, which can be those of another server.
+ * Returns the settings for a command that writes to the server. Their `context` is the name of the NATS context,
+ * because `--name` then selects the backups to read, which can be those of another server.
  *
- * @param defaultName Name to use if there is neither a context nor `--name`. Default: the command fails.
+ * @param defaultName Name to use if there is neither a context nor `--name`. Without it, that case is an error.
  * @throws BackupError if the settings cannot be used, or if it is ambiguous which server is meant.
  */
 export async function resolveWritableSettings(

@@ -72,7 +72,7 @@ export interface DrillResult {
   backups: DrilledBackup[];
   /** Sorted by name. */
   streams: StreamDrillResult[];
-  /** Sentences about selected data that the backups lack, so that the drill could not test it. */
+  /** Descriptions of the selected data that the drill could not test, because no backup has it. */
   gaps: string[];
   /** Facts that do not affect the outcome, such as the use of a substitute server version. */
   notes: string[];

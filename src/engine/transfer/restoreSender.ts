@@ -24,7 +24,7 @@ type FailureDetails = Omit<RestoreTaskFailure, 'error'>;
  */
 export class RestoreSender {
   /**
-   * Lock that serializes the requests of restores that must not run concurrently on a server. The next restore is
+   * Lock that makes restores take turns if their server can handle only one at a time. The next restore is
    * requested as soon as the previous restore sends its last chunk.
    */
   private readonly requestLock = new Semaphore(1);

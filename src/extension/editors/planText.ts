@@ -170,7 +170,7 @@ function renderValidationStatus({ state, plan }: PlanPage): string[] {
   const itemsToSend = plan.items.filter(({ change }) => change.action === 'create' || change.action === 'update');
   const unvalidatedCount = itemsToSend.filter(({ change }) => change.judgedBy === 'unknown').length;
   const validatedText = t(
-    'The server has validated the changes. This adds {0} to its statistics.',
+    'The server has validated the changes without applying them. Its statistics count those requests as {0}.',
     countOf(questions, 'API error'),
   );
   return [

@@ -29,7 +29,7 @@ import { RunMeter } from '../run/runMeter';
 import type { ExtractRequest } from './extractRequest';
 import { buildStoredForm } from './storedForm';
 import { discardDownloads, holdDownload } from '../../backupSet/remote/sharedDownloads';
-import { toCopiedArchive } from '../run/remoteArchive';
+import { findArchiveToCopy } from '../run/remoteArchive';
 
 /** The destination of the extracted streams. */
 interface ExtractionTarget {
@@ -73,7 +73,7 @@ export async function extractStreams(
     const archives = new RewrittenArchives(pool, ctx.signal);
     assertFieldSpelling('config', request.config);
     const streams = await chooseStreams(request, ctx.signal);
-    const copiedPaths = streams.chosen.flatMap((stream) => toCopiedArchive(stream)?.path ?? []);
+    const copiedPaths = streams.chosen.flatMap((stream) => findArchiveToCopy(stream)?.path ?? []);
     const releases = copiedPaths.map(holdDownload);
     try {
       return await verifyAndExtract(request, streams, destination, { pool, archives }, ctx);

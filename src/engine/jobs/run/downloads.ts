@@ -21,7 +21,7 @@ import { mergeChain } from './mergeChain';
 import { reportProgress, type OperationContext } from './operationContext';
 import { RunMeter } from './runMeter';
 import {
-  toCopiedArchive,
+  findArchiveToCopy,
   toDownloadProgress,
   withAddress,
   type NamedArchive,
@@ -58,7 +58,7 @@ export class Downloads {
   async fetch(streams: readonly StreamArchive[]): Promise<void> {
     const { ctx } = this;
     const { signal } = ctx;
-    const needed = await this.findNeeded(streams.flatMap((stream) => toCopiedArchive(stream) ?? []));
+    const needed = await this.findNeeded(streams.flatMap((stream) => findArchiveToCopy(stream) ?? []));
     await makeDownloadSpace(needed.reduce((sum, { size }) => sum + size, 0));
     const meter = new RunMeter(
       'download',

@@ -16,7 +16,7 @@ export interface NamedArchive extends SharedArchive {
 }
 
 /** Returns a stream's archive if it must be downloaded or merged to be read. */
-export function toCopiedArchive(stream: StreamArchive): NamedArchive | undefined {
+export function findArchiveToCopy(stream: StreamArchive): NamedArchive | undefined {
   if (!('ancestors' in stream) || stream.archivePath === undefined) return toRemoteArchive(stream);
   const { name, archivePath: path, sha256, backupJsonSha256 } = stream;
   return {

@@ -61,7 +61,7 @@ export async function findUntouchedKeys(
   };
 }
 
-/** Returns a test for the sequences that a bucket had when it was opened, and still has. */
+/** Returns a function that checks whether a message was in the bucket when it was opened, and is still there. */
 async function readStoredSequences({ api, info }: ServerBucket): Promise<SequenceTest | undefined> {
   const list = await listDeletedSequences(api, info);
   // The list omits the sequences before the first, so the first sequence is read afterward.

@@ -4,7 +4,7 @@ import { groupDigits } from '../../../engine/helpers';
 import { formatBackupAge } from '../../ui/texts/formatBackupAge';
 import { countOf, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import { describeSavedStream } from '../../ui/texts/recoveryTexts';
+import { describeBackupOnlyStream } from '../../ui/texts/recoveryTexts';
 import { buildTooltip } from '../buildTooltip';
 import { Row } from '../row';
 import { safetyLabel } from '../../ui/texts/safetyLabel';
@@ -84,7 +84,7 @@ class BackupOnlyStreamRow extends Row {
       [t('Folder'), directory],
       [t('Only copy'), safetyLabel(safety)],
     ] as const;
-    const text = describeSavedStream(this.saved, this.context);
+    const text = describeBackupOnlyStream(this.saved, this.context);
     return buildTooltip(this.stream, lines, { text, icon: reset === undefined ? 'info' : 'warning' });
   }
 }

@@ -109,7 +109,7 @@ describe('renderPlan', () => {
       return renderLines({ ...shown, plan }).slice(4, -4);
     };
     assert.deepEqual(validationLines(2, { judgedBy: 'server' }), [
-      'The server has validated the changes. This adds 2 API errors to its statistics.',
+      'The server has validated the changes without applying them. Its statistics count those requests as 2 API errors.',
     ]);
     assert.deepEqual(validationLines(1, { judgedBy: 'unknown' }, failures), [
       'The server can validate 1 change only when it is sent.',

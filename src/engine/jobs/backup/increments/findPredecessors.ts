@@ -100,7 +100,7 @@ function findObstacle(
 }
 
 function describeDamage({ directory }: CatalogSet): string {
-  return `The previous backup, ${basename(directory)}, or one that it needs is damaged or missing.`;
+  return `The chain that ends with the previous backup, ${basename(directory)}, has a damaged or missing set.`;
 }
 
 async function readPredecessors(

@@ -14,8 +14,8 @@ interface PlannedIncrement extends StreamRead {
 }
 
 /**
- * Takes the backups of a run that use a temporary consumer instead of a snapshot. Their files are not flushed. A method
- * that returns a string declines, and the string is a sentence with the reason.
+ * Takes the backups of a run that use a temporary consumer instead of a snapshot. Their files are not flushed. If a
+ * method cannot back up a stream in this way, it returns a sentence that explains why.
  */
 export class IncrementTaker {
   private readonly smallReads = new InFlightLimiter({ streams: maxSmallTransfersPerWorker, bytes: maxInFlightBytes });

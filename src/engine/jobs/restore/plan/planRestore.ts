@@ -51,7 +51,7 @@ import { identifyServer } from '../../run/knownServer';
 import { planUpdates } from './updateExisting';
 import { statisticsOfArchive } from '../../verify/archiveStatistics';
 import { assignedStreamsOf } from '../../run/streamAvailability';
-import { toCopiedArchive } from '../../run/remoteArchive';
+import { findArchiveToCopy } from '../../run/remoteArchive';
 
 /**
  * Plans a restore: verifies each selected archive to its last record and checks whether the server would accept it.
@@ -171,7 +171,7 @@ async function planWithWorkers(
       warnings: [...warnings, ...stream.warnings, ...found.unchecked],
       ...(nextSteps.length > 0 && { nextSteps: [...nextSteps, ...(stream.nextSteps ?? [])] }),
     }));
-    const downloads = toVerify.flatMap((source) => toCopiedArchive(source)?.path ?? []);
+    const downloads = toVerify.flatMap((source) => findArchiveToCopy(source)?.path ?? []);
     return {
       context: request.settings.context,
       server: { ...identifyServer(api, listing.streams), ...(found.isUnlisted && { isUnlisted: true }) },

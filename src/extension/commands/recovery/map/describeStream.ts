@@ -7,7 +7,7 @@ import {
   conditionTitles,
   describeBackupAge,
   describePeerState,
-  describeSavedStream,
+  describeBackupOnlyStream,
   newestBackupOf,
 } from '../../../ui/texts/recoveryTexts';
 import { safetyLabel } from '../../../ui/texts/safetyLabel';
@@ -71,7 +71,7 @@ function markReplica({ leader, differing }: StreamRecovery, peer: RecoveryPeer, 
 
 function describeDetails(entry: MapEntry, { report, supposed }: MapSource): DetailsView {
   const live = isLive(entry) ? entry : undefined;
-  const why = isLive(entry) ? entry.why : describeSavedStream(entry, report.context);
+  const why = isLive(entry) ? entry.why : describeBackupOnlyStream(entry, report.context);
   const sections = [
     { title: t('Conditions for automatic recovery'), lines: live ? listConditions(live) : [] },
     { title: t('Replicas'), lines: live?.peers.map((peer) => describeReplica(live, peer, supposed)) ?? [] },
