@@ -1,4 +1,4 @@
-// ESLint rules. The allowed imports between modules are defined by the diagram in ARCHITECTURE.md, which
+// ESLint rules. The allowed imports between modules are defined in scripts/arrows.txt, which
 // scripts/arrows.mjs enforces.
 import js from '@eslint/js';
 import tseslint from 'typescript-eslint';

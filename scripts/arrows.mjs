@@ -1,4 +1,4 @@
-// Checks imports against the dependency diagram in ARCHITECTURE.md. Fails on an import that the arrows do not allow, a
+// Checks imports against the dependency diagram in scripts/arrows.txt. Fails on an import that the arrows do not allow, a
 // module that is missing from the diagram, or a circular import. Type-only imports count too.
 import { readFileSync, readdirSync } from 'node:fs';
 import { dirname, join, sep } from 'node:path';
@@ -10,20 +10,16 @@ const files = readdirSync(join(root, 'src'), { recursive: true, encoding: 'utf8'
   .map((name) => `src/${name.split(sep).join('/')}`);
 
 /**
- * Parses the diagram into a map from each module to the modules that it points to. Each indented line is a chain, such
- * as `a -> b, c -> d`, under a heading that names its source directory. Every module in one step of the chain points to
- * every module in the next step.
+ * Parses the diagram into a map from each module to the modules that it points to. The comment at the top of
+ * scripts/arrows.txt describes the syntax.
  * @returns {Map<string, Set<string>>}
  */
 function readDiagram() {
-  const text = readFileSync(join(root, 'ARCHITECTURE.md'), 'utf8');
-  const diagramText = /```arrows\n([\s\S]*?)```/.exec(text)?.[1];
-  if (diagramText === undefined)
-    throw new Error('ARCHITECTURE.md has no dependency diagram (a block that starts with ```arrows)');
+  const text = readFileSync(join(root, 'scripts', 'arrows.txt'), 'utf8');
   /** @type {Map<string, Set<string>>} */
   const arrows = new Map();
   let layer = '';
-  for (const line of diagramText.split('\n').filter((each) => each.trim() !== '')) {
+  for (const line of text.split('\n').filter((each) => each.trim() !== '' && !each.startsWith('#'))) {
     if (!line.startsWith(' ')) {
       layer = line.trim();
       continue;
@@ -43,9 +39,7 @@ function readDiagram() {
 function resolveModulePath(name, layer) {
   const modulePath = name.startsWith('src/') ? name : `${layer}/${name}`;
   if (!files.some((file) => file === `${modulePath}.ts` || dirname(file) === modulePath)) {
-    throw new Error(
-      `the diagram in ARCHITECTURE.md lists ${modulePath}, which is neither a file nor a folder with files`,
-    );
+    throw new Error(`scripts/arrows.txt lists ${modulePath}, which is neither a file nor a folder with files`);
   }
   return modulePath;
 }
@@ -90,7 +84,6 @@ const { output, exitCode } = await cruise(['src'], {
   doNotFollow: { path: 'node_modules' },
   outputType: 'err',
 });
-for (const moduleName of missingFromDiagram)
-  console.log(`  error ${moduleName} is missing from the diagram in ARCHITECTURE.md`);
+for (const moduleName of missingFromDiagram) console.log(`  error ${moduleName} is missing from scripts/arrows.txt`);
 console.log(String(output).trim());
 process.exitCode = exitCode > 0 || missingFromDiagram.size > 0 ? 1 : 0;

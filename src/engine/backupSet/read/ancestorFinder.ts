@@ -50,7 +50,10 @@ export function selectParentFolders(folders: readonly string[], { started }: Par
   return [...finished.filter(hasTime), ...renamed];
 }
 
-/** Finds the ancestors of increments among the sets of one folder. Reads each manifest at most once. */
+/**
+ * Finds the ancestors of increments among the sets of one folder. Reads each manifest at most once. A parent is
+ * identified by its set's start time and its archive's hash, because a set can be renamed.
+ */
 export class AncestorFinder {
   private folders: Promise<string[]> | undefined;
   private readonly candidates = new Map<string, string[]>();

@@ -29,6 +29,9 @@ export interface SkippedEntry {
  * Unpacks the files and folders of a tar file into an empty folder. Creates no symbolic links or special files, so
  * nothing can be written outside the folder. Returns the entries that it skipped.
  *
+ * Runs on the calling thread. A packed backup is therefore an exception to the rule that the main thread never carries
+ * the bytes of an archive.
+ *
  * @throws BackupError `notABackup` for an unsafe path; `limitExceeded`, `diskFull`, or an error of
  * {@link readTarEntries}. Files that were already written are not removed.
  */

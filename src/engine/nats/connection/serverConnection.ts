@@ -12,7 +12,11 @@ import { ServerRequest } from './serverRequest';
 import type { ServerTransport } from './serverTransport';
 import { parseSubjectPrefixes, appendSubjectTokens, type Subject } from './subject';
 
-/** Information that the server reports about itself. After a reconnect it may describe a different server. */
+/**
+ * Information that the connected server reports about itself. After a reconnect it may describe a different server.
+ * Use it only for properties of the connection. Another server may handle JetStream requests, so take version rules and
+ * clustering from `JetStreamApi`.
+ */
 export interface ServerFacts {
   serverName: string;
   /** Server ID, which changes at every start. */

@@ -12,7 +12,10 @@ export interface SelectedPoint {
   stream: StreamTimeline | undefined;
 }
 
-/** The part of a history that the user has selected, filtered and paged to. The pages follow the selection. */
+/**
+ * The part of a history that the user has selected, filtered and paged to. The pages follow the selection. Filtering and
+ * paging happen in the extension, so that the webview receives only the rows that it shows.
+ */
 export class HistoryState {
   history: BackupHistory | undefined;
   /** Number of events on a page. */

@@ -22,7 +22,7 @@ interface EntryAppearance {
 
 const clickCommands = { open: 'openEntry', compare: 'compareEntry', history: 'showEntryHistory' } as const;
 
-/** A key or object at one revision. */
+/** A key or object at one revision. The row specifies no `stream`, so that stream commands never act on it. */
 export class EntryRow extends Row {
   override readonly entries: readonly [EntryTarget];
 

@@ -23,7 +23,10 @@ import { maxIndividualRedraws, type RowServices } from './rowServices';
 /** Maximum number of streams that can be listed quickly enough to be rendered in a single step. */
 const maxStreamsInOneStep = 1000;
 
-/** The account and stream rows of a context. They are loaded once and refreshed while they are visible. */
+/**
+ * The account and stream rows of a context. They are loaded once and refreshed while they are visible. Rows keep their
+ * identity and only changed rows are rendered again, which preserves focus, tooltips and the scroll position.
+ */
 export class AccountRows {
   private resolveFirstRows: (rows: readonly Row[]) => void = () => undefined;
   /** Rows to show for a large account while the rest is being listed. Never resolves for a small account. */

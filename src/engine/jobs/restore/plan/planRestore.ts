@@ -55,7 +55,7 @@ import { findArchiveToCopy } from '../../run/remoteArchive';
 
 /**
  * Plans a restore: verifies each selected archive to its last record and checks whether the server would accept it.
- * Uploads nothing.
+ * Uploads nothing. A plan can own temporary archives, so a caller that does not run it must call `discardRestorePlan`.
  *
  * @throws BackupError if no plan can be created: the source is not a backup, the connection fails, or the run is
  * canceled.
