@@ -15,5 +15,5 @@ export function archiveTruncatedError(text: string): BackupError {
 
 /** Advice for a new snapshot that fails its verification. */
 export const damagedStoreAdvice =
-  "If this happens again, the stream's files on the server may be damaged, even if its log shows nothing. Keep the " +
+  "If this happens again, the stream's files on the server may be damaged. Its log may not show this. Keep the " +
   "earlier backups, and copy the server's data directory before you repair or replace the stream.";
