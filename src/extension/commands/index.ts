@@ -26,7 +26,7 @@ import type { Recoveries } from '../services/recovery/recoveries';
 import type { RecoveryRefresher } from '../services/recovery/recoveryRefresher';
 import type { Resets } from '../services/recovery/resets';
 import type { Runbooks } from '../services/recovery/runbooks';
-import { BackupDestinations } from '../services/runs/undoFolders';
+import type { BackupDestinations } from '../services/runs/undoFolders';
 import type { Settings } from '../services/settings';
 import type { EncryptionKeys } from '../services/storage/encryptionKeys';
 import type { RemoteLocations } from '../services/storage/remoteLocations';

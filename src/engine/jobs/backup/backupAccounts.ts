@@ -24,9 +24,9 @@ export async function backupAccounts(requests: readonly BackupRequest[], ctx: Op
     const { context } = request.settings;
     try {
       const emit: Emit = (event) => ctx.emit(labelEvent(context, event));
-      const { streams: saved, seconds, ...account } = await backup(request, { ...ctx, emit });
-      streams.push(...saved.map((stream) => ({ ...stream, context })));
-      accounts.push({ context, ...account });
+      const result = await backup(request, { ...ctx, emit });
+      streams.push(...result.streams.map((stream) => ({ ...stream, context })));
+      accounts.push(toAccountBackup(context, result));
     } catch (thrown) {
       const error = labelError(context, toBackupError(thrown));
       accounts.push({ context, error });
@@ -34,6 +34,13 @@ export async function backupAccounts(requests: readonly BackupRequest[], ctx: Op
     }
   }
   return { streams, accounts, seconds: (performance.now() - startTime) / 1000 };
+}
+
+function toAccountBackup(context: string, result: BackupResult): AccountBackup {
+  const account: AccountBackup & Partial<BackupResult> = { context, ...result };
+  delete account.streams;
+  delete account.seconds;
+  return account;
 }
 
 function labelError(context: string, error: BackupError): PlainError {

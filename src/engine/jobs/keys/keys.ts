@@ -4,7 +4,7 @@ import { rememberSecrets } from '../../redact';
 import type { KeyTask } from '../../transfer/threads/keyTasks';
 import type { TransferResult } from '../../transfer/threads/transferTasks';
 import { withWorkers } from '../../transfer/threads/workerPool';
-import { WorkerThreads } from '../../transfer/threads/workerThreads';
+import type { WorkerThreads } from '../../transfer/threads/workerThreads';
 
 export interface GeneratedKey {
   /** The private key. */

@@ -1,6 +1,6 @@
 import { BackupError, consumeTemporaryBackup, temporaryBackupOptions, type RestoreResult } from '../../../engine';
-import { Transfers } from '../../services/runs/transfers';
-import { BackupDestinations } from '../../services/runs/undoFolders';
+import type { Transfers } from '../../services/runs/transfers';
+import type { BackupDestinations } from '../../services/runs/undoFolders';
 import { t } from '../../ui/l10n';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { WritePrompts } from '../contexts/writePrompts';

@@ -1,7 +1,7 @@
 import { copyStreams, type CopyStreamsRequest } from '../../../engine';
 import type { ContextGuard } from '../../services/contexts/contextGuard';
-import { Contexts } from '../../services/contexts/contexts';
-import { Transfers } from '../../services/runs/transfers';
+import type { Contexts } from '../../services/contexts/contexts';
+import type { Transfers } from '../../services/runs/transfers';
 import { formatStreamNameOrCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { readStreamsOption, readToken } from '../options/backupOptions';

@@ -1,6 +1,6 @@
 import { planRemoval, type Removal, type RemovalPlan } from '../../../engine';
-import { Connections } from '../../services/contexts/connections';
-import { BackupDestinations } from '../../services/runs/undoFolders';
+import type { Connections } from '../../services/contexts/connections';
+import type { BackupDestinations } from '../../services/runs/undoFolders';
 import { runPromptSteps, pickOne, type TextStep } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
 import { createRemedyActions, type Notifier } from '../../ui/notify';

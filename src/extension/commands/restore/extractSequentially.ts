@@ -1,10 +1,10 @@
 import type { CancellationToken } from 'vscode';
 import { BackupError, type ExtractedStream } from '../../../engine';
 import type { ApiCommandName } from '../../ids';
-import { BackupSets } from '../../services/backups/backupSets';
+import type { BackupSets } from '../../services/backups/backupSets';
 import { runSequentially } from '../../services/runs/cancellation';
-import { Runner } from '../../services/runs/runner';
-import { Settings } from '../../services/settings';
+import type { Runner } from '../../services/runs/runner';
+import type { Settings } from '../../services/settings';
 import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';

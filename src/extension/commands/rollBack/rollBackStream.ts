@@ -1,5 +1,5 @@
 import type { ContextGuard } from '../../services/contexts/contextGuard';
-import { Transfers } from '../../services/runs/transfers';
+import type { Transfers } from '../../services/runs/transfers';
 import { t } from '../../ui/l10n';
 import { readStreamNamesOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';

@@ -12,7 +12,7 @@ import { bucketOf, escapeInvisible } from '../../../engine/helpers';
 import { commandId, type ApiCommandName } from '../../ids';
 import type { MessagePages, ShownMessages } from '../../services/documents/messagePages';
 import type { ContextAccess } from '../../services/runs/contextAccess';
-import { Transfers } from '../../services/runs/transfers';
+import type { Transfers } from '../../services/runs/transfers';
 import { createCommandTarget } from '../../ui/commandTarget';
 import { countOf, describeTimestamp } from '../../ui/format';
 import { t } from '../../ui/l10n';

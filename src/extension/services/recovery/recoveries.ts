@@ -13,7 +13,7 @@ import type { BackupSets } from '../backups/backupSets';
 import type { UnreadLocation } from '../backups/listedBackup';
 import { signalOf } from '../runs/cancellation';
 import type { FailedRestores } from '../runs/failedRestores';
-import { Runner } from '../runs/runner';
+import type { Runner } from '../runs/runner';
 import type { Settings } from '../settings';
 import { ContextRecovery, type ShownRecovery } from './contextRecovery';
 

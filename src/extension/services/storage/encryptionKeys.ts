@@ -8,7 +8,7 @@ import {
   proveKey,
   readIdentityFile,
   recipientsOf,
-  WorkerThreads,
+  type WorkerThreads,
   type Keyring,
 } from '../../../engine';
 import { expandUserPath, flush, rememberSecrets, writePrivateFile } from '../../../engine/helpers';
