@@ -37,6 +37,17 @@ describe('abandonIfHungAfterAbort', () => {
     assert.deepEqual(outcomes, ['abandoned']);
   });
 
+  it('does not take a stall of this process for a hung disk', async () => {
+    let respond: (() => void) | undefined;
+    const { ended: outcomes } = startAndAbort(() => new Promise((resolve) => (respond = resolve)));
+    while (respond === undefined) await advanceTime(100);
+    mock.timers.tick(5000);
+    await turn();
+    respond();
+    await advanceTime(500);
+    assert.deepEqual(outcomes, []);
+  });
+
   it('waits for an aborted operation to finish if the disk still responds', async () => {
     const { ended: outcomes, finish } = startAndAbort(() => Promise.resolve());
     await advanceTime(60_000);

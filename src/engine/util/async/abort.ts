@@ -53,12 +53,11 @@ export async function raceWithAbort<T>(
   }
 }
 
-/**
- * Interval and timeout of the probe that detects a hung resource after an abort. With these values, a canceled run on a
- * hung disk returns within 2 seconds, including its cleanup.
- */
+/** Interval of the probe that detects a hung resource after an abort. A canceled run on a hung disk ends within 2 s. */
 const probeIntervalMs = 1000;
-const probeTimeoutMs = 300;
+/** The probe's timeout is counted in steps, so that a stall of this process costs one step and is not taken for a hang. */
+const probeStepMs = 100;
+const maxProbeSteps = 6;
 
 /**
  * Settles like `work`, unless the work is stuck on a hung resource after an abort. In that case the work is abandoned
@@ -78,7 +77,7 @@ export async function abandonIfHungAfterAbort<T>(
     stopListening = onAbort(signal, () => {
       void (async () => {
         do await delay(probeIntervalMs, undefined, { ref: false });
-        while (!isFinished && (await settledWithin(probe(), probeTimeoutMs)));
+        while (!isFinished && (await isResponding(probe())));
         resolve('hangs');
       })();
     });
@@ -90,4 +89,9 @@ export async function abandonIfHungAfterAbort<T>(
     isFinished = true;
     stopListening();
   }
+}
+
+async function isResponding(probe: Promise<unknown>): Promise<boolean> {
+  for (let step = 0; step < maxProbeSteps; step += 1) if (await settledWithin(probe, probeStepMs)) return true;
+  return false;
 }
