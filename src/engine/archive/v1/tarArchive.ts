@@ -2,7 +2,7 @@ import { BackupError } from '../../errors';
 import type { ArchiveSummary, ArchiveFileLocation, ArchiveIndexLocation, JsonObject, StreamConfig } from '../../model';
 import { readBlockIndex } from './blockIndex';
 import { ConsumerFileReader } from './consumerFileReader';
-import { archiveDamagedError, archiveTruncatedError } from '../bytes/archiveErrors';
+import { archiveDamagedError } from '../bytes/archiveErrors';
 import { createBufferingSink, createDiscardingSink } from './fileSinks';
 import { hashKeys } from '../bytes/highwayHash';
 import { limits } from '../bytes/limits';
@@ -241,7 +241,8 @@ export class TarArchiveReader {
 }
 
 function throwServerError(bytes: Uint8Array): never {
-  throw archiveTruncatedError(`the server aborted the snapshot: ${new TextDecoder().decode(bytes).trim()}`);
+  const serverText = new TextDecoder().decode(bytes).trim();
+  throw new BackupError('archiveTruncated', `the server aborted the snapshot: ${serverText}`, { serverText });
 }
 
 /** Wraps a sink so that every error message is prefixed with the file's path. */

@@ -1,6 +1,6 @@
-import { toBackupError } from '../../errors';
+import { toBackupError, type BackupError } from '../../errors';
 import type { StreamInfo } from '../../model';
-import { isConsumerUnreachable, isSnapshotInProgress } from '../../nats/api/serverTexts';
+import { isConsumerGone, isConsumerUnreachable, isSnapshotInProgress } from '../../nats/api/serverTexts';
 import type { TransferProgress } from '../../progress';
 import type { BackupTask, BackupTaskResult } from '../../transfer/threads/transferTasks';
 import { maxSmallTransfersPerWorker } from '../../transfer/threads/workerPool';
@@ -87,16 +87,14 @@ export class SnapshotTaker {
       return await this.attemptSnapshot(backup, consumers, { isRetry: true });
     } catch (thrown) {
       const error = toBackupError(thrown);
-      // The server saves a consumer whose ack floor has passed a pending message, but cannot restore it.
-      const pastPending = error.consumer;
-      if (!consumers || (pastPending === undefined && !isConsumerUnreachable(error))) throw thrown;
-      const problem = pastPending === undefined ? 'is not responding' : 'has a state that the server cannot restore';
+      const problem = describeConsumerProblem(error);
+      if (!consumers || problem === undefined) throw thrown;
       this.context.log(
         'warning',
         `A consumer of stream ${name} ${problem}. Taking a snapshot without consumers instead.`,
       );
       await this.run.set.discardStream(name);
-      const consumersPastPending = pastPending === undefined ? [] : [pastPending];
+      const consumersPastPending = error.consumer === undefined ? [] : [error.consumer];
       return await this.attemptSnapshot(backup, false, { isRetry: true, consumersPastPending });
     }
   }
@@ -193,4 +191,12 @@ export class SnapshotTaker {
 
 export function isSmallStream({ state }: StreamInfo): boolean {
   return state.bytes <= smallStreamLimits.bytes && state.consumerCount <= smallStreamLimits.consumers;
+}
+
+/** Returns what is wrong with a consumer, if one made a snapshot fail. */
+function describeConsumerProblem(error: BackupError): string | undefined {
+  // The server saves a consumer whose ack floor has passed a pending message, but cannot restore it.
+  if (error.consumer !== undefined) return 'has a state that the server cannot restore';
+  if (isConsumerUnreachable(error)) return 'is not responding';
+  return isConsumerGone(error) ? 'was deleted during the snapshot' : undefined;
 }

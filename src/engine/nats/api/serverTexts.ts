@@ -27,6 +27,11 @@ export function isConsumerUnreachable({ serverText = '' }: ServerError): boolean
   return serverText.includes('failed to get consumer state');
 }
 
+/** Returns whether the server aborted a snapshot because a consumer was deleted or expired before it was saved. */
+export function isConsumerGone({ serverText = '' }: ServerError): boolean {
+  return /Could not encode consumer state|couldn't load consumer/.test(serverText);
+}
+
 /** Returns whether the server rejected a snapshot because another one of the same stream is in progress. */
 export function isSnapshotInProgress({ serverText = '' }: ServerError): boolean {
   return serverText.includes('snapshot in progress');

@@ -4,7 +4,7 @@ import { AckPolicy, StorageType } from 'nats';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { backupRequest, plainSettings, runBackup } from '../../../support/engine/engineRun';
 import { withNatsServer } from '../../../support/servers/natsServer';
-import { startRelay } from '../../../support/servers/network/relay';
+import { startRelay, type Relay } from '../../../support/servers/network/relay';
 import { withClient } from '../../../support/streams/sampleStreams';
 
 const megabyte = 1024 * 1024;
@@ -17,8 +17,9 @@ const consumerCount = 120;
 describe('a snapshot that the server aborts', () => {
   const folder = useTempDir();
 
-  it('is retried with a notice if the cause is a deleted consumer', async () => {
-    await withNatsServer({ version: '2.14.9' }, async ({ url }) => {
+  /** Backs up a stream, and deletes one of its last consumers during each of the first `abortCount` attempts. */
+  function backUpWithAborts(abortCount: number) {
+    return withNatsServer({ version: '2.14.9' }, async ({ url }) => {
       await withClient(url, async (nc, jsm) => {
         await jsm.streams.add({ name: 'USED', subjects: ['used'], storage: StorageType.File });
         await nc.jetstream().publish('used', 'body');
@@ -27,25 +28,39 @@ describe('a snapshot that the server aborts', () => {
           await jsm.consumers.add('USED', { durable_name: `C${id}`, ack_policy: AckPolicy.Explicit, metadata });
         }
       });
-      const relay = await startRelay({ target: new URL(url).host, bytesPerSecond: 4 * megabyte });
+      const deletions: Promise<unknown>[] = [];
+      const deleteDuringSnapshot = (bytes: Buffer) => {
+        if (deletions.length < abortCount && bytes.includes('$JS.API.STREAM.SNAPSHOT.USED')) {
+          const name = `C${consumerCount - deletions.length}`;
+          const begun = relay.waitForBytes(relay.sent + relay.received + megabyte);
+          deletions.push(begun.then(() => withClient(url, (_, jsm) => jsm.consumers.delete('USED', name))));
+        }
+        return 0;
+      };
+      const target = new URL(url).host;
+      const relay: Relay = await startRelay({ target, bytesPerSecond: 4 * megabyte, late: deleteDuringSnapshot });
       try {
-        // The backup lists the consumers, including their metadata, before it starts the snapshot.
-        const listingBytes = consumerCount * 100_000;
-        const deleted = relay.waitForBytes(listingBytes + megabyte).then(() =>
-          withClient(url, async (_, jsm) => {
-            await jsm.consumers.delete('USED', `C${consumerCount}`);
-          }),
-        );
         const request = backupRequest(plainSettings(relay.url), folder(), { windowSize: megabyte });
         const { result, messages } = await runBackup(request);
-        await deleted;
+        await Promise.all(deletions);
         const [stream] = result.streams;
-        assert.equal(stream?.outcome, 'backedUp', stream?.error?.message);
-        assert.match(messages.join('\n'), /^Retrying the backup of stream USED, because .* store is closed/m);
-        assert.deepEqual(stream.missingConsumers, []);
+        assert.deepEqual([stream?.outcome, stream?.error], ['backedUp', undefined]);
+        return { missingConsumers: stream?.missingConsumers, log: messages.join('\n') };
       } finally {
         await relay.cut();
       }
     });
+  }
+
+  it('is retried with a notice if the cause is a deleted consumer', async () => {
+    const { missingConsumers, log } = await backUpWithAborts(1);
+    assert.match(log, /^Retrying the backup of stream USED, because .* store is closed/m);
+    assert.deepEqual(missingConsumers, []);
+  });
+
+  it('is taken without consumers if another one is deleted during the retry', async () => {
+    const { missingConsumers, log } = await backUpWithAborts(2);
+    assert.match(log, /was deleted during the snapshot\. Taking a snapshot without consumers/);
+    assert.equal(missingConsumers?.length, consumerCount - 2);
   });
 });
