@@ -1,5 +1,5 @@
 import type * as Engine from '../../src/engine';
-import type { Keyring, OperationContext, RunEvent } from '../../src/engine';
+import { fromPlainError, type Keyring, type OperationContext, type PlainError, type RunEvent } from '../../src/engine';
 
 const operationNames = [
   'applyConfiguration',
@@ -43,7 +43,14 @@ export function adaptEngine(engine: BuiltEngine, workerFile: string): object {
   };
   const adapted = operationNames.flatMap((name) => {
     const operation = engine[name];
-    return operation === undefined ? [] : [[name, (...args: unknown[]) => run(name, operation, args)] as const];
+    return operation === undefined
+      ? []
+      : [[name, (...args: unknown[]) => run(name, operation, args).catch(rethrowAsCurrent)] as const];
   });
   return { ...engine, ...Object.fromEntries(adapted) };
+}
+
+/** Converts the `BackupError` of a release, which is another class than the current one. */
+function rethrowAsCurrent(error: unknown): never {
+  throw error instanceof Error && error.name === 'BackupError' ? fromPlainError(error as Error & PlainError) : error;
 }

@@ -8,6 +8,7 @@ import { VerificationLog } from '../../../src/engine/catalog/verificationLog';
 import { assessVerification } from '../../../src/engine/jobs/report/assessVerification';
 import type { OperationContext } from '../../../src/engine/jobs/run/operationContext';
 import { verifyBackup } from '../../../src/engine/jobs/verify/verify';
+import { WorkerThreads } from '../../../src/engine/transfer/threads/workerThreads';
 import { useTempDir } from '../../support/disk/tempDir';
 import { backupRequest, finishRun, plainSettings, runBackup } from '../../support/engine/engineRun';
 import { startNatsServer, type NatsServer } from '../../support/servers/natsServer';
@@ -60,7 +61,8 @@ describe('a process that runs out of resources', () => {
   it('does not report damage if a worker crashes', async () => {
     const workerFile = join(folder(), 'worker.js');
     writeFileSync(workerFile, 'process.exit(1);');
-    const run = (ctx: OperationContext) => verifyBackup({ source: set, parallel: 1 }, ctx);
+    const run = (ctx: OperationContext) =>
+      verifyBackup({ source: set, parallel: 1 }, { ...ctx, threads: new WorkerThreads(workerFile) });
     assert.equal(assessVerification((await finishRun(run)).result).status, 'failed');
     assert.deepEqual(await readFailures(), []);
   });
