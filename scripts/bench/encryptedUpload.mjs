@@ -42,7 +42,8 @@ export async function benchEncryptedUpload(workload, version, runs) {
   const topic = `${workload.id}, nats-server ${version}`;
   const [[age, keygen], cli, rclone] = await Promise.all([getAgePrograms(), getNatsCli(), getRclone()]);
   const recipient = /age1\w+/.exec(await runProgramOrThrow(keygen, []))?.[0] ?? '';
-  const { startSeaweedFs, identities, testBucket } = loadTestSupport('storage/seaweedFs.js');
+  const { startSeaweedFs, identities } = loadTestSupport('storage/seaweedFs.js');
+  const { testBucket } = loadTestSupport('storage/storeProcess.js');
   const s3 = await startSeaweedFs();
   const folder = mkdtempSync(join(tmpdir(), 'jetstream-bench-'));
   const nats = await startBenchServers(await getNatsServer(version), folder, false);

@@ -14,7 +14,7 @@ import { logStatus, messageOf, runTimed } from './say.mjs';
  * @property {string} name
  * @property {string} variable Environment variable that can override the path.
  * @property {string} cacheName Name of the program's folder in the cache.
- * @property {string} formula Homebrew formula, for the installation hint.
+ * @property {string} [formula] Homebrew formula, for the installation hint. Without one, PATH is not searched.
  * @property {Source[]} sources
  */
 
@@ -25,7 +25,7 @@ import { logStatus, messageOf, runTimed } from './say.mjs';
  * @returns {Promise<string>}
  */
 export async function getAnyVersion({ name, variable, cacheName, formula, sources }) {
-  const installed = process.env[variable] || findOnPath(name)[0];
+  const installed = process.env[variable] || (formula === undefined ? undefined : findOnPath(name)[0]);
   if (installed !== undefined) return installed;
   const folder = join(cacheFolder(), name, cacheName);
   const cached = join(folder, executableName(name));
@@ -37,9 +37,9 @@ export async function getAnyVersion({ name, variable, cacheName, formula, source
     }).catch((error) => logStatus(name, `failed: ${messageOf(error)}`));
   }
   if (existsSync(cached)) return cached;
-  throw new UnavailableError(
-    `Could not install ${name} (see above). Put it on the PATH (macOS: brew install ${formula}), or set ${variable} to its path.`,
-  );
+  const hint =
+    formula === undefined ? 'Put micromamba on the PATH' : `Put it on the PATH (macOS: brew install ${formula})`;
+  throw new UnavailableError(`Could not install ${name} (see above). ${hint}, or set ${variable} to its path.`);
 }
 
 /** @param {string} name */

@@ -7,7 +7,9 @@ import { isRemote, joinPath } from '../../../src/engine/storage/address';
 import { storageOf } from '../../../src/engine/storage/storageOf';
 import { inParallel } from '../../../src/engine/util/async/inParallel';
 import { useTempDir } from '../../support/disk/tempDir';
-import { useS3Server } from '../../support/storage/s3Server';
+import { startGarage } from '../../support/storage/garage';
+import { startMinio } from '../../support/storage/minio';
+import { useObjectStore, useS3Server } from '../../support/storage/s3Server';
 
 const mebibyte = 1024 * 1024;
 const awkwardNames = ['a b', 'a+b', '100%', '%2F', '%zz', 'é 日本 🙂', 'a&b=c;d', "#1 'x'", ' lead', '~$@,!()[]{}^`'];
@@ -20,6 +22,21 @@ describe('local storage', () => {
 
 describe('S3 storage', () => {
   const s3 = useS3Server();
+  itBehavesAsStorage(() => s3.newLocation());
+});
+
+describe('S3 storage on MinIO @full', () => {
+  const s3 = useObjectStore(startMinio);
+  itBehavesAsStorage(() => s3.newLocation());
+});
+
+describe('S3 storage on MinIO with versioning @full', () => {
+  const s3 = useObjectStore(startMinio);
+  itBehavesAsStorage(async () => s3.newLocation(await s3.store.createBucket({ isVersioned: true })));
+});
+
+describe('S3 storage on Garage @full', () => {
+  const s3 = useObjectStore(startGarage);
   itBehavesAsStorage(() => s3.newLocation());
 });
 

@@ -14,14 +14,17 @@ import type { S3Credentials, S3Settings, StorageAccess } from '../../../src/engi
 import { configureStorage } from '../../../src/engine/storage/storageOf';
 import { workerFile } from '../engine/engineRun';
 import { repositoryRoot } from '../servers/tools';
-import { identities, testBucket, testRegion, type SeaweedFs } from './seaweedFs';
+import { identities } from './seaweedFs';
 import { openSeaweedFs } from './sharedSeaweedFs';
+import { testBucket, testRegion, type ObjectStore } from './storeProcess';
 
 /** A real S3 server. Its `client` and the methods that access objects bypass the engine, and give ground truth. */
-export interface S3Server {
+export interface S3Server<Store extends ObjectStore = ObjectStore> {
+  /** The running server. */
+  readonly store: Store;
   readonly endpoint: string;
   readonly credentials: S3Credentials;
-  /** Keys that can list, read and write, but not delete. */
+  /** Keys that can list, read and write, but not delete. Only SeaweedFS has them. */
   readonly credentialsWithoutDelete: S3Credentials;
   /** Environment variables that direct a child process to this server, and away from the developer's AWS files. */
   readonly env: Record<string, string>;
@@ -30,8 +33,8 @@ export interface S3Server {
   envWith(changes: Pick<S3Settings, 'endpoint' | 'credentials'>): Record<string, string>;
   /** Changes the settings of the engine in this process until the test ends. */
   useSettings(changes: S3Settings): void;
-  /** Returns an unused `s3://bucket/prefix`. */
-  newLocation(): Promise<string>;
+  /** Returns an unused `s3://bucket/prefix`, by default in the bucket that every server has. */
+  newLocation(bucket?: string): Promise<string>;
   /** Returns the keys below a folder, relative to it. */
   keys(folder: string): Promise<string[]>;
   /** Returns the whole keys of the unfinished multipart uploads below a folder. */
@@ -41,9 +44,17 @@ export interface S3Server {
   delete(path: string): Promise<void>;
 }
 
-/** Directs the engine in this process to an S3 server during the suite. Call this inside a `describe`. */
+/** Directs the engine in this process to SeaweedFS during the suite. Call this inside a `describe`. */
 export function useS3Server(): S3Server {
-  let running: Omit<SeaweedFs, 'pid'> | undefined;
+  return useObjectStore(async () => ({ ...(await openSeaweedFs()), credentials: identities.user }));
+}
+
+/**
+ * Starts a server for the suite, such as `startMinio` or `startGarage`, and directs the engine in this process to it.
+ * Call this inside a `describe`.
+ */
+export function useObjectStore<Store extends ObjectStore>(start: () => Promise<Store>): S3Server<Store> {
+  let running: Store | undefined;
   let changedSettings: S3Settings = {};
   const server = () => running ?? assertStarted();
   const access: StorageAccess = {
@@ -52,13 +63,13 @@ export function useS3Server(): S3Server {
       Promise.resolve({
         endpoint: server().endpoint,
         region: testRegion,
-        credentials: identities.user,
+        credentials: server().credentials,
         ...changedSettings,
       }),
     approveProgram: (command) => Promise.reject(new BackupError('storageDenied', `${command} is not allowed.`)),
   };
   before(async () => {
-    running = await openSeaweedFs();
+    running = await start();
     configureStorage(access);
   });
   afterEach(() => void (changedSettings = {}));
@@ -66,7 +77,7 @@ export function useS3Server(): S3Server {
     configureStorage(undefined);
     await running?.stop();
   });
-  const envWith: S3Server['envWith'] = ({ endpoint = server().endpoint, credentials = identities.user }) => ({
+  const envWith: S3Server['envWith'] = ({ endpoint = server().endpoint, credentials = server().credentials }) => ({
     AWS_ENDPOINT_URL: endpoint,
     AWS_ENDPOINT_URL_S3: endpoint,
     AWS_IGNORE_CONFIGURED_ENDPOINT_URLS: 'false',
@@ -89,11 +100,16 @@ export function useS3Server(): S3Server {
     get client() {
       return server().client;
     },
-    credentials: identities.user,
+    get store() {
+      return server();
+    },
+    get credentials() {
+      return server().credentials;
+    },
     credentialsWithoutDelete: identities.appender,
     envWith,
     useSettings: (changes) => void (changedSettings = changes),
-    newLocation: () => Promise.resolve(`s3://${testBucket}/test-${randomBytes(6).toString('hex')}`),
+    newLocation: (bucket = testBucket) => Promise.resolve(`s3://${bucket}/test-${randomBytes(6).toString('hex')}`),
     async keys(folder) {
       const { Bucket, Key } = objectOf(folder);
       const keys: string[] = [];

@@ -1,7 +1,6 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import {
@@ -9,11 +8,11 @@ import {
   DeleteObjectCommand,
   PutBucketPolicyCommand,
   PutObjectCommand,
-  S3Client,
+  type S3Client,
 } from '@aws-sdk/client-s3';
 import { eventually } from '../eventually';
 import { scriptModule } from '../scriptModule';
-import { isAddressInUse, pickStablePort } from '../servers/stablePort';
+import { createPlainClient, startOnFreePorts, testBucket } from './storeProcess';
 
 /** A real SeaweedFS on 127.0.0.1, with one bucket. */
 export interface SeaweedFs {
@@ -23,9 +22,6 @@ export interface SeaweedFs {
   readonly client: S3Client;
   stop(): Promise<void>;
 }
-
-export const testBucket = 'backups';
-export const testRegion = 'us-east-1';
 
 const keysOf = (name: string) => ({ accessKeyId: `${name}-key`, secretAccessKey: `${name}-s3cr3t/0f+the+test` });
 export const identities = {
@@ -65,13 +61,7 @@ const portFlags = parts.flatMap((part) => [`-${part}.port`, `-${part}.port.grpc`
 export async function startSeaweedFs(): Promise<SeaweedFs> {
   const { getSeaweedFs } = await scriptModule<{ getSeaweedFs: () => Promise<string> }>('tools/seaweedfs.mjs');
   const program = await getSeaweedFs();
-  for (;;) {
-    try {
-      return await start(program, await pickFreePorts(portFlags.length));
-    } catch (error) {
-      if (!isAddressInUse(String(error))) throw error;
-    }
-  }
+  return await startOnFreePorts(portFlags.length, (ports) => start(program, ports));
 }
 
 async function start(program: string, ports: number[]): Promise<SeaweedFs> {
@@ -98,7 +88,7 @@ async function start(program: string, ports: number[]): Promise<SeaweedFs> {
   process.prependOnceListener('exit', kill);
   const closed = once(child, 'close').finally(() => process.off('exit', kill));
   const endpoint = `http://127.0.0.1:${ports[portFlags.indexOf('-s3.port')]}`;
-  const client = createPlainClient(endpoint);
+  const client = createPlainClient(endpoint, identities.admin);
   const stop = async () => {
     client.destroy();
     kill();
@@ -123,30 +113,4 @@ async function start(program: string, ports: number[]): Promise<SeaweedFs> {
     await stop();
     throw new Error(`SeaweedFS did not start: ${String(error)}\n${log}`, { cause: error });
   }
-}
-
-/** Returns a client with every permission. */
-export function createPlainClient(endpoint: string): S3Client {
-  process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] = 'true';
-  return new S3Client({
-    endpoint,
-    region: testRegion,
-    defaultsMode: 'standard',
-    credentials: { ...identities.admin },
-    forcePathStyle: true,
-    requestChecksumCalculation: 'WHEN_REQUIRED',
-    responseChecksumValidation: 'WHEN_REQUIRED',
-  });
-}
-
-async function pickFreePorts(count: number): Promise<number[]> {
-  const ports = new Set<number>();
-  while (ports.size < count) {
-    const port = pickStablePort();
-    const server = createServer();
-    await new Promise((resolve) => {
-      server.on('error', resolve).listen(port, '127.0.0.1', () => (ports.add(port), server.close(resolve)));
-    });
-  }
-  return [...ports];
 }

@@ -4,7 +4,8 @@ import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { eventually } from '../eventually';
-import { createPlainClient, startSeaweedFs, type SeaweedFs } from './seaweedFs';
+import { identities, startSeaweedFs, type SeaweedFs } from './seaweedFs';
+import { createPlainClient } from './storeProcess';
 
 /** Environment variable with the path of the file in which the runner announces its server. */
 const announcementVariable = 'JETSTREAM_TEST_S3';
@@ -31,6 +32,6 @@ export async function openSeaweedFs(): Promise<Omit<SeaweedFs, 'pid'>> {
   if (file === undefined) return await startSeaweedFs();
   const announcement = await eventually(() => JSON.parse(readFileSync(file, 'utf8')) as Announcement);
   if ('error' in announcement) throw new Error(announcement.error);
-  const client = createPlainClient(announcement.endpoint);
+  const client = createPlainClient(announcement.endpoint, identities.admin);
   return { endpoint: announcement.endpoint, client, stop: () => Promise.resolve(client.destroy()) };
 }

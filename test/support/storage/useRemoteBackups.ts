@@ -10,7 +10,7 @@ import { startNatsServer, type NatsServer } from '../servers/natsServer';
 import { natsServerVersions } from '../servers/tools';
 import { createSampleStreams } from '../streams/sampleStreams';
 import { useFaultyProxy, type ProxiedRequest } from './faultyProxy';
-import { testBucket } from './seaweedFs';
+import { testBucket } from './storeProcess';
 import { useS3Server } from './s3Server';
 
 /** Returns whether a request downloads an archive. */
