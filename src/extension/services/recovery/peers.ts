@@ -84,10 +84,8 @@ export class Peers {
       this.recoveries.buildRequest(context, token),
       ...others.map((other) => this.recoveries.buildRequest(other, token)),
     ]);
-    const plan = await planServerRemoval(
-      { ...own.request, ...removal, systemSettings, others: otherInputs.map(({ request }) => request) },
-      this.runner.createSilentContext(signalOf(token)),
-    );
+    const request = { ...own.request, ...removal, systemSettings, others: otherInputs.map((each) => each.request) };
+    const plan = await this.runner.runSilently((ctx) => planServerRemoval(request, ctx), token);
     const unreadLocations = [...new Set([own, ...otherInputs].flatMap(({ notes }) => notes))];
     return unreadLocations.length === 0 ? plan : { ...plan, unreadLocations };
   }

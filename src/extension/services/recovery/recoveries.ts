@@ -60,8 +60,11 @@ export class Recoveries implements Disposable {
     const chosen = system ?? this.settings.systemContextOf(context);
     const { request, unread } = await this.readInputs(context, token);
     const systemSettings = chosen === undefined ? {} : { systemSettings: await this.resolve(chosen) };
-    const ctx = this.runner.createSilentContext(signalOf(token));
-    return withUnreadLocations(await assessRecovery({ ...request, ...systemSettings }, ctx), unread);
+    const report = await this.runner.runSilently(
+      (ctx) => assessRecovery({ ...request, ...systemSettings }, ctx),
+      token,
+    );
+    return withUnreadLocations(report, unread);
   }
 
   /**

@@ -13,9 +13,7 @@ import {
 import { t } from '../../ui/l10n';
 import type { WritePermit } from '../contexts/contextGuard';
 import type { RefreshRequests } from '../refreshRequests';
-import type { Settings } from '../settings';
-import type { Runner } from './runner';
-import type { ResolveSettings } from './transfers';
+import type { ResolveSettings, Transfers } from './transfers';
 import type { BackupDestinations } from './undoFolders';
 
 /** Interval in milliseconds between checks of a running operation, to detect when its process exits. */
@@ -37,11 +35,9 @@ export class Operations implements Disposable {
   private isDisposed = false;
 
   constructor(
-    private readonly settings: Settings,
-    private readonly runner: Runner,
+    private readonly transfers: Transfers,
     private readonly requests: RefreshRequests,
     private readonly resolveContext: ResolveSettings,
-    private readonly toolVersion: string,
     private readonly undoFolders: BackupDestinations,
   ) {
     this.subscription = requests.onDidRequest(() => void this.reload());
@@ -58,9 +54,10 @@ export class Operations implements Disposable {
    * @throws BackupError if the operation cannot be resolved that way.
    */
   async plan({ context, stream, folder }: UnfinishedOperation, resolution: Resolution): Promise<ResolutionPlan> {
-    const request = { ...(await this.buildRequest(context)), folder, resolution };
     const title = t('Checking stream {0} in {1}', stream, context);
-    return await this.runner.run(title, (ctx) => planResolution(request, ctx));
+    return await this.transfers.run(context, { title }, (target, ctx) =>
+      planResolution({ ...target, folder, resolution }, ctx),
+    );
   }
 
   /**
@@ -69,10 +66,12 @@ export class Operations implements Disposable {
    * @param confirmed The stream names that the user typed.
    */
   async resolve({ context }: WritePermit, plan: ResolutionPlan, confirmed: string[]): Promise<ResolutionResult> {
-    const request = { ...(await this.buildRequest(context)), confirmed };
     const title = t('Resolving the operation on stream {0} in {1}', plan.operation.stream, context);
     try {
-      return await this.runner.run(title, (ctx) => resolveOperation(request, plan, ctx));
+      // As in the command-line tool, the change is recorded only in the safety folder.
+      return await this.transfers.run(context, { title }, (target, ctx) =>
+        resolveOperation({ ...target, otherLocations: [], confirmed }, plan, ctx),
+      );
     } finally {
       this.requests.request({ context, hasChangedMessages: true });
     }
@@ -111,14 +110,5 @@ export class Operations implements Disposable {
 
   private computeFingerprint(): string {
     return [...this.interrupted.map(({ folder }) => folder), ...this.problems.map(({ message }) => message)].join('\n');
-  }
-
-  private async buildRequest(context: string) {
-    return {
-      toolVersion: this.toolVersion,
-      settings: await this.resolveContext(context),
-      parallel: this.settings.maxParallelTransfers(),
-      safetyFolder: this.undoFolders.safetyFolder(),
-    };
   }
 }

@@ -65,9 +65,9 @@ export class Runner implements Disposable {
     }
   }
 
-  /** Returns the context for an operation that runs in the background, without progress or log messages. */
-  createSilentContext(signal: AbortSignal): OperationContext {
-    return { ...this.runtime, signal, emit: () => undefined };
+  /** Runs an operation in the background, without progress or log messages. */
+  runSilently<Result>(start: (ctx: OperationContext) => Promise<Result>, token?: CancellationToken): Promise<Result> {
+    return runOperation({ ...this.runtime, signal: signalOf(token), emit: () => undefined }, start);
   }
 
   /** Runs in progress, oldest first. */
