@@ -148,7 +148,7 @@ export { simulateServerLoss } from './jobs/recovery/simulateServerLoss';
 export { exitCodes, reportError, type RunReport, type RunStatus } from './jobs/report/report';
 export { needsAttention, sortBySeverity, type Finding } from './jobs/report/assessment';
 export { assessBackup, isCompleteBackup } from './jobs/report/assessBackup';
-export { assessRisks, riskOf } from './jobs/report/assessRisks';
+export { assessRisks, listStreamsNeedingAction, riskOf } from './jobs/report/assessRisks';
 export { describePlannedChanges, assessApply, assessExport } from './jobs/report/assessConfiguration';
 export { assessDrift } from './jobs/report/assessDrift';
 export { reportReadError } from './jobs/report/reportReadError';

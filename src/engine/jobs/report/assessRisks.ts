@@ -2,7 +2,6 @@ import type { RecoveryReport, RecoveryVerdict, SavedStream, StreamRecovery } fro
 import { countOf } from '../../util/text/countOf';
 import { describeReset } from '../recovery/describeResetBackups';
 import { createAssessment, type Assessment, type Finding, type Severity } from './assessment';
-import type { RunStatus } from './report';
 
 const severityByVerdict: Readonly<Record<RecoveryVerdict, Severity | undefined>> = {
   noWayBack: 'error',
@@ -28,9 +27,9 @@ export function riskOf(stream: Pick<StreamRecovery, 'verdict' | 'hasSingleCopy'>
   return stream.hasSingleCopy ? 'note' : severityByVerdict[stream.verdict];
 }
 
-interface RiskAssessment extends Assessment {
-  /** The streams at risk that need an action. Only they make the status `degraded`. */
-  needingAction: string[];
+/** Returns the names of the streams at risk that need an action. Only they make the status `degraded`. */
+export function listStreamsNeedingAction({ streams, onlyInBackups = [] }: RecoveryReport): string[] {
+  return [...streams, ...onlyInBackups].flatMap((stream) => ((riskOf(stream) ?? 'note') === 'note' ? [] : stream.name));
 }
 
 /**
@@ -38,25 +37,21 @@ interface RiskAssessment extends Assessment {
  *
  * @param hasSystemContext Whether the user specified a system context, so that the report must cover all servers.
  */
-export function assessRisks(report: RecoveryReport, hasSystemContext = false): RiskAssessment {
+export function assessRisks(report: RecoveryReport, hasSystemContext = false): Assessment {
   const findings = [...report.streams, ...(report.onlyInBackups ?? [])].flatMap((stream): Finding[] => {
     const severity = riskOf(stream);
     if (severity === undefined) return [];
     const why = 'verdict' in stream ? stream.why : describeReset(stream.lastVerifiedBackup);
     return [{ severity, stream: stream.name, text: `${stream.name}: ${why}` }];
   });
-  const needingAction = findings.flatMap(({ severity, stream = '' }) => (severity === 'note' ? [] : stream));
-  const conclude = (status: RunStatus, summary: string) => ({
-    ...createAssessment(status, summary, findings),
-    needingAction,
-  });
+  const needingAction = listStreamsNeedingAction(report);
   const lacksQuorum = report.quorumOfMeta?.held === false;
   if (needingAction.length > 0 || lacksQuorum) {
     const quorumNote = lacksQuorum ? 'The cluster has no quorum. ' : '';
-    return conclude('degraded', `${quorumNote}Streams that need attention: ${needingAction.length}.`);
+    return createAssessment('degraded', `${quorumNote}Streams that need attention: ${needingAction.length}.`, findings);
   }
   const summary = `Assessed ${countOf(report.streams.length, 'stream')}: none is lost or waiting for an action.`;
   return hasSystemContext && !report.allServers
-    ? conclude('incomplete', `The system context could not be used. ${summary}`)
-    : conclude('ok', summary);
+    ? createAssessment('incomplete', `The system context could not be used. ${summary}`, findings)
+    : createAssessment('ok', summary, findings);
 }

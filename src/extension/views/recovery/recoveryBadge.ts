@@ -1,5 +1,5 @@
 import type { ViewBadge } from 'vscode';
-import { assessRisks } from '../../../engine';
+import { listStreamsNeedingAction } from '../../../engine';
 import type { ShownRecovery } from '../../services/recovery/contextRecovery';
 import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
@@ -17,7 +17,7 @@ export function createRecoveryBadge(
 ): ViewBadge | undefined {
   const { report, supposed: simulatedLostServers = [], context: assessed = '' } = shown ?? {};
   const needingAttention =
-    report === undefined || simulatedLostServers.length > 0 ? [] : assessRisks(report).needingAction;
+    report === undefined || simulatedLostServers.length > 0 ? [] : listStreamsNeedingAction(report);
   const counted = new Set(needingAttention);
   const counts = [
     { count: unfinishedOperations, text: countOf(unfinishedOperations, 'unfinished operation') },

@@ -1,5 +1,5 @@
 import { ThemeColor, ThemeIcon, TreeItem, TreeItemCollapsibleState, type MarkdownString } from 'vscode';
-import { assessRisks, fromPlainError, riskOf, type RecoveryReport, type RecoveryServer } from '../../../engine';
+import { fromPlainError, riskOf, type RecoveryReport, type RecoveryServer } from '../../../engine';
 import { groupDigits } from '../../../engine/helpers';
 import type { ShownRecovery } from '../../services/recovery/contextRecovery';
 import { createCommandTarget } from '../../ui/commandTarget';
@@ -57,7 +57,7 @@ class AccountRow extends Row {
     // Without a quorum, the streams cannot be listed, so those in the report may not be all.
     const lacksQuorum = quorumOfMeta?.held === false;
     const lostCount = onlyInBackups.filter(riskOf).length;
-    const atRiskCount = assessRisks(this.report).findings.length;
+    const atRiskCount = streams.filter(riskOf).length + lostCount;
     const healthyCount = streams.length + lostCount - atRiskCount;
     const item = new TreeItem(
       this.context,
