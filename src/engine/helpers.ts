@@ -30,6 +30,7 @@ export { inParallel } from './util/async/inParallel';
 export { isInsideFolder } from './util/isInsideFolder';
 export { isObject } from './util/isObject';
 export { joinNames } from './util/text/joinNames';
+export { withFinalPeriod } from './util/text/withFinalPeriod';
 export { JsoncSyntaxError, parseJsonc } from './util/json/jsonc';
 export { parseJson, stringifyJson } from './util/json/losslessJson';
 export { stringifyRedacted } from './util/json/stringifyRedacted';

@@ -1,11 +1,12 @@
 import { sortBySeverity, type Finding } from '../../engine';
+import { withFinalPeriod } from '../../engine/helpers';
 import { t } from './l10n';
 
 /** Returns findings as the sentences of a notification, most severe first, because a long notification is truncated. */
 export function describeFindings(findings: readonly Finding[]): string[] {
   return sortBySeverity(findings).flatMap(({ text, context }, index, sorted) => [
     ...(context === undefined || context === sorted[index - 1]?.context ? [] : [t('In {0}:', context)]),
-    /[.!?]$/.test(text.trimEnd()) ? text.trimEnd() : `${text}.`,
+    withFinalPeriod(text),
   ]);
 }
 

@@ -9,7 +9,7 @@ import { JetStreamApi, maxConcurrentApiRequests } from '../../nats/api/jetstream
 import { assertWritable } from '../../nats/connection/readOnly';
 import { throwIfAborted } from '../../util/async/abort';
 import { inParallel } from '../../util/async/inParallel';
-import type { OperationContext } from '../run/operationContext';
+import { reportProgress, type OperationContext } from '../run/operationContext';
 import { ServerWatch } from '../run/serverWatch';
 import type { ApplyRequest, ConfigurationPlan, PlannedConfiguration } from './plan/plan';
 import { StreamCountMeter } from '../run/streamCountMeter';
@@ -51,9 +51,7 @@ export async function applyConfiguration(
       const updates = toApply.filter(({ change }) => change.action === 'update');
       const undo = collectUndoConfigurations(updates);
       if (undo.streams.length > 0) savedFolder = await saveConfigurations(request.undoFolder, undo);
-      const meter = new StreamCountMeter('apply', toApply.length, (progress) =>
-        ctx.emit({ kind: 'progress', progress }),
-      );
+      const meter = new StreamCountMeter('apply', toApply.length, (progress) => reportProgress(ctx, progress));
       const applyItem = async (item: PlannedConfiguration) => {
         try {
           throwIfAborted(ctx.signal, `Applying ${formatItemLabel(item)}`);

@@ -1,6 +1,6 @@
 import { dirname, join } from 'node:path';
 import { ConfigurationFiles, updateConfigurationFile } from '../../backupSet/configuration/configurationFolder';
-import type { OperationContext } from '../run/operationContext';
+import { reportProgress, type OperationContext } from '../run/operationContext';
 import { ExistingFiles } from './existingFiles';
 import { renameConfigurationFiles } from '../../backupSet/configuration/renameConfigurationFiles';
 import {
@@ -75,7 +75,7 @@ export async function backupConfiguration(
       ...unreachable.filter(mayExist).map(({ name }) => name),
     ];
     const names = new Set([...(await api.streamNames()), ...listed]);
-    const meter = new StreamCountMeter('read', streams.length, (progress) => ctx.emit({ kind: 'progress', progress }));
+    const meter = new StreamCountMeter('read', streams.length, (progress) => reportProgress(ctx, progress));
     const live = await readConsumers(api, streams, ctx.signal, () => meter.recordStreamDone());
     const files = new ConfigurationFiles(names);
     const consumers = collectConsumerNames(live);

@@ -7,9 +7,9 @@ import { withFileErrors } from '../../disk/fileError';
 import { flush } from '../../disk/privateFile';
 import { ifExists } from '../../disk/readJson';
 import { renameWithRetry } from '../../disk/retryWhileFileBusy';
-import { BackupError, isCancelled, toBackupError, toPlainError, type PlainError } from '../../errors';
+import { BackupError, isCancelled, toPlainError, type PlainError } from '../../errors';
 import type { ArchiveSummary, StreamConfig } from '../../model';
-import type { RunProgress } from '../../progress';
+import type { TransferProgress } from '../../progress';
 import type { ExtractedStream } from '../../results/runResults';
 import type { StoreOwner } from '../../serverStore/findStore';
 import type { ExtractTask } from '../../transfer/threads/transferTasks';
@@ -24,7 +24,7 @@ import {
   type VerifiedSource,
 } from '../restore/plan/verifySources';
 import { RewrittenArchives } from '../restore/rewrite/rewrittenArchives';
-import { withoutMessages, type OperationContext } from '../run/operationContext';
+import { reportProgress, withoutMessages, type OperationContext } from '../run/operationContext';
 import { RunMeter } from '../run/runMeter';
 import type { ExtractRequest } from './extractRequest';
 import { buildStoredForm } from './storedForm';
@@ -180,9 +180,8 @@ class Extractor {
     const { path } = task;
     // The server removes or ignores entries whose names start with a dot.
     const tempPath = join(dirname(path), `.${randomBytes(6).toString('hex')}.tmp`);
-    const reportProgress = (progress: RunProgress) => this.ctx.emit({ kind: 'progress', progress });
     try {
-      const onProgress = (progress: Parameters<RunMeter['report']>[0]) => reportProgress(this.meter.report(progress));
+      const onProgress = (progress: TransferProgress) => reportProgress(this.ctx, this.meter.report(progress));
       await this.pool.run({ ...task, path: tempPath }, onProgress, this.ctx.signal);
       await this.destination.assertStillFree?.();
       await assertPathAbsent(path);
@@ -191,9 +190,9 @@ class Extractor {
       return { name, outcome: 'extracted', path, warnings };
     } catch (error) {
       await removeWithEmptyParents(tempPath, this.destination.topmost ?? tempPath);
-      return toFailedResult(name, toPlainError(toBackupError(error)));
+      return toFailedResult(name, toPlainError(error));
     } finally {
-      reportProgress(this.meter.end(name));
+      reportProgress(this.ctx, this.meter.end(name));
     }
   }
 }

@@ -8,7 +8,7 @@ import { inParallel } from '../../util/async/inParallel';
 import { mapYielding } from '../../util/async/eventLoopYielder';
 import { formatServerNames } from '../recovery/peerStates';
 import { ServerStatusTracker } from '../recovery/serverStatusTracker';
-import type { OperationContext } from '../run/operationContext';
+import { reportProgress, type OperationContext } from '../run/operationContext';
 import type { ServerWatch } from '../run/serverWatch';
 import { countOf } from '../../util/text/countOf';
 import { poll } from '../../util/async/retry';
@@ -86,7 +86,7 @@ export async function pollReplicas(
       streamsTotal: names.length,
       active: active.map(({ outcome }) => outcome.name),
     };
-    ctx.emit({ kind: 'progress', progress });
+    reportProgress(ctx, progress);
     const isStalled = active.every(
       ({ outcome: { name }, lacksServer, since }) =>
         (stuckStreams.has(name) && lacksServer) || performance.now() - since > stallTimeoutMs,

@@ -3,6 +3,7 @@ import type { Difference } from '../../results/runResults';
 import { countOf } from '../../util/text/countOf';
 import { formatAge } from '../../util/text/formatDuration';
 import { joinNames } from '../../util/text/joinNames';
+import { withFinalPeriod } from '../../util/text/withFinalPeriod';
 import { createAssessment, toFindings, type Assessment } from './assessment';
 import type { RunStatus } from './report';
 
@@ -41,11 +42,8 @@ export function assessDrill(result: DrillResult): Assessment {
 
 /** Describes why a stream did not pass. */
 export function describeDrillProblem({ error, differences }: StreamDrillResult): string {
-  const sentences = [
-    ...(error === undefined ? [] : [error.message]),
-    ...differences.slice(0, 3).map(describeDifference),
-  ];
-  return sentences.map((text) => (/[.!?]$/.test(text) ? text : `${text}.`)).join(' ');
+  const reasons = error === undefined ? [] : [withFinalPeriod(error.message)];
+  return [...reasons, ...differences.slice(0, 3).map(describeDifference)].join(' ');
 }
 
 export function describeDifference({ what, expected, actual }: Difference): string {

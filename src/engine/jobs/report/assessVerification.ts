@@ -56,5 +56,5 @@ function toFinding(problem: VerifyProblem): Finding {
   const { file, message } = problem;
   // The message about another set of a chain names that set itself.
   const text = file === '.' || file.startsWith('..') ? message : `${file}: ${message}`;
-  return { severity: 'error', kind: isInconclusive(problem) ? 'inconclusive' : 'damage', text };
+  return { severity: 'error', text, ...(!isInconclusive(problem) && { kind: 'damage' }) };
 }

@@ -1,7 +1,7 @@
 import type { RunReport, RunStatus } from './report';
 
 /**
- * How much a finding matters, most severe first. `urgent`: data is at stake until the user acts. `error`: part of the
+ * How much a finding matters, most severe first. `urgent`: data is at risk until the user acts. `error`: part of the
  * work failed. `warning`: the work is done, with a caveat. `note`: nothing is wrong.
  */
 const severities = ['urgent', 'error', 'warning', 'note'] as const;
@@ -12,7 +12,7 @@ export interface Finding {
   /** One or more sentences. A final path has no period, so that it can be copied from a terminal. */
   text: string;
   /** Present if a front end may group the finding with others, or offer an action for it. */
-  kind?: 'loss' | 'failed' | 'canceled' | 'replaced' | 'replacedEmpty' | 'damage' | 'inconclusive' | 'notDecrypted';
+  kind?: 'loss' | 'failed' | 'canceled' | 'replaced' | 'replacedEmpty' | 'damage' | 'notDecrypted';
   stream?: string | undefined;
   /** Context of the finding in a result of several accounts. */
   context?: string | undefined;

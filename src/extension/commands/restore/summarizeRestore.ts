@@ -4,6 +4,8 @@ import { describeFindings, joinSentences, type Summary } from '../../ui/describe
 import { countOf, formatStreamNameOrCount, formatStreamCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
 
+const groupableKinds: readonly Finding['kind'][] = ['canceled', 'replacedEmpty', 'replaced'];
+
 /**
  * Summarizes how much was restored, then gives the findings. Findings that repeat for several streams are only counted.
  *
@@ -16,30 +18,20 @@ export function summarizeRestore(
 ): Summary {
   const assessment = assessRestore(context, result, { formatPath });
   const { conclusion, findings } = assessment;
-  const groupedKinds = new Set<Finding['kind']>(['loss']);
-  const summarizeGroup = (kind: Finding['kind'], describe: (streams: string) => string) => {
-    const streams = findings.flatMap((each) => (each.kind === kind ? (each.stream ?? []) : []));
-    if (streams.length < 2) return undefined;
-    groupedKinds.add(kind);
-    return describe(formatStreamNameOrCount(streams));
-  };
-  const savedIn = result.streams.find(({ replaced }) => replaced?.now === 'replaced' && replaced.savedIn)?.replaced
+  const streamsOf = (kind: Finding['kind']) => findings.flatMap((each) => (each.kind === kind && each.stream) || []);
+  const groupedKinds = groupableKinds.filter((kind) => streamsOf(kind).length > 1);
+  const nameGroup = (kind: Finding['kind']) => groupedKinds.includes(kind) && formatStreamNameOrCount(streamsOf(kind));
+  const [canceled, emptied, replaced] = groupableKinds.map(nameGroup);
+  const savedIn = result.streams.find((each) => each.replaced?.now === 'replaced' && each.replaced.savedIn)?.replaced
     ?.savedIn;
-  const canceled = summarizeGroup('canceled', (streams) => t('The restores of {0} were canceled.', streams));
-  const emptied = summarizeGroup('replacedEmpty', (streams) =>
-    t('Replaced {0}, which had never held a message.', streams),
-  );
-  const replaced = summarizeGroup('replaced', (streams) =>
-    t('The safety backups of {0} are in {1}.', streams, formatPath(dirname(savedIn ?? ''))),
-  );
   const text = joinSentences([
     conclusion,
     ...describeRestoreOutcome(context, result),
     ...describeFindings(findings.filter(({ kind }) => kind === 'loss')),
-    canceled,
-    ...describeFindings(findings.filter(({ kind }) => !groupedKinds.has(kind))),
-    emptied,
-    replaced,
+    canceled && t('The restores of {0} were canceled.', canceled),
+    ...describeFindings(findings.filter(({ kind }) => kind !== 'loss' && !groupedKinds.includes(kind))),
+    emptied && t('Replaced {0}, which had never held a message.', emptied),
+    replaced && t('The safety backups of {0} are in {1}.', replaced, formatPath(dirname(savedIn ?? ''))),
   ]);
   return { text, needsAttention: needsAttention(assessment) };
 }

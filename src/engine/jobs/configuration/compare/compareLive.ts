@@ -8,7 +8,7 @@ import type { ConnectionSettings, JsonObject, StreamConfig, StreamInfo } from '.
 import { JetStreamApi, maxConcurrentApiRequests } from '../../../nats/api/jetstreamApi';
 import { throwIfAborted } from '../../../util/async/abort';
 import { inParallel } from '../../../util/async/inParallel';
-import type { OperationContext } from '../../run/operationContext';
+import { reportProgress, type OperationContext } from '../../run/operationContext';
 import { compareSides, type ComparedPair, type NamedConfiguration, type StateNames } from './comparison';
 import { createDamageCheck, mayAffectStreams } from './coverage';
 import { readServerDefaults } from './readServerDefaults';
@@ -129,7 +129,7 @@ async function readLiveConfigurations(
     names === undefined ? await readAllStreams(api) : await readNamedStreams(api, names, ctx.signal);
   const withConsumers = new Set(left.flatMap((each) => (each.kind === 'consumer' ? [each.stream] : [])));
   const selected = streams.filter(({ config }) => scope.consumers || withConsumers.has(config.name));
-  const meter = new StreamCountMeter('read', selected.length, (progress) => ctx.emit({ kind: 'progress', progress }));
+  const meter = new StreamCountMeter('read', selected.length, (progress) => reportProgress(ctx, progress));
   const read = await readConsumers(api, selected, ctx.signal, () => meter.recordStreamDone());
   const found: NamedConfiguration[] = streams.map(({ config }) => ({ kind: 'stream', stream: config.name, config }));
   for (const { info, consumers, missing, error } of read) {

@@ -5,7 +5,8 @@ import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import type { Compared, StreamFigures, StreamRestoreResult } from '../../../results/runResults';
 import { onAbort, throwIfAborted } from '../../../util/async/abort';
 import { formatBytes } from '../../../util/text/formatBytes';
-import type { OperationContext } from '../../run/operationContext';
+import { withFinalPeriod } from '../../../util/text/withFinalPeriod';
+import { reportProgress, type OperationContext } from '../../run/operationContext';
 import {
   describeLimitToReset,
   findRelaxedLimits,
@@ -112,9 +113,8 @@ export class StreamRestorer {
       return { ...notRestored, error };
     }
     const error = this.ctx.signal.aborted ? canceledError(name) : explainTakenName(name, uploadResult.error);
-    // Error messages from the server do not end with a period.
-    const reason = /[.!?]$/.test(error.message) ? error.message : `${error.message}.`;
-    this.ctx.emit({ kind: 'message', level: 'error', text: `${reason} ${describeLeftBehind(name, leftBehind)}` });
+    const text = `${withFinalPeriod(error.message)} ${describeLeftBehind(name, leftBehind)}`;
+    this.ctx.emit({ kind: 'message', level: 'error', text });
     const outcome = error.code === 'cancelled' ? 'cancelled' : 'failed';
     return { ...notRestored, outcome, leftBehind, error };
   }
@@ -174,7 +174,7 @@ export class StreamRestorer {
           alone: isExclusive,
           isSmall: isExclusive || isSmallUpload(planned),
         },
-        (progress) => this.ctx.emit({ kind: 'progress', progress: this.meter.report(progress) }),
+        (progress) => reportProgress(this.ctx, this.meter.report(progress)),
         this.ctx.signal,
         async () => {
           await lock.acquire();

@@ -95,7 +95,7 @@ async function restoreAll(
       const { name: stream, upload } = planned;
       const total = upload?.summary.archiveBytes ?? 0;
       const waitProgress = () => meter.report({ stream, phase: 'wait', bytes: 0, total, archiveBytes: 0, chunks: 0 });
-      const onWait = () => ctx.emit({ kind: 'progress', progress: waitProgress() });
+      const onWait = () => reportProgress(ctx, waitProgress());
       const lock = locks.createHandle(`The restore of stream ${stream}`, onWait);
       const restoreStream = () =>
         restoreWithSourceStarts(api, planned, (adjustedStream) => restorer.restore(adjustedStream, lock));
