@@ -125,14 +125,9 @@ export type FlagValues = {
       : boolean;
 };
 
-/** The options of the API whose flag is not simply their name in kebab case. */
-const flagsByOption = new Map<string, FlagName>([
-  ['streams', 'stream'],
-  ['subjects', 'subject'],
-]);
-
-/** Returns the flag that corresponds to an option of the API, if there is one. */
-export function spellOption(option: string): string | undefined {
-  const name = flagsByOption.get(option) ?? option.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
-  return Object.hasOwn(flags, name) ? `--${name}` : undefined;
-}
+/** Flags by the name of the API's option, which is normally the name of the flag in camel case. */
+export const flagsByOption = new Map(
+  Object.keys(flags).map((flag) => [flag.replace(/-(.)/g, (_, letter: string) => letter.toUpperCase()), `--${flag}`]),
+)
+  .set('streams', '--stream')
+  .set('subjects', '--subject');

@@ -22,7 +22,7 @@ import { runRestore } from './commands/restore';
 import { runStatus } from './commands/status';
 import { runVerify } from './commands/verify';
 import { createKeyring } from './createKeyring';
-import { spellOption } from './flags';
+import { flagsByOption } from './flags';
 import { workerFile } from './installation';
 import { createEventLogger, printLog, printOutcome, type Outcome } from './output';
 import { readArguments, type Invocation } from './readArguments';
@@ -52,7 +52,7 @@ const runners: Record<CommandName, CommandRunner> = {
 
 /** Runs a command, prints its outcome and returns the exit code. */
 export async function runCommandLine(args: string[]): Promise<number> {
-  setUserTerms({ spellOption, resolveCommand: 'restore with --resolve' });
+  setUserTerms({ options: flagsByOption, resolveCommand: 'restore with --resolve' });
   let outcome: Outcome;
   try {
     const invocation = readArguments(args);

@@ -1,23 +1,26 @@
+import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
+
 /** The names by which the user of this process knows the product's options and commands. */
 interface UserTerms {
-  /** Returns the spelling of an option of the API, or undefined to use the API's own. */
-  spellOption(name: string): string | undefined;
+  /** Spellings of the API's options, by name. Any other option keeps the API's spelling. */
+  options: ReadonlyMap<string, string>;
   /** The command that finishes or rolls back an interrupted operation. */
   resolveCommand: string;
 }
 
-let terms: UserTerms = { spellOption: () => undefined, resolveCommand: '"Resolve Unfinished Operation"' };
+const key = 'jetstream-backup/userTerms';
+const readTerms = () => getEnvironmentData(key) as UserTerms | undefined;
 
-/** Replaces the terms of VS Code and the API. Call it before any operation runs. */
-export function setUserTerms(userTerms: UserTerms): void {
-  terms = userTerms;
+/** Replaces the terms of VS Code and the API, in this thread and in every thread that starts afterward. */
+export function setUserTerms(terms: UserTerms): void {
+  setEnvironmentData(key, terms);
 }
 
 /** Returns an option's name for a message: `"config"` in the API, and `--config` in the command-line tool. */
 export function optionName(name: string): string {
-  return terms.spellOption(name) ?? `"${name}"`;
+  return readTerms()?.options.get(name) ?? `"${name}"`;
 }
 
 export function resolveCommandName(): string {
-  return terms.resolveCommand;
+  return readTerms()?.resolveCommand ?? '"Resolve Unfinished Operation"';
 }

@@ -1,5 +1,6 @@
 import { BackupError, isBackupError } from '../../errors';
 import { formatBytes } from '../../util/text/formatBytes';
+import { optionName } from '../../util/userTerms';
 import type { SendingWindow } from './snapshotAckPacer';
 
 /** The server's default `write_deadline` in seconds. It disconnects a client that takes longer to receive a window. */
@@ -38,7 +39,7 @@ export class SlowNetworkDetector {
     const advice = this.window.countsBytes
       ? `Raise write_deadline in the server's configuration to "${Math.ceil((2 * this.window.bytes) / bytesPerSecond)}s", ` +
         'or upgrade to nats-server 2.12.5 or later, which supports smaller windows.'
-      : "Lower the option windowSize, or raise write_deadline in the server's configuration.";
+      : `Lower the option ${optionName('windowSize')}, or raise write_deadline in the server's configuration.`;
     const text =
       `Stream ${stream}: ${failure} in the middle of the snapshot, probably because the network ` +
       `(${formatBytes(Math.round(bytesPerSecond))}/s) is too slow for a window of ${formatBytes(this.window.bytes)}.`;

@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
+import { flagsByOption } from '../../../../src/cli/flags';
+import { resolveCommandName, setUserTerms } from '../../../../src/engine/util/userTerms';
 import type { BackupRequest } from '../../../../src/engine/jobs/backup/common/backupRequest';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { backupRequest, plainSettings, runBackup } from '../../../support/engine/engineRun';
@@ -50,6 +52,17 @@ describe('the backup of a large stream over a slow network', function () {
   it('keeps a windowSize that the user chose, and names it in the error', async () => {
     const { result } = await backUpSlowly('2.15.2', { windowSize: 16 * 1024 * 1024 });
     assert.match(result.streams[0]?.error?.message ?? '', /too slow.*windowSize.*write_deadline/);
+  });
+
+  it('names the flag of the command-line tool in an error from the worker thread', async () => {
+    const resolveCommand = resolveCommandName();
+    setUserTerms({ options: flagsByOption, resolveCommand });
+    try {
+      const { result } = await backUpSlowly('2.15.2', { windowSize: 16 * 1024 * 1024 });
+      assert.match(result.streams[0]?.error?.message ?? '', /too slow.*Lower the option --window-size,/);
+    } finally {
+      setUserTerms({ options: new Map(), resolveCommand });
+    }
   });
 
   it('names write_deadline in the error on nats-server 2.9.10', async () => {
