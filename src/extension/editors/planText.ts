@@ -67,7 +67,7 @@ export function renderPlan(
       : [t('The previous configuration is saved in {0}.', toRelativePath(result.saved))]),
     '',
     ...buttonGroups.flatMap((buttons) => (buttons.length === 0 ? [] : [...arrangeButtons(buttons), ''])),
-    ...renderFileProblems(page, toRelativePath),
+    ...renderFileProblems(page),
     ...sectionOrder.flatMap((part) => renderSection(part, entries)),
   ].map(escapeLine);
 }
@@ -199,13 +199,10 @@ function isDeleting({ change }: PlanEntry): boolean {
   return change.deletes !== undefined;
 }
 
-function renderFileProblems({ plan }: PlanPage, toRelativePath: (path: string) => string): PageLine[] {
+function renderFileProblems({ plan }: PlanPage): PageLine[] {
   if (plan.problems.length === 0) return [];
-  const lines = plan.problems.map(({ file, message, line }) => {
-    const location = message.includes(file) ? '' : toRelativePath(file);
-    const where = [location, line === undefined ? '' : t('line {0}', line)].filter((each) => each !== '').join(', ');
-    return styled('error', `  ${where === '' ? '' : `${where}: `}${message}`);
-  });
+  // Each message names its file and line.
+  const lines = plan.problems.map(({ message }) => styled('error', `  ${message}`));
   return [styled('heading', t('Files that could not be used ({0})', lines.length)), ...lines, ''];
 }
 

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import type { PlainValue, PlannedChange, RestoreConfigurationResult } from '../../../../src/engine';
+import { ConfigurationError } from '../../../../src/engine/config/text/configurationError';
 import { layOutLine } from '../../../../src/extension/editors/page/pageLine';
 import { renderPlan } from '../../../../src/extension/editors/planText';
 import { formatValueChange } from '../../../../src/extension/editors/planValues';
@@ -238,10 +239,12 @@ describe('renderPlan', () => {
 
   it('lists unusable files before the changes', () => {
     const shown = createPlanPage([change('A', { action: 'create' })]);
-    shown.plan.problems = [{ file: '/w/config/x.json', line: 3, code: 'notABackup', message: 'Not JSON.' }];
+    const file = '/w/config/x.json';
+    const { code, message } = new ConfigurationError('notABackup', file, 'is not JSON.', 3);
+    shown.plan.problems = [{ file, line: 3, code, message }];
     assert.deepEqual(renderLines(shown).slice(5, 8), [
       'Files that could not be used (1)',
-      '  config/x.json, line 3: Not JSON.',
+      '  /w/config/x.json, line 3, is not JSON.',
       '',
     ]);
   });
