@@ -1,4 +1,4 @@
-import { isDamageCode, type PlainError } from '../../errors';
+import { isDamageCode, type ErrorCode, type PlainError } from '../../errors';
 import type { Difference, ReplacedStream, RestoreResult, StreamRestoreResult } from '../../results/runResults';
 import { countOf } from '../../util/text/countOf';
 import { formatBytes } from '../../util/text/formatBytes';
@@ -134,6 +134,9 @@ export function assessRestore(
   return { ...createAssessment(status, summary, findings), conclusion: undefined };
 }
 
+/** Codes of the errors whose message names the stream. The others can be about a file, a key or the connection. */
+const streamCodes: ErrorCode[] = ['streamExists', 'streamNotEmpty', 'restoredDiffers', 'serverError', 'cancelled'];
+
 function findStreamProblems(result: StreamRestoreResult, formatPath: (path: string) => string): Finding[] {
   const { restoredAs: stream, outcome, error, differences, explained, replaced, leftBehind, actual } = result;
   const describeDifference = (each: Difference) =>
@@ -145,8 +148,9 @@ function findStreamProblems(result: StreamRestoreResult, formatPath: (path: stri
   // The server confirmed the restore of a stream that was read back, so that stream is no leftover.
   const leftover =
     leftBehind !== 'nothing' && actual === undefined ? describeLeftBehind(stream, leftBehind) : undefined;
+  const namesStream = error !== undefined && streamCodes.includes(error.code);
   const findings = [
-    ...toFindings('error', [error?.message], { kind: outcome === 'cancelled' ? 'canceled' : 'failed' }),
+    ...toFindings('error', [error?.message], { kind: outcome === 'cancelled' ? 'canceled' : 'failed', namesStream }),
     ...toFindings(
       'error',
       differences.map((each) => `${describeDifference(each)}.`),

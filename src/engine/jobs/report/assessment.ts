@@ -14,6 +14,8 @@ export interface Finding {
   /** Present if a front end may group the finding with others, or offer an action for it. */
   kind?: 'loss' | 'failed' | 'canceled' | 'replaced' | 'replacedEmpty' | 'damage' | 'notDecrypted';
   stream?: string | undefined;
+  /** True if the text of a `failed` or `canceled` finding is known to name its stream. */
+  namesStream?: boolean;
   /** Context of the finding in a result of several accounts. */
   context?: string | undefined;
 }
@@ -27,9 +29,8 @@ export interface Assessment extends RunReport {
 }
 
 export function createAssessment(status: RunStatus, summary: string, findings: Finding[]): Assessment {
-  // The message of an error does not always name its stream.
-  const toLine = ({ kind, stream, text }: Finding) =>
-    kind === 'failed' || kind === 'canceled' ? `${stream}: ${text}` : text;
+  const toLine = ({ kind, stream, namesStream, text }: Finding) =>
+    (kind === 'failed' || kind === 'canceled') && !namesStream ? `${stream}: ${text}` : text;
   return { status, details: findings.map(toLine), summary, findings };
 }
 

@@ -121,6 +121,15 @@ describe('the front ends, given the same restore,', () => {
       }
     });
   }
+
+  it('name a failed stream once in the lines of the tool', () => {
+    const streams = [
+      restored('A', { outcome: 'failed', error: { code: 'streamExists', message: 'Stream A already exists.' } }),
+      restored('B', { outcome: 'failed', error: { code: 'keyRequired', message: 'No private key matches.' } }),
+    ];
+    const { details } = printAsTool(assessRestore('shop', { streams, seconds: 1 }));
+    assert.deepEqual(details, ['Stream A already exists.', 'B: No private key matches.']);
+  });
 });
 
 describe('the front ends, given the same verification,', () => {
