@@ -146,18 +146,14 @@ export type { RunbookCommand, RunbookPhase, RunbookStep, RunbookTarget } from '.
 export { describeReset } from './jobs/recovery/describeResetBackups';
 export { simulateServerLoss } from './jobs/recovery/simulateServerLoss';
 export { exitCodes, reportError, type RunReport, type RunStatus } from './jobs/report/report';
-export { needsAttention, sortBySeverity, type Finding } from './jobs/report/assessment';
+export { needsAttention, sortBySeverity, type Finding, type Judgement } from './jobs/report/assessment';
 export { assessBackup, isCompleteBackup } from './jobs/report/assessBackup';
 export { assessRisks, listStreamsNeedingAction, riskOf } from './jobs/report/assessRisks';
 export { describePlannedChanges, assessApply, assessExport } from './jobs/report/assessConfiguration';
+export * from './jobs/report/assessChanges';
 export { assessDrift } from './jobs/report/assessDrift';
 export { reportReadError } from './jobs/report/reportReadError';
-export {
-  describePruneExtent,
-  describePrunePlan,
-  assessApprovedPrune,
-  reportPrunePlan,
-} from './jobs/report/assessPrune';
+export { describePruneExtent, describePrunePlan, assessPrune, reportPrunePlan } from './jobs/report/assessPrune';
 export {
   describeExpiredMessages,
   describeRestorePlan,

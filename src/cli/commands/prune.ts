@@ -1,5 +1,5 @@
 import {
-  assessApprovedPrune,
+  assessPrune,
   CatalogReader,
   contextFolderName,
   describePruneExtent,
@@ -53,7 +53,7 @@ export async function runPrune(invocation: Invocation, ctx: OperationContext): P
   await removeLeftovers(folder, ctx);
   const isConfirmed = (set: string) => approved.has(set);
   const result = await pruneSets({ ...request, isConfirmed }, ctx);
-  return { ...assessApprovedPrune(result, approved), result };
+  return { ...assessPrune(result, approved), result };
 }
 
 function readRetentionRule({ flags }: Invocation): RetentionRule {

@@ -1,5 +1,5 @@
 import {
-  assessRestore,
+  assessResolution,
   describeOperation,
   describeRestorePlan,
   findOperations,
@@ -69,15 +69,12 @@ export async function runResolve(invocation: Invocation, ctx: OperationContext):
     const result = await resolveOperation({ ...request, confirmed: destroyed }, plan, ctx);
     results.push({ stream: plan.operation.stream, ...result });
   }
-  const reports = results.flatMap(({ restore }) =>
-    restore === undefined ? [] : assessRestore(settings.context, restore),
-  );
+  const reports = results.map((result) => assessResolution(settings.context, result));
   const resolvedCount = results.filter(({ isResolved }) => isResolved).length;
-  const isComplete =
-    resolvedCount === plans.length && problems.length === 0 && reports.every(({ status }) => status === 'ok');
+  const isComplete = problems.length === 0 && reports.every(({ status }) => status === 'ok');
   return {
     status: ctx.signal.aborted && !isComplete ? 'cancelled' : isComplete ? 'ok' : 'incomplete',
-    details: [...reports.flatMap(({ details, summary }) => [...details, summary]), ...problems],
+    details: [...reports.flatMap(({ details, summary }) => (summary ? [...details, summary] : details)), ...problems],
     summary: `${resolution === 'finish' ? 'Finished' : 'Rolled back'} ${resolvedCount} of ${countText}.`,
     result: { operations: results },
   };

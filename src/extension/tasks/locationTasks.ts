@@ -6,7 +6,7 @@ import {
   describePruneExtent,
   describePrunePlan,
   parseDuration,
-  assessApprovedPrune,
+  assessPrune,
   reportPrunePlan,
   type RunReport,
 } from '../../engine';
@@ -57,7 +57,7 @@ export async function runPruneTask(definition: RawOptions, location: string, run
   if (!isApproved && !(await confirm(question, warning === undefined ? detail : `${warning} ${detail}`, t('Delete'))))
     throw new BackupError('cancelled', t('The task was canceled. Nothing was deleted.'));
   const result = await run.verbs.pruneBackups({ ...options, confirm: approved, forGood: true });
-  return assessApprovedPrune(result, new Set(approved));
+  return assessPrune(result, new Set(approved));
 }
 
 /**

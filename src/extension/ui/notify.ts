@@ -52,14 +52,19 @@ export class Notifier {
     this.showNotification(window.showInformationMessage, message, actions);
   }
 
-  /** Shows the summary of a result as a warning or as information. */
+  /** Shows the summary of a result as information, or as a warning that offers *Show Log*. */
   report({ text, needsAttention }: Summary, ...actions: NotificationAction[]): void {
-    if (needsAttention) this.warn(text, ...actions);
+    if (needsAttention) this.warn(text, ...this.withShowLog(actions));
     else this.info(text, ...actions);
   }
 
   showLogAction(): NotificationAction {
     return { title: t('Show Log'), run: () => this.log.show() };
+  }
+
+  private withShowLog(actions: readonly NotificationAction[]): NotificationAction[] {
+    const log = this.showLogAction();
+    return [...actions.filter(({ title }) => title !== log.title), log];
   }
 
   private showNotification(
@@ -68,10 +73,8 @@ export class Notifier {
     offeredActions: readonly NotificationAction[],
   ): void {
     const fullText = sanitizeLine(withLocalTimes(message));
-    const log = this.showLogAction();
     const text = shortenNotification(fullText);
-    const actions =
-      text === fullText ? offeredActions : [...offeredActions.filter(({ title }) => title !== log.title), log];
+    const actions = text === fullText ? offeredActions : this.withShowLog(offeredActions);
     void show(text, ...actions.map(({ title }) => title)).then(async (title) => {
       try {
         await actions.find((action) => action.title === title)?.run();

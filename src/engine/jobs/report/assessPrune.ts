@@ -3,27 +3,38 @@ import type { PruneBackupsResult, PrunedSet } from '../../results/runResults';
 import { isRemote } from '../../storage/address';
 import { countOf } from '../../util/text/countOf';
 import { formatBytes } from '../../util/text/formatBytes';
-import { createAssessment, toFindings, type Assessment, type Finding } from './assessment';
+import { createAssessment, type Assessment, type Finding } from './assessment';
 import type { RunReport } from './report';
 
-/** Assesses a prune, with one finding for each set that it deleted, failed to delete or held back. */
-export function assessPrune({ sets }: PruneBackupsResult): Assessment {
-  const attempted = sets.filter(({ outcome }) => outcome !== undefined);
+/**
+ * Assesses a prune, with one finding for each set that it deleted, failed to delete or held back.
+ *
+ * @param approved Directories of the sets that the user approved for deletion. The prune plans again before it deletes,
+ * so it can keep one of them.
+ */
+export function assessPrune({ sets }: PruneBackupsResult, approved: ReadonlySet<string> = new Set()): Assessment {
+  // A set that the user declined to delete permanently is no failure.
+  const attempted = sets.filter(
+    ({ outcome, error }) => outcome !== undefined && error?.code !== 'confirmationRequired',
+  );
   const findings = attempted.map(({ directory, error, lastBackupOf, why }): Finding =>
     error === undefined
       ? { severity: 'note', text: `Deleted ${directory}.${lastBackupOf === undefined ? '' : ` ${why}`}` }
       : { severity: 'error', text: error.message },
   );
+  const skipped = sets.filter(({ directory, outcome }) => approved.has(directory) && outcome === undefined);
   for (const { directory, why, isHeldBack } of sets)
-    if (isHeldBack) findings.push({ severity: 'note', text: `Kept ${directory}. ${why}` });
+    if (isHeldBack)
+      findings.push({ severity: approved.has(directory) ? 'warning' : 'note', text: `Kept ${directory}. ${why}` });
   const failedCount = attempted.filter(({ outcome }) => outcome === 'failed').length;
-  const deletedSummary = `Deleted ${attempted.length - failedCount} of ${countOf(sets.length, 'backup set')}.`;
-  if (failedCount === 0) return createAssessment('ok', deletedSummary, findings);
-  return createAssessment(
-    'incomplete',
-    `Could not delete ${countOf(failedCount, 'backup set')}. ${deletedSummary}`,
-    findings,
-  );
+  const failure = failedCount === 0 ? '' : `Could not delete ${countOf(failedCount, 'backup set')}. `;
+  const summary = `${failure}Deleted ${attempted.length - failedCount} of ${countOf(sets.length, 'backup set')}.`;
+  if (skipped.some(({ action }) => action === 'remove'))
+    return createAssessment('cancelled', `The prune was canceled. ${summary}`, findings);
+  for (const { directory, why, isHeldBack } of skipped)
+    if (!isHeldBack)
+      findings.push({ severity: 'warning', text: `Kept ${directory} after checking the newer backups. ${why}` });
+  return createAssessment(failedCount === 0 ? 'ok' : 'incomplete', summary, findings);
 }
 
 /** Returns one line for each set of a prune's plan. */
@@ -57,20 +68,4 @@ export function describePruneExtent(sets: readonly PrunedSet[]): string {
   const size = formatBytes(removed.reduce((sum, { bytes }) => sum + bytes, 0));
   const count = `${removed.length} of ${countOf(sets.length, 'backup set')}`;
   return removed.some(({ directory }) => isRemote(directory)) ? count : `${count} (${size})`;
-}
-
-/**
- * Assesses a prune of approved sets. The prune plans again before it deletes, so it can keep an approved set.
- *
- * @param approved Directories of the sets that the user approved for deletion.
- */
-export function assessApprovedPrune(result: PruneBackupsResult, approved: ReadonlySet<string>): Assessment {
-  const { status, summary, findings } = assessPrune(result);
-  const skipped = result.sets.filter(({ directory, outcome }) => approved.has(directory) && outcome === undefined);
-  if (skipped.some(({ action }) => action === 'remove'))
-    return createAssessment('cancelled', `The prune was canceled. ${summary}`, findings);
-  const kept = skipped
-    .filter(({ isHeldBack }) => !isHeldBack)
-    .map(({ directory, why }) => `Kept ${directory} after checking the newer backups. ${why}`);
-  return createAssessment(status, summary, [...findings, ...toFindings('warning', kept)]);
 }

@@ -20,13 +20,14 @@ export interface Finding {
   context?: string | undefined;
 }
 
-/**
- * The engine's judgement of a result. Front ends word and arrange it, but never decide what is a problem. `details` has
- * the findings as lines for a terminal.
- */
-export interface Assessment extends RunReport {
+/** The engine's judgement of a result. Front ends word and arrange it, but never decide what is a problem. */
+export interface Judgement {
+  status: RunStatus;
   findings: Finding[];
 }
+
+/** A judgement with the text for a terminal, where `details` has the findings as lines. */
+export type Assessment = Judgement & RunReport;
 
 export function createAssessment(status: RunStatus, summary: string, findings: Finding[]): Assessment {
   const toLine = ({ kind, stream, namesStream, text }: Finding) =>
@@ -47,7 +48,7 @@ export function toFindings(
  * Returns whether a result needs the user's attention. A backup that finds a reset does, although its status is `ok`.
  * Drift that the user chose not to apply does not, although its status is `drifted`.
  */
-export function needsAttention({ status, findings }: Assessment): boolean {
+export function needsAttention({ status, findings }: Judgement): boolean {
   return (status !== 'ok' && status !== 'drifted') || findings.some(({ severity }) => severity !== 'note');
 }
 

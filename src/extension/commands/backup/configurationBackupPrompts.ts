@@ -64,14 +64,13 @@ export class ConfigurationBackupPrompts {
   }
 
   private reportResult(context: string, result: BackupConfigurationResult, removeGone: () => unknown): void {
-    const { directory, written, gone: staleFiles, failed } = result;
+    const { directory, written, gone: staleFiles } = result;
     const actions: NotificationAction[] = [
       ...(written.length === 0 ? [] : [{ title: t('Open Changed Files'), run: () => openFiles(directory, written) }]),
       ...(hasOpenGitRepository() && written.length + result.removed.length > 0
         ? [{ title: t('Show Source Control'), run: () => commands.executeCommand('workbench.view.scm') }]
         : []),
       ...(staleFiles.length === 0 ? [] : [{ title: t('Remove Obsolete Files…'), run: removeGone }]),
-      ...(failed.length === 0 ? [] : [this.notifier.showLogAction()]),
     ];
     this.notifier.report(summarizeConfigurationBackup(context, result), ...actions);
   }

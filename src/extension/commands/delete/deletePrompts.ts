@@ -50,17 +50,9 @@ export class DeletePrompts {
     const permit = await this.writes.requestPermit(context, title);
     if (permit === undefined) return false;
     const result = await runRemoval(this.services, permit, { streams, removal, backUpFirst, server: plan.server });
-    const removedCount = result.streams.filter(({ outcome }) => outcome === 'removed').length;
-    const hasWarnings = result.streams.some(({ warnings }) => warnings !== undefined);
-    if (removedCount === streams.length && !hasWarnings)
-      this.notifier.info(summarizeRemoval(removal, result), this.notifier.showLogAction());
-    else
-      this.notifier.warn(
-        summarizeRemoval(removal, result),
-        ...createRemedyActions(result.streams),
-        this.notifier.showLogAction(),
-      );
-    return removedCount > 0;
+    const actions = [...createRemedyActions(result.streams), this.notifier.showLogAction()];
+    this.notifier.report(summarizeRemoval(removal, result), ...actions);
+    return result.streams.some(({ outcome }) => outcome === 'removed');
   }
 }
 

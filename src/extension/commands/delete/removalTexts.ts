@@ -1,4 +1,5 @@
-import type { Removal, RemovalPlan, RemoveResult } from '../../../engine';
+import { assessRemoval, needsAttention, type Removal, type RemovalPlan, type RemoveResult } from '../../../engine';
+import { describeFindings, joinSentences, type Summary } from '../../ui/describeFindings';
 import { countOf, formatFirstNames, joinNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
 
@@ -53,18 +54,19 @@ export function listPlanWarnings({ warnings }: RemovalPlan, streams: readonly st
  * Summarizes a deletion: what was deleted, why any other items were not, and where to find the backups of the data that
  * was or may have been deleted.
  */
-export function summarizeRemoval(removal: Removal, { streams }: RemoveResult): string {
+export function summarizeRemoval(removal: Removal, { streams }: RemoveResult): Summary {
+  const judgement = assessRemoval({ streams });
   const removed = streams.filter(({ outcome }) => outcome === 'removed');
   const messages = removed.reduce((sum, each) => sum + (each.messages ?? 0), 0);
   const unknownOutcomes = streams.filter(({ outcome }) => outcome === 'unknown');
   const folders = [...removed, ...unknownOutcomes].flatMap(({ savedIn }) => savedIn ?? []);
   const names = removed.map(({ name }) => name);
-  return [
-    ...(removed.length === 0 ? [] : [describeCompletedRemoval(removal, names, messages)]),
-    ...new Set(streams.flatMap(({ warnings = [] }) => warnings)),
-    ...new Set(streams.flatMap(({ error }) => error?.message ?? [])),
-    ...(folders.length === 0 ? [] : [t('The original data was backed up to {0}.', formatNames(folders))]),
-  ].join(' ');
+  const text = joinSentences([
+    removed.length > 0 && describeCompletedRemoval(removal, names, messages),
+    ...describeFindings(judgement.findings),
+    folders.length > 0 && t('The original data was backed up to {0}.', formatNames(folders)),
+  ]);
+  return { text, needsAttention: needsAttention(judgement) };
 }
 
 /**

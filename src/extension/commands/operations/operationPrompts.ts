@@ -18,9 +18,8 @@ import { operationLabel } from '../../ui/texts/operationLabel';
 import { runPromptSteps, confirm, pickOne } from '../../ui/questions/ask';
 import { createTypedConfirmationStep } from '../../ui/questions/typedName';
 import { WritePrompts } from '../contexts/writePrompts';
-import { summarizeRemoval } from '../delete/removalTexts';
 import type { Selection } from '../options/selection';
-import { summarizeRestore } from '../restore/summarizeRestore';
+import { summarizeResolution } from './summarizeResolution';
 
 /** Reports interrupted stream replacements and deletions, and lets the user finish them or roll them back. */
 export class OperationPrompts {
@@ -109,22 +108,8 @@ export class OperationPrompts {
     this.reportResult(plan, await this.operations.resolve(permit, plan, plan.deletesStream ? [stream] : []));
   }
 
-  private reportResult(
-    { operation, original }: ResolutionPlan,
-    { isResolved, restore, removal }: ResolutionResult,
-  ): void {
-    const { context, stream } = operation;
-    const restored = restore && summarizeRestore(context, restore, (path) => workspace.asRelativePath(path));
-    const text = restored
-      ? restored.text
-      : removal
-        ? summarizeRemoval({ kind: 'stream' }, removal)
-        : original
-          ? t('Stream {0} has its original subjects and messages.', stream)
-          : t('The deletion of stream {0} is complete.', stream);
-    const hasWarnings = restored?.needsAttention ?? removal?.streams.some(({ warnings }) => warnings !== undefined);
-    if (isResolved && hasWarnings !== true) this.notifier.info(text);
-    else this.notifier.warn(text, this.notifier.showLogAction());
+  private reportResult(plan: ResolutionPlan, result: ResolutionResult): void {
+    this.notifier.report(summarizeResolution(plan, result, (path) => workspace.asRelativePath(path)));
   }
 }
 

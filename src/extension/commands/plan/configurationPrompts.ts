@@ -184,7 +184,6 @@ export class ConfigurationPrompts {
         ? []
         : [{ title: formatUndoTitle(result), run: () => this.undo(page) }]),
       { title: t('Show Plan'), run: () => this.pages.show(page) },
-      ...(result.failed.length === 0 ? [] : [this.notifier.showLogAction()]),
     ];
     this.notifier.report(summarizeAppliedPlan(context, result), ...actions);
   }

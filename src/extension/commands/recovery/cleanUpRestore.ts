@@ -1,9 +1,10 @@
-import { describeRestoreLeftover, type CleanedUpStream } from '../../../engine';
+import { assessCleanUp, describeRestoreLeftover, type CleanedUpStream } from '../../../engine';
 import { escapeInvisible } from '../../../engine/helpers';
 import { viewIds } from '../../ids';
 import type { ContextGuard } from '../../services/contexts/contextGuard';
 import type { Recoveries } from '../../services/recovery/recoveries';
 import type { RestoreCleanUps } from '../../services/recovery/restoreCleanUps';
+import { summarizeJudgement } from '../../ui/describeFindings';
 import { runPromptSteps, pickMany } from '../../ui/questions/ask';
 import { countOf, joinNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
@@ -83,9 +84,8 @@ async function promptAndCleanUp(
   if (permit === undefined) return undefined;
   const names = chosen.map(({ name }) => name);
   const { streams: cleaned } = await cleanUps.cleanUp(permit, names, names);
-  const text = cleaned.map(describeCleanUpOutcome).join(' ');
-  if (cleaned.every(({ outcome }) => outcome === 'removed')) notifier.info(text);
-  else notifier.warn(text, notifier.showLogAction());
+  const deleted = cleaned.filter(({ outcome }) => outcome === 'removed').map(describeDeletedLeftover);
+  notifier.report(summarizeJudgement(assessCleanUp(cleaned), ...deleted));
   return context;
 }
 
@@ -143,9 +143,6 @@ function describeLeftoverStream({ name, left }: CleanedUpStream): string {
   return left === undefined ? '' : describeRestoreLeftover(escapeInvisible(name), left);
 }
 
-function describeCleanUpOutcome({ name, outcome, error }: CleanedUpStream): string {
-  if (error !== undefined) return error.message;
-  if (outcome === 'removed')
-    return t('Deleted the leftovers of a failed restore of {0}. The name is available again.', escapeInvisible(name));
-  return t('{0} was not deleted because it has changed since it was checked.', escapeInvisible(name));
+function describeDeletedLeftover({ name }: CleanedUpStream): string {
+  return t('Deleted the leftovers of a failed restore of {0}. The name is available again.', escapeInvisible(name));
 }

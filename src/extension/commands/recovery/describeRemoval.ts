@@ -1,6 +1,7 @@
-import type { ReplicaOutcome, ServerRemovalPlan, StreamAtStake } from '../../../engine';
+import { assessReplicas, type ReplicaOutcome, type ServerRemovalPlan, type StreamAtStake } from '../../../engine';
 import { escapeInvisible } from '../../../engine/helpers';
 import type { ServerRemovalReview } from '../../services/recovery/peers';
+import { summarizeJudgement } from '../../ui/describeFindings';
 import { appendOmittedCount, countOf, describeAge, joinNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
@@ -66,30 +67,15 @@ export function formatRemovalDetail(
     .join('\n');
 }
 
-/** Summarizes a replica change. Counts the streams whose replicas are current, and names the others with the reason. */
-function summarizeReplicas(outcomes: readonly ReplicaOutcome[]): string {
-  const current = outcomes.filter(({ outcome }) => outcome === 'current');
-  const notCurrent = outcomes.filter(({ outcome }) => outcome !== 'current');
-  const reasons = notCurrent.slice(0, 3).map(({ name, why, error }) => error?.message ?? `${name}: ${why}`);
-  const [firstCurrent] = current;
-  const successText =
-    firstCurrent === undefined
-      ? ''
-      : current.length === 1
-        ? t('{0} has {1} and is fully up to date.', firstCurrent.name, countOf(firstCurrent.replicas, 'replica'))
-        : t('All replicas of {0} are current.', countOf(current.length, 'stream'));
-  const overflowNote = notCurrent.length > 3 ? t('Not shown: {0}.', countOf(notCurrent.length - 3, 'more stream')) : '';
-  return [successText, ...reasons, overflowNote].filter((part) => part !== '').join(' ');
-}
-
-/**
- * Reports the outcome of a replica change. If any stream is not current, the notification is a warning with a link to
- * the log.
- */
+/** Reports a replica change. Counts the streams whose replicas are current, and names the others with the reason. */
 export function reportReplicaOutcomes(notifier: Notifier, outcomes: readonly ReplicaOutcome[], before = ''): void {
-  const summary = `${before} ${summarizeReplicas(outcomes)}`.trim();
-  if (outcomes.every(({ outcome }) => outcome === 'current')) notifier.info(summary);
-  else notifier.warn(summary, notifier.showLogAction());
+  const current = outcomes.filter(({ outcome }) => outcome === 'current');
+  const [first] = current;
+  const success =
+    current.length > 1
+      ? t('All replicas of {0} are current.', countOf(current.length, 'stream'))
+      : first && t('{0} has {1} and is fully up to date.', first.name, countOf(first.replicas, 'replica'));
+  notifier.report(summarizeJudgement(assessReplicas(outcomes), before, success));
 }
 
 function listStreamNames(names: readonly string[]): string {

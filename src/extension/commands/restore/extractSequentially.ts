@@ -1,13 +1,13 @@
 import type { CancellationToken } from 'vscode';
-import { BackupError, type ExtractedStream } from '../../../engine';
+import { assessExtraction, BackupError, type ExtractedStream } from '../../../engine';
 import type { ApiCommandName } from '../../ids';
 import type { BackupSets } from '../../services/backups/backupSets';
 import { runSequentially } from '../../services/runs/cancellation';
 import type { Runner } from '../../services/runs/runner';
 import type { Settings } from '../../services/settings';
+import { summarizeJudgement } from '../../ui/describeFindings';
 import { countOf } from '../../ui/format';
-import { t } from '../../ui/l10n';
-import type { Notifier } from '../../ui/notify';
+import { createRemedyActions, type Notifier } from '../../ui/notify';
 import type { RestoreSource } from './restoreSource';
 
 export interface ExtractionServices {
@@ -50,23 +50,12 @@ function reportExtractedStreams(
   successMessages: SuccessMessages,
   notifier: Notifier,
 ): void {
-  const failed = streams.flatMap(({ outcome, error }) => (outcome === 'failed' && error !== undefined ? [error] : []));
-  const extracted = streams.filter(({ outcome }) => outcome === 'extracted');
-  const [first] = extracted;
-  const warnings = extracted.flatMap(({ name, warnings: notes }) => notes.map((note) => `${name}: ${note}`));
-  if (first !== undefined) {
-    const text =
-      extracted.length === 1
-        ? successMessages.one(first.name)
-        : successMessages.several(countOf(extracted.length, 'stream'));
-    const [note, ...more] = warnings;
-    const moreWarningsNote =
-      more.length === 0 ? '' : ` ${t('See the log for {0}.', countOf(more.length, 'more warning'))}`;
-    if (note === undefined) notifier.info(text, notifier.showLogAction());
-    else notifier.warn(`${text} ${note}${moreWarningsNote}`, notifier.showLogAction());
-  }
-  const [error] = failed;
-  if (error === undefined) return;
-  const more = failed.length > 1 ? ` ${t('{0} failed.', countOf(failed.length - 1, 'more stream'))}` : '';
-  notifier.error(commandName, new BackupError(error.code, `${error.message}${more}`));
+  const names = streams.filter(({ outcome }) => outcome === 'extracted').map(({ name }) => name);
+  const [first] = names;
+  const success =
+    names.length > 1 ? successMessages.several(countOf(names.length, 'stream')) : first && successMessages.one(first);
+  const summary = summarizeJudgement(assessExtraction(streams), success);
+  const cause = streams.find(({ outcome }) => outcome === 'failed')?.error;
+  if (success) notifier.report(summary, ...createRemedyActions(streams), notifier.showLogAction());
+  else if (cause !== undefined) notifier.error(commandName, new BackupError(cause.code, summary.text));
 }

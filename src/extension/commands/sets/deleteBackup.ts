@@ -90,7 +90,7 @@ async function deleteConfirmedSets(setManager: BackupSetManager, directories: re
 }
 
 /** Throws the first error of these sets, with a count of the other errors. */
-export function throwIfAnyDeletionFailed(sets: readonly Pick<RemovedSet, 'error'>[]): void {
+function throwIfAnyDeletionFailed(sets: readonly Pick<RemovedSet, 'error'>[]): void {
   const errors = sets.flatMap(({ error }) => error ?? []);
   const [first] = errors;
   if (first === undefined) return;

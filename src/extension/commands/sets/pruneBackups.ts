@@ -8,7 +8,7 @@ import { confirm, pickMany, type Choice } from '../../ui/questions/ask';
 import { describeStoredSize } from '../../ui/texts/describeSource';
 import { countOf, describeAge, describeTime, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import type { Notifier } from '../../ui/notify';
+import { createRemedyActions, type Notifier } from '../../ui/notify';
 import { withWaitingIndicator } from '../../ui/progress';
 import { describeReleasedStreams } from '../../ui/texts/releasedStreams';
 import { readToken } from '../options/backupOptions';
@@ -27,8 +27,9 @@ import { resolveBackupPath } from '../options/pathOptions';
 import type { Selection } from '../options/selection';
 import { chooseLocation } from '../storage/chooseLocation';
 import { isSetConfirmed } from './chooseSets';
-import { confirmPermanentDeletion, throwIfAnyDeletionFailed } from './deleteBackup';
+import { confirmPermanentDeletion } from './deleteBackup';
 import { promptForRetentionRule, ruleFields } from './retentionRule';
+import { summarizePrune } from './summarizePrune';
 import { withBackNavigation } from '../../ui/questions/backNavigation';
 
 const retentionCountBounds = { min: 1, max: 9999 };
@@ -88,24 +89,13 @@ export function createPruneBackupsCommand(
       let confirmation: Promise<boolean | undefined> | undefined;
       const confirmPermanentDeletionOnce = async () =>
         (await (confirmation ??= withBackNavigation(() => confirmPermanentDeletion(chosen)))) === true;
-      const { sets: pruned } = await setManager.prune(
+      const result = await setManager.prune(
         { ...scope, rule },
         (directory) => chosen.includes(directory),
         confirmPermanentDeletionOnce,
       );
-      const deletedCount = pruned.filter(({ outcome = 'failed' }) => outcome !== 'failed').length;
-      const keptCount = pruned.filter(
-        ({ action, directory }) => action === 'keep' && chosen.includes(directory),
-      ).length;
-      const summary = t('Deleted {0} and kept {1}.', countOf(deletedCount, 'backup'), pruned.length - deletedCount);
-      if (keptCount > 0) {
-        const text = t(
-          'Kept {0} that you selected, because a newer backup is damaged or no longer exists.',
-          countOf(keptCount, 'backup'),
-        );
-        notifier.warn(`${text} ${summary}`, notifier.showLogAction());
-      } else if (deletedCount > 0) notifier.info(summary);
-      throwIfAnyDeletionFailed(pruned.filter(({ error }) => error?.code !== 'confirmationRequired'));
+      const summary = summarizePrune(result, chosen);
+      if (summary !== undefined) notifier.report(summary, ...createRemedyActions(result.sets));
     },
   };
 }

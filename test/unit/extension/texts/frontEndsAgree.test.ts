@@ -2,12 +2,18 @@ import assert from 'node:assert/strict';
 import { printOutcome } from '../../../../src/cli/output';
 import {
   assessBackup,
+  assessPrune,
+  assessResolution,
   assessRestore,
   assessRisks,
   assessVerification,
   isBackupError,
   type BackupResult,
+  type PrunedSet,
   type RecoveryReport,
+  type RemovedFrom,
+  type ResolutionPlan,
+  type ResolutionResult,
   type RunReport,
   type SeenStream,
   type StreamBackupResult,
@@ -20,8 +26,10 @@ import { assessStream } from '../../../../src/engine/jobs/recovery/assessStreams
 import { presentRecovery, presentVerification } from '../../../../src/extension/agents/formatToolResult';
 import { summarizeBackup } from '../../../../src/extension/commands/backup/summarizeBackup';
 import { summarizeVerification } from '../../../../src/extension/commands/backup/summarizeVerification';
+import { summarizeResolution } from '../../../../src/extension/commands/operations/summarizeResolution';
 import { summarizeMap } from '../../../../src/extension/commands/recovery/map/summarizeMap';
 import { summarizeRestore } from '../../../../src/extension/commands/restore/summarizeRestore';
+import { summarizePrune } from '../../../../src/extension/commands/sets/summarizePrune';
 import { createRecoveryBadge } from '../../../../src/extension/views/recovery/recoveryBadge';
 import { createStream, createTopology, sampleBackup } from '../../jobs/recovery/pictures';
 
@@ -161,6 +169,69 @@ describe('the front ends, given the same verification,', () => {
       assert.deepEqual([tool.status, presentVerification(result).status, level], [status, status, shownAs]);
       assert.match(tool.text, text);
       assert.match((isBackupError(summary) ? summary.message : summary?.text) ?? '', text);
+    });
+  }
+});
+
+describe('the front ends, given the same prune,', () => {
+  const set = (directory: string, fields: Partial<PrunedSet>): PrunedSet => ({
+    directory,
+    context: 'shop',
+    started: '2025-01-01T00:00:00Z',
+    bytes: 1,
+    action: 'remove',
+    why: 'A reason.',
+    ...fields,
+  });
+  const error = { code: 'storageDenied', message: 'Access was denied.' } as const;
+  const cases: [title: string, fields: Partial<PrunedSet>, exitCode: number, deleted: number, problem?: RegExp][] = [
+    ['that deleted every approved set', { outcome: 'trashed' }, 0, 2],
+    ['that could not delete a set', { outcome: 'failed', error }, 3, 1, /Access was denied/],
+    ['that kept an approved set', { action: 'keep' }, 0, 1, /Kept B after checking the newer backups\. A reason/],
+    ['that held back an approved set', { action: 'keep', isHeldBack: true }, 0, 1, /Kept B\. A reason/],
+    ['that was canceled', {}, 130, 1, /The prune was canceled/],
+  ];
+
+  for (const [title, fields, exitCode, deleted, problem] of cases) {
+    it(`agree about one ${title}`, () => {
+      const held = set('C', { action: 'keep', isHeldBack: true });
+      const result = { sets: [set('A', { outcome: 'deleted' }), set('B', fields), held] };
+      const tool = printAsTool(assessPrune(result, new Set(['A', 'B'])));
+      const notification = summarizePrune(result, ['A', 'B']) ?? assert.fail('There is no notification.');
+      assert.deepEqual([tool.exitCode, notification.needsAttention], [exitCode, problem !== undefined]);
+      for (const { text } of [tool, notification]) {
+        assert.equal(/Deleted (\d+)/.exec(text)?.[1], String(deleted), text);
+        if (problem !== undefined) assert.match(text, problem);
+      }
+    });
+  }
+
+  it('show no notification if the user declined to delete the sets permanently', () => {
+    const declined = set('A', { outcome: 'failed', error: { code: 'confirmationRequired', message: 'No trash.' } });
+    assert.equal(summarizePrune({ sets: [declined] }, ['A']), undefined);
+  });
+});
+
+describe('the front ends, given the same resolution of an interrupted operation,', () => {
+  const plan = { operation: { context: 'shop', stream: 'A' } } as ResolutionPlan;
+  const deletion = (fields: Partial<RemovedFrom>): ResolutionResult => ({
+    isResolved: fields.error === undefined,
+    removal: { streams: [{ name: 'A', outcome: 'removed', ...fields }], seconds: 1 },
+  });
+  const error = { code: 'timeout', message: 'No reply came.' } as const;
+  const cases: [title: string, result: ResolutionResult, exitCode: number, problem?: RegExp][] = [
+    ['that only removed the record', { isResolved: true }, 0],
+    ['that deleted the stream', deletion({}), 0],
+    ['that may have lost a message', deletion({ warnings: ['A message may be lost.'] }), 0, /may be lost/],
+    ['that could not delete the stream', deletion({ outcome: 'failed', error }), 3, /No reply came/],
+  ];
+
+  for (const [title, result, exitCode, problem] of cases) {
+    it(`agree about one ${title}`, () => {
+      const tool = printAsTool(assessResolution('shop', result));
+      const notification = summarizeResolution(plan, result, asIs);
+      assert.deepEqual([tool.exitCode, notification.needsAttention], [exitCode, problem !== undefined]);
+      if (problem !== undefined) for (const { text } of [tool, notification]) assert.match(text, problem);
     });
   }
 });

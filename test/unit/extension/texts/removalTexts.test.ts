@@ -15,9 +15,9 @@ describe('the messages for a deletion', () => {
       { name: 'A', outcome: 'removed', messages: 0, savedIn: '/a' },
       { name: 'B', outcome: 'unknown', savedIn: '/b', error: { code: 'timeout', message: 'No response.' } },
     ];
-    assert.equal(
-      summarizeRemoval({ kind: 'messages' }, { streams, seconds: 1 }),
-      'Deleted 0 messages from A. No response. The original data was backed up to /a and /b.',
-    );
+    assert.deepEqual(summarizeRemoval({ kind: 'messages' }, { streams, seconds: 1 }), {
+      text: 'Deleted 0 messages from A. No response. The original data was backed up to /a and /b.',
+      needsAttention: true,
+    });
   });
 });

@@ -1,0 +1,46 @@
+import type { ReplicaOutcome } from '../../results/peerResults';
+import type { CleanedUpStream } from '../../results/recoveryResults';
+import type { ExtractedStream, RemoveResult, RestoreResult } from '../../results/runResults';
+import { createAssessment, toFindings, type Assessment, type Judgement } from './assessment';
+import { assessRestore } from './assessRestore';
+
+/** Assesses a deletion of streams, consumers or messages. Its warnings mean that a message may have been lost. */
+export function assessRemoval({ streams }: Pick<RemoveResult, 'streams'>): Judgement {
+  const errors = new Set(streams.flatMap(({ error }) => error?.message ?? []));
+  const risks = new Set(streams.flatMap(({ warnings = [] }) => warnings));
+  return judge([...errors], toFindings('urgent', [...risks]));
+}
+
+/** Assesses the finishing or rollback of an interrupted operation. Only a restore has a summary. */
+export function assessResolution(
+  context: string,
+  { isResolved, restore, removal }: { isResolved: boolean; restore?: RestoreResult; removal?: RemoveResult },
+): Assessment {
+  const { findings } = assessRemoval(removal ?? { streams: [] });
+  const assessment = restore === undefined ? createAssessment('ok', '', findings) : assessRestore(context, restore);
+  return isResolved ? assessment : { ...assessment, status: 'incomplete' };
+}
+
+/** Assesses an extraction or an export. A stream that the user canceled is no problem. */
+export function assessExtraction(streams: readonly ExtractedStream[]): Judgement {
+  const errors = streams.flatMap(({ outcome, error }) => (outcome === 'failed' && error?.message) || []);
+  const caveats = streams.flatMap(({ name, warnings }) => warnings.map((text) => `${name}: ${text}`));
+  return judge(errors, toFindings('warning', caveats));
+}
+
+/** Assesses the streams after the removal of a peer or a change of their replica count. */
+export function assessReplicas(streams: readonly ReplicaOutcome[]): Judgement {
+  const behind = streams.filter(({ outcome }) => outcome !== 'current');
+  return judge(behind.map(({ name, why, error }) => error?.message ?? `${name}: ${why}`));
+}
+
+/** Assesses a confirmed deletion of the leftovers of failed restores. */
+export function assessCleanUp(streams: readonly CleanedUpStream[]): Judgement {
+  const kept = streams.filter(({ outcome }) => outcome !== 'removed');
+  const reason = 'was not deleted because it has changed since it was checked.';
+  return judge(kept.map(({ name, error }) => error?.message ?? `${name} ${reason}`));
+}
+
+function judge(errors: readonly string[], others: Judgement['findings'] = []): Judgement {
+  return { status: errors.length > 0 ? 'incomplete' : 'ok', findings: [...toFindings('error', errors), ...others] };
+}
