@@ -158,6 +158,24 @@ export default tseslint.config(
   forbid(['src/extension/**'], [nats, engineInside]),
   forbid(['src/extension/commands/**'], [nats, engineInside, rows], ['src/extension/commands/options/selection.ts']),
   {
+    files: ['src/**'],
+    ignores: ['src/engine/storage/**', 'src/engine/backupSet/location/**'],
+    rules: {
+      '@typescript-eslint/no-restricted-imports': [
+        'error',
+        {
+          patterns: [
+            {
+              regex: '(^|/)address$',
+              importNames: ['isRemote'],
+              message: 'Do not test the address. Use locationOf for sets, and storageOf or traitsOf for files.',
+            },
+          ],
+        },
+      ],
+    },
+  },
+  {
     // Command arguments from VS Code are parsed in one place.
     files: ['src/extension/**'],
     ignores: ['src/extension/commands/register.ts'],

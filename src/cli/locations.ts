@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { BackupError, configurationFolderOf, contextFolderName, type IdentifiedSource } from '../engine';
-import { canWriteToFolder, isRemote } from '../engine/helpers';
+import { canWriteToFolder, traitsOf } from '../engine/helpers';
 import { defaultDirectory, resolveLocalPath, type Invocation } from './readArguments';
 
 /**
@@ -10,7 +10,7 @@ import { defaultDirectory, resolveLocalPath, type Invocation } from './readArgum
  * @throws BackupError `invalidOption` if the location is in object storage.
  */
 export function findDefaultConfigurationFolder({ command, directory }: Invocation, name: string): string {
-  if (!isRemote(directory)) return configurationFolderOf(directory, name);
+  if (traitsOf(directory).isOnDisk) return configurationFolderOf(directory, name);
   const advice = command === 'export' ? 'Specify a folder.' : 'Specify a folder or a backup set as the source.';
   throw new BackupError('invalidOption', `Configuration files for git are not kept in object storage. ${advice}`);
 }
@@ -42,7 +42,7 @@ export function findSafetyLocation(invocation: Invocation, source?: IdentifiedSo
   const specified = invocation.flags['safety-directory'];
   if (specified !== undefined) return resolveLocalPath(specified, 'write', '--safety-directory');
   const location = findBackupLocation(invocation, source);
-  return isRemote(location) ? resolve(defaultDirectory) : location;
+  return traitsOf(location).isOnDisk ? location : resolve(defaultDirectory);
 }
 
 /**
@@ -56,7 +56,7 @@ export async function assertUsableSafetyLocation(
   { location, context }: { location: string; context: string },
   isCreatedByDefault: boolean,
 ): Promise<void> {
-  const isDirectoryChosen = flags.directory !== undefined && !isRemote(directory);
+  const isDirectoryChosen = flags.directory !== undefined && traitsOf(directory).isOnDisk;
   const isChosen = flags['safety-directory'] !== undefined || isDirectoryChosen || existsSync(location);
   const isWritable =
     (await canWriteToFolder(location)) && (await canWriteToFolder(join(location, contextFolderName(context))));

@@ -4,9 +4,8 @@ import { findContextNameProblem, messageOf } from '../engine';
 import {
   checkStreamNames,
   findUnexpandedPath,
-  isRemote,
   joinNames,
-  resolvePath,
+  parseAddress,
   resolveUserPath,
   type PathBase,
 } from '../engine/helpers';
@@ -127,7 +126,7 @@ export function resolveLocalPath(path: string, use: 'read' | 'write', option: st
 
 /** Resolves the path of a backup or a location, which may be in object storage. */
 function resolveLocation(path: string, use: 'read' | 'write', option: string): string {
-  return isRemote(path) ? resolvePath(path) : resolveLocalPath(path, use, option);
+  return parseAddress(path) ?? resolveLocalPath(path, use, option);
 }
 
 function pathBaseOf(path: string): PathBase {

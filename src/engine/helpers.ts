@@ -13,7 +13,8 @@ export {
   type PathBase,
 } from './disk/userPath';
 export { redact, redactName, rememberSecrets } from './redact';
-export { isRemote, isWithin, joinPath, parseS3Address, resolvePath } from './storage/address';
+export { isWithin, joinPath, parentOf, parseAddress, parseS3Address, resolvePath } from './storage/address';
+export { traitsOf } from './storage/traits';
 export { onAbort } from './util/async/abort';
 export { CoalescingRunner } from './util/async/coalescingRunner';
 export { countOf } from './util/text/countOf';

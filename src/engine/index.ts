@@ -19,7 +19,7 @@ export { findUndoFolder } from './backupSet/configuration/findUndoFolder';
 export { undoFolderOf } from './backupSet/configuration/saveConfigurations';
 export { isSetFolderName, parseSetFolderTime } from './backupSet/layout/layout';
 export { configurationFileName, contextFolderName } from './backupSet/layout/names';
-export { detectSetChanges, type ChangedFile, type SetChanges } from './backupSet/manifest/detectSetChanges';
+export { detectSetChanges, type ChangedFile, type SetChanges } from './backupSet/check/detectSetChanges';
 export { isPartial } from './backupSet/manifest/isPartial';
 export { identifySource, type IdentifiedSource } from './backupSet/manifest/identifySource';
 export { manifestName } from './backupSet/layout/layout';
@@ -32,9 +32,7 @@ export { listStreamFiles, type StreamFile } from './backupSet/read/listStreamFil
 export { findBackups, type FoundBackup } from './backupSet/read/findBackups';
 export { inspectSource } from './backupSet/read/inspectSource';
 export { outlineSet } from './backupSet/read/outlineSet';
-export { findChainProblems } from './catalog/findChainProblems';
 export { readListedStreams } from './backupSet/read/readSet';
-export { SetSummaryCache } from './backupSet/read/setSummaryCache';
 export { findNewestSet } from './backupSet/read/listContextSets';
 export { backupSetFolderOf, type BackupSource, type SourceStream } from './backupSet/read/source';
 export { ConfigurationReader, type FolderConfigurations } from './backupSet/sources/configurationReader';
@@ -184,7 +182,7 @@ export {
   sortForDeletion,
   type SetDeletionImpact,
 } from './jobs/sets/assessSetDeletion';
-export { deleteSet } from './jobs/sets/deleteSet';
+export { deleteSet } from './jobs/sets/assessSetDeletion';
 export { resolveRenameTarget, findSetNameProblem } from './jobs/sets/findSetNameProblem';
 export { planPruning, type PruneRequest } from './jobs/sets/planPruning';
 export { pruneSets } from './jobs/sets/pruneSets';
@@ -217,3 +215,7 @@ export { testLocation, type LocationTestResult } from './jobs/sets/testLocation'
 export { configureStorage, storageOf } from './storage/storageOf';
 export type { Runtime } from './transfer/threads/workerPool';
 export { WorkerThreads } from './transfer/threads/workerThreads';
+
+export { openBackup, type OpenedBackup } from './jobs/run/source/openBackup';
+export type { AssessedBackup, SetReader } from './catalog/setReader';
+export type { PlanRequest } from './jobs/restore/plan/planRestore';

@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { discardDownloads } from '../../src/engine/backupSet/remote/sharedDownloads';
+import { removeIdleArchives } from '../../src/engine/jobs/run/source/fetchArchives';
 import { minorVersionOf } from '../../src/engine/util/serverVersion';
 import { deletedSetDirectories, runPrune } from '../support/engine/catalogRun';
 import { plainSettings, restoreRequest, runRestore } from '../support/engine/engineRun';
@@ -68,7 +68,7 @@ export async function runChainModel({ seed, origin, targets, quiet }: ModelRunOp
     return report;
   } finally {
     await client.close();
-    await discardDownloads();
+    await removeIdleArchives();
     rmSync(folder, { recursive: true, force: true });
   }
 }

@@ -4,7 +4,6 @@ import type {
   StreamBackupResult,
   StreamRestoreResult,
 } from '../../src/engine/results/runResults';
-import { discardDownloads } from '../../src/engine/backupSet/remote/sharedDownloads';
 import { plainSettings, restoreRequest, runRestore } from '../support/engine/engineRun';
 import { natsCli } from '../support/servers/natsCli';
 import { withNatsServer } from '../support/servers/natsServer';
@@ -122,7 +121,7 @@ async function restoreWithEngine(url: string, source: string, name: string): Pro
   const request = restoreRequest(plainSettings(url), source, { streams: [name], overrides: { replicas: 1 } });
   const { plan, result } = await runRestore(request);
   // Concurrent scenarios still need their merged archives.
-  await discardDownloads(plan.downloads ?? []);
+  for (const backup of plan.backups) await backup.close();
   const [stream] = result.streams;
   return stream?.outcome === 'restored' ? undefined : `${stream?.outcome}: ${stream?.error?.message}`;
 }

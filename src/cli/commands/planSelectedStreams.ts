@@ -1,13 +1,13 @@
 import {
   BackupError,
+  CatalogReader,
   createRejectedStream,
-  inspectSource,
+  OpenedBackup,
   planRestore,
   planRestoreFromSources,
   readLocation,
   selectDefaultRestorePoints,
   type OperationContext,
-  type RestoreRequest,
 } from '../../engine';
 import {
   hasPatternsOrExclusions,
@@ -29,14 +29,16 @@ import type { AnnotatedPlan, TargetRequest } from './runRestorePlan';
  */
 export async function planSelectedStreams(
   invocation: Invocation,
+  source: OpenedBackup | undefined,
   request: TargetRequest,
   ctx: OperationContext,
 ): Promise<AnnotatedPlan> {
-  const { source, directory } = invocation;
+  const { directory } = invocation;
   const before = readBeforeTime(invocation);
-  if (source !== undefined) return await planFromSource(invocation, { ...request, source }, ctx);
+  if (source !== undefined) return await planFromSource(invocation, source, request, ctx);
   const name = await resolveBackupName(invocation);
-  const backups = await readLocation(directory, name, { signal: ctx.signal });
+  const reader = new CatalogReader();
+  const backups = await readLocation(directory, name, { signal: ctx.signal }, reader);
   if (backups.catalog.input.sets.length + backups.unreadableSets.length === 0) {
     const advice = 'Specify the location with --directory, and the name of the backups with --name.';
     throw new BackupError(
@@ -59,7 +61,7 @@ export async function planSelectedStreams(
   if (request.renameTo !== undefined && points.size > 1)
     throw usageError('--rename-to needs exactly one stream. Select it with --stream.');
   const sources = new Map([...points].map(([stream, point]) => [stream, point.directory]));
-  const plan = await planRestoreFromSources({ ...request, sources }, ctx);
+  const plan = await planRestoreFromSources({ ...request, sources, manifests: reader.manifests }, ctx);
   const rejected = [...unavailable].map(([stream, error]) => createRejectedStream(stream, error));
   const commands = await describeAlternatives(invocation, alternatives);
   return {
@@ -84,10 +86,11 @@ function readBeforeTime({ flags: { before }, source }: Invocation): number | und
 
 async function planFromSource(
   invocation: Invocation,
-  request: RestoreRequest,
+  source: OpenedBackup,
+  request: TargetRequest,
   ctx: OperationContext,
 ): Promise<AnnotatedPlan> {
-  const { kind, streams: saved, manifest } = await inspectSource(request.source, ctx.signal);
+  const { kind, streams: saved, manifest } = await source.inspect(undefined, ctx.signal);
   const available = new Set(saved.map(({ name }) => name));
   // A set also lists the streams whose backup failed or has no messages.
   const unsaved =
@@ -98,10 +101,10 @@ async function planFromSource(
   if (streams?.length === 0) {
     throw new BackupError(
       'streamNotFound',
-      `No stream with messages in ${request.source} matches the selected names and patterns.`,
+      `No stream with messages in ${source.path} matches the selected names and patterns.`,
     );
   }
-  const plan = await planRestore({ ...request, ...(streams && { streams }) }, ctx);
+  const plan = await planRestore({ ...request, source, ...(streams && { streams }) }, ctx);
   const gaps = unsaved
     .filter(({ name }) => isStreamSelected(name, invocation) && streams?.includes(name) !== true)
     .map(

@@ -1,6 +1,6 @@
 import {
   AmbiguousRestoreError,
-  identifySource,
+  openBackup,
   parseMessageFilter,
   reportError,
   toPlainError,
@@ -27,7 +27,8 @@ export async function runRestore(invocation: Invocation, ctx: OperationContext):
   const existing = readExistingMode(invocation);
   const overrides = await readOverrides(invocation);
   const filter = parseMessageFilter(flags.until, flags.subject, { until: '--until', subjects: '--subject' });
-  const source = invocation.source === undefined ? undefined : await identifySource(invocation.source);
+  const backup = invocation.source === undefined ? undefined : openBackup(invocation.source);
+  const source = await backup?.identify();
   const settings = await resolveWritableSettings(
     invocation,
     ctx.signal,
@@ -52,7 +53,7 @@ export async function runRestore(invocation: Invocation, ctx: OperationContext):
   if (flags['from-mirror'] !== undefined)
     return await restoreFromMirror(invocation, flags['from-mirror'], request, ctx);
   try {
-    return await runRestorePlan(invocation, request, await planSelectedStreams(invocation, request, ctx), ctx);
+    return await runRestorePlan(invocation, request, await planSelectedStreams(invocation, backup, request, ctx), ctx);
   } catch (error) {
     if (!(error instanceof AmbiguousRestoreError)) throw error;
     const nextSteps = await describeAlternatives(invocation, error.alternatives);

@@ -1,14 +1,14 @@
 import { rmdir, stat } from 'node:fs/promises';
-import { catalogFolderName, manifestName } from '../backupSet/layout/layout';
-import { pathExists } from '../backupSet/layout/storedFiles';
+import { catalogFolderName } from '../backupSet/layout/layout';
 import { createPrivateFolder } from '../disk/privateFile';
 import { ifExists } from '../disk/readJson';
 import { replaceFile } from '../disk/replaceFile';
 import { toBackupError } from '../errors';
 import type { JsonObject } from '../model';
-import { isRemote, joinPath } from '../storage/address';
+import { joinPath } from '../storage/address';
 import { isStorageFailure, type StorageListing } from '../storage/storage';
 import { readStoredJson, storageOf } from '../storage/storageOf';
+import { traitsOf } from '../storage/traits';
 import { stringifyJson } from '../util/json/losslessJson';
 
 /** Name of the catalog's folder for the markers of runs in progress. */
@@ -21,7 +21,7 @@ export function catalogPath(contextFolder: string, ...names: string[]): string {
 
 /** Creates a local catalog folder with a `.gitignore`, because a context's folder is often under version control. */
 export async function createCatalogFolder(contextFolder: string): Promise<void> {
-  if (isRemote(contextFolder)) return;
+  if (!traitsOf(contextFolder).isOnDisk) return;
   const isNew = (await createPrivateFolder(catalogPath(contextFolder))) !== undefined;
   if (!isNew) return;
   try {
@@ -59,25 +59,15 @@ export async function readCatalogFile(path: string, maxBytes: number): Promise<J
  */
 export async function listCatalogFolder(contextFolder: string, name: string): Promise<StorageListing> {
   const listing = storageOf(contextFolder).list(catalogPath(contextFolder, name));
-  if (isRemote(contextFolder)) return await listing;
+  if (!traitsOf(contextFolder).isOnDisk) return await listing;
   return (await listing.catch(ignoreUnreadable)) ?? { files: [], folders: [], time: Date.now() };
 }
 
 /** Returns whether a local folder exists, or a prefix has objects. @throws An error of the storage. */
 export async function folderExists(folder: string): Promise<boolean> {
-  if (!isRemote(folder)) return (await ifExists(stat(folder))) !== undefined;
+  if (traitsOf(folder).isOnDisk) return (await ifExists(stat(folder))) !== undefined;
   const { files, folders } = await storageOf(folder).list(folder);
   return files.length + folders.length > 0;
-}
-
-/**
- * Returns whether a set has not been deleted. In object storage the manifest decides, because some stores, such as
- * SeaweedFS, still list a prefix after its last object is deleted.
- *
- * @throws An error of the storage.
- */
-export async function setExists(set: string): Promise<boolean> {
-  return await pathExists(isRemote(set) ? joinPath(set, manifestName) : set);
 }
 
 /**

@@ -1,12 +1,10 @@
 import { basename, dirname } from 'node:path';
-import { dataFolder, manifestName } from '../backupSet/layout/layout';
+import { dataFolder } from '../backupSet/layout/layout';
+import type { FolderListing } from '../backupSet/layout/listFolder';
 import { contextFolderName } from '../backupSet/layout/names';
-import { readStoredFingerprint } from '../backupSet/layout/storedFiles';
-import { detectSetChanges, type SetChanges } from '../backupSet/manifest/detectSetChanges';
-import { readManifest } from '../backupSet/manifest/manifestFile';
 import { findBackups } from '../backupSet/read/findBackups';
-import type { SetSummaryCache } from '../backupSet/read/setSummaryCache';
-import { isRemote, joinPath } from '../storage/address';
+import { joinPath } from '../storage/address';
+import { traitsOf } from '../storage/traits';
 import { throwIfAborted } from '../util/async/abort';
 import { inParallel } from '../util/async/inParallel';
 import { Catalog } from './catalog';
@@ -15,11 +13,9 @@ import { readDecryptions } from './decryptionLog';
 import { readDrillFailures } from './drillLog';
 import { mergeHistoryLogs, readHistory } from './historyLog';
 import type { HistoryLog } from './judgement/records';
-import { readCatalogSet } from './readCatalogSet';
 import type { CatalogSet, RestorePoint } from './restorePoint';
 import { assessSet } from './setHealth';
-import { VerificationLog } from './verificationLog';
-import { summarizeManifest, type SetSummary } from '../backupSet/manifest/summarizeManifest';
+import { listedVersionOf, SetReader } from './setReader';
 
 /** Maximum number of remote sets that are read concurrently. Latency dominates in object storage. */
 const maxConcurrentRemoteSets = 8;
@@ -38,15 +34,6 @@ export interface CatalogOptions {
   now?: number | undefined;
 }
 
-interface CachedSet {
-  /** Identity of the manifest file when it was read. */
-  stamp: string;
-  content: Promise<{ set: CatalogSet; summary: SetSummary }>;
-  changes?: SetChanges;
-  /** Streams whose archives were modified after their last verification. Only for a set that increments can continue. */
-  modifiedStreams?: ReadonlySet<string | undefined>;
-}
-
 /** Reads the catalog of a context from one location, without caching. Throws like {@link CatalogReader}. */
 export async function readCatalog(location: string, context: string, options?: CatalogOptions): Promise<Catalog> {
   return await new CatalogReader().read([joinPath(location, contextFolderName(context))], context, options);
@@ -57,16 +44,11 @@ export async function readCatalog(location: string, context: string, options?: C
  * has changed. Its methods throw a BackupError with the code `cancelled`, `storageDenied` or `storageUnavailable`.
  */
 export class CatalogReader {
-  private readonly cache = new Map<string, CachedSet>();
-
-  readonly verifications = new VerificationLog();
-
-  /**
-   * Creates a reader with an empty manifest cache.
-   *
-   * @param summaries Cache of set summaries that an earlier listing of the same folders has filled.
-   */
-  constructor(private readonly summaries?: SetSummaryCache) {}
+  readonly sets = new SetReader();
+  readonly manifests = this.sets.manifests;
+  readonly verifications = this.sets.verifications;
+  /** Streams whose archives were modified after their last verification, by set. Only for sets that increments can continue. */
+  private readonly modifiedStreams = new Map<string, ReadonlySet<string | undefined>>();
 
   /** Reads one catalog of a context from the sets in and below `folders`. */
   async read(folders: readonly string[], context: string, options: CatalogOptions = {}): Promise<Catalog> {
@@ -88,11 +70,10 @@ export class CatalogReader {
     { skipsLinks = false } = {},
   ): Promise<Map<string, Set<string>>> {
     const contexts = new Map<string, Set<string>>();
-    const summaries = this.summaries ?? {
-      of: async (set: string, version?: string) => (await this.readSet(set, version)).summary,
-    };
+    const summarize = async (listing: FolderListing) =>
+      (await this.sets.read(listing.path, listedVersionOf(listing))).summary;
     for (const folder of folders) {
-      for await (const found of findBackups(folder, { summaries, ...(signal && { signal }) })) {
+      for await (const found of findBackups(folder, { summarize, ...(signal && { signal }) })) {
         if (found.kind !== 'set' || (skipsLinks && found.isLink)) continue;
         const { context } = found.summary;
         contexts.set(context, (contexts.get(context) ?? new Set<string>()).add(found.path));
@@ -105,7 +86,7 @@ export class CatalogReader {
   async readSets(directories: Iterable<string>, context: string, options: CatalogOptions = {}): Promise<Catalog> {
     const { signal, checksAllSets = false, alsoChecks, selectsChecked, now = Date.now() } = options;
     // A set may have been deleted since it was found.
-    const found = await mapSets([...directories], signal, (each) => this.readSet(each).catch(ignoreUnreadable));
+    const found = await mapSets([...directories], signal, (each) => this.sets.read(each).catch(ignoreUnreadable));
     const ownSets = found.flatMap((each) => (each?.set.context === context ? [each.set] : []));
     const sets = await this.verifications.gaps.applyTo(ownSets);
     const damaged = new Set<RestorePoint>();
@@ -130,40 +111,22 @@ export class CatalogReader {
 
   /** Returns whether the last check of a restore point's set found its archive modified and not verified since. */
   isModifiedSinceVerification({ set, stream }: RestorePoint): boolean {
-    return this.cache.get(set.directory)?.modifiedStreams?.has(stream) ?? false;
-  }
-
-  /** Releases the cached data of all sets except those in these directories. */
-  pruneCache(directories: ReadonlySet<string>): void {
-    for (const directory of this.cache.keys()) if (!directories.has(directory)) this.cache.delete(directory);
-  }
-
-  private async readSet(directory: string, manifestVersion?: string): CachedSet['content'] {
-    const stamp = manifestVersion ?? (await readStoredFingerprint(joinPath(directory, manifestName)));
-    const cached = this.cache.get(directory);
-    if (cached?.stamp === stamp) return await cached.content;
-    const content = readManifest(directory).then(async (manifest) => {
-      return { set: await readCatalogSet(directory, manifest), summary: summarizeManifest(manifest) };
-    });
-    this.cache.set(directory, { stamp, content });
-    content.catch(() => this.cache.delete(directory));
-    return await content;
+    return this.modifiedStreams.get(set.directory)?.has(stream) ?? false;
   }
 
   private async findDamagedPoints({ directory, points, chainDepth }: CatalogSet): Promise<RestorePoint[]> {
-    const cached = this.cache.get(directory);
-    const changes = await detectSetChanges(directory, cached?.changes).catch(ignoreUnreadable);
+    const changes = await this.sets.check(directory).catch(ignoreUnreadable);
     if (changes === undefined) return points;
-    if (cached !== undefined) cached.changes = changes;
     const needsSuccesses = chainDepth !== undefined && changes.unverified.size > 0;
     const verifications = await this.verifications.read(directory, needsSuccesses ? 'all' : 'failures');
     const { damage, unverified } = assessSet(directory, changes, verifications);
     const modified = needsSuccesses ? [...unverified.keys()] : [];
     const streamOf = (path: string) => changes.streamOf(`${dataFolder}/${basename(dirname(path))}`);
-    if (cached !== undefined) cached.modifiedStreams = new Set(modified.map(streamOf));
+    if (modified.length === 0) this.modifiedStreams.delete(directory);
+    else this.modifiedStreams.set(directory, new Set(modified.map(streamOf)));
     // Invalidate the cache entry of a damaged set. If its manifest has no stream states, they were read from
     // `backup.json` files, which may be repaired later.
-    if (damage.size > 0 && cached !== undefined) cached.stamp = '';
+    if (damage.size > 0) this.sets.forgetEntry(directory);
     return points.filter(({ stream }) => damage.has(stream));
   }
 }
@@ -185,7 +148,7 @@ async function mapSets<T extends string | CatalogSet, R>(
   signal: AbortSignal | undefined,
   body: (set: T) => Promise<R>,
 ): Promise<R[]> {
-  const hasRemoteSet = sets.some((set) => isRemote(typeof set === 'string' ? set : set.directory));
+  const hasRemoteSet = sets.some((set) => traitsOf(typeof set === 'string' ? set : set.directory).isMetered);
   return await inParallel(sets, hasRemoteSet ? maxConcurrentRemoteSets : 1, (set) => {
     throwIfAborted(signal, 'The search for backups');
     return body(set);

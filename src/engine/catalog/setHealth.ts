@@ -1,4 +1,4 @@
-import type { SetChanges } from '../backupSet/manifest/detectSetChanges';
+import type { SetChanges } from '../backupSet/check/detectSetChanges';
 import { joinPath } from '../storage/address';
 import type { Verification } from './verificationLog';
 

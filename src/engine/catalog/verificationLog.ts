@@ -1,10 +1,12 @@
 import { basename, dirname } from 'node:path';
+import { locationOf } from '../backupSet/location/locationOf';
 import type { JsonObject } from '../model';
 import { listOf, numberOf, objectOf, textOf } from '../nats/api/replies';
-import { isRemote, joinPath } from '../storage/address';
+import { joinPath } from '../storage/address';
 import { storageOf } from '../storage/storageOf';
+import { traitsOf } from '../storage/traits';
 import { inParallel } from '../util/async/inParallel';
-import { catalogPath, listCatalogFolder, readCatalogFile, setExists, writeCatalogFile } from './catalogFolder';
+import { catalogPath, listCatalogFolder, readCatalogFile, writeCatalogFile } from './catalogFolder';
 import { GapLog } from './gapLog';
 import { renameWithRetry } from '../disk/retryWhileFileBusy';
 
@@ -122,7 +124,7 @@ export class VerificationLog {
       const { files } = await listCatalogFolder(contextFolder, folderName);
       await inParallel(files, maxConcurrentStats, async ({ name }) => {
         const set = joinPath(contextFolder, basename(name, '.json'));
-        if (!(await setExists(set))) await storageOf(set).remove(verificationFilePathOf(set));
+        if (!(await locationOf(set).hasSet(set))) await storageOf(set).remove(verificationFilePathOf(set));
       });
     } catch {
       // The next prune tries again.
@@ -145,7 +147,7 @@ function verificationFilePathOf(set: string): string {
 
 async function readStamps(set: string, results: readonly FileVerificationResult[]): Promise<FileStamp[]> {
   const storage = storageOf(set);
-  if (isRemote(set) && results.length > 0) {
+  if (traitsOf(set).isMetered && results.length > 0) {
     const { files } = await storage.list(set, { recursive: true });
     const stamps = new Map(files.map(({ name, version }) => [name, { modified: 0, version }]));
     return results.map(({ file }) => stamps.get(file) ?? { modified: 0 });

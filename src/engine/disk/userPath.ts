@@ -56,8 +56,8 @@ export function findUnsupportedVariable(path: string, base: PathBase): string | 
 }
 
 /**
- * Converts a local path that a user wrote to an absolute path. A caller that also accepts object storage must check
- * `isRemote` first.
+ * Converts a local path that a user wrote to an absolute path. A caller that also accepts object storage must call
+ * `parseAddress` first.
  *
  * @param use For `read`, a path that exists only in its unexpanded form refers to that form, as in earlier releases.
  * @param option Name of the option, flag or setting, for the error.

@@ -3,7 +3,7 @@
  * `s3://bucket/prefix/name`. `basename` and `dirname` of `node:path` work on both kinds, but `join` and `resolve` would
  * turn an address into a local path.
  */
-import { join, resolve, sep } from 'node:path';
+import { dirname, join, resolve, sep } from 'node:path';
 import { BackupError } from '../errors';
 
 const scheme = 's3://';
@@ -42,6 +42,20 @@ export function resolvePath(path: string): string {
   if (!isRemote(path)) return resolve(path);
   const { bucket, key } = parseS3Address(path);
   return joinPath(scheme + bucket, key);
+}
+
+/** Returns the folder that contains a path. A bucket is its own parent, like the root of a file system. */
+export function parentOf(path: string): string {
+  return isRemote(path) && parseS3Address(path).key === '' ? path : dirname(path);
+}
+
+/**
+ * Returns the canonical form of an address that a user wrote, or undefined if the text is a local path.
+ *
+ * @throws BackupError `invalidOption` if the address is malformed.
+ */
+export function parseAddress(text: string): string | undefined {
+  return isRemote(text) ? resolvePath(text) : undefined;
 }
 
 /**

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { closeSync, fsyncSync, openSync } from 'node:fs';
 import { stat, utimes } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { assertCopyMatches } from '../backupSet/manifest/assertCopyMatches';
+import { assertCopyMatches } from '../backupSet/check/assertCopyMatches';
 import { readChunks } from '../disk/archiveFile';
 import { assertInsideFolder } from '../disk/assertInsideFolder';
 import { withFileErrors } from '../disk/fileError';

@@ -1,4 +1,4 @@
-import { checkFiles } from '../backupSet/manifest/checkFiles';
+import { checkFiles } from '../backupSet/check/checkFiles';
 import { toPlainError } from '../errors';
 import type { TransferProgress } from '../progress';
 import type { HashTask, HashTaskResult } from './threads/transferTasks';

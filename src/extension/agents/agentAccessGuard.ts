@@ -1,6 +1,6 @@
 import { workspace } from 'vscode';
 import { BackupError } from '../../engine';
-import { isInsideFolder, isRemote, resolveLinks, resolvePath } from '../../engine/helpers';
+import { isInsideFolder, resolveLinks, resolvePath, traitsOf } from '../../engine/helpers';
 import { readRequiredString, type RawOptions } from '../commands/options/readOptions';
 import { resolveBackupPath } from '../commands/options/pathOptions';
 import type { BackupSets } from '../services/backups/backupSets';
@@ -51,7 +51,7 @@ export class AgentAccessGuard {
   async readAllowedPath(input: RawOptions, option: string): Promise<string> {
     const path = resolvePath(resolveBackupPath(readRequiredString(input, option), option));
     // `resolveBackupPath` accepts only the remote locations that the Backups view shows.
-    if (isRemote(path)) return path;
+    if (!traitsOf(path).isOnDisk) return path;
     const roots = (workspace.workspaceFolders ?? []).map(({ uri }) => uri.fsPath);
     for (const folder of [...roots, ...this.sets.folders().map((each) => each.path)]) {
       // Compare the path text first, because on Windows any access to `\\host\share` authenticates with that host.

@@ -12,8 +12,8 @@ import {
   expandUserPath,
   findUnsupportedVariable,
   isObject,
-  isRemote,
-  resolvePath,
+  parseAddress,
+  traitsOf,
   type PathBase,
 } from '../../engine/helpers';
 import { t } from '../ui/l10n';
@@ -38,7 +38,7 @@ export class Settings {
   /** Returns false if the backup folder must not be created, because it is remote or has an unsupported variable. */
   isBackupFolderUsable(root?: Uri): boolean {
     const path = this.unexpandedBackupFolder(root);
-    return !isRemote(path) && findUnsupportedVariable(path, pathBaseOf(root && { uri: root })) === undefined;
+    return traitsOf(path).isOnDisk && findUnsupportedVariable(path, pathBaseOf(root && { uri: root })) === undefined;
   }
 
   progress(): ProgressStyle {
@@ -136,9 +136,8 @@ export function pathBaseOf(folder: Pick<WorkspaceFolder, 'uri'> | undefined): Pa
  */
 export function parseScheduleDirectory(directory: unknown): string | undefined {
   const path = typeof directory === 'string' ? expandUserPath(directory, pathBaseOf(undefined)) : '';
-  if (!isRemote(path)) return isAbsolute(path) ? path : undefined;
   try {
-    return resolvePath(path);
+    return parseAddress(path) ?? (isAbsolute(path) ? path : undefined);
   } catch {
     return undefined;
   }

@@ -10,7 +10,7 @@ import {
   reportPrunePlan,
   type RunReport,
 } from '../../engine';
-import { isRemote, joinPath } from '../../engine/helpers';
+import { joinPath, traitsOf } from '../../engine/helpers';
 import type { JetStreamVerbs } from '../api';
 import { readStreamsOption } from '../commands/options/backupOptions';
 import {
@@ -50,9 +50,9 @@ export async function runPruneTask(definition: RawOptions, location: string, run
   if (isDryRun || approved.length === 0) return reportPrunePlan(sets);
   for (const line of describePrunePlan(sets)) run.print(line);
   const question = t('Delete {0} of {1}?', describePruneExtent(sets), context);
-  const detail = isRemote(folder)
-    ? t("The task's terminal shows the plan. A bucket has no trash, so the sets are deleted permanently.")
-    : t("The task's terminal shows the plan. If there is no trash, the sets are deleted permanently.");
+  const detail = traitsOf(folder).isOnDisk
+    ? t("The task's terminal shows the plan. If there is no trash, the sets are deleted permanently.")
+    : t("The task's terminal shows the plan. A bucket has no trash, so the sets are deleted permanently.");
   const warning = describeReleasedStreams(sets);
   if (!isApproved && !(await confirm(question, warning === undefined ? detail : `${warning} ${detail}`, t('Delete'))))
     throw new BackupError('cancelled', t('The task was canceled. Nothing was deleted.'));

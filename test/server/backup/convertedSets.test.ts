@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { cpSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { detectSetChanges } from '../../../src/engine/backupSet/manifest/detectSetChanges';
+import { detectSetChanges } from '../../../src/engine/backupSet/check/detectSetChanges';
 import { readConfigurations } from '../../../src/engine/backupSet/sources/readConfigurations';
 import { copySet } from '../../../src/engine/jobs/sets/copy/copySet';
 import { verifyBackup } from '../../../src/engine/jobs/verify/verify';

@@ -6,6 +6,7 @@ import { dirname } from 'node:path';
 import { headers } from 'nats';
 import { findBackups, maxEntryBytesInMemory, type Bucket } from '../../../src/engine';
 import { chooseStreams } from '../../../src/engine/jobs/restore/plan/chooseStreams';
+import { openBackup } from '../../../src/engine/jobs/run/source/openBackup';
 import { flipBit } from '../../support/disk/flipBit';
 import { finishRun, plainSettings } from '../../support/engine/engineRun';
 import { useBuckets } from '../../support/engine/useBuckets';
@@ -207,8 +208,8 @@ eachServer('restoring entries under difficult conditions', (server, version) => 
     cpSync(savedIn, folder('moved'), { recursive: true });
     const rejection = { code: 'notABackup', message: /Restore individual keys or objects/ };
     for (const path of [savedIn, dirname(savedIn), folder('moved')]) {
-      await assert.rejects(chooseStreams({ source: path }), rejection);
-      await assert.rejects(chooseStreams({ source: path, streams: [`KV_${bucket.name}`] }), rejection);
+      await assert.rejects(chooseStreams(openBackup(path), undefined), rejection);
+      await assert.rejects(chooseStreams(openBackup(path), [`KV_${bucket.name}`]), rejection);
     }
     await restore(await plan(folder('moved'), bucket, ['a']));
     assert.equal(await getKey(bucket, 'a'), 'bad');

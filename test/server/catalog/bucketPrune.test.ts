@@ -11,7 +11,7 @@ import {
   resolveRenameTarget,
   toPlainError,
 } from '../../../src/engine';
-import { readUploadMarker, writeUploadMarker } from '../../../src/engine/backupSet/remote/uploadMarker';
+import { readUploadMarker, writeUploadMarker } from '../../../src/engine/backupSet/location/bucket/uploadMarker';
 import { VerificationLog } from '../../../src/engine/catalog/verificationLog';
 import { serializeRecord } from '../../../src/engine/jobs/operations/record/operationRecord';
 import { recordFileName } from '../../../src/engine/jobs/operations/record/recordedOperation';

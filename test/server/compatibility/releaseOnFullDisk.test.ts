@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
-import { withReadLock } from '../../../src/engine/backupSet/manifest/readLocks';
+import { withReadLock } from '../../../src/engine/backupSet/location/withReadLock';
 import { createCatalogFolder } from '../../../src/engine/catalog/catalogFolder';
 import { markFailedRun } from '../../../src/engine/catalog/jobs/diskFullMarkers';
 import { GapLog } from '../../../src/engine/catalog/gapLog';
 import { recordJobRun } from '../../../src/engine/catalog/jobs/jobLog';
-import { deleteSet } from '../../../src/engine/jobs/sets/deleteSet';
+import { deleteSet } from '../../../src/engine/jobs/sets/assessSetDeletion';
 import { buildRelease, type Release } from '../../releases/buildRelease';
 import { withFillableDisk } from '../../support/disk/fullDisk';
 import { useSuiteTempDir, useTempDir } from '../../support/disk/tempDir';

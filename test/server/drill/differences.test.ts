@@ -9,6 +9,8 @@ import { selectBackups } from '../../../src/engine/jobs/drill/selectBackups';
 import { withDrillServer } from '../../../src/engine/jobs/drill/server/drillServer';
 import { classifyFindings } from '../../../src/engine/jobs/drill/streamResult';
 import type { PlannedUpload } from '../../../src/engine/jobs/restore/plan/restorePlan';
+import { LocalArchives } from '../../../src/engine/jobs/run/source/fetchArchives';
+import { openBackup } from '../../../src/engine/jobs/run/source/openBackup';
 import { buildVerifyTask } from '../../../src/engine/jobs/verify/archiveStatistics';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import { connectServer } from '../../../src/engine/nats/connection/connect';
@@ -106,7 +108,7 @@ eachServer('the comparison of a drill', (server, version) => {
   /** Runs the steps of a drill, but changes the expectation about the stream after the plan. */
   async function drillChanged(source: string, change: (upload: PlannedUpload) => PlannedUpload, stream = 'LOG') {
     const run = { ...createContext(signal), parallel: 1 };
-    const backup = (await selectBackups({ ...run, source, streams: [stream] }, signal)).backups[0]!;
+    const backup = (await selectBackups(openBackup(source), { streams: [stream] }, signal)).backups[0]!;
     const [findings] = await withDrillServer(natsServerPath(version), signal, async (drillServer) => {
       const original = await planIsolatedRestore(backup, drillServer, run);
       const streams = original.streams.map((each) => {
@@ -116,7 +118,7 @@ eachServer('the comparison of a drill', (server, version) => {
       });
       const plan = { ...original, streams };
       const restored = await runIsolatedRestore(backup, plan, drillServer, run);
-      return await checkStreams(plan, restored, { server: drillServer, downloads: { toLocal: (task) => task } }, run);
+      return await checkStreams(plan, restored, { server: drillServer, archives: new LocalArchives(new Map()) }, run);
     });
     const { outcome, differences } = classifyFindings(findings!, { isOtherVersion: false, serverFailure: undefined });
     return [outcome, ...differences.map(({ what }) => what)];

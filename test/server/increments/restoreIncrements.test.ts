@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { AckPolicy, DeliverPolicy, headers } from 'nats';
-import { discardDownloads } from '../../../src/engine/backupSet/remote/sharedDownloads';
+import { removeIdleArchives } from '../../../src/engine/jobs/run/source/fetchArchives';
 import { minorVersionOf } from '../../../src/engine/util/serverVersion';
 import { useChain } from '../../support/engine/useChain';
 import { eventually } from '../../support/eventually';
@@ -34,7 +34,7 @@ eachServer('an incremental backup', (server, version) => {
     await backUp();
     const set = await addIncrement();
     const state = await observe();
-    assert.deepEqual(await replaceFrom(set, 'LOG', {}, discardDownloads), state);
+    assert.deepEqual(await replaceFrom(set, 'LOG', {}, removeIdleArchives), state);
   });
 
   it('restores every restore point of a chain with its messages, gaps and configuration @quick', async () => {

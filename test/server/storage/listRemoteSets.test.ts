@@ -1,17 +1,18 @@
 import assert from 'node:assert/strict';
 import { basename } from 'node:path';
 import { findUndoFolder } from '../../../src/engine/backupSet/configuration/findUndoFolder';
-import { assertOutsideSets } from '../../../src/engine/backupSet/manifest/assertOutsideSets';
-import { detectSetChanges } from '../../../src/engine/backupSet/manifest/detectSetChanges';
+import { assertOutsideSets } from '../../../src/engine/backupSet/check/assertOutsideSets';
+import { detectSetChanges } from '../../../src/engine/backupSet/check/detectSetChanges';
+import type { FolderListing } from '../../../src/engine/backupSet/layout/listFolder';
 import { identifySource } from '../../../src/engine/backupSet/manifest/identifySource';
 import { findBackups, type FindBackupsOptions } from '../../../src/engine/backupSet/read/findBackups';
 import { inspectSource } from '../../../src/engine/backupSet/read/inspectSource';
 import { findNewestSet, listContextSets } from '../../../src/engine/backupSet/read/listContextSets';
 import { listStreamFiles } from '../../../src/engine/backupSet/read/listStreamFiles';
 import { outlineSet } from '../../../src/engine/backupSet/read/outlineSet';
-import { SetSummaryCache } from '../../../src/engine/backupSet/read/setSummaryCache';
-import { writeUploadMarker } from '../../../src/engine/backupSet/remote/uploadMarker';
+import { writeUploadMarker } from '../../../src/engine/backupSet/location/bucket/uploadMarker';
 import { readConfigurations } from '../../../src/engine/backupSet/sources/readConfigurations';
+import { listedVersionOf, SetReader } from '../../../src/engine/catalog/setReader';
 import { inParallel } from '../../../src/engine/util/async/inParallel';
 import { useRemoteBackups } from '../../support/storage/useRemoteBackups';
 import { createBigStream } from '../../support/streams/bigStream';
@@ -34,12 +35,13 @@ describe('listing and inspecting sets in object storage', () => {
     const location = await s3.newLocation();
     const sets = Array.from({ length: 1001 }, (_, index) => `${location}/test/2026-01-01T00-00-00Z-${index + 1}`);
     await inParallel(sets, 16, (set) => s3.put(`${set}/manifest.json`, manifest));
-    const summaries = new SetSummaryCache();
-    assert.equal((await find(location, { summaries })).length, 1001);
+    const reader = new SetReader();
+    const summarize = (set: FolderListing) => reader.summaryOf(set.path, listedVersionOf(set));
+    assert.equal((await find(location, { summarize })).length, 1001);
     assert.equal(countRequests(), 3 + 2 * 1001);
     await s3.put(`${sets[7]}/manifest.json`, `${manifest.toString()}\n`);
     proxy().inject();
-    assert.equal((await find(location, { summaries })).length, 1001);
+    assert.equal((await find(location, { summarize })).length, 1001);
     assert.equal(proxy().requests.filter(({ key }) => key !== '').length, 1);
   });
 
@@ -116,13 +118,13 @@ describe('listing and inspecting sets in object storage', () => {
     const set = await backUp();
     const before = await detectSetChanges(set);
     assert.deepEqual([before.problems, before.added, before.unverified.size], [[], [], 0]);
-    assert.equal(await detectSetChanges(set, before), before);
+    assert.equal(await detectSetChanges(set, { previous: before }), before);
     assert.equal(countRequests(), 3);
     assert.equal(proxy().requests.filter(({ key }) => key !== '').length, 2, 'the manifest and the marker, once each');
     await s3.delete(await archiveOf(set, 'ORDERS'));
     await s3.put(await archiveOf(set, 'EVENTS'), 'short');
     await flipBit(await archiveOf(set, 'KV_settings'));
-    const { problems } = await detectSetChanges(set, before);
+    const { problems } = await detectSetChanges(set, { previous: before });
     assert.deepEqual(problems.map(({ stream, problem }) => `${stream} ${problem.code}`).sort(), [
       'EVENTS archiveTruncated',
       'KV_settings archiveMismatch',

@@ -12,6 +12,7 @@ import { exportTgz } from '../../../src/engine/jobs/extract/exportTgz';
 import { BackupMessageReader } from '../../../src/engine/jobs/messages/backupMessageReader';
 import type { ReplaceRequest } from '../../../src/engine/jobs/replace/replaceStream';
 import { discardRestorePlan } from '../../../src/engine/jobs/restore/plan/restorePlan';
+import { removeIdleArchives } from '../../../src/engine/jobs/run/source/fetchArchives';
 import { canMount, withFullDisk } from '../../support/disk/fullDisk';
 import { otherTestKey, setKeys, testKey, useKeys } from '../../support/encryption/testKeys';
 import { finishRun, plainSettings } from '../../support/engine/engineRun';
@@ -133,7 +134,7 @@ describe('restoring and browsing a set in object storage', () => {
     const set = await backUp();
     const original = await readStream(url(), 'ORDERS');
     const planned = await plan(set);
-    await remote.discardDownloads();
+    await removeIdleArchives();
     await remote.deleteSet(set);
     await assert.rejects(runReplace(planned), { code: 'changedMeanwhile' });
     assert.deepEqual([await readStream(url(), 'ORDERS'), listScratchFolders()], [original, []]);
@@ -153,7 +154,7 @@ describe('restoring and browsing a set in object storage', () => {
     rmSync(temp('tmp', listScratchFolders()[0] ?? ''), { recursive: true });
     assert.equal((await runReplace(planned)).replaced?.now, 'replaced');
     assert.deepEqual([downloadedStreams(), listScratchFolders()], [['EVENTS', 'ORDERS', 'ORDERS'], []]);
-    await remote.discardDownloads();
+    await removeIdleArchives();
   });
 
   it('rejects and records a damaged archive under its address', async () => {
@@ -223,7 +224,7 @@ describe('restoring and browsing a set in object storage', () => {
         assert.deepEqual(downloadedStreams(), []);
         for (const name of streams)
           assert.equal((await plan(set, { streams: [name] })).plan.streams[0]?.action, 'restore');
-        await remote.discardDownloads();
+        await removeIdleArchives();
       });
     });
   }

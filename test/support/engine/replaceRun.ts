@@ -80,7 +80,8 @@ export function buildDeleteStreamRequest(url: string, stream: string, safetyFold
 export async function killDuring(operation: PlannedReplace | RemoveRequest, trigger: Promise<unknown>): Promise<void> {
   const child = fork(join(__dirname, 'replaceChild.js'), { serialization: 'advanced' });
   const exited = once(child, 'exit');
-  child.send(operation);
+  // Handles cannot be sent, so the child opens the backup again.
+  child.send('plan' in operation ? { ...operation, plan: { ...operation.plan, backups: [] } } : operation);
   try {
     await Promise.race([trigger, exited]);
   } finally {

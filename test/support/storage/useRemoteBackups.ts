@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { join, relative, sep } from 'node:path';
-import { discardDownloads } from '../../../src/engine/backupSet/remote/sharedDownloads';
 import { verifyBackup } from '../../../src/engine/jobs/verify/verify';
 import { createBackup } from '../disk/backupSetFixtures';
 import { useTempDir } from '../disk/tempDir';
@@ -10,7 +9,6 @@ import { startNatsServer, type NatsServer } from '../servers/natsServer';
 import { natsServerVersions } from '../servers/tools';
 import { createSampleStreams } from '../streams/sampleStreams';
 import { useFaultyProxy, type ProxiedRequest } from './faultyProxy';
-import { testBucket } from './storeProcess';
 import { useS3Server } from './s3Server';
 
 /** Returns whether a request downloads an archive. */
@@ -66,8 +64,6 @@ export function useRemoteBackups(version = natsServerVersions.at(-1) ?? '') {
       downloaded()
         .map(({ key }) => key.split('/').at(-2))
         .sort(),
-    /** Removes the copies of the archives that were downloaded since the proxy was reset. */
-    discardDownloads: () => discardDownloads(downloaded().map(({ key }) => `s3://${testBucket}/${key}`)),
     /** Copies a local folder into the bucket, as another tool would. */
     copyIn: async (folder: string, target: string) => {
       for (const entry of readdirSync(folder, { recursive: true, withFileTypes: true })) {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdirSync, readFileSync, rmSync, statSync, truncateSync, utimesSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, truncateSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { acceptResets } from '../../../src/engine/catalog/acceptResets';
 import { CatalogReader, readCatalog } from '../../../src/engine/catalog/catalogReader';
@@ -224,13 +224,13 @@ describe('the catalog', () => {
       utimesSync(path, time, time);
     };
     const reader = new CatalogReader();
-    const readMessageCount = async () =>
-      (await (await reader.read([temp()], 'test')).selectRecoveryBackups()).get('A')?.messages;
+    const readSet = async () => (await reader.read([temp()], 'test')).input.sets[0];
     rewrite('"messages": 500', '"messages": 400');
-    assert.equal(await readMessageCount(), 400);
+    const first = await readSet();
+    assert.equal(first?.points[0]?.sample?.messages, 400);
+    assert.equal(await readSet(), first);
+    // The size and the modification time stay the same.
     rewrite('"messages": 400', '"messages": 300');
-    assert.equal(await readMessageCount(), 400);
-    utimesSync(path, time, statSync(path).mtimeMs / 1000 + 1);
-    assert.equal(await readMessageCount(), 300);
+    assert.equal((await readSet())?.points[0]?.sample?.messages, 300);
   });
 });

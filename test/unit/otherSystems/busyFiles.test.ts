@@ -3,13 +3,13 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, utimesSync, writeFile
 import { join } from 'node:path';
 import { mock } from 'node:test';
 import timers from 'node:timers/promises';
-import { withReadLock } from '../../../src/engine/backupSet/manifest/readLocks';
+import { withReadLock } from '../../../src/engine/backupSet/location/withReadLock';
 import { moveIntoPlace } from '../../../src/engine/backupSet/write/moveIntoPlace';
 import { VerificationLog } from '../../../src/engine/catalog/verificationLog';
 import { acquireLock } from '../../../src/engine/disk/lock';
 import { replaceFile } from '../../../src/engine/disk/replaceFile';
+import { deleteSet } from '../../../src/engine/jobs/sets/assessSetDeletion';
 import { copySet } from '../../../src/engine/jobs/sets/copy/copySet';
-import { deleteSet } from '../../../src/engine/jobs/sets/deleteSet';
 import { removeLeftovers } from '../../../src/engine/jobs/sets/removeLeftovers';
 import { wrapFileFunction, restoreFileFunctions } from '../../support/disk/imitateVolumes';
 import { useTempDir } from '../../support/disk/tempDir';

@@ -3,7 +3,7 @@ import { lstatSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from '
 import { Readable } from 'node:stream';
 import { listFolder } from '../../../src/engine/backupSet/layout/listFolder';
 import { resolveFolderLinks } from '../../../src/engine/backupSet/layout/resolveFolderLinks';
-import { assertOutsideSets } from '../../../src/engine/backupSet/manifest/assertOutsideSets';
+import { assertOutsideSets } from '../../../src/engine/backupSet/check/assertOutsideSets';
 import { assertInsideFolder } from '../../../src/engine/disk/assertInsideFolder';
 import { replaceFile } from '../../../src/engine/disk/replaceFile';
 import { findStore } from '../../../src/engine/serverStore/findStore';

@@ -1,10 +1,11 @@
 import { stat } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { canWriteToFolder } from '../../disk/canWriteToFolder';
+import { traitsOf } from '../../storage/traits';
 import { configFolder, undoFolderName } from '../layout/layout';
 import { contextFolderName } from '../layout/names';
 import { undoFolderOf } from './saveConfigurations';
-import { isRemote, isWithin } from '../../storage/address';
+import { isWithin } from '../../storage/address';
 
 /** A workspace folder and its backup folder. Both paths are absolute. */
 interface BackupRoot {
@@ -25,8 +26,8 @@ export async function findUndoFolder(
   allSources: readonly string[],
   allRoots: readonly BackupRoot[],
 ): Promise<string | undefined> {
-  const sources = allSources.filter((source) => !isRemote(source));
-  const roots = allRoots.filter(({ backupFolder }) => !isRemote(backupFolder));
+  const sources = allSources.filter((source) => traitsOf(source).isOnDisk);
+  const roots = allRoots.filter(({ backupFolder }) => traitsOf(backupFolder).isOnDisk);
   const containsSource = ({ path }: BackupRoot) => sources.some((source) => isWithin(resolve(source), path));
   const rootsWithBackups = roots.map(async (root) =>
     stat(dirname(undoFolderOf(root.backupFolder, context))).then(

@@ -2,6 +2,7 @@ import { basename } from 'node:path';
 import { ConfigurationError } from '../../config/text/configurationError';
 import { guessEntityName } from '../../config/text/guessEntityName';
 import { parseConfiguration, type ParsedConfiguration } from '../../config/text/parseConfiguration';
+import { traitsOf } from '../../storage/traits';
 import { formatBytes } from '../../util/text/formatBytes';
 import type { ConfigurationProblem } from './configurationSource';
 import { withFileErrors } from '../../disk/fileError';
@@ -10,8 +11,7 @@ import { streamFileName } from '../layout/names';
 import { sha256OfText } from '../../disk/sha256OfText';
 import { decodeText, EncodingError } from '../../util/text/decodeText';
 import { statRegularFile } from '../../disk/readJson';
-import { isRemote } from '../../storage/address';
-import { assertNoLinkOutside, toFileProblem } from '../layout/storedFiles';
+import { assertNoLinkOutside, toFileProblem } from '../../storage/storedFiles';
 import { storageOf } from '../../storage/storageOf';
 
 /** Maximum size of a configuration file. A larger file is not a configuration. */
@@ -30,7 +30,9 @@ export async function readConfigurationFile(file: string, rootFolder?: string): 
   try {
     if (rootFolder !== undefined) await assertNoLinkOutside(rootFolder, file);
     // Object storage enforces the limit while it reads, which saves a request.
-    const { size = 0 } = isRemote(file) ? {} : await withFileErrors('read the file', file, () => statRegularFile(file));
+    const { size = 0 } = traitsOf(file).isMetered
+      ? {}
+      : await withFileErrors('read the file', file, () => statRegularFile(file));
     if (size > maxConfigurationBytes) {
       const what =
         `is ${formatBytes(size)}, which exceeds the ${formatBytes(maxConfigurationBytes)} limit for a ` +

@@ -1,4 +1,6 @@
+import { basename } from 'node:path';
 import type { ArchiveFormat } from '../../model';
+import { parentOf } from '../../storage/address';
 
 export const manifestName = 'manifest.json';
 export const backupJsonName = 'backup.json';
@@ -154,4 +156,14 @@ export function streamNameOfStandaloneArchive(file: string): string | undefined 
 export function withoutDecryptedCopies(files: readonly string[]): string[] {
   const names = new Set(files);
   return files.filter((name) => !names.has(name + encryptedSuffix));
+}
+
+/**
+ * Returns a folder and, if it is named like a part of a set, the folder of that set. Other parents are left out,
+ * because credentials may be limited to a prefix.
+ */
+export function listPossibleSets(folder: string): string[] {
+  const parent = parentOf(folder);
+  const isSetPart = [dataFolder, configFolder].includes(basename(folder));
+  return [folder, ...(isSetPart ? [parent] : []), ...(basename(parent) === dataFolder ? [parentOf(parent)] : [])];
 }

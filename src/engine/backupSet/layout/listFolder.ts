@@ -1,7 +1,9 @@
-import { opendir, stat } from 'node:fs/promises';
 import { basename } from 'node:path';
 import { BackupError, toBackupError } from '../../errors';
-import { systemErrorCodeOf, withFileErrors } from '../../disk/fileError';
+import { systemErrorCodeOf } from '../../disk/fileError';
+import { listEntries, type FolderEntries } from '../../storage/listEntries';
+import { isStorageFailure } from '../../storage/storage';
+import { pathExists, readStoredSize } from '../../storage/storedFiles';
 import { inParallel } from '../../util/async/inParallel';
 import {
   archiveFileNames,
@@ -15,24 +17,15 @@ import {
   manifestName,
   withoutDecryptedCopies,
 } from './layout';
-import { ifExists } from '../../disk/readJson';
-import { isRemote, joinPath } from '../../storage/address';
-import { storageOf } from '../../storage/storageOf';
-import type { StoredFile } from '../../storage/storage';
+import { joinPath } from '../../storage/address';
 
-/** The entries of a folder, classified by name without reading any file. */
-export interface FolderListing {
+/** The entries of a folder, sorted and classified by name without reading any file. */
+export interface FolderListing extends FolderEntries {
   path: string;
   hasManifest: boolean;
   hasBackupJson: boolean;
   /** Names of a stream folder's archives, without decrypted copies. A V2 archive may be named `stream.tar.s2`. */
   archives: string[];
-  files: string[];
-  folders: string[];
-  /** Symbolic links to folders; dangling links and link loops are in `files`. */
-  linkedFolders: string[];
-  /** The files by name. Present only in object storage, whose listings include sizes and versions. */
-  objects?: ReadonlyMap<string, StoredFile>;
 }
 
 /** A folder's listing, or the error that prevented it. */
@@ -65,11 +58,11 @@ export async function listSubfolders(
  * @throws BackupError Any error of object storage.
  */
 export async function listFolderIfExists(path: string, signal?: AbortSignal): Promise<FolderListingResult | undefined> {
-  if (isRemote(path)) return await listPrefix(path, signal);
   try {
-    return await listFolder(path);
+    return await listFolder(path, signal);
   } catch (error) {
     const problem = toBackupError(error);
+    if (isStorageFailure(problem) || ['cancelled', 'invalidOption'].includes(problem.code)) throw problem;
     return systemErrorCodeOf(problem.cause) === 'ENOENT' ? undefined : { path, problem };
   }
 }
@@ -79,48 +72,19 @@ export async function listFolderIfExists(path: string, signal?: AbortSignal): Pr
  *
  * @throws BackupError `fileAccess`, or an error of object storage.
  */
-export async function listFolder(path: string): Promise<FolderListing> {
-  if (!isRemote(path)) return await listLocalFolder(path);
-  const listing = await listPrefix(path);
-  if (listing !== undefined) return listing;
-  const text = `Could not list the folder (${path}): it does not exist. Check the address; it may have been deleted.`;
-  throw new BackupError('fileAccess', text);
+export async function listFolder(path: string, signal?: AbortSignal): Promise<FolderListing> {
+  return classifyEntries(path, await listEntries(path, signal));
 }
 
-/** Lists a folder in object storage, where a folder exists only while it has content. */
-async function listPrefix(path: string, signal?: AbortSignal): Promise<FolderListing | undefined> {
-  const { files, folders } = await storageOf(path).list(path, { signal });
-  if (files.length + folders.length === 0) return undefined;
-  const objects = new Map(files.map((file) => [file.name, file]));
-  return { ...classifyEntries(path, [...objects.keys()], folders, []), objects };
-}
-
-async function listLocalFolder(path: string): Promise<FolderListing> {
-  const files: string[] = [];
-  const folders: string[] = [];
-  const linkedFolders: string[] = [];
-  await withFileErrors('list the folder', path, async () => {
-    // Read the entries in batches, because a user's folder may hold a million files.
-    for await (const entry of await opendir(path, { bufferSize: 512 })) {
-      if (entry.isDirectory()) folders.push(entry.name);
-      else if (!entry.isSymbolicLink()) files.push(entry.name);
-      else if ((await stat(joinPath(path, entry.name)).catch(() => undefined))?.isDirectory())
-        linkedFolders.push(entry.name);
-      else files.push(entry.name);
-    }
-  });
-  return classifyEntries(path, files, folders, linkedFolders);
-}
-
-function classifyEntries(path: string, files: string[], folders: string[], linkedFolders: string[]): FolderListing {
+export function classifyEntries(path: string, entries: FolderEntries): FolderListing {
+  const { files, folders, linkedFolders } = entries;
+  for (const names of [files, folders, linkedFolders]) names.sort();
   return {
+    ...entries,
     path,
     hasManifest: files.includes(manifestName),
     hasBackupJson: files.includes(backupJsonName),
     archives: withoutDecryptedCopies(archiveFileNames.filter((name) => files.includes(name))),
-    files: files.sort(),
-    folders: folders.sort(),
-    linkedFolders: linkedFolders.sort(),
   };
 }
 
@@ -138,14 +102,16 @@ export async function listConfigurationFileNames(folder: string): Promise<string
  *
  * @throws BackupError `fileAccess`, or an error of object storage.
  */
-export async function listOptionalFolder(path: string): Promise<FolderListing | undefined> {
-  if (isRemote(path)) return await listPrefix(path);
-  return (await ifExists(stat(path))) === undefined ? undefined : await listLocalFolder(path);
+export async function listOptionalFolder(path: string, signal?: AbortSignal): Promise<FolderListing | undefined> {
+  const listing = await listFolderIfExists(path, signal);
+  if (listing === undefined || !('problem' in listing)) return listing;
+  if (await pathExists(path)) throw listing.problem;
+  return undefined;
 }
 
 /** Returns the size of a file in a listed folder, or undefined if it does not exist. */
 export async function readListedSize({ path, objects }: FolderListing, name: string): Promise<number | undefined> {
-  return (objects === undefined ? await ifExists(stat(joinPath(path, name))) : objects.get(name))?.size;
+  return objects === undefined ? await readStoredSize(joinPath(path, name)) : objects.get(name)?.size;
 }
 
 /** Returns whether a folder appears to hold one stream's data, complete or not. */

@@ -1,10 +1,7 @@
-import { readlink, stat } from 'node:fs/promises';
-import { dirname, join, sep } from 'node:path';
-import { ifExists } from '../../disk/readJson';
+import { join, sep } from 'node:path';
 import { resolveLinks } from '../../disk/resolveLinks';
-import { BackupError } from '../../errors';
+import { realPathOf } from '../../storage/storedFiles';
 import type { FolderListing } from './listFolder';
-import { isRemote } from '../../storage/address';
 
 /** A symbolic link to a folder. Both paths are absolute. */
 export interface FolderLink {
@@ -26,23 +23,4 @@ export async function resolveFolderLinks({ path: folder, linkedFolders }: Folder
     if (target !== undefined && !join(parent, sep).startsWith(join(target, sep))) links.push({ path, target });
   }
   return links;
-}
-
-/**
- * Checks that neither a path nor one of its parents is a link to something that does not exist.
- *
- * @throws BackupError `fileAccess`
- */
-export async function assertNotBrokenLink(path: string): Promise<void> {
-  if (isRemote(path)) return;
-  if ((await ifExists(stat(path)).catch(() => 'inaccessible')) !== undefined || dirname(path) === path) return;
-  const target = await readlink(path).catch(() => undefined);
-  if (target === undefined) return await assertNotBrokenLink(dirname(path));
-  const text = `${path} is a link to ${target}, which does not exist. Mount the disk that it is on, or fix the link.`;
-  throw new BackupError('fileAccess', text);
-}
-
-/** Returns the path with all links resolved, or unchanged if it cannot be resolved. */
-export async function realPathOf(path: string): Promise<string> {
-  return isRemote(path) ? path : await resolveLinks(path).catch(() => path);
 }

@@ -1,9 +1,9 @@
 import { basename, relative, sep } from 'node:path';
 import { configFolder, dataFolder, manifestName, formatSetFolderName } from '../layout/layout';
-import { readManifest } from './manifestFile';
-import { joinPath, resolvePath } from '../../storage/address';
-import { parentOf, pathExists, toFileProblem } from '../layout/storedFiles';
+import { joinPath, parentOf, resolvePath } from '../../storage/address';
+import { pathExists, toFileProblem } from '../../storage/storedFiles';
 import { isDriveRoot } from '../../util/isDriveRoot';
+import { ManifestCache } from './manifestCache';
 
 /** Details by which users recognize a backup set. */
 export interface SetIdentity {
@@ -29,11 +29,13 @@ export interface IdentifiedSource {
 const maxDepthInSet = 3;
 
 /** Identifies the set that is or contains a path. Reads the manifest, because the folder may have been renamed. */
-export async function identifySource(source: string): Promise<IdentifiedSource> {
+export async function identifySource(source: string, manifests = new ManifestCache()): Promise<IdentifiedSource> {
   const path = resolvePath(source);
   const folder = await findEnclosingSet(path);
   const manifest =
-    folder === undefined ? undefined : await readManifest(folder).catch((error: unknown) => void toFileProblem(error));
+    folder === undefined
+      ? undefined
+      : await manifests.read(folder).catch((error: unknown) => void toFileProblem(error));
   if (folder === undefined || manifest === undefined) return { path };
   const { context, started } = manifest;
   const name = basename(folder);

@@ -1,14 +1,11 @@
-import { lstat } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
-import { ifExists } from '../../disk/readJson';
 import { BackupError } from '../../errors';
-import { isRemote, joinPath } from '../../storage/address';
+import { joinPath } from '../../storage/address';
 import { formatSetFolderName, isPartialFolderName, isSetFolderName } from '../layout/layout';
 import { listFolder } from '../layout/listFolder';
-import { realPathOf } from '../layout/resolveFolderLinks';
-import { toFileProblem } from '../layout/storedFiles';
+import { isLink, realPathOf, toFileProblem } from '../../storage/storedFiles';
 import { dataFilesOf, type Manifest, type ManifestStream, type ParentReference } from '../manifest/manifest';
-import { readManifest } from '../manifest/manifestFile';
+import { ManifestCache } from '../manifest/manifestCache';
 import type { ChainLink } from './source';
 
 /** Maximum number of ancestors. Backups write far fewer, so this only ends a cycle in edited manifests. */
@@ -63,11 +60,12 @@ export class AncestorFinder {
   constructor(
     private readonly contextFolder: string,
     private readonly set?: string,
+    private readonly manifests = new ManifestCache(),
   ) {}
 
   /** Returns a finder for the increments of a set. */
-  static around(set: string): AncestorFinder {
-    return new AncestorFinder(dirname(set), set);
+  static around(set: string, manifests?: ManifestCache): AncestorFinder {
+    return new AncestorFinder(dirname(set), set, manifests);
   }
 
   /**
@@ -100,9 +98,9 @@ export class AncestorFinder {
 
   private async listSets(): Promise<string[]> {
     const { set, contextFolder } = this;
-    const isLink = set !== undefined && !isRemote(set) && (await ifExists(lstat(set)))?.isSymbolicLink() === true;
+    const isLinked = set !== undefined && (await isLink(set));
     const sets: string[] = [];
-    for (const folder of [contextFolder, ...(isLink ? [dirname(await realPathOf(set))] : [])]) {
+    for (const folder of [contextFolder, ...(isLinked ? [dirname(await realPathOf(set))] : [])]) {
       const listing = await listFolder(folder).catch((error: unknown) => void toFileProblem(error));
       for (const name of [listing?.folders ?? [], listing?.linkedFolders ?? []].flat())
         sets.push(joinPath(folder, name));
@@ -112,7 +110,7 @@ export class AncestorFinder {
 
   private readPoints(set: string): Promise<Map<string, ChainPoint>> {
     const read = async () => {
-      const manifest = await readManifest(set).catch((error: unknown) => void toFileProblem(error));
+      const manifest = await this.manifests.read(set).catch((error: unknown) => void toFileProblem(error));
       return manifest === undefined ? new Map<string, ChainPoint>() : listChainPoints(set, manifest);
     };
     const points = this.points.get(set) ?? read();

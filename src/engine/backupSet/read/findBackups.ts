@@ -1,8 +1,11 @@
 import { access } from 'node:fs/promises';
 import { basename, relative } from 'node:path';
 import { BackupError } from '../../errors';
+import { traitsOf } from '../../storage/traits';
 import { throwIfAborted } from '../../util/async/abort';
 import { inParallel } from '../../util/async/inParallel';
+import { locationOf } from '../location/locationOf';
+import { readManifest } from '../manifest/manifestFile';
 import { countConfigurations, listUndoSubfolders } from './configurationFiles';
 import { countFlatFolderArchives } from './flatFolder';
 import {
@@ -22,14 +25,12 @@ import {
   type FolderListing,
   type FolderListingResult,
 } from '../layout/listFolder';
-import { realPathOf, resolveFolderLinks, type FolderLink } from '../layout/resolveFolderLinks';
+import { resolveFolderLinks, type FolderLink } from '../layout/resolveFolderLinks';
 import { isAbandoned } from '../../disk/owner';
 import { readStreamFolder } from './readStreamFolder';
-import type { SetSummary } from '../manifest/summarizeManifest';
-import { SetSummaryCache } from './setSummaryCache';
-import { isRemote, joinPath, resolvePath } from '../../storage/address';
-import { pathExists, toFileProblem } from '../layout/storedFiles';
-import { hasLostManifest, isRemoteSetPrefix } from '../remote/remoteSetState';
+import { summarizeManifest, type SetSummary } from '../manifest/summarizeManifest';
+import { joinPath, resolvePath } from '../../storage/address';
+import { realPathOf, toFileProblem } from '../../storage/storedFiles';
 
 /**
  * A result of a search for backups. `inspectSource` returns the details of a set or a stream, account or flat folder.
@@ -66,8 +67,8 @@ export interface FindBackupsOptions {
   visit?: (folder: string) => void;
   /** Called with each symbolic link before it is followed. Recursive file watchers do not follow links. */
   visitLink?: (link: string) => void;
-  /** Cache from an earlier search, which avoids rereading unchanged manifests. */
-  summaries?: Pick<SetSummaryCache, 'of'>;
+  /** Returns the summary of a set, and throws like `readManifest`. Default: reads the manifest. */
+  summarize?: (set: FolderListing) => Promise<SetSummary>;
   signal?: AbortSignal;
 }
 
@@ -158,7 +159,7 @@ async function* searchFolder(
   }
   const { path } = listing;
   if (set !== undefined) yield set;
-  else if (isRemoteSetPrefix(listing)) yield* reportLostManifest(path);
+  else if (locationOf(listing.path).mayBeUnfinishedSet(listing)) yield* reportLostManifest(path);
   else if (countFlatFolderArchives(listing) > 0) yield describeFlatFolder(listing);
   else if (isStreamFolder(listing)) yield { kind: 'streamFolder', path };
   else if (isUndoFolder(listing)) yield { kind: 'undoFolder', path, saved: listUndoSubfolders(listing) };
@@ -171,7 +172,7 @@ async function* searchFolder(
 
 /** Reports a remote set without a manifest, unless it is being uploaded, copied or deleted. */
 async function* reportLostManifest(path: string): AsyncGenerator<FoundBackup, void> {
-  if (!(await hasLostManifest(path))) return;
+  if (!(await locationOf(path).hasLostManifest(path))) return;
   const text = `${joinPath(path, manifestName)} is missing. Copy the backup set again, or use another backup.`;
   yield { kind: 'damaged', path, problem: new BackupError('archiveDamaged', text) };
 }
@@ -193,7 +194,7 @@ async function* searchSubfolders(
 ): AsyncGenerator<FoundBackup, void> {
   const names = listing.folders.filter((name) => !skippedFolderNames.has(name) && !isReadLockName(name));
   // A partial set that another tool copied into a bucket has no owner there, and is skipped.
-  for (const name of isRemote(listing.path) ? [] : names.filter(isPartialFolderName)) {
+  for (const name of traitsOf(listing.path).hasLocks ? names.filter(isPartialFolderName) : []) {
     const path = joinPath(listing.path, name);
     yield { kind: 'partial', path, abandoned: await isAbandoned(path) };
   }
@@ -241,23 +242,27 @@ function isStreamListing(listing: FolderListingResult): listing is FolderListing
 
 function beforeListing(path: string, { visit, signal }: FindBackupsOptions): void {
   throwIfAborted(signal, 'The search for backups');
-  if (!isRemote(path)) visit?.(path);
+  if (traitsOf(path).isOnDisk) visit?.(path);
 }
 
 /** Reads a folder as a set. Returns undefined if it has no manifest or another program's manifest. */
 async function tryReadAsSet(
   listing: FolderListingResult,
-  { summaries = new SetSummaryCache(), signal }: FindBackupsOptions,
+  { summarize = readSummary, signal }: FindBackupsOptions,
 ): Promise<FoundBackup | undefined> {
   if ('problem' in listing || !listing.hasManifest) return undefined;
   throwIfAborted(signal, 'The search for backups');
   const { path } = listing;
   try {
-    return { kind: 'set', path, summary: await summaries.of(path, listing.objects?.get(manifestName)?.version) };
+    return { kind: 'set', path, summary: await summarize(listing) };
   } catch (error) {
     const problem = toFileProblem(error);
     // A concurrent prune may have deleted the manifest since the listing.
-    if (isRemote(path) && !(await pathExists(joinPath(path, manifestName)))) return undefined;
+    if (!(await locationOf(path).hasSet(path))) return undefined;
     return problem.code === 'notABackup' ? undefined : { kind: 'damaged', path, problem };
   }
+}
+
+async function readSummary({ path }: FolderListing): Promise<SetSummary> {
+  return summarizeManifest(await readManifest(path));
 }

@@ -2,6 +2,7 @@ import { basename, join } from 'node:path';
 import { stat } from 'node:fs/promises';
 import { assertInsideFolder } from '../../disk/assertInsideFolder';
 import { BackupError, toBackupError } from '../../errors';
+import { traitsOf } from '../../storage/traits';
 import { inParallel } from '../../util/async/inParallel';
 import type { FoundConfiguration } from '../configuration/collectedConfigurations';
 import { isConfigurationFileName, streamNameOfStandaloneArchive, withoutDecryptedCopies } from '../layout/layout';
@@ -13,8 +14,7 @@ import { markDuplicateStreams } from './readAccountFolder';
 import { readConfigurationFile, type ConfigurationReadResult } from '../configuration/readConfigurationFile';
 import { readStreamFolder } from './readStreamFolder';
 import type { BackupSource, SourceStream } from './source';
-import { isRemote } from '../../storage/address';
-import { localOnlyError } from '../layout/storedFiles';
+import { localOnlyError } from '../../storage/storedFiles';
 
 const maxConcurrentFiles = 16;
 
@@ -37,7 +37,7 @@ export function listStandaloneArchives({ files }: FolderListing): string[] {
 /** Reads a folder in which {@link countFlatFolderArchives} found archives. Does not parse the archives. */
 export async function readFlatFolder(listing: FolderListing): Promise<BackupSource> {
   const { path } = listing;
-  if (isRemote(path)) throw localOnlyError(path);
+  if (!traitsOf(path).isOnDisk) throw localOnlyError(path);
   const read = await inParallel(listing.files.filter(isConfigurationFileName), maxConcurrentFiles, (name) =>
     readConfigurationFile(join(path, name)),
   );

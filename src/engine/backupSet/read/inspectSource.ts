@@ -1,8 +1,9 @@
 import { basename, dirname } from 'node:path';
-import type { Stats } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { BackupError } from '../../errors';
-import { withFileErrors } from '../../disk/fileError';
+import { traitsOf } from '../../storage/traits';
+import { ManifestCache } from '../manifest/manifestCache';
+import { awaitSource, classifySource, type ClassifiedSource } from './classifySource';
 import { countFlatFolderArchives, readFlatFolder, readStandaloneArchive } from './flatFolder';
 import {
   archiveFileNames,
@@ -14,28 +15,17 @@ import {
   isSetFolderName,
   manifestName,
 } from '../layout/layout';
-import { assertNotBrokenLink } from '../layout/resolveFolderLinks';
-import {
-  describeMisnamedFile,
-  isStreamFolder,
-  listFolder,
-  listOptionalFolder,
-  type FolderListing,
-} from '../layout/listFolder';
+import { describeMisnamedFile, isStreamFolder, listFolder, type FolderListing } from '../layout/listFolder';
 import { readCompressionFormat, readLeadingBytes } from '../../disk/compressionFormat';
-import { readManifest } from '../manifest/manifestFile';
-import { getSharedCopy } from '../../disk/packed/sharedCopies';
 import { toPackedFileError, type UnpackedCopy } from '../../disk/packed/unpackedCopy';
-import { findUnpackedBackup, isPackedBackup } from './packedBackup';
+import { findUnpackedBackup } from './packedBackup';
 import { readAccountFolder } from './readAccountFolder';
-import { readListedStreams, readSet } from './readSet';
+import { readListedStreams, readSet, type InspectOptions } from './readSet';
 import { readStreamFolder } from './readStreamFolder';
 import { withUnreadableManifest, type BackupSource, type SourceStream } from './source';
 import { countOf } from '../../util/text/countOf';
-import { isRemote, joinPath, resolvePath } from '../../storage/address';
-import { localOnlyError, parentOf, pathExists, toFileProblem } from '../layout/storedFiles';
-import { assertNotUnfinished } from '../remote/remoteSetState';
-import { raceWithAbort } from '../../util/async/abort';
+import { joinPath, parentOf } from '../../storage/address';
+import { localOnlyError, pathExists, toFileProblem } from '../../storage/storedFiles';
 
 /** File types by their first bytes in hex. `isPacked` marks formats that can contain a backup but are not read. */
 const fileTypes: readonly { start: RegExp; description: string; isPacked?: true }[] = [
@@ -60,29 +50,26 @@ const fileTypes: readonly { start: RegExp; description: string; isPacked?: true 
  * @throws BackupError `notABackup`, describing what was found instead; `fileAccess`.
  */
 export async function inspectSource(source: string, signal?: AbortSignal): Promise<BackupSource> {
-  const path = resolvePath(source);
-  if (isRemote(path)) return await raceWithAbort(inspectRemoteSource(path), signal, 'Reading the backup');
-  const found = await statSource(path);
-  if (await isPackedBackup(path, signal)) return await inspectUnpackedCopy(await getSharedCopy(path, signal));
-  if (!found.isDirectory()) return await inspectArchiveFile(path);
-  return await inspectFolder(await listFolder(path));
+  return await awaitSource(source, classifySource(source, { signal }).then(inspectClassifiedSource), signal);
 }
 
-async function inspectRemoteSource(path: string): Promise<BackupSource> {
-  const listing = await listOptionalFolder(path);
-  if (listing === undefined && (await pathExists(path))) throw localOnlyError(path);
-  if (listing?.hasManifest !== true) await assertNotUnfinished(path);
-  return await inspectFolder(listing ?? (await listFolder(path)));
+/** Inspects a source like {@link inspectSource}. */
+export async function inspectClassifiedSource(
+  source: ClassifiedSource,
+  options?: InspectOptions,
+): Promise<BackupSource> {
+  if (source.kind === 'packed') return await inspectUnpackedCopy(source.copy);
+  return await (source.kind === 'file' ? inspectArchiveFile(source.path) : inspectFolder(source.listing, options));
 }
 
-async function inspectFolder(listing: FolderListing): Promise<BackupSource> {
+async function inspectFolder(listing: FolderListing, options?: InspectOptions): Promise<BackupSource> {
   const { path } = listing;
-  const set = listing.hasManifest ? await readSet(path) : undefined;
+  const set = listing.hasManifest ? await readSet(path, options) : undefined;
   if (set !== undefined) return set;
   if (countFlatFolderArchives(listing) > 0) return await readFlatFolder(listing);
-  if (isStreamFolder(listing)) return await inspectStreamFolder(path);
+  if (isStreamFolder(listing)) return await inspectStreamFolder(path, options?.manifests);
   const parentListing = basename(path) === dataFolder ? await listFolder(parentOf(path)) : undefined;
-  const enclosingSet = parentListing?.hasManifest === true ? await readSet(parentListing.path) : undefined;
+  const enclosingSet = parentListing?.hasManifest === true ? await readSet(parentListing.path, options) : undefined;
   if (enclosingSet !== undefined) return enclosingSet;
   const streams = await readAccountFolder(path);
   // A damaged stream still counts, so that its problem is reported under its name.
@@ -104,24 +91,15 @@ async function inspectUnpackedCopy(copy: UnpackedCopy): Promise<BackupSource> {
   return { ...withRenamedProblem(source), streams: source.streams.map(withRenamedProblem), packedFile: copy.file };
 }
 
-async function statSource(path: string): Promise<Stats> {
-  return await withFileErrors('read the backup', path, () =>
-    stat(path).catch(async (error: unknown) => {
-      await assertNotBrokenLink(path);
-      throw error;
-    }),
-  );
-}
-
 /** Reads a stream's folder. If it is part of a set, adds the SHA-256 and the omitted consumers from the manifest. */
-async function inspectStreamFolder(path: string): Promise<BackupSource> {
+async function inspectStreamFolder(path: string, manifests = new ManifestCache()): Promise<BackupSource> {
   const setPath = parentOf(parentOf(path));
   if (basename(dirname(path)) === dataFolder && (await pathExists(joinPath(setPath, manifestName)))) {
     try {
-      const manifest = await readManifest(setPath);
+      const manifest = await manifests.read(setPath);
       const entry = manifest.streams.find(({ folder }) => folder === basename(path));
       if (entry !== undefined) {
-        const streams = await readListedStreams(setPath, manifest, [entry]);
+        const streams = await readListedStreams(setPath, manifest, [entry], manifests);
         return { kind: 'streamFolder', path, manifest, streams };
       }
     } catch (error) {
@@ -169,6 +147,7 @@ function describeContents(listing: FolderListing): string {
  * configuration.
  */
 async function inspectArchiveFile(path: string): Promise<BackupSource> {
+  if (!traitsOf(path).isOnDisk) throw localOnlyError(path);
   const name = basename(path);
   const isInStreamFolder =
     isIncrementFileName(name) || (archiveFileNames.includes(name) && (await listFolder(dirname(path))).hasBackupJson);

@@ -1,15 +1,16 @@
 import { basename } from 'node:path';
 import { BackupError } from '../../errors';
+import { traitsOf } from '../../storage/traits';
 import { joinNames } from '../../util/text/joinNames';
-import { compareNewestFirst, formatSetFolderName, isSetFolderName, manifestName } from '../layout/layout';
+import { compareNewestFirst, formatSetFolderName, isSetFolderName } from '../layout/layout';
 import { listFolderIfExists, listSubfolders, type FolderListing } from '../layout/listFolder';
 import { contextFolderName } from '../layout/names';
-import { assertNotBrokenLink, realPathOf, resolveFolderLinks } from '../layout/resolveFolderLinks';
-import { isRemote, joinPath } from '../../storage/address';
-import { parentOf, pathExists, toFileProblem } from '../layout/storedFiles';
-import { hasLostManifest } from '../remote/remoteSetState';
+import { resolveFolderLinks } from '../layout/resolveFolderLinks';
+import { joinPath, parentOf } from '../../storage/address';
+import { assertNotBrokenLink, realPathOf, toFileProblem } from '../../storage/storedFiles';
 import { groupBy } from '../../util/groupBy';
 import { inParallel } from '../../util/async/inParallel';
+import { locationOf } from '../location/locationOf';
 import { readManifest } from '../manifest/manifestFile';
 
 const maxConcurrentRequests = 16;
@@ -39,14 +40,15 @@ async function listSetFolders(backupFolder: string, context: string): Promise<st
 /** Omits the remote prefixes that have no manifest, unless they have lost it. */
 async function keepExistingSets(folders: readonly string[]): Promise<string[]> {
   const exists = await inParallel(folders, maxConcurrentRequests, async (set) => {
-    return !isRemote(set) || (await pathExists(joinPath(set, manifestName))) || (await hasLostManifest(set));
+    const location = locationOf(set);
+    return (await location.hasSet(set)) || (await location.hasLostManifest(set));
   });
   return folders.filter((_, index) => exists[index]);
 }
 
-/** Returns the newest of the remote sets of one second. Their suffixes are random, so the manifests decide. */
+/** Returns the newest of the sets of one second. Without locks, their suffixes are random, so the manifests decide. */
 async function pickNewest(sets: readonly string[]): Promise<string | undefined> {
-  if (sets.length <= 1 || !sets.every(isRemote)) return sets[0];
+  if (sets.length <= 1 || sets.some((set) => traitsOf(set).hasLocks)) return sets[0];
   const times = await inParallel(sets, maxConcurrentRequests, async (set) => {
     const manifest = await readManifest(set).catch((error: unknown) => void toFileProblem(error));
     return manifest === undefined ? Infinity : Date.parse(manifest.started);
@@ -90,7 +92,7 @@ async function suggestOtherLocation(backupFolder: string, ownFolder: string): Pr
   const contexts = (await listSubfolders(backupFolder, folders.slice(0, 100)))
     .filter((child) => 'folders' in child && child.folders.some(isSetFolderName))
     .map(({ path }) => basename(path))
-    .filter((name) => !isRemote(backupFolder) || name !== ownFolder);
+    .filter((name) => traitsOf(backupFolder).isOnDisk || name !== ownFolder);
   if (contexts.length === 0) return 'Create a backup, or specify the source.';
   return `It has sets for ${joinNames(contexts)}. Choose the context with --context, or specify the source.`;
 }

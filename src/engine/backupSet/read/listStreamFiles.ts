@@ -1,5 +1,5 @@
-import { stat } from 'node:fs/promises';
 import { basename } from 'node:path';
+import { readStoredSize } from '../../storage/storedFiles';
 import { inParallel } from '../../util/async/inParallel';
 import {
   archiveFileNames,
@@ -12,10 +12,8 @@ import {
 import { listFolder } from '../layout/listFolder';
 import type { Manifest } from '../manifest/manifest';
 import { assignStreamFileNameParts, consumerFileName, streamFileName } from '../layout/names';
-import { ifExists } from '../../disk/readJson';
 import type { BackupSource } from './source';
-import { isRemote, joinPath } from '../../storage/address';
-import { storageOf } from '../../storage/storageOf';
+import { joinPath } from '../../storage/address';
 
 type StreamFileKind = 'archive' | 'backupJson' | 'streamConfiguration' | 'consumerConfiguration' | 'other';
 
@@ -51,8 +49,8 @@ export async function listStreamFiles(
   const config =
     source.kind === 'set' && manifest !== undefined ? listStreamConfigurationFiles(source.path, manifest, stream) : [];
   return await inParallel([...data, ...config], 16, async (file) => {
-    const found = await (isRemote(file.path) ? storageOf(file.path).stat(file.path) : ifExists(stat(file.path)));
-    return found === undefined ? file : { ...file, bytes: found.size };
+    const bytes = await readStoredSize(file.path);
+    return bytes === undefined ? file : { ...file, bytes };
   });
 }
 

@@ -4,6 +4,7 @@ import { detectCompressionFormat, readLeadingBytes } from '../../disk/compressio
 import { readTarEntries, tarBlockBytes } from '../../disk/packed/readTarEntries';
 import type { UnpackedCopy } from '../../disk/packed/unpackedCopy';
 import { BackupError, toBackupError } from '../../errors';
+import { traitsOf } from '../../storage/traits';
 import { isInsideFolder } from '../../util/isInsideFolder';
 import {
   archiveFileNames,
@@ -23,7 +24,6 @@ import {
   type FolderListing,
 } from '../layout/listFolder';
 import { countFlatFolderArchives } from './flatFolder';
-import { isRemote } from '../../storage/address';
 
 /** Paths of the files in a server's snapshot of a stream, which is a tar file too. */
 const snapshotPathPattern = /(^|\/)(meta\.(inf|sum)|errors?\.txt|msgs\/[^/]+|obs\/[^/]+\/[^/]+)$/;
@@ -37,7 +37,7 @@ const backupFileNames: ReadonlySet<string> = new Set([manifestName, backupJsonNa
  * @throws BackupError `notABackup` if the path is a tar or encrypted file that is neither; `fileAccess`, `cancelled`
  */
 export async function isPackedBackup(path: string, signal?: AbortSignal): Promise<boolean> {
-  if (isRemote(path) || (await stat(path).catch(() => undefined))?.isFile() !== true) return false;
+  if (!traitsOf(path).isOnDisk || (await stat(path).catch(() => undefined))?.isFile() !== true) return false;
   const start = await readLeadingBytes(path, tarBlockBytes);
   const format = detectCompressionFormat(start);
   if (format === 'age') assertNamedAsArchive(path);

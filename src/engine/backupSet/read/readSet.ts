@@ -4,18 +4,24 @@ import { inParallel } from '../../util/async/inParallel';
 import { mapYielding } from '../../util/async/eventLoopYielder';
 import { backupJsonName, dataFolder, incrementJsonName } from '../layout/layout';
 import { listFolder } from '../layout/listFolder';
+import { locationOf } from '../location/locationOf';
 import type { Manifest, ManifestFileEntry, ManifestStream } from '../manifest/manifest';
-import { readManifest } from '../manifest/manifestFile';
+import { ManifestCache } from '../manifest/manifestCache';
 import { AncestorFinder } from './ancestorFinder';
 import { readAccountFolder } from './readAccountFolder';
 import { readStreamFolder } from './readStreamFolder';
 import { withUnreadableManifest, type BackupSource, type SourceStream } from './source';
 import { joinPath } from '../../storage/address';
-import { toFileProblem } from '../layout/storedFiles';
-import { assertNotDeleted } from '../remote/remoteSetState';
+import { toFileProblem } from '../../storage/storedFiles';
 import { sizeMismatchError } from '../layout/mismatchErrors';
 
 const maxConcurrentFolders = 16;
+
+export interface InspectOptions {
+  /** The streams that the caller needs. If a set has all of them, its other streams are not read. Default: all. */
+  streams?: readonly string[] | undefined;
+  manifests?: ManifestCache | undefined;
+}
 
 /**
  * Reads a set's manifest and each stream's `backup.json`. If the manifest is damaged, the error becomes the source's
@@ -23,25 +29,34 @@ const maxConcurrentFolders = 16;
  *
  * @returns Undefined if the folder's `manifest.json` belongs to another program.
  */
-export async function readSet(path: string): Promise<BackupSource | undefined> {
+export async function readSet(
+  path: string,
+  { streams: names, manifests = new ManifestCache() }: InspectOptions = {},
+): Promise<BackupSource | undefined> {
   let manifest: Manifest;
   try {
-    manifest = await readManifest(path);
+    manifest = await manifests.read(path);
   } catch (error) {
     const problem = toFileProblem(error);
     if (problem.code === 'notABackup') return undefined;
-    await assertNotDeleted(path);
+    await locationOf(path).assertNotDeleted(path);
     return withUnreadableManifest({ kind: 'set', path, streams: await readDataFolderStreams(path) }, problem);
   }
-  return { kind: 'set', path, manifest, streams: await readSetStreams(path, manifest) };
-}
-
-async function readSetStreams(path: string, manifest: Manifest): Promise<SourceStream[]> {
   const entries = manifest.streams.filter(({ folder }) => folder !== undefined);
-  const listed = await readListedStreams(path, manifest, entries);
+  const needed = new Set(names);
+  const part = entries.filter(({ name }) => needed.has(name));
+  if (names !== undefined && part.length === needed.size)
+    return {
+      kind: 'set',
+      path,
+      manifest,
+      streams: await readListedStreams(path, manifest, part, manifests),
+      isPart: true,
+    };
+  const listed = await readListedStreams(path, manifest, entries, manifests);
   const listedFolders = new Set(listed.map(({ folder }) => folder));
   const others = await readDataFolderStreams(path, (folder) => !listedFolders.has(folder));
-  return [...listed, ...others.map(markAsUnlisted)];
+  return { kind: 'set', path, manifest, streams: [...listed, ...others.map(markAsUnlisted)] };
 }
 
 /** Reads the given streams of a set, in order. A stream that does not match the manifest gets a `problem`. */
@@ -49,16 +64,17 @@ export async function readListedStreams(
   path: string,
   manifest: Manifest,
   entries: readonly ManifestStream[],
+  manifests?: ManifestCache,
 ): Promise<SourceStream[]> {
   if (entries.length === 0) return [];
   const files = new Map<string, ManifestFileEntry>();
   await mapYielding(manifest.files, (file) => void files.set(file.path, file));
-  const finder = AncestorFinder.around(path);
+  const finder = AncestorFinder.around(path, manifests);
   const streams = await inParallel(entries, maxConcurrentFolders, async (entry) => {
     const stream = await readListedStream(path, entry, files);
     return entry.increment === undefined ? stream : await withAncestors(stream, entry, finder);
   });
-  if (streams.some(({ problem }) => problem !== undefined)) await assertNotDeleted(path);
+  if (streams.some(({ problem }) => problem !== undefined)) await locationOf(path).assertNotDeleted(path);
   const userEncryption = manifest.safety === 'copy' ? undefined : manifest.encryption;
   return userEncryption === undefined ? streams : streams.map((stream) => ({ ...stream, userEncryption }));
 }

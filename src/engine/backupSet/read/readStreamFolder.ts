@@ -21,7 +21,7 @@ import {
 import { statRegularFile } from '../../disk/readJson';
 import type { SourceStream } from './source';
 import { joinPath } from '../../storage/address';
-import { assertNoLinkOutside, toFileProblem } from '../layout/storedFiles';
+import { assertNoLinkOutside, toFileProblem } from '../../storage/storedFiles';
 
 /**
  * Reads one stream's folder without opening its archive. An error becomes the entry's `problem`, so that one damaged

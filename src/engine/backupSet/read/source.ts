@@ -37,7 +37,7 @@ export interface SourceStream {
   manifestEntry?: ManifestStream;
   /** The restore point's messages, for `decodeStoredSequences`. Present if an increment can continue it. */
   sequences?: JsonObject;
-  /** True if the archive has only the newest messages. Read it through `Downloads`, which merges it with `ancestors`. */
+  /** True if the archive has only the newest messages. Read it through `OpenedBackup.fetch`, which merges it with `ancestors`. */
   isIncrement?: boolean;
   /** The archives that an increment needs, starting with the base. */
   ancestors?: ChainLink[];
@@ -81,6 +81,8 @@ export interface BackupSource {
   configurationOnly?: string[];
   /** True if `streams` comes from the manifest alone and no stream's files were read. */
   isOutline?: true;
+  /** True if `streams` has only the streams that the caller named. */
+  isPart?: true;
 }
 
 /** Records that the manifest of a source cannot be read. */

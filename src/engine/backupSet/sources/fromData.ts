@@ -1,4 +1,5 @@
 import { basename } from 'node:path';
+import { traitsOf } from '../../storage/traits';
 import type { ConfigurationArchive } from '../configuration/configurationSource';
 import { checkConfiguration } from '../../config/text/parseConfiguration';
 import type { FoundConfiguration, CollectedConfigurations } from '../configuration/collectedConfigurations';
@@ -8,7 +9,7 @@ import { streamFileName } from '../layout/names';
 import { readListedSize, type FolderListing } from '../layout/listFolder';
 import { readCompressionFormat } from '../../disk/compressionFormat';
 import { toConfigurationProblem } from '../configuration/readConfigurationFile';
-import { isRemote, joinPath } from '../../storage/address';
+import { joinPath } from '../../storage/address';
 import { listStandaloneArchives } from '../read/flatFolder';
 
 /** Collects the configuration in a folder's `backup.json` and lists the archives that may contain more. */
@@ -61,7 +62,7 @@ async function addArchive(
   const path = joinPath(listing.path, name);
   try {
     const bytes = await readListedSize(listing, name);
-    if (bytes === undefined || (!isRemote(path) && (await readCompressionFormat(path)) === undefined)) return;
+    if (bytes === undefined || (traitsOf(path).isOnDisk && (await readCompressionFormat(path)) === undefined)) return;
     archives.push({ path, bytes, stream, configurationKnown });
   } catch (error) {
     problems.push(toConfigurationProblem(path, error));

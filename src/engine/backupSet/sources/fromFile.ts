@@ -1,5 +1,6 @@
 import { stat } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
+import { traitsOf } from '../../storage/traits';
 import { addBackupJson } from './fromData';
 import type { CollectedConfigurations } from '../configuration/collectedConfigurations';
 import { backupJsonName, configFolder, manifestName, streamNameOfStandaloneArchive } from '../layout/layout';
@@ -8,8 +9,8 @@ import { resolveConsumerStreams } from '../configuration/resolveConsumerStreams'
 import { toConfigurationProblem, readConfigurationFile } from '../configuration/readConfigurationFile';
 import { listFolder } from '../layout/listFolder';
 import { readConfigurationFiles } from './readConfigurationFiles';
-import { isRemote, joinPath } from '../../storage/address';
-import { localOnlyError, parentOf, pathExists } from '../layout/storedFiles';
+import { joinPath, parentOf } from '../../storage/address';
+import { localOnlyError, pathExists } from '../../storage/storedFiles';
 
 /** Reads a single file, which is either a configuration or an archive. */
 export async function readFileConfigurations(path: string): Promise<CollectedConfigurations> {
@@ -18,7 +19,7 @@ export async function readFileConfigurations(path: string): Promise<CollectedCon
     await addBackupJson(dirname(path), collected);
     return collected;
   }
-  if (isRemote(path)) {
+  if (!traitsOf(path).isOnDisk) {
     if (!path.endsWith('.json')) throw localOnlyError(path);
     return { ...collected, ...(await readTextFile(path)) };
   }

@@ -1,7 +1,9 @@
 import { basename, relative, sep } from 'node:path';
 import { ConfigurationError } from '../../config/text/configurationError';
+import { realPathOf } from '../../storage/storedFiles';
 import { inParallel } from '../../util/async/inParallel';
 import { isInsideFolder } from '../../util/isInsideFolder';
+import { locationOf } from '../location/locationOf';
 import { readDataConfigurations } from './fromData';
 import { skippedFolderNames } from '../read/findBackups';
 import { mergeCollectedConfigurations, type CollectedConfigurations } from '../configuration/collectedConfigurations';
@@ -13,11 +15,10 @@ import {
   undoFolderName,
 } from '../layout/layout';
 import { listFolderIfExists, listSubfolders, type FolderListing, type FolderListingResult } from '../layout/listFolder';
-import { realPathOf, resolveFolderLinks, type FolderLink } from '../layout/resolveFolderLinks';
+import { resolveFolderLinks, type FolderLink } from '../layout/resolveFolderLinks';
 import { resolveConsumerStreams } from '../configuration/resolveConsumerStreams';
 import { readSetConfigurations } from './fromSet';
 import { readConfigurationFiles } from './readConfigurationFiles';
-import { isRemoteSetPrefix } from '../remote/remoteSetState';
 
 const maxConcurrentFolders = 16;
 
@@ -85,7 +86,7 @@ async function readSubfolder(
       ? {}
       : { problems: [{ file: listing.path, error: listing.problem }] };
   }
-  if (isRemoteSetPrefix(listing) && !listing.hasManifest) return {};
+  if (locationOf(listing.path).mayBeUnfinishedSet(listing) && !listing.hasManifest) return {};
   const set = listing.hasManifest ? await readSetConfigurations(listing.path) : undefined;
   return set === undefined ? await readFolder(listing, depth, search) : { ...set, sets: [listing.path] };
 }

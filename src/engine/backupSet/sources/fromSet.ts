@@ -1,4 +1,5 @@
 import { BackupError } from '../../errors';
+import { traitsOf } from '../../storage/traits';
 import { mapYielding } from '../../util/async/eventLoopYielder';
 import type { ConfigurationArchive, ConfigurationProblem } from '../configuration/configurationSource';
 import type { FoundConfiguration, CollectedConfigurations } from '../configuration/collectedConfigurations';
@@ -11,7 +12,8 @@ import {
   manifestName,
 } from '../layout/layout';
 import { listFolder } from '../layout/listFolder';
-import { collapseMissingFiles } from '../manifest/collapseMissingFiles';
+import { collapseMissingFiles } from '../check/collapseMissingFiles';
+import { locationOf } from '../location/locationOf';
 import type { Manifest } from '../manifest/manifest';
 import { readManifest } from '../manifest/manifestFile';
 import { resolveConsumerStreams } from '../configuration/resolveConsumerStreams';
@@ -20,9 +22,8 @@ import { toConfigurationProblem, type ConfigurationReadResult } from '../configu
 import { readListedStreams, readSet } from '../read/readSet';
 import { readConfigurationFiles, readIfConfiguration } from './readConfigurationFiles';
 import type { SourceStream } from '../read/source';
-import { isRemote, joinPath } from '../../storage/address';
-import { toFileProblem } from '../layout/storedFiles';
-import { assertNotDeleted } from '../remote/remoteSetState';
+import { joinPath } from '../../storage/address';
+import { toFileProblem } from '../../storage/storedFiles';
 
 /** The configurations in a backup set and, if its manifest is readable, the context it was created from. */
 export type SetConfigurations = CollectedConfigurations & { context?: string };
@@ -53,7 +54,8 @@ export async function readSetConfigurations(
   const file = joinPath(path, manifestName);
   const listedHashes = await collectConfigFileHashes(path, filteredManifest);
   const missing = await findMissingFiles(listedHashes, read);
-  if (filteredManifest === undefined || missing.length + problems.length > 0) await assertNotDeleted(path);
+  if (filteredManifest === undefined || missing.length + problems.length > 0)
+    await locationOf(path).assertNotDeleted(path);
   return {
     found: [
       ...(filteredManifest === undefined ? found : await addModificationWarnings(listedHashes, found, read)),
@@ -200,7 +202,7 @@ function collectDataConfigurations(streams: readonly SourceStream[]): CollectedC
         bytes: archiveBytes,
         stream: name,
         configurationKnown: true,
-        ...(isRemote(archivePath) && { sha256 }),
+        ...(!traitsOf(archivePath).isOnDisk && { sha256 }),
       });
     }
   }

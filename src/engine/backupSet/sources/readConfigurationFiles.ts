@@ -1,9 +1,6 @@
-import { stat } from 'node:fs/promises';
 import { basename } from 'node:path';
 import { ConfigurationError } from '../../config/text/configurationError';
 import { looksLikeConfiguration } from '../../config/text/looksLikeConfiguration';
-import { readLeadingBytes } from '../../disk/compressionFormat';
-import { withFileErrors } from '../../disk/fileError';
 import { decodeTextLeniently } from '../../util/text/decodeText';
 import { inParallel } from '../../util/async/inParallel';
 import {
@@ -14,9 +11,8 @@ import {
 } from '../configuration/readConfigurationFile';
 import { backupJsonName, isConfigurationFileName } from '../layout/layout';
 import type { FolderListing } from '../layout/listFolder';
-import { isRemote, joinPath } from '../../storage/address';
-import { assertNoLinkOutside } from '../layout/storedFiles';
-import { storageOf } from '../../storage/storageOf';
+import { joinPath } from '../../storage/address';
+import { assertNoLinkOutside, readStoredStart } from '../../storage/storedFiles';
 import { isStorageFailure } from '../../storage/storage';
 
 const maxConcurrentReads = 16;
@@ -61,7 +57,7 @@ export async function readIfConfiguration(file: string, rootFolder?: string): Pr
   if (read !== undefined && ('parsed' in read || isConfigurationFileName(name))) return read;
   try {
     if (rootFolder !== undefined) await assertNoLinkOutside(rootFolder, file);
-    const bytes = await readStart(file);
+    const bytes = await readStoredStart(file, maxConfigurationBytes);
     if (bytes.length === 0) return read && { ...read, isEmpty: true };
     const contents = decodeTextLeniently(bytes);
     if (genericNamePattern.test(name) && !/^\s*[{[]/.test(contents)) return undefined;
@@ -75,14 +71,6 @@ export async function readIfConfiguration(file: string, rootFolder?: string): Pr
     `looks like a stream or consumer configuration, but only .json files are read. ` +
     `Save it as JSON in ${toJsonFileName(name)}, or move it out of this folder.`;
   return { file, problem: toConfigurationProblem(file, new ConfigurationError('notABackup', file, text)) };
-}
-
-/** Reads a file up to the size limit of a configuration. A special file has no contents. */
-async function readStart(file: string): Promise<Buffer> {
-  if (isRemote(file)) return await storageOf(file).read(file, maxConfigurationBytes);
-  const stats = await withFileErrors('read the file', file, () => stat(file));
-  if (stats.size === 0 || !stats.isFile()) return Buffer.alloc(0);
-  return await readLeadingBytes(file, Math.min(stats.size, maxConfigurationBytes));
 }
 
 function isJsonFileName(name: string): boolean {

@@ -6,27 +6,18 @@ import { toPackedFileError, toPackedFilePaths, type UnpackedCopy } from '../../d
 import { BackupError } from '../../errors';
 import { isInsideFolder } from '../../util/isInsideFolder';
 import type { ConfigurationSource } from '../configuration/configurationSource';
+import { locationOf } from '../location/locationOf';
+import { awaitSource, classifySource, type ClassifiedSource } from '../read/classifySource';
 import { skippedFolderNames } from '../read/findBackups';
 import { readFileConfigurations } from './fromFile';
-import { withFileErrors } from '../../disk/fileError';
 import { readFolderConfigurations } from './fromFolder';
 import type { CollectedConfigurations } from '../configuration/collectedConfigurations';
 import { configFolder, dataFolder, isSystemFolderName, manifestName } from '../layout/layout';
-import {
-  isEmptyFolder,
-  isStreamFolder,
-  listFolder,
-  listOptionalFolder,
-  type FolderListing,
-} from '../layout/listFolder';
+import { isEmptyFolder, isStreamFolder, listFolder, type FolderListing } from '../layout/listFolder';
 import { isStandaloneFile, deduplicateConfigurations } from '../configuration/deduplicateConfigurations';
-import { getSharedCopy } from '../../disk/packed/sharedCopies';
-import { isPackedBackup } from '../read/packedBackup';
 import { readSetConfigurations, type SetConfigurations } from './fromSet';
-import { isRemote, isWithin, joinPath, resolvePath } from '../../storage/address';
-import { parentOf, pathExists } from '../layout/storedFiles';
-import { assertNotUnfinished, isRemoteSetPrefix } from '../remote/remoteSetState';
-import { raceWithAbort } from '../../util/async/abort';
+import { isWithin, joinPath, parentOf } from '../../storage/address';
+import { pathExists } from '../../storage/storedFiles';
 
 /**
  * Reads the configurations at a path. The path can be a backup set or part of one, a folder of `stream_*.json` files
@@ -39,27 +30,19 @@ import { raceWithAbort } from '../../util/async/abort';
  * @throws BackupError `notABackup` if the path contains no configuration; `fileAccess`
  */
 export async function readConfigurations(source: string, signal?: AbortSignal): Promise<ConfigurationSource> {
-  const path = resolvePath(source);
-  if (isRemote(path)) return await raceWithAbort(readRemoteSource(path), signal, 'Reading the configuration');
-  const stats = await withFileErrors('read the configuration', path, () => stat(path));
-  if (await isPackedBackup(path, signal))
-    return await readPackedConfigurations(await getSharedCopy(path, signal), readConfigurations);
-  if (!stats.isDirectory()) return await buildSource('file', path, await readFileConfigurations(path));
-  return (await readEnclosingSet(path)) ?? (await readFolderSource(await listFolder(path)));
+  const classified = classifySource(source, { noun: 'configuration', signal });
+  return await awaitSource(source, classified.then(readClassifiedConfigurations), signal);
 }
 
-async function readRemoteSource(path: string): Promise<ConfigurationSource> {
-  const listing = await listOptionalFolder(path);
-  if (listing === undefined && (await pathExists(path)))
-    return await buildSource('file', path, await readFileConfigurations(path));
-  const set = listing && (await readEnclosingSet(path));
+async function readClassifiedConfigurations(source: ClassifiedSource): Promise<ConfigurationSource> {
+  const { path } = source;
+  if (source.kind === 'packed') return await readPackedConfigurations(source.copy);
+  if (source.kind === 'file') return await buildSource('file', path, await readFileConfigurations(path));
+  const set = await readEnclosingSet(path);
   if (set !== undefined) return set;
-  await assertNotUnfinished(path);
-  if (listing !== undefined && isRemoteSetPrefix(listing)) {
-    const text = `${path} is not a complete backup set: it has no ${manifestName}. Choose another backup, or its ${configFolder} folder.`;
-    throw new BackupError('notABackup', text);
-  }
-  return await readFolderSource(listing ?? (await listFolder(path)));
+  if (!locationOf(path).mayBeUnfinishedSet(source.listing)) return await readFolderSource(source.listing);
+  const text = `${path} is not a complete backup set: it has no ${manifestName}. Choose another backup, or its ${configFolder} folder.`;
+  throw new BackupError('notABackup', text);
 }
 
 async function readFolderSource(listing: FolderListing): Promise<ConfigurationSource> {
@@ -158,12 +141,9 @@ function noConfigurationError(listing: FolderListing): BackupError {
  * Reads the configurations in an unpacked tar file like those of the folder that was packed. Each entry that was not
  * unpacked is a problem, unless it is hidden or is a link to a folder that is read.
  */
-async function readPackedConfigurations(
-  copy: UnpackedCopy,
-  readFolder: (folder: string) => Promise<ConfigurationSource>,
-): Promise<ConfigurationSource> {
+async function readPackedConfigurations(copy: UnpackedCopy): Promise<ConfigurationSource> {
   const folder = await skipWrapperFolders(copy.folder);
-  const source = await readFolder(folder).catch((error: unknown) => {
+  const source = await readConfigurations(folder).catch((error: unknown) => {
     throw toPackedFileError(copy, error);
   });
   const problems = [...source.problems];

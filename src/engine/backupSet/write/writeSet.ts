@@ -36,6 +36,8 @@ export interface CreateSetOptions {
   startedAt: Date;
   /** All requested streams. They are needed up front because their folder names depend on one another. */
   streams: Iterable<string>;
+  /** Whether the caller still finishes the set after a cancellation. Default: false. */
+  keepPartial?: boolean;
 }
 
 /**

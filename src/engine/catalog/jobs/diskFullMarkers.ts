@@ -6,7 +6,7 @@ import { readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { privateFileMode } from '../../disk/privateFile';
 import { renameWithRetry } from '../../disk/retryWhileFileBusy';
-import { isRemote } from '../../storage/address';
+import { traitsOf } from '../../storage/traits';
 
 interface DiskFullMarker {
   path: string;
@@ -21,7 +21,7 @@ export const diskFullSummary = 'The disk was full, so the details could not be r
 
 /** Marks a failed run, replacing the earlier marker with that key. Never throws. */
 export async function markFailedRun(contextFolder: string, key: string, ended: number): Promise<void> {
-  if (isRemote(contextFolder)) return;
+  if (!traitsOf(contextFolder).isOnDisk) return;
   const path = join(contextFolder, `.disk-full-${key}-${ended}`);
   const earlier = (await listDiskFullMarkers(contextFolder)).find((marker) => marker.key === key);
   const marked = earlier ? renameWithRetry(earlier.path, path) : writeFile(path, '', { mode: privateFileMode });
@@ -36,7 +36,7 @@ export async function removeDiskFullMarkers(contextFolder: string, key: string):
 
 /** Returns the markers in a context's folder, newest first. Never throws. */
 export async function listDiskFullMarkers(contextFolder: string): Promise<DiskFullMarker[]> {
-  const names = isRemote(contextFolder) ? [] : await readdir(contextFolder).catch(() => []);
+  const names = traitsOf(contextFolder).isOnDisk ? await readdir(contextFolder).catch(() => []) : [];
   const markers = names.flatMap((name) => {
     const [, key, ended] = /^\.disk-full-(\w+)-(\d{1,15})$/.exec(name) ?? [];
     return key === undefined ? [] : { path: join(contextFolder, name), key, ended: Number(ended) };

@@ -3,8 +3,8 @@ import { isDiskFull } from '../../disk/fileError';
 import { overwriteIfDiskFull } from '../../disk/overwriteIfDiskFull';
 import type { JsonObject, JsonValue } from '../../model';
 import { listOf, numberOf, objectOf, textOf } from '../../nats/api/replies';
-import { isRemote } from '../../storage/address';
 import { localStorage } from '../../storage/localStorage';
+import { traitsOf } from '../../storage/traits';
 import { stringifyJson } from '../../util/json/losslessJson';
 import { decodeScope, scopeFileNameOf, type BackupScope } from '../backupScope';
 import { catalogPath, listCatalogFolder, readCatalogFile, writeCatalogFile } from '../catalogFolder';
@@ -88,9 +88,9 @@ export async function recordJobRun(
     const failures = keepFailures(previous === undefined ? [] : listJobFailures(previous));
     const content = { context, ...job, ...failures };
     const replace = () => writeCatalogFile(contextFolder, [folderName, name], content);
-    await (isRemote(path) ? replace() : overwriteIfDiskFull(path, `${stringifyJson(content)}\n`, replace));
+    await (traitsOf(path).hasLocks ? overwriteIfDiskFull(path, `${stringifyJson(content)}\n`, replace) : replace());
     await removeDiskFullMarkers(contextFolder, markerKey);
-    const markers = (previous?.paths ?? []).filter((each) => each !== path && !isRemote(each));
+    const markers = (previous?.paths ?? []).filter((each) => each !== path && traitsOf(each).hasLocks);
     for (const marker of markers) await localStorage.removeFolder(marker);
   } catch (error) {
     if (lastRun.exitCode === 0) await removeDiskFullMarkers(contextFolder, markerKey);
@@ -124,7 +124,7 @@ export async function readJobs(contextFolder: string, context: string): Promise<
   }
   const unrecordedRuns = [
     ...killedRuns.map(({ path, scope, started }) => {
-      return { path, scope, ended: started, summary: isRemote(path) ? remoteKilledSummary : killedSummary };
+      return { path, scope, ended: started, summary: traitsOf(path).hasLocks ? killedSummary : remoteKilledSummary };
     }),
     // A marker cannot hold the scope, so a job without a record is assumed to back up everything.
     ...diskFullMarkers

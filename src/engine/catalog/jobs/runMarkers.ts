@@ -3,7 +3,8 @@ import { randomBytes } from 'node:crypto';
 import { claimFolder, isAbandoned, mayOwnerBeSuspended } from '../../disk/owner';
 import { removeWithRetry } from '../../disk/retryWhileFileBusy';
 import { numberOf, objectOf } from '../../nats/api/replies';
-import { isRemote, joinPath } from '../../storage/address';
+import { joinPath } from '../../storage/address';
+import { traitsOf } from '../../storage/traits';
 import { decodeScope, type BackupScope } from '../backupScope';
 import { catalogPath, listCatalogFolder, readCatalogFile, runsFolderName, writeCatalogFile } from '../catalogFolder';
 import { findKilledRemoteRuns, markRemoteRun, type KilledRun } from './remoteRunMarker';
@@ -23,7 +24,7 @@ export async function markRunInProgress(
   context: string,
   scope: BackupScope,
 ): Promise<() => Promise<void>> {
-  if (isRemote(contextFolder)) return await markRemoteRun(contextFolder, context, scope);
+  if (!traitsOf(contextFolder).hasLocks) return await markRemoteRun(contextFolder, context, scope);
   const name = randomBytes(8).toString('hex');
   const folder = catalogPath(contextFolder, runsFolderName, name);
   const remove = () => removeWithRetry(folder, { recursive: true, force: true }).catch(() => undefined);
@@ -39,7 +40,7 @@ export async function markRunInProgress(
 
 /** @throws BackupError `storageDenied`, `storageUnavailable` */
 export async function findKilledRuns(contextFolder: string, context: string): Promise<KilledRun[]> {
-  if (isRemote(contextFolder)) return await findKilledRemoteRuns(contextFolder, context);
+  if (!traitsOf(contextFolder).hasLocks) return await findKilledRemoteRuns(contextFolder, context);
   const runs: KilledRun[] = [];
   for (const name of (await listCatalogFolder(contextFolder, runsFolderName)).folders) {
     const path = catalogPath(contextFolder, runsFolderName, name);

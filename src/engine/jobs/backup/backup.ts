@@ -1,6 +1,6 @@
+import { locationOf } from '../../backupSet/location/locationOf';
 import { assertFilesFitManifest } from '../../backupSet/manifest/manifestLimits';
-import { createRemoteSet } from '../../backupSet/write/writeRemoteSet';
-import { createSet, type BackupSetWriter } from '../../backupSet/write/writeSet';
+import { type BackupSetWriter } from '../../backupSet/write/writeSet';
 import { CatalogReader } from '../../catalog/catalogReader';
 import type { Judgement } from '../../catalog/judgement/judgeRun';
 import type { Encryption } from '../../encryption/fileKeys';
@@ -9,7 +9,6 @@ import { BackupError, isCancelled, messageOf, toBackupError, type ErrorCode } fr
 import { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { type Emit } from '../../progress';
 import type { BackupResult } from '../../results/runResults';
-import { isRemote } from '../../storage/address';
 import { checkStreamNames } from '../../util/existingName';
 import { abandonIfHungAfterAbort, throwIfAborted, raceWithAbort } from '../../util/async/abort';
 import type { OperationContext } from '../run/operationContext';
@@ -110,9 +109,7 @@ async function connectAndBackUp(
     const run = { ...selected, request, pool, startedAt, server, api, emit: ctx.emit, signal: ctx.signal };
     const { backupFolder, settings, keepPartial } = request;
     const setOptions = { backupFolder, context: settings.context, startedAt, streams: streamNamesOf(run) };
-    const pendingSet = isRemote(backupFolder)
-      ? createRemoteSet({ ...setOptions, keepPartial }, ctx.signal)
-      : createSet(setOptions);
+    const pendingSet = locationOf(backupFolder).createSet({ ...setOptions, keepPartial }, ctx.signal);
     const set = await raceWithAbort(pendingSet, ctx.signal, 'The backup').catch((error: unknown) => {
       void pendingSet.then((lateSet) => lateSet.discard()).catch(() => undefined);
       throw error;

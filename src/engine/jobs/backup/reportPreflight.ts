@@ -4,7 +4,7 @@ import { messageOf } from '../../errors';
 import type { StreamInfo } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import type { Emit } from '../../progress';
-import { isRemote } from '../../storage/address';
+import { traitsOf } from '../../storage/traits';
 import { formatBytes } from '../../util/text/formatBytes';
 import type { BackupRequest } from './common/backupRequest';
 
@@ -21,7 +21,7 @@ export async function reportPreflight(
   emit({ kind: 'message', level: 'info', text: `nats-server ${api.rules.version}: ${api.rules.snapshotRestrictions}` });
   const sizes = streams.map(({ state }) => state.bytes).sort((a, b) => b - a);
   // For object storage, only the archives in progress are on disk.
-  const [folder, sizesOnDisk, subject] = isRemote(backupFolder)
+  const [folder, sizesOnDisk, subject] = !traitsOf(backupFolder).isOnDisk
     ? [tmpdir(), sizes.slice(0, parallel), 'the streams that are kept in a temporary folder until their upload']
     : [backupFolder, sizes, 'the streams'];
   const bytes = sizesOnDisk.reduce((sum, size) => sum + size, 0);

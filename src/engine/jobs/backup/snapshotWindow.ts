@@ -67,21 +67,25 @@ export class SnapshotWindow {
     prepareRetry: (message: string) => Promise<void>,
   ): Promise<T> {
     const isAutomatic = this.api.rules.hasWindowSize && this.request.windowSize === undefined;
-    const isRemote = await mayCrossLeafNode(this.api, info);
+    const isBehindLeafNode = await mayCrossLeafNode(this.api, info);
     for (;;) {
-      const chosenSize = isAutomatic ? this.chooseWindowSize(isRemote) : undefined;
+      const chosenSize = isAutomatic ? this.chooseWindowSize(isBehindLeafNode) : undefined;
       const restart = new AbortController();
       const onProgress =
-        isRemote && chosenSize !== undefined ? this.watchThroughput(chosenSize, restart) : () => undefined;
+        isBehindLeafNode && chosenSize !== undefined ? this.watchThroughput(chosenSize, restart) : () => undefined;
       try {
-        return await transfer({ sizes: this.sizesOf(chosenSize, isRemote), onProgress, restartSignal: restart.signal });
+        return await transfer({
+          sizes: this.sizesOf(chosenSize, isBehindLeafNode),
+          onProgress,
+          restartSignal: restart.signal,
+        });
       } catch (error) {
         const smallerSize = fallbackWindowSizes.find((size) => size < (chosenSize ?? Infinity));
         const isTooLarge = isAutomatic && isSlowNetworkError(error) && smallerSize !== undefined;
         if (isTooLarge) this.fallbackSize = Math.min(smallerSize, this.fallbackSize ?? Infinity);
         else if (!restart.signal.aborted) throw error;
         const [change, speed] = isTooLarge ? ['smaller', 'slow'] : ['larger', 'fast enough'];
-        const size = formatBytes(this.chooseWindowSize(isRemote) ?? serverDefaultWindowSize);
+        const size = formatBytes(this.chooseWindowSize(isBehindLeafNode) ?? serverDefaultWindowSize);
         await prepareRetry(
           `Restarting the backup of stream ${info.config.name} with a ${change} window (${size}), because the network is ${speed}.`,
         );
@@ -90,16 +94,16 @@ export class SnapshotWindow {
   }
 
   /** Returns the window size in bytes, or undefined for the server's default. */
-  private chooseWindowSize(isRemote: boolean): number | undefined {
-    return isRemote ? Math.min(this.leafNodeWindowSize, this.fallbackSize ?? Infinity) : this.fallbackSize;
+  private chooseWindowSize(isBehindLeafNode: boolean): number | undefined {
+    return isBehindLeafNode ? Math.min(this.leafNodeWindowSize, this.fallbackSize ?? Infinity) : this.fallbackSize;
   }
 
-  private sizesOf(chosenSize: number | undefined, isRemote: boolean): SnapshotAttempt['sizes'] {
+  private sizesOf(chosenSize: number | undefined, isBehindLeafNode: boolean): SnapshotAttempt['sizes'] {
     const windowSize = chosenSize ?? this.request.windowSize;
     const chunkSize = Math.min(
       this.request.chunkSize ?? defaultChunkSize,
       Math.floor((chosenSize ?? Infinity) / chunksPerWindow),
-      isRemote ? Math.min(leafNodeChunkBytes, this.api.server.maxPayload) : Infinity,
+      isBehindLeafNode ? Math.min(leafNodeChunkBytes, this.api.server.maxPayload) : Infinity,
     );
     return { chunkSize, ...(windowSize === undefined ? {} : { windowSize }) };
   }

@@ -1,5 +1,6 @@
 import type { Writable } from 'node:stream';
 import { BackupError, messageOf } from '../../errors';
+import type { Bucket } from '../../model';
 import type { TransferProgress } from '../../progress';
 import {
   maxEntryBytesInMemory,
@@ -46,7 +47,7 @@ export class BucketClient {
 
   /** Lists one page of keys or objects. */
   list(location: BucketLocation, query: EntryQuery, ctx: OperationContext): Promise<EntryPage> {
-    return this.start(ctx, async (run) => {
+    return this.start(location, ctx, async (run) => {
       const from = await resolveLocation(location, run);
       return await run.runTask({ kind: 'listEntries', ...taskBaseOf(location.bucket), from, query });
     });
@@ -59,7 +60,7 @@ export class BucketClient {
    * {@link maxEntryBytesInMemory}
    */
   read(location: BucketLocation, entry: EntrySelector, ctx: OperationContext): Promise<EntryValue> {
-    return this.start(ctx, async (run) => {
+    return this.start(location, ctx, async (run) => {
       const parts: Uint8Array[] = [];
       const write = (bytes: Uint8Array) => Promise.resolve(void parts.push(bytes));
       const result = await readFollowingLinks(location, entry, { write, maxBytes: maxEntryBytesInMemory }, run);
@@ -73,7 +74,7 @@ export class BucketClient {
    * @throws BackupError `entryNotFound`, `objectDamaged`, `fileAccess`, `diskFull`
    */
   save(location: BucketLocation, entry: EntrySelector, path: string, ctx: OperationContext): Promise<ReadEntry> {
-    return this.start(ctx, (run) => readFollowingLinks(location, entry, { path }, run));
+    return this.start(location, ctx, (run) => readFollowingLinks(location, entry, { path }, run));
   }
 
   /**
@@ -83,18 +84,18 @@ export class BucketClient {
    */
   pipe(location: BucketLocation, entry: EntrySelector, output: Writable, ctx: OperationContext): Promise<ReadEntry> {
     const write = (bytes: Uint8Array) => writeToStream(output, bytes);
-    return this.start(ctx, (run) => readFollowingLinks(location, entry, { write }, run));
+    return this.start(location, ctx, (run) => readFollowingLinks(location, entry, { write }, run));
   }
 
   /** Lists the revisions of a key or object in one backup, or in all backups of a context. */
   readHistory(request: EntryHistoryRequest, ctx: OperationContext): Promise<EntryHistory> {
-    return this.start(ctx, (run) => readEntryHistory(request, this.revisions, run));
+    return this.start(request, ctx, (run) => readEntryHistory(request, this.revisions, run));
   }
 
   /** Compares a bucket's backup with the server. */
   compare(request: CompareBucketRequest, ctx: OperationContext): Promise<BucketComparison> {
     const { bucket, filter = '', limit = defaultMaxDifferences } = request;
-    return this.start(ctx, async (run) => {
+    return this.start(request, ctx, async (run) => {
       const sides = { from: await findBucketArchive(request, run), server: serverOf(request) };
       return await run.runTask({ kind: 'compareBucket', ...taskBaseOf(bucket), ...sides, filter, limit });
     });
@@ -106,7 +107,7 @@ export class BucketClient {
    * @throws BackupError `notSupported` if the bucket is sealed, is a mirror, or accepts no writes for another reason
    */
   planRestore(request: EntryRestoreRequest, ctx: OperationContext): Promise<EntryRestorePlan> {
-    return this.start(ctx, (run) => planEntryRestore(request, run));
+    return this.start(request, ctx, (run) => planEntryRestore(request, run));
   }
 
   /**
@@ -116,7 +117,7 @@ export class BucketClient {
    * server or a recreated bucket
    */
   restore(plan: EntryRestorePlan, options: EntryRestoreOptions, ctx: OperationContext): Promise<EntryRestoreResult> {
-    return this.start(ctx, (run) => runEntryRestore(plan, options, run));
+    return this.start(plan.request, ctx, (run) => runEntryRestore(plan, options, run));
   }
 
   /** Stops the worker. The next operation starts a new one. */
@@ -124,15 +125,18 @@ export class BucketClient {
     await this.workers.dispose();
   }
 
-  private async start<Result>(ctx: OperationContext, body: (run: BucketRun) => Promise<Result>): Promise<Result> {
+  private async start<Result>(
+    { source }: { bucket: Bucket; source?: string | undefined },
+    ctx: OperationContext,
+    body: (run: BucketRun) => Promise<Result>,
+  ): Promise<Result> {
     const runTask: BucketRun['runTask'] = (task, write) => {
       const meter = new RunMeter('read', [[task.stream, 0]]);
       const report = (progress: TransferProgress) => reportProgress(ctx, meter.report(progress));
       return this.workers.use(ctx, (pool) => pool.run(task, report, ctx.signal, undefined, write));
     };
-    return await this.workers.withDownloads(ctx, (downloads) =>
-      body({ runTask, downloads, emit: ctx.emit, signal: ctx.signal }),
-    );
+    const run = () => body({ ...ctx, runTask, open: (path) => this.workers.open(path) });
+    return await (source === undefined ? run() : this.workers.open(source).use(run));
   }
 }
 

@@ -1,20 +1,19 @@
 import type { Bucket } from '../../model';
-import type { Emit } from '../../progress';
 import type { BucketArchive, BucketServer, BucketTask } from '../../transfer/threads/bucketTasks';
 import type { TransferResult, VerifyTask } from '../../transfer/threads/transferTasks';
 import type { WriteOutput } from '../../transfer/threads/workerPool';
 import { streamNameOf } from '../../util/bucketNames';
-import type { Downloads } from '../run/downloads';
+import type { OperationContext } from '../run/operationContext';
+import { OpenedBackup } from '../run/source/openBackup';
 import type { BucketLocation, LiveBucket } from './bucketRequests';
 import { findBucketArchive } from './findBucketArchive';
 
 /** One operation of a `BucketClient`. */
-export interface BucketRun {
+export interface BucketRun extends OperationContext {
   /** Runs a task in the client's worker, and reports its progress. */
   runTask: <T extends BucketTask<VerifyTask>>(task: T, write?: WriteOutput) => Promise<TransferResult<T>>;
-  downloads: Downloads;
-  emit: Emit;
-  signal: AbortSignal;
+  /** Returns the handle of the backup that the operation reads. */
+  open: (source: string) => OpenedBackup;
 }
 
 /** Returns the fields that every task for a bucket has. */

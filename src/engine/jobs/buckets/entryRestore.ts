@@ -26,12 +26,13 @@ export async function planEntryRestore(request: EntryRestoreRequest, run: Bucket
 export async function runEntryRestore(
   { request, server, entries }: EntryRestorePlan,
   { safetyFolder }: EntryRestoreOptions,
-  { runTask, downloads, emit, signal }: BucketRun,
+  run: BucketRun,
 ): Promise<EntryRestoreResult> {
+  const { runTask, emit, signal } = run;
   const startTime = performance.now();
   const { bucket, settings } = request;
   assertWritable(settings);
-  const from = await findBucketArchive(request, { downloads, emit, signal });
+  const from = await findBucketArchive(request, run);
   // The worker has its own connection, on which it checks the stream's creation time again.
   await withApi({ settings, server }, signal, () => Promise.resolve());
   const base = taskBaseOf(bucket);

@@ -3,21 +3,14 @@ import { inspectSource } from '../../backupSet/read/inspectSource';
 import type { SourceStream } from '../../backupSet/read/source';
 import { BackupError } from '../../errors';
 import type { Bucket } from '../../model';
-import type { Emit } from '../../progress';
 import type { BucketArchive } from '../../transfer/threads/bucketTasks';
 import type { VerifyTask } from '../../transfer/threads/transferTasks';
 import { bucketOf, streamNameOf } from '../../util/bucketNames';
 import { joinNames } from '../../util/text/joinNames';
-import type { Downloads } from '../run/downloads';
+import type { OperationContext } from '../run/operationContext';
+import { OpenedBackup } from '../run/source/openBackup';
 import { buildVerifyTask } from '../verify/archiveStatistics';
 import type { BackedUpBucket } from './bucketRequests';
-import { inspectStreams } from '../../backupSet/read/inspectStreams';
-
-interface ArchiveSearch {
-  downloads: Downloads;
-  emit: Emit;
-  signal: AbortSignal;
-}
 
 /**
  * Finds the archive of a bucket in a backup, and downloads it if it is remote.
@@ -25,20 +18,21 @@ interface ArchiveSearch {
  * @throws BackupError as {@link findBucketStream}, or an error of the download
  */
 export async function findBucketArchive(
-  backup: BackedUpBucket,
-  run: ArchiveSearch,
+  { source, bucket }: BackedUpBucket,
+  run: OperationContext & { open: (source: string) => OpenedBackup },
 ): Promise<BucketArchive<VerifyTask>> {
-  return await fetchBucketArchive(backup.source, await findBucketStream(backup, run), run.downloads);
+  const backup = run.open(source);
+  return await fetchBucketArchive(backup, await findBucketStream(backup, bucket, run), run);
 }
 
 /** Returns the archive of a bucket's stream in the form that a worker reads. Downloads it if it is remote. */
 export async function fetchBucketArchive(
-  source: string,
+  backup: OpenedBackup,
   stream: SourceStream,
-  downloads: Downloads,
+  ctx: OperationContext,
 ): Promise<BucketArchive<VerifyTask>> {
-  await downloads.fetch([stream]);
-  return { source, archive: buildVerifyTask(downloads.toLocal(stream)) };
+  const archives = await backup.fetch([stream], ctx);
+  return { source: backup.path, archive: buildVerifyTask(archives.toLocal(stream)) };
 }
 
 /**
@@ -47,11 +41,13 @@ export async function fetchBucketArchive(
  * @throws BackupError `streamNotFound`, or as `inspectSource`
  */
 export async function findBucketStream(
-  { source, bucket }: BackedUpBucket,
-  { emit, signal }: ArchiveSearch,
+  backup: OpenedBackup,
+  bucket: Bucket,
+  { emit, signal }: OperationContext,
 ): Promise<SourceStream> {
+  const source = backup.path;
   const stream = streamNameOf(bucket);
-  const found = (await inspectStreams(source, [stream], signal)).streams.find(({ name }) => name === stream);
+  const found = (await backup.inspect([stream], signal)).streams.find(({ name }) => name === stream);
   if (found?.manifestEntry !== undefined && isPartial(found.manifestEntry)) {
     const text = `The backup of bucket ${bucket.name} in ${source} is incomplete, so entries may be missing from it.`;
     emit({ kind: 'message', level: 'warning', text });

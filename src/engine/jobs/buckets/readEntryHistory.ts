@@ -9,15 +9,15 @@ import { ifExists } from '../../disk/readJson';
 import { isCancelled, toPlainError } from '../../errors';
 import { compareNames } from '../../nats/api/jetstreamApi';
 import type { BackedUpRevision, EntryHistory } from '../../results/bucketResults';
+import { traitsOf } from '../../storage/traits';
 import { streamNameOf } from '../../util/bucketNames';
+import { openBackup, OpenedBackup } from '../run/source/openBackup';
 import type { EntryHistoryRequest } from './bucketRequests';
 import { taskBaseOf, type BucketRun } from './bucketRun';
 import { fetchBucketArchive, findBucketStream } from './findBucketArchive';
 import type { RevisionCache } from './revisionCache';
-import { isRemote } from '../../storage/address';
 import { isStorageFailure } from '../../storage/storage';
 import { buildVerifyTask } from '../verify/archiveStatistics';
-import { isInsideFolder } from '../../util/isInsideFolder';
 
 /** A backup and its time in milliseconds since 1970. */
 interface DatedSource {
@@ -45,25 +45,28 @@ export async function readEntryHistory(
   const sources = new Set([...found, ...(request.source === undefined ? [] : [request.source])]);
   const revisions = new Map<string, BackedUpRevision>();
   const unreadable: EntryHistory['unreadable'] = [];
-  const isBrowsed = (path: string) => request.source !== undefined && isInsideFolder(request.source, path);
+  const listRevisions = async (backup: OpenedBackup) => {
+    const stream = await findBucketStream(backup, bucket, run);
+    return await cache.get(buildVerifyTask(stream), name, async () => {
+      const from = await fetchBucketArchive(backup, stream, run);
+      return await run.runTask({ kind: 'listRevisions', ...taskBaseOf(bucket), from, name });
+    });
+  };
   for (const source of sources) {
+    const isBrowsed = source === request.source;
+    const backup = isBrowsed ? run.open(source) : openBackup(source);
     try {
-      const stream = await findBucketStream({ source, bucket }, run);
-      const read = async () => {
-        const from = await fetchBucketArchive(source, stream, run.downloads);
-        return await run.runTask({ kind: 'listRevisions', ...taskBaseOf(bucket), from, name });
-      };
-      for (const entry of await cache.get(buildVerifyTask(stream), name, read)) {
+      for (const entry of await backup.use(() => listRevisions(backup))) {
         // A recreated bucket reuses revision numbers, but a restored one keeps the times.
         const key = `${entry.time} ${entry.revision}`;
         revisions.set(key, { ...entry, sources: [...(revisions.get(key)?.sources ?? []), source] });
       }
     } catch (error) {
       if (catalog === undefined || isCancelled(error) || isStorageFailure(error)) throw error;
-      unreadable.push({ source, error: toPlainError(run.downloads.toRemoteError(error)) });
+      unreadable.push({ source, error: toPlainError(error) });
     }
     // A history can cover hundreds of backups, so only the copy of the one that the user is browsing is kept.
-    await run.downloads.discard(run.downloads.paths.filter((path) => !isBrowsed(path)));
+    if (!isBrowsed) await backup.close();
   }
   return {
     revisions: [...revisions.values()].sort((a, b) => compareNames(b.time, a.time) || Number(b.revision - a.revision)),
@@ -83,7 +86,7 @@ async function findSources(
   const sources: DatedSource[] = points
     .filter(isDataRestorePoint)
     .map(({ set, time }) => ({ source: set.directory, time }));
-  for (const location of locations.filter((each) => !isRemote(each)))
+  for (const location of locations.filter((each) => traitsOf(each).isOnDisk))
     sources.push(...(await findOverwritten(overwrittenFolderOf(location, context), stream)));
   return sources.sort((a, b) => b.time - a.time).map(({ source }) => source);
 }

@@ -1,8 +1,6 @@
-import { readFileIdentity } from '../../disk/archiveFile';
 import type { BucketEntry } from '../../results/bucketResults';
 import type { VerifyTask } from '../../transfer/threads/transferTasks';
-import { isRemote } from '../../storage/address';
-import { readStoredFingerprint } from '../../backupSet/layout/storedFiles';
+import { readStoredFingerprint } from '../../storage/storedFiles';
 
 /** Maximum number of cached lists and revisions together. */
 const maxItems = 50_000;
@@ -19,7 +17,7 @@ export class RevisionCache {
   /** Returns the revisions of an entry. Calls `read` unless they are cached and the archive is unchanged. */
   async get(archive: VerifyTask, name: string, read: () => Promise<BucketEntry[]>): Promise<readonly BucketEntry[]> {
     const { archivePath: path } = archive;
-    const identity = isRemote(path) ? await readStoredFingerprint(path) : await readFileIdentity(path);
+    const identity = await readStoredFingerprint(path);
     const key = JSON.stringify([archive, identity, name]);
     const revisions = this.lists.get(key) ?? (await read());
     if (!this.lists.delete(key)) this.items += 1 + revisions.length;

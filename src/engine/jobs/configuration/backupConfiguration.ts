@@ -9,7 +9,7 @@ import {
   type LiveNames,
 } from '../../backupSet/configuration/orphanedConfigurations';
 import { ReplacedFiles } from './replacedFiles';
-import { assertOutsideSets } from '../../backupSet/manifest/assertOutsideSets';
+import { assertOutsideSets } from '../../backupSet/check/assertOutsideSets';
 import { undoFolderName } from '../../backupSet/layout/layout';
 import { hasPlaceholderSubject, createPlaceholderSubjectError } from '../../config/names/pausedSubject';
 import { ConfigurationError } from '../../config/text/configurationError';

@@ -5,8 +5,8 @@ import type { StreamRestoreResult } from '../../results/runResults';
 import { withWorkers } from '../../transfer/threads/workerPool';
 import { inParallel } from '../../util/async/inParallel';
 import type { RestorePlan } from '../restore/plan/restorePlan';
-import type { Downloads } from '../run/downloads';
 import { RunMeter } from '../run/runMeter';
+import { LocalArchives } from '../run/source/fetchArchives';
 import { checkStream } from './checkStream';
 import type { DrillRun } from './drillRequest';
 import type { DrillServer } from './server/drillServer';
@@ -16,7 +16,7 @@ import type { StreamFindings } from './streamResult';
 export async function checkStreams(
   plan: RestorePlan,
   restored: readonly StreamRestoreResult[],
-  { server, downloads }: { server: DrillServer; downloads: Pick<Downloads, 'toLocal'> },
+  { server, archives }: { server: DrillServer; archives: LocalArchives },
   ctx: DrillRun,
 ): Promise<StreamFindings[]> {
   const { parallel, emit, signal } = ctx;
@@ -32,7 +32,7 @@ export async function checkStreams(
     return await withWorkers(ctx, 'drill', (pool) =>
       inParallel(restored, parallel, async (result) => {
         const findings = await checkStream(api, server, uploads.get(result.name), result, async (task) => {
-          const local = { ...task, archive: downloads.toLocal(task.archive) };
+          const local = { ...task, archive: archives.toLocal(task.archive) };
           // The worker indexes the archive first, which would make the progress restart.
           return await pool.run(local, (each) => void (each.phase === 'compare' && report(meter.report(each))), signal);
         });

@@ -1,12 +1,12 @@
-import { withReadLock } from '../../backupSet/manifest/readLocks';
 import type { DrillResult } from '../../results/drillResults';
 import { compareNames } from '../../nats/api/jetstreamApi';
 import { countOf } from '../../util/text/countOf';
 import type { OperationContext } from '../run/operationContext';
+import { openBackup } from '../run/source/openBackup';
 import { drillBackup } from './drillBackup';
 import type { DrillRequest, DrillRun } from './drillRequest';
 import { recordDrill } from './recordDrill';
-import { selectBackups, type SelectedBackup } from './selectBackups';
+import { selectBackups, type BackupSelection, type SelectedBackup } from './selectBackups';
 import { assertServerVersion, findServer, type ServerProgram } from './server/findServer';
 
 /**
@@ -17,16 +17,16 @@ import { assertServerVersion, findServer, type ServerProgram } from './server/fi
  */
 export async function drill(request: DrillRequest, ctx: OperationContext): Promise<DrillResult> {
   const { source, parallel } = request;
-  return await withReadLock(
-    typeof source === 'string' ? source : [],
-    () => runDrill(request, { ...ctx, parallel }),
-    ctx.signal,
-  );
+  assertServerVersion(request.serverVersion);
+  const run = { ...ctx, parallel };
+  if (typeof source !== 'string') return await runDrill(request, await selectBackups(source, request, ctx.signal), run);
+  const backup = openBackup(source);
+  const selectAndRun = async () => await runDrill(request, await selectBackups(backup, request, ctx.signal), run);
+  return await backup.read(selectAndRun, ctx.signal).finally(() => backup.close());
 }
 
-async function runDrill(request: DrillRequest, run: DrillRun): Promise<DrillResult> {
-  assertServerVersion(request.serverVersion);
-  const { backups, unavailable, gaps, notes } = await selectBackups(request, run.signal);
+async function runDrill(request: DrillRequest, selection: BackupSelection, run: DrillRun): Promise<DrillResult> {
+  const { backups, unavailable, gaps, notes } = selection;
   // Find all servers first, so that no prompt interrupts the drill.
   const programs = new Map<string | undefined, ServerProgram>();
   const work: [SelectedBackup, ServerProgram][] = [];

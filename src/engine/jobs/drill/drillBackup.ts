@@ -1,7 +1,5 @@
-import { withReadLock } from '../../backupSet/manifest/readLocks';
 import { toPlainError, type BackupError } from '../../errors';
 import type { DrilledBackup, StreamDrillResult } from '../../results/drillResults';
-import { withDownloads } from '../run/downloads';
 import { checkStreams } from './checkStreams';
 import type { DrillRun } from './drillRequest';
 import { planIsolatedRestore, runIsolatedRestore } from './isolatedRestore';
@@ -16,35 +14,36 @@ export async function drillBackup(
   program: ServerProgram,
   run: DrillRun,
 ): Promise<{ backup: DrilledBackup; streams: StreamDrillResult[] }> {
-  const { source, manifest } = backup;
+  const { source, opened, manifest } = backup;
   const { signal } = run;
   const recorded = manifest && { started: manifest.started, backupVersion: manifest.server.version };
   const drilled: DrilledBackup = { source, ...recorded, server: program, restoreSeconds: 0 };
   const isOtherVersion = manifest !== undefined && manifest.server.version !== program.version;
   let serverFailure: BackupError | undefined;
-  const drillOn = (server: DrillServer) =>
-    withDownloads(run, async (downloads) => {
-      try {
-        const startTime = performance.now();
-        await downloads.fetch(backup.streams);
-        const plan = await planIsolatedRestore(backup, server, run);
-        const restored = await runIsolatedRestore(backup, plan, server, run);
-        drilled.restoreSeconds = (performance.now() - startTime) / 1000;
-        return await checkStreams(plan, restored, { server, downloads }, run);
-      } finally {
-        serverFailure = server.findFailure();
-        await downloads.discard();
-      }
-    });
-  const results = await withReadLock(source, () => withDrillServer(program.path, signal, drillOn), signal).then(
-    (findings) => findings.map((each) => classifyFindings(each, { isOtherVersion, serverFailure })),
-    (thrown: unknown) => {
-      // An error that ends the whole run does not show that any stream's backup is at fault.
-      const outcome = signal.aborted ? 'cancelled' : 'inconclusive';
-      const error = toPlainError(signal.aborted ? thrown : (serverFailure ?? thrown));
-      return backup.streams.map(({ name }): StreamDrillResult => ({ ...createStreamResult(name), outcome, error }));
-    },
-  );
+  const drillOn = async (server: DrillServer) => {
+    try {
+      const startTime = performance.now();
+      const archives = await opened.fetch(backup.streams, run);
+      const plan = await planIsolatedRestore(backup, server, run);
+      const restored = await runIsolatedRestore(backup, plan, server, run);
+      drilled.restoreSeconds = (performance.now() - startTime) / 1000;
+      return await checkStreams(plan, restored, { server, archives }, run);
+    } finally {
+      serverFailure = server.findFailure();
+    }
+  };
+  const drilling = opened.read(() => withDrillServer(program.path, signal, drillOn), signal);
+  const results = await drilling
+    .finally(() => opened.close())
+    .then(
+      (findings) => findings.map((each) => classifyFindings(each, { isOtherVersion, serverFailure })),
+      (thrown: unknown) => {
+        // An error that ends the whole run does not show that any stream's backup is at fault.
+        const outcome = signal.aborted ? 'cancelled' : 'inconclusive';
+        const error = toPlainError(signal.aborted ? thrown : (serverFailure ?? thrown));
+        return backup.streams.map(({ name }): StreamDrillResult => ({ ...createStreamResult(name), outcome, error }));
+      },
+    );
   const times = new Map(backup.streams.map(({ name, manifestEntry }) => [name, manifestEntry?.takenAt]));
   const streams = results.map((result) => {
     const takenAt = times.get(result.name) ?? manifest?.started;

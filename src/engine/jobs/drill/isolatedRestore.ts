@@ -1,5 +1,4 @@
 import { readFreeDiskBytes } from '../../disk/freeSpace';
-import { withPlannedCopies } from '../../disk/packed/sharedCopies';
 import { BackupError } from '../../errors';
 import type { StreamRestoreResult } from '../../results/runResults';
 import { formatBytes } from '../../util/text/formatBytes';
@@ -18,7 +17,9 @@ export async function planIsolatedRestore(
   server: DrillServer,
   run: DrillRun,
 ): Promise<RestorePlan> {
-  return isolatePlan(await planRestore(buildRequest(backup, server, run), withoutMessages(run)));
+  return isolatePlan(
+    await planRestore({ ...buildRequest(backup, server, run), source: backup.opened }, withoutMessages(run)),
+  );
 }
 
 /**
@@ -32,12 +33,12 @@ export async function runIsolatedRestore(
   server: DrillServer,
   run: DrillRun,
 ): Promise<StreamRestoreResult[]> {
-  const archives = plan.streams.flatMap(({ upload }) => upload?.source.archivePath ?? []);
-  const { streams } = await withPlannedCopies(archives, async () => {
+  try {
     await assertEnoughSpace(plan, server.folder);
-    return await uploadStreams(buildRequest(backup, server, run), plan, withoutMessages(run));
-  }).finally(() => discardRestorePlan(plan));
-  return streams;
+    return (await uploadStreams(buildRequest(backup, server, run), plan, withoutMessages(run))).streams;
+  } finally {
+    await discardRestorePlan({ streams: plan.streams });
+  }
 }
 
 function buildRequest(

@@ -1,7 +1,7 @@
 import { contextFolderName } from '../../backupSet/layout/names';
 import type { Manifest } from '../../backupSet/manifest/manifest';
-import { inspectStreams } from '../../backupSet/read/inspectStreams';
 import { backupSetFolderOf, type SourceStream } from '../../backupSet/read/source';
+import { CatalogReader } from '../../catalog/catalogReader';
 import { readLocation } from '../../catalog/readLocation';
 import { selectDefaultRestorePoints } from '../../catalog/selectDefaultRestorePoints';
 import { BackupError, toPlainError } from '../../errors';
@@ -9,19 +9,21 @@ import type { StreamDrillResult } from '../../results/drillResults';
 import { joinPath } from '../../storage/address';
 import { groupBy } from '../../util/groupBy';
 import { describeUnmatchedPatterns, isStreamSelected, type StreamSelection } from '../../util/streamSelection';
+import { openBackup, OpenedBackup } from '../run/source/openBackup';
 import type { DrillRequest } from './drillRequest';
 import { createStreamResult } from './streamResult';
 
 /** The selected streams of one backup. */
 export interface SelectedBackup {
   source: string;
+  opened: OpenedBackup;
   /** The set that is or contains the source. Undefined for other backups, and for a set in a tar file. */
   setFolder: string | undefined;
   manifest: Manifest | undefined;
   streams: SourceStream[];
 }
 
-interface BackupSelection {
+export interface BackupSelection {
   backups: SelectedBackup[];
   /** Results of the selected streams that have no backup to restore. */
   unavailable: StreamDrillResult[];
@@ -35,15 +37,18 @@ interface BackupSelection {
  * @throws BackupError `notABackup` or `streamNotFound` if there is nothing to drill; `invalidOption` if the default is
  * ambiguous because of an open reset; an error of the storage.
  */
-export async function selectBackups(request: DrillRequest, signal: AbortSignal): Promise<BackupSelection> {
-  const { source } = request;
-  const selection = await (typeof source === 'string'
+export async function selectBackups(
+  source: OpenedBackup | Exclude<DrillRequest['source'], string>,
+  request: StreamSelection,
+  signal: AbortSignal,
+): Promise<BackupSelection> {
+  const selection = await ('path' in source
     ? selectFromSource(source, request, signal)
     : selectLatest(source, request, signal));
   const { backups, unavailable, gaps, notes } = selection;
   const streams = backups.flatMap((backup) => backup.streams);
   if (streams.length === 0 && unavailable.every(({ outcome }) => outcome === 'skipped')) {
-    const place = typeof source === 'string' ? source : joinPath(source.location, contextFolderName(source.context));
+    const place = 'path' in source ? source.path : joinPath(source.location, contextFolderName(source.context));
     const reasons = [...unavailable.map(({ error }) => error?.message), ...gaps, ...notes];
     const text = [`There is nothing to drill: ${place} has no messages of the selected streams.`, ...reasons].join(' ');
     throw new BackupError(unavailable[0]?.error?.code ?? 'notABackup', text);
@@ -60,12 +65,13 @@ async function selectLatest(
   selection: StreamSelection,
   signal: AbortSignal,
 ): Promise<BackupSelection> {
-  const found = selectDefaultRestorePoints(await readLocation(location, context, { signal }), selection);
+  const reader = new CatalogReader();
+  const found = selectDefaultRestorePoints(await readLocation(location, context, { signal }, reader), selection);
   const backups: SelectedBackup[] = [];
   const unavailable = [...found.unavailable].map(([name, error]) => createUnavailableResult(name, error));
   for (const [directory, points] of groupBy([...found.points], ([, point]) => point.directory)) {
     const streams = points.map(([name]) => name);
-    const part = await selectFromSource(directory, { streams }, signal, streams);
+    const part = await selectFromSource(openBackup(directory, reader.manifests), { streams }, signal, streams);
     backups.push(...part.backups);
     unavailable.push(...part.unavailable);
   }
@@ -74,12 +80,13 @@ async function selectLatest(
 }
 
 async function selectFromSource(
-  source: string,
+  opened: OpenedBackup,
   selection: StreamSelection,
   signal: AbortSignal,
   names?: readonly string[],
 ): Promise<BackupSelection> {
-  const inspected = await inspectStreams(source, names, signal);
+  const source = opened.path;
+  const inspected = await opened.inspect(names, signal);
   const { kind, manifest, packedFile, problem, configurationOnly = [] } = inspected;
   const isListed = names && new Set(names);
   const isSelected = (name: string) => isListed?.has(name) ?? isStreamSelected(name, selection);
@@ -97,7 +104,7 @@ async function selectFromSource(
     });
   const setFolder = manifest === undefined || packedFile !== undefined ? undefined : backupSetFolderOf(inspected);
   return {
-    backups: streams.length === 0 ? [] : [{ source, setFolder, manifest, streams }],
+    backups: streams.length === 0 ? [] : [{ source, opened, setFolder, manifest, streams }],
     unavailable,
     gaps: problem === undefined ? [] : [`The set could not be checked against its manifest. ${problem.message}`],
     notes: [],

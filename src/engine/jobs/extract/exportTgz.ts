@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { archiveFileName } from '../../backupSet/layout/names';
-import { assertOutsideSets } from '../../backupSet/manifest/assertOutsideSets';
+import { assertOutsideSets } from '../../backupSet/check/assertOutsideSets';
 import { createPrivateFolder } from '../../disk/privateFile';
 import type { ExportTgzResult } from '../../results/runResults';
 import type { OperationContext } from '../run/operationContext';

@@ -1,7 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { lstat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { withReadLock } from '../../backupSet/manifest/readLocks';
 import { removeWithEmptyParents } from '../../backupSet/write/moveIntoPlace';
 import { withFileErrors } from '../../disk/fileError';
 import { flush } from '../../disk/privateFile';
@@ -16,20 +15,18 @@ import type { ExtractTask } from '../../transfer/threads/transferTasks';
 import { withWorkers, type WorkerPool } from '../../transfer/threads/workerPool';
 import { inParallel } from '../../util/async/inParallel';
 import { assertFieldSpelling } from '../configuration/plan/overrides';
-import { chooseStreams, type ChosenStreams } from '../restore/plan/chooseStreams';
+import { chooseStreams } from '../restore/plan/chooseStreams';
 import {
   verifySources,
-  type Rewriting,
+  type FindChanges,
   type SourceVerification,
   type VerifiedSource,
 } from '../restore/plan/verifySources';
-import { RewrittenArchives } from '../restore/rewrite/rewrittenArchives';
 import { reportProgress, withoutMessages, type OperationContext } from '../run/operationContext';
 import { RunMeter } from '../run/runMeter';
+import { openBackup, OpenedBackup } from '../run/source/openBackup';
 import type { ExtractRequest } from './extractRequest';
 import { buildStoredForm } from './storedForm';
-import { discardDownloads, holdDownload } from '../../backupSet/remote/sharedDownloads';
-import { findArchiveToCopy } from '../run/remoteArchive';
 
 /** The destination of the extracted streams. */
 interface ExtractionTarget {
@@ -69,39 +66,28 @@ export async function extractStreams(
   destination: ExtractionTarget,
   ctx: OperationContext,
 ): Promise<ExtractedStream[]> {
-  const extractWithWorkers = async (pool: WorkerPool) => {
-    const archives = new RewrittenArchives(pool, ctx.signal);
-    assertFieldSpelling('config', request.config);
-    const streams = await chooseStreams(request, ctx.signal);
-    const copiedPaths = streams.chosen.flatMap((stream) => findArchiveToCopy(stream)?.path ?? []);
-    const releases = copiedPaths.map(holdDownload);
-    try {
-      return await verifyAndExtract(request, streams, destination, { pool, archives }, ctx);
-    } finally {
-      await archives.close([]);
-      for (const release of releases) release();
-      await discardDownloads(copiedPaths);
-    }
-  };
-  return await withReadLock(request.source, () => withWorkers(ctx, 'verify', extractWithWorkers), ctx.signal);
+  assertFieldSpelling('config', request.config);
+  const backup = openBackup(request.source);
+  const extract = (pool: WorkerPool) => verifyAndExtract(request, destination, { backup, pool }, ctx);
+  return await backup.read(() => withWorkers(ctx, 'verify', extract), ctx.signal).finally(() => backup.close());
 }
 
-const findConversion: Rewriting['findChanges'] = ({ manifestEntry }, summary) =>
+const findConversion: FindChanges = ({ manifestEntry }, summary) =>
   (summary ?? manifestEntry)?.format === 'v2' ? { format: 'v1' } : undefined;
 
 async function verifyAndExtract(
   request: ExtractRequest,
-  { chosen, absent, warnings }: ChosenStreams,
   destination: ExtractionTarget,
-  { pool, archives }: { pool: WorkerPool; archives: RewrittenArchives },
+  { backup, pool }: { backup: OpenedBackup; pool: WorkerPool },
   ctx: OperationContext,
 ): Promise<ExtractedStream[]> {
+  const { chosen, absent, warnings } = await chooseStreams(backup, request.streams, ctx.signal);
   const results = absent.map(({ name, error }) => toFailedResult(name, error));
   const overrides = request.config === undefined ? {} : { config: request.config };
   let verified: SourceVerification[];
   try {
-    const rewriting = { archives, findChanges: findConversion };
-    verified = await verifySources(chosen, { ...request, overrides }, pool, withoutMessages(ctx), rewriting);
+    const verification = { ...request, overrides, backup, pool, findChanges: findConversion };
+    verified = await verifySources(chosen, verification, withoutMessages(ctx));
   } catch (error) {
     if (!isCancelled(error)) throw error;
     return [...chosen.map(({ name }) => toFailedResult(name, toPlainError(error))), ...results];

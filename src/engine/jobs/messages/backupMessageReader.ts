@@ -4,10 +4,10 @@ import type { MessageQuery } from '../../results/messageResults';
 import type { MessagesTask, MessagesTaskResult } from '../../transfer/threads/transferTasks';
 import { reportProgress, type OperationContext } from '../run/operationContext';
 import { RunMeter } from '../run/runMeter';
+import { OpenedBackup } from '../run/source/openBackup';
 import { buildVerifyTask } from '../verify/archiveStatistics';
 import { IdleWorkerPool } from './idleWorkerPool';
-import { inspectStreams } from '../../backupSet/read/inspectStreams';
-import { readStoredFingerprint } from '../../backupSet/layout/storedFiles';
+import { readStoredFingerprint } from '../../storage/storedFiles';
 
 /** A stream in a backup. */
 export interface BackedUpStream {
@@ -33,15 +33,16 @@ export class BackupMessageReader {
    */
   async read(backedUpStream: BackedUpStream, query: MessageQuery, ctx: OperationContext): Promise<MessagesTaskResult> {
     const { stream } = backedUpStream;
-    const found = await this.findStream(backedUpStream, ctx.signal);
+    const backup = this.workers.open(backedUpStream.source);
+    const found = await this.findStream(backup, stream, ctx.signal);
     const meter = new RunMeter('verify', [[stream, 0]]);
     try {
-      return await this.workers.withDownloads(ctx, async (downloads) => {
-        await downloads.fetch([found]);
+      return await backup.use(async () => {
+        const archives = await backup.fetch([found], ctx);
         const task: MessagesTask = {
           kind: 'messages',
           stream,
-          archive: buildVerifyTask(downloads.toLocal(found)),
+          archive: buildVerifyTask(archives.toLocal(found)),
           query,
         };
         return await this.workers.use(ctx, (pool) =>
@@ -59,12 +60,13 @@ export class BackupMessageReader {
     await this.workers.dispose();
   }
 
-  private async findStream({ source, stream }: BackedUpStream, signal: AbortSignal): Promise<SourceStream> {
+  private async findStream(backup: OpenedBackup, stream: string, signal: AbortSignal): Promise<SourceStream> {
+    const source = backup.path;
     const { cachedArchive: last } = this;
     const readStamp = (found: SourceStream) => readStoredFingerprint(buildVerifyTask(found).archivePath);
     const isCached = last?.source === source && last.stream === stream;
     if (isCached && last.stamp === (await readStamp(last.found))) return last.found;
-    const found = (await inspectStreams(source, [stream], signal)).streams.find(({ name }) => name === stream);
+    const found = (await backup.inspect([stream], signal)).streams.find(({ name }) => name === stream);
     if (found === undefined) {
       throw new BackupError(
         'streamNotFound',

@@ -1,7 +1,5 @@
-import { discardDownloads } from '../../backupSet/remote/sharedDownloads';
 import { WorkerPool, type Runtime } from '../../transfer/threads/workerPool';
-import { withDownloads, type Downloads } from '../run/downloads';
-import type { OperationContext } from '../run/operationContext';
+import { openBackup, OpenedBackup } from '../run/source/openBackup';
 
 /** Idle time after the last use before the workers are stopped and their indexes are discarded. */
 const idleTimeoutMs = 15 * 60_000;
@@ -10,8 +8,8 @@ const idleTimeoutMs = 15 * 60_000;
 export class IdleWorkerPool {
   private pool: WorkerPool | undefined;
   private users = 0;
-  /** Addresses of the remote archives that were read. */
-  private readonly downloadedPaths = new Set<string>();
+  /** The backups that were read, by path. */
+  private readonly backups = new Map<string, OpenedBackup>();
   private idleTimer: NodeJS.Timeout | undefined;
 
   /** Runs `body` with the pool. Every use must pass the same runtime. */
@@ -26,13 +24,12 @@ export class IdleWorkerPool {
     }
   }
 
-  /** Runs `body` like {@link withDownloads}. The copies are kept at most as long as the workers and their indexes. */
-  async withDownloads<T>(ctx: OperationContext, body: (downloads: Downloads) => Promise<T>): Promise<T> {
-    return await withDownloads(ctx, (downloads) =>
-      body(downloads).finally(() => {
-        for (const path of downloads.paths) this.downloadedPaths.add(path);
-      }),
-    );
+  /** Returns the handle of a backup, which reads it again. Its copies are kept as long as the workers and their indexes. */
+  open(source: string): OpenedBackup {
+    const backup = this.backups.get(source) ?? openBackup(source);
+    this.backups.set(source, backup);
+    backup.reload();
+    return backup;
   }
 
   /** Stops the workers and removes the downloads. The next use starts a new one. */
@@ -40,9 +37,9 @@ export class IdleWorkerPool {
     const { pool } = this;
     this.pool = undefined;
     clearTimeout(this.idleTimer);
-    const paths = [...this.downloadedPaths];
-    this.downloadedPaths.clear();
+    const backups = [...this.backups.values()];
+    this.backups.clear();
     await pool?.dispose();
-    await discardDownloads(paths);
+    for (const backup of backups) await backup.close();
   }
 }

@@ -5,7 +5,7 @@ import {
 import { BackupError } from '../../errors';
 import type { StreamConfig } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
-import { withWorkers } from '../../transfer/threads/workerPool';
+import { withWorkers, WorkerPool } from '../../transfer/threads/workerPool';
 import { chooseStreams } from '../restore/plan/chooseStreams';
 import { planRestore } from '../restore/plan/planRestore';
 import type { RestorePlan, RestoreRequest } from '../restore/plan/restorePlan';
@@ -15,6 +15,7 @@ import { assertSameServer, identifyServer, omitStreamFromIdentity, type KnownSer
 import { findStreamWithLeader } from '../delete/intake/intakePause';
 import { planIntakeWarnings } from '../delete/intake/intakeWarnings';
 import { withoutMessages, type OperationContext } from '../run/operationContext';
+import { openBackup } from '../run/source/openBackup';
 import { readInterruptedOperation, type UnfinishedOperation } from './record/findOperations';
 import type { SafetyBackupRequest } from '../delete/createSafetyBackup';
 import { describeLeftover } from './uploadLeftover';
@@ -82,10 +83,14 @@ export async function planResolution(request: ResolutionRequest, ctx: OperationC
  * the backup is damaged or its private key is missing.
  */
 async function assertSourceReadable(request: RestoreRequest, ctx: OperationContext): Promise<void> {
-  const { chosen } = await chooseStreams(request, ctx.signal);
-  const [verified] = await withWorkers(ctx, 'verify', (pool) =>
-    verifySources(chosen, request, pool, withoutMessages(ctx)),
-  );
+  const backup = openBackup(request.source);
+  const verify = async (pool: WorkerPool) => {
+    const { chosen } = await chooseStreams(backup, request.streams, ctx.signal);
+    return await verifySources(chosen, { ...request, backup, pool }, withoutMessages(ctx));
+  };
+  const [verified] = await backup
+    .read(() => withWorkers(ctx, 'verify', verify), ctx.signal)
+    .finally(() => backup.release());
   if (verified !== undefined && 'error' in verified) throw verified.error;
 }
 

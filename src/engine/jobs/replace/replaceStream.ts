@@ -1,7 +1,6 @@
 import { BackupError, toPlainError, type PlainError } from '../../errors';
 import { type Emit } from '../../progress';
 import type { ReplacedStream, StreamRestoreResult } from '../../results/runResults';
-import { findPackedFile } from '../../disk/packed/sharedCopies';
 import { isInsideFolder } from '../../util/isInsideFolder';
 import { optionName } from '../../util/userTerms';
 import { probePlacement } from '../restore/plan/probePlacement';
@@ -140,7 +139,7 @@ export async function restoreDeletedStream(
 /**
  * Returns the details needed to plan the restore of this stream again. A plan can combine streams from several sources.
  */
-export function buildReplacement({ source }: RestorePlan, planned: PlannedStream): Replacement {
+export function buildReplacement({ source, backups }: RestorePlan, planned: PlannedStream): Replacement {
   const { name, renamedFrom = name, upload } = planned;
   if (upload === undefined) return { source, stream: renamedFrom, overrides: {} };
   const clearedFields = Object.fromEntries(Object.keys(upload.source.config).map((field) => [field, null]));
@@ -148,7 +147,9 @@ export function buildReplacement({ source }: RestorePlan, planned: PlannedStream
   const { filter: { until, subjects } = {}, rename } = upload.rewritten?.changes ?? {};
   return {
     // The record must outlive the temporary copy of a packed backup.
-    source: findPackedFile(archivePath) ?? (isInsideFolder(source, archivePath) ? source : folder),
+    source:
+      backups.find((backup) => backup.contains(archivePath))?.packedFile ??
+      (isInsideFolder(source, archivePath) ? source : folder),
     stream: renamedFrom,
     overrides: { config: { ...clearedFields, ...upload.config } },
     inactive: planned.outputs === 'inactive',

@@ -1,6 +1,6 @@
 import { basename } from 'node:path';
 import type { PruneBackupsResult, PrunedSet } from '../../results/runResults';
-import { isRemote } from '../../storage/address';
+import { traitsOf } from '../../storage/traits';
 import { countOf } from '../../util/text/countOf';
 import { formatBytes } from '../../util/text/formatBytes';
 import { createAssessment, type Assessment, type Finding } from './assessment';
@@ -67,5 +67,5 @@ export function describePruneExtent(sets: readonly PrunedSet[]): string {
   const removed = sets.filter(({ action }) => action === 'remove');
   const size = formatBytes(removed.reduce((sum, { bytes }) => sum + bytes, 0));
   const count = `${removed.length} of ${countOf(sets.length, 'backup set')}`;
-  return removed.some(({ directory }) => isRemote(directory)) ? count : `${count} (${size})`;
+  return removed.every(({ directory }) => traitsOf(directory).isOnDisk) ? `${count} (${size})` : count;
 }

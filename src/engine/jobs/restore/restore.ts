@@ -1,14 +1,12 @@
-import { dirname } from 'node:path';
-import { withPlannedCopies } from '../../disk/packed/sharedCopies';
-import { withReadLock } from '../../backupSet/manifest/readLocks';
+import { BackupError } from '../../errors';
 import type { RestoreResult, StreamRestoreResult } from '../../results/runResults';
-import { isInsideFolder } from '../../util/isInsideFolder';
+import { pathExists } from '../../storage/storedFiles';
 import { recordStreamChanges } from '../delete/createSafetyBackup';
 import { buildRestoreObservations, replaceStream, type ReplaceRequest } from '../replace/replaceStream';
-import { withDownloads, type Downloads } from '../run/downloads';
 import { omitStreamFromIdentity } from '../run/knownServer';
 import type { OperationContext } from '../run/operationContext';
-import { discardRestorePlan, type PlannedStream, type RestorePlan } from './plan/restorePlan';
+import { LocalArchives } from '../run/source/fetchArchives';
+import { uploadsOf, type PlannedStream, type RestorePlan } from './plan/restorePlan';
 import { uploadStreams } from './upload/uploadStreams';
 
 /**
@@ -26,19 +24,13 @@ export async function restore(
   plan: RestorePlan,
   ctx: OperationContext,
 ): Promise<RestoreResult> {
-  const run = () => withPlannedDownloads(plan, ctx, (local) => executePlan(request, local, ctx));
-  // Hold a read lock on the backup, because it may be the only copy of a stream that this run deletes.
-  return await withPlannedCopies(
-    plan.streams.flatMap(({ upload }) => upload?.source.archivePath ?? []),
-    () => withReadLock(listBackupPaths(plan), run, ctx.signal),
-  ).finally(() => discardRestorePlan(plan));
-}
-
-/** Returns the backups that a plan reads. A plan can combine streams of several sets. */
-function listBackupPaths({ source, streams }: RestorePlan): string[] {
-  const uploads = streams.flatMap(({ upload }) => (upload?.source.manifestEntry === undefined ? [] : upload.source));
-  const otherSets = uploads.map(({ folder }) => dirname(dirname(folder))).filter((set) => !isInsideFolder(set, source));
-  return [source, ...new Set(otherSets)];
+  try {
+    // Hold the read locks throughout, because a backup may be the only copy of a stream that this run deletes.
+    const run = async () => await executePlan(request, await withCurrentCopies(plan, ctx), ctx);
+    return await plan.backups.reduce((body, backup) => () => backup.read(body, ctx.signal), run)();
+  } finally {
+    for (const backup of plan.backups) await backup.close();
+  }
 }
 
 async function executePlan(request: ReplaceRequest, plan: RestorePlan, ctx: OperationContext): Promise<RestoreResult> {
@@ -79,34 +71,35 @@ function splitIntoBatches(streams: readonly PlannedStream[]): PlannedStream[][] 
 }
 
 /**
- * Runs a plan with local copies of its remote archives and increments, and removes the copies afterward. A copy that has expired since
- * the plan was created is downloaded again before `body` changes anything, and must be the archive that was verified.
+ * Returns the plan with the current copies of its archives. A copy that has expired since the plan was created is
+ * downloaded again before anything is changed, and must be the archive that was verified.
  *
- * @throws BackupError An error of a download, before `body` runs.
+ * @throws BackupError An error of a download; `changedMeanwhile` if an unpacked copy has expired.
  */
-async function withPlannedDownloads<T>(
-  plan: RestorePlan,
-  ctx: OperationContext,
-  body: (plan: RestorePlan) => Promise<T>,
-): Promise<T> {
-  const needed = plan.streams.flatMap(({ action, upload }) => {
-    const isUploaded = action === 'restore' || action === 'replace';
-    if (!isUploaded || upload?.download === undefined) return [];
-    return upload.source.isIncrement === true ? upload.source : { ...upload.source, sha256: upload.download.sha256 };
-  });
-  return await withDownloads(ctx, async (downloads) => {
-    try {
-      await downloads.fetch(needed);
-      return await body({ ...plan, streams: plan.streams.map((planned) => withCurrentCopy(planned, downloads)) });
-    } finally {
-      await downloads.discard(plan.downloads ?? []);
-    }
-  });
+async function withCurrentCopies(plan: RestorePlan, ctx: OperationContext): Promise<RestorePlan> {
+  let { streams } = plan;
+  for (const backup of plan.backups) {
+    const uploads = uploadsOf(streams).filter(({ source }) => backup.contains(source.archivePath));
+    if (backup.packedFile !== undefined)
+      for (const { source } of uploads) await assertStillUnpacked(source.archivePath);
+    const copied = uploads.flatMap(({ source, download }) =>
+      download === undefined ? [] : source.isIncrement === true ? source : { ...source, sha256: download.sha256 },
+    );
+    const archives = await backup.fetch(copied, ctx);
+    streams = streams.map((planned) => withCurrentCopy(planned, archives));
+  }
+  return { ...plan, streams };
 }
 
-function withCurrentCopy(planned: PlannedStream, downloads: Downloads): PlannedStream {
+async function assertStillUnpacked(path: string): Promise<void> {
+  if (await pathExists(path)) return;
+  const text = `Nothing was restored, because the unpacked copy of the backup (${path}) has expired. Create the plan again.`;
+  throw new BackupError('changedMeanwhile', text);
+}
+
+function withCurrentCopy(planned: PlannedStream, archives: LocalArchives): PlannedStream {
   const { upload } = planned;
-  const copy = downloads.copyOf(upload?.source.archivePath);
+  const copy = archives.copyOf(upload?.source.archivePath);
   if (upload?.download === undefined || copy === undefined) return planned;
   const { path, sha256, identity, merged } = copy;
   // Merging the same archives again gives the same content, but not the same bytes.

@@ -8,8 +8,9 @@ import {
   scheduleMarkerKey,
 } from '../../catalog/jobs/diskFullMarkers';
 import { isDiskFull } from '../../disk/fileError';
-import { isRemote, joinPath } from '../../storage/address';
+import { joinPath } from '../../storage/address';
 import { storageOf } from '../../storage/storageOf';
+import { traitsOf } from '../../storage/traits';
 import type { BackupSchedule } from './nextBackup';
 
 /** A scheduled backup that failed or was incomplete. */
@@ -37,7 +38,7 @@ export async function recordFailedRun(location: ScheduleLocation, { ended, probl
   const folder = contextFolderOf(location);
   const time = new Date(ended).toISOString();
   try {
-    const name = isRemote(folder) ? remoteRecordName : `${time.replaceAll(':', '-')}.json`;
+    const name = traitsOf(folder).hasLocks ? `${time.replaceAll(':', '-')}.json` : remoteRecordName;
     await writeCatalogFile(folder, [failedRunsFolderName, name], { context: location.context, ended: time, problem });
     await removeDiskFullMarkers(folder, scheduleMarkerKey);
     for (const path of (await listNewestFirst(folder)).slice(maxFailedRuns)) await storageOf(path).remove(path);

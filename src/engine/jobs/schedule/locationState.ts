@@ -1,8 +1,9 @@
 import { contextFolderName } from '../../backupSet/layout/names';
 import { CatalogReader } from '../../catalog/catalogReader';
 import { readJsonObject } from '../../disk/readJson';
-import { isRemote, joinPath } from '../../storage/address';
+import { joinPath } from '../../storage/address';
 import { localStorage } from '../../storage/localStorage';
+import { traitsOf } from '../../storage/traits';
 import { readLastFailedRun } from './failedRuns';
 import type { BackupSchedule } from './nextBackup';
 
@@ -47,7 +48,7 @@ export class LocationStateReader {
       (state) => ({ state }),
       async (error: unknown) => ({ state: (await this.readCache()).state, error }),
     );
-    if (isRemote(this.contextFolder)) {
+    if (traitsOf(this.contextFolder).isMetered) {
       const text = JSON.stringify({ data: this.schedule.data, checked: Date.now(), ...result.state });
       await localStorage.write(this.cacheFile, text).catch(() => undefined);
     }
@@ -57,13 +58,13 @@ export class LocationStateReader {
   private async readLocation(): Promise<LocationState> {
     const { context, data } = this.schedule;
     const catalog = await this.reader.read([this.contextFolder], context);
-    this.reader.pruneCache(new Set(catalog.input.sets.map(({ directory }) => directory)));
+    this.reader.sets.keepOnly(new Set(catalog.input.sets.map(({ directory }) => directory)));
     const lastBackupTime = catalog.findLastAccountBackup(data ? 'messages' : 'configuration')?.finished;
     return { lastBackupTime, problem: (await readLastFailedRun(this.schedule, lastBackupTime ?? 0))?.problem };
   }
 
   private async readCache(): Promise<{ checked: number; state: LocationState }> {
-    const stored = isRemote(this.contextFolder)
+    const stored = traitsOf(this.contextFolder).isMetered
       ? await readJsonObject(this.cacheFile, maxCacheFileBytes).catch(() => undefined)
       : undefined;
     const { data, checked, lastBackupTime, problem } = stored ?? {};

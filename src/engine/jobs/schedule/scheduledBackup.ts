@@ -8,7 +8,7 @@ import { replaceFile } from '../../disk/replaceFile';
 import { acquireLock } from '../../disk/lock';
 import { redact } from '../../redact';
 import type { BackupResult, PruneBackupsResult } from '../../results/runResults';
-import { isRemote } from '../../storage/address';
+import { traitsOf } from '../../storage/traits';
 import { throwIfAborted } from '../../util/async/abort';
 import { reportError, type RunReport } from '../report/report';
 import { assessBackup } from '../report/assessBackup';
@@ -90,7 +90,7 @@ export class ScheduledBackup {
       if (isAccepted) await removeDiskFullMarkers(this.location.contextFolder, scheduleMarkerKey);
       await this.saveAttempt(outcome);
       // The Backups view offers to remove local leftovers, but does not show those in a bucket.
-      if (isAccepted && isRemote(this.schedule.directory))
+      if (isAccepted && !traitsOf(this.schedule.directory).isOnDisk)
         await removeLeftovers(this.location.contextFolder, { emit: () => undefined, signal });
       // The signal is aborted if the user has changed or ended the schedule, in which case its retention rule may no
       // longer apply.

@@ -1,22 +1,17 @@
-import { lstat } from 'node:fs/promises';
 import { basename } from 'node:path';
-import { withFileErrors } from '../../disk/fileError';
-import { ifExists } from '../../disk/readJson';
 import { isPartialFolderName, manifestName } from '../../backupSet/layout/layout';
-import { pathExists } from '../../backupSet/layout/storedFiles';
+import { locationOf } from '../../backupSet/location/locationOf';
 import type { Manifest } from '../../backupSet/manifest/manifest';
 import { readManifest } from '../../backupSet/manifest/manifestFile';
-import { assertNotReadLocked } from '../../backupSet/manifest/readLocks';
 import { summarizeManifest, type SetSummary } from '../../backupSet/manifest/summarizeManifest';
 import type { Catalog } from '../../catalog/catalog';
 import { CatalogReader } from '../../catalog/catalogReader';
 import { ignoreUnreadable } from '../../catalog/catalogFolder';
 import { findPointsBeforeKeyChange } from '../../catalog/retention/keyChanges';
 import { BackupError, toBackupError } from '../../errors';
-import { isRemote, joinPath, resolvePath } from '../../storage/address';
+import { resolvePath } from '../../storage/address';
 import { DependentFinder } from './dependentFinder';
 import { createOperationFinder } from './operationFinder';
-import { isDriveRoot } from '../../util/isDriveRoot';
 
 /** Data that would be lost by deleting a set. */
 export interface SetDeletionImpact {
@@ -52,15 +47,10 @@ export async function assertSetNotInUse(
   directory: string,
   operationLocations?: readonly string[],
 ): Promise<Manifest | undefined> {
-  if (!(await hasManifestFile(directory)) || isPartialFolderName(basename(directory))) {
+  if (!(await locationOf(directory).isChangeableSet(directory)) || isPartialFolderName(basename(directory))) {
     const text = `${directory} is not a backup set, so it was not changed. Choose the folder that contains ${manifestName}.`;
     throw new BackupError('notABackup', text);
   }
-  if (isDriveRoot(directory)) {
-    const text = `${directory} is the root of a drive, so it cannot be deleted or renamed. Delete or move the backup's files yourself.`;
-    throw new BackupError('fileAccess', text);
-  }
-  await assertNotReadLocked(directory);
   const operation = await createOperationFinder(operationLocations)(directory);
   if (operation !== undefined) {
     const text = `${directory} is needed by an unfinished operation on stream ${operation.stream}. Resolve that operation first.`;
@@ -89,6 +79,16 @@ export async function assertSetDeletable(
   await new DependentFinder().assertNotNeeded(resolvePath(directory), manifest, alsoDeleted.map(resolvePath));
 }
 
+/**
+ * Permanently deletes a backup set.
+ *
+ * @throws BackupError An error of the storage or of {@link assertSetNotInUse}.
+ */
+export async function deleteSet(directory: string): Promise<void> {
+  const manifest = await assertSetNotInUse(directory);
+  await locationOf(directory).deleteSet(directory, new Date(manifest?.started ?? Date.now()));
+}
+
 /** Orders sets so that each increment comes before the sets that it needs. Never throws. */
 export async function sortForDeletion(
   directories: Iterable<string>,
@@ -97,17 +97,6 @@ export async function sortForDeletion(
   for (const directory of directories)
     depths.set(directory, (await readManifest(directory).catch(() => undefined))?.chain?.depth ?? -1);
   return [...depths].sort(([, a], [, b]) => b - a).map(([directory, depth]) => ({ directory, isChainSet: depth >= 0 }));
-}
-
-async function hasManifestFile(directory: string): Promise<boolean> {
-  const path = joinPath(directory, manifestName);
-  if (isRemote(directory)) return await pathExists(path);
-  const found = await withFileErrors('access the backup', directory, () => lstat(directory));
-  if (found.isSymbolicLink()) {
-    const text = `${directory} is a symbolic link, so it was not changed. Remove the link yourself, or open the folder that it points to.`;
-    throw new BackupError('notABackup', text);
-  }
-  return found.isDirectory() && (await ifExists(lstat(path)))?.isFile() === true;
 }
 
 /**

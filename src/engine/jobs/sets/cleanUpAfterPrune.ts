@@ -1,13 +1,13 @@
 import { dirname } from 'node:path';
+import { locationOf } from '../../backupSet/location/locationOf';
 import { recordAcceptances } from '../../catalog/acceptResets';
 import type { Catalog } from '../../catalog/catalog';
-import { setExists } from '../../catalog/catalogFolder';
 import type { CatalogReader } from '../../catalog/catalogReader';
 import { removeDrillFailures } from '../../catalog/drillLog';
 import { appendToHistory, trimHistory } from '../../catalog/historyLog';
 import type { Finding } from '../../catalog/judgement/records';
 import { missingReason } from '../../catalog/judgement/streamReplay';
-import { isRemote } from '../../storage/address';
+import { traitsOf } from '../../storage/traits';
 import { inParallel } from '../../util/async/inParallel';
 
 const maxConcurrentRequests = 16;
@@ -52,9 +52,11 @@ export function listForgottenDeletions(before: Catalog, after: Catalog): Finding
   });
 }
 
-/** Returns the remote sets that another process, such as a concurrent prune, has removed. */
+/** Returns the unlocked sets that another process, such as a concurrent prune, has removed. */
 async function findVanishedSets({ input }: Catalog, removed: ReadonlySet<string>): Promise<string[]> {
-  const sets = input.sets.map(({ directory }) => directory).filter((set) => isRemote(set) && !removed.has(set));
-  const exists = await inParallel(sets, maxConcurrentRequests, setExists).catch(() => []);
+  const sets = input.sets
+    .map(({ directory }) => directory)
+    .filter((set) => !traitsOf(set).hasLocks && !removed.has(set));
+  const exists = await inParallel(sets, maxConcurrentRequests, (set) => locationOf(set).hasSet(set)).catch(() => []);
   return sets.filter((_, index) => exists[index] === false);
 }

@@ -1,14 +1,13 @@
 import { basename, dirname } from 'node:path';
 import { isPartialFolderName, isSetFolderName, manifestName, parseSetFolderTime } from '../../backupSet/layout/layout';
 import { listFolder } from '../../backupSet/layout/listFolder';
-import { pathExists, toFileProblem } from '../../backupSet/layout/storedFiles';
+import { locationOf } from '../../backupSet/location/locationOf';
+import { pathExists, toFileProblem } from '../../storage/storedFiles';
 import type { Manifest, ManifestStream } from '../../backupSet/manifest/manifest';
 import { readManifest } from '../../backupSet/manifest/manifestFile';
 import { AncestorFinder } from '../../backupSet/read/ancestorFinder';
-import { isBeingUploaded } from '../../backupSet/remote/readUploadState';
-import { isAbandoned } from '../../disk/owner';
 import { BackupError, isDamageCode } from '../../errors';
-import { isRemote, joinPath } from '../../storage/address';
+import { joinPath } from '../../storage/address';
 import { groupBy } from '../../util/groupBy';
 import { inParallel } from '../../util/async/inParallel';
 import { joinNames } from '../../util/text/joinNames';
@@ -70,7 +69,7 @@ export class DependentFinder {
     if (known !== undefined) return known;
     const isPartial = isPartialFolderName(basename(set));
     // A backup starts its set before it chooses the parents, and ends by writing the manifest.
-    if (isPartial ? !(await isAbandoned(set)) : isRemote(set) && (await isBeingUploaded(set))) return 'inProgress';
+    if (await locationOf(set).isBeingWritten(set)) return 'inProgress';
     const hasManifest = () => pathExists(joinPath(set, manifestName)).catch(() => isSetFolderName(basename(set)));
     if (isPartial || !(await hasManifest())) return new Map();
     const manifest = await readManifest(set).catch(toFileProblem);

@@ -13,7 +13,7 @@ import { isPlainName } from '../../backupSet/layout/names';
 import { skippedFolderNames } from '../../backupSet/read/findBackups';
 import { isRenameTargetTaken } from '../../disk/isRenameTargetTaken';
 import { BackupError } from '../../errors';
-import { isRemote } from '../../storage/address';
+import { traitsOf } from '../../storage/traits';
 import { assertSetNotInUse } from './assessSetDeletion';
 
 /** Names that are reserved in a backup folder. */
@@ -48,7 +48,7 @@ export function findSetNameProblem(name: string, started?: Date): string | undef
  * error of `assertSetNotInUse`.
  */
 export async function resolveRenameTarget(directory: string, name: string): Promise<string> {
-  if (isRemote(directory)) {
+  if (!traitsOf(directory).isOnDisk) {
     const text = `${directory} cannot be renamed, because object storage has no rename operation. To keep it from being pruned, copy it to another location.`;
     throw new BackupError('notSupported', text);
   }

@@ -1,4 +1,4 @@
-import { isRemote } from '../../storage/address';
+import { traitsOf } from '../../storage/traits';
 import { isInsideFolder } from '../../util/isInsideFolder';
 import {
   createOperationLookup,
@@ -20,8 +20,8 @@ export function createOperationFinder(localLocations: readonly string[] = []): O
   const findForLocalSet = createOperationLookup();
   let found: Promise<FoundOperations[]> | undefined;
   return async (set) => {
-    if (!isRemote(set)) return await findForLocalSet(set);
-    found ??= Promise.all(localLocations.filter((each) => !isRemote(each)).map(findOperations));
+    if (traitsOf(set).isOnDisk) return await findForLocalSet(set);
+    found ??= Promise.all(localLocations.filter((each) => traitsOf(each).isOnDisk).map(findOperations));
     const records = await found;
     const [problem] = records.flatMap(({ problems }) => problems);
     if (problem !== undefined) throw problem;

@@ -7,10 +7,11 @@ import { applyRetention, type RetentionDecision } from '../../catalog/retention/
 import type { RetentionRule } from '../../catalog/retention/retentionSlots';
 import { messageOf } from '../../errors';
 import type { PrunedSet } from '../../results/runResults';
-import { isRemote, resolvePath } from '../../storage/address';
+import { resolvePath } from '../../storage/address';
+import { traitsOf } from '../../storage/traits';
 import { inParallel } from '../../util/async/inParallel';
 import { createOperationFinder, type OperationFinder } from './operationFinder';
-import { readUploadState } from '../../backupSet/remote/readUploadState';
+import { readUploadState } from '../../backupSet/location/bucket/readUploadState';
 import { listReliedPoints, ReplacementChecker, type ReliedPoint } from './replacementChecker';
 
 const maxConcurrentChecks = 8;
@@ -127,10 +128,10 @@ async function findRemovalObstacle(
   { directory }: CatalogSet,
   findOperation: OperationFinder,
 ): Promise<RetentionDecision | undefined> {
-  if (isRemote(directory) && (await readUploadState(directory)).condition === 'busy')
+  if (!traitsOf(directory).hasLocks && (await readUploadState(directory)).condition === 'busy')
     return { isKept: true, why: 'Another process is uploading or deleting it.' };
   try {
-    if (!isRemote(directory) && (await lstat(directory)).isSymbolicLink())
+    if (traitsOf(directory).hasLocks && (await lstat(directory)).isSymbolicLink())
       return { isKept: true, why: 'It is a symbolic link to a backup.' };
     const operation = await findOperation(directory);
     return operation && { isKept: true, why: `An unfinished operation on stream ${operation.stream} needs it.` };

@@ -1,6 +1,6 @@
 import { basename } from 'node:path';
-import { acquireReadLock } from '../../backupSet/manifest/readLocks';
-import { catalogPath, createCatalogFolder, setExists } from '../../catalog/catalogFolder';
+import { locationOf } from '../../backupSet/location/locationOf';
+import { catalogPath, createCatalogFolder } from '../../catalog/catalogFolder';
 import { ignoreDiskFull } from '../../disk/fileError';
 import { acquireLock, tryAcquireLock } from '../../disk/lock';
 
@@ -37,7 +37,7 @@ export class PruneLocks {
 
   /** Protects a set that the prune relies on from deletion. Never throws. */
   async lockSet(set: string): Promise<void> {
-    this.releases.push(await acquireReadLock(set));
+    this.releases.push(await locationOf(set).lockForReading(set));
     this.readSets.add(set);
   }
 
@@ -61,7 +61,8 @@ export class PruneLocks {
       }
     }
     for (const set of this.readSets)
-      if (!(await setExists(set))) return `The backup ${basename(set)} was deleted during the prune. Prune again.`;
+      if (!(await locationOf(set).hasSet(set)))
+        return `The backup ${basename(set)} was deleted during the prune. Prune again.`;
     return undefined;
   }
 

@@ -3,7 +3,7 @@ import { Catalog } from '../../catalog/catalog';
 import { CatalogReader } from '../../catalog/catalogReader';
 import type { RestorePoint } from '../../catalog/restorePoint';
 import type { PruneBackupsResult, PrunedSet } from '../../results/runResults';
-import { isRemote } from '../../storage/address';
+import { traitsOf } from '../../storage/traits';
 import { throwIfAborted } from '../../util/async/abort';
 import { groupBy } from '../../util/groupBy';
 import type { OperationContext } from '../run/operationContext';
@@ -54,14 +54,16 @@ async function prune(request: PruneRun, ctx: OperationContext): Promise<PrunedSe
   const candidates = preview.sets.filter(({ action, directory }) => action === 'remove' && isConfirmed(directory));
   const folders = [...new Set(candidates.map(({ directory }) => dirname(directory)))].sort();
   if (folders.length === 0) return preview.sets;
-  for (const folder of folders.filter((each) => !isRemote(each))) {
+  for (const folder of folders.filter((each) => traitsOf(each).hasLocks)) {
     const onWait = () => ctx.emit({ kind: 'message', level: 'info', text: `Waiting for another prune of ${folder}.` });
     await request.locks.lockFolder(folder, ctx.signal, onWait);
   }
   const shouldRemove = ({ action, directory }: PrunedSet) =>
     action === 'remove' && isConfirmed(directory) && folders.includes(dirname(directory));
   // A local folder may have changed while this prune waited for its lock.
-  const catalogs = folders.every(isRemote) ? preview.catalogs : await readCatalogs(request, ctx.signal);
+  const catalogs = folders.some((each) => traitsOf(each).hasLocks)
+    ? await readCatalogs(request, ctx.signal)
+    : preview.catalogs;
   const plan = await planWithVerifiedPoints(request, catalogs, shouldRemove, ctx);
   throwIfAborted(ctx.signal, 'The prune');
   const sets = await removePrunedSets(request, plan, shouldRemove, ctx.signal);
@@ -86,7 +88,7 @@ async function planWithVerifiedPoints(
     const plan = await planPruningFromCatalogs(request, catalogs, request.checker);
     const unhashed = findReplacementPoints(plan.reliedOn, findCatalogSets(plan, plan.sets.filter(shouldRemove)))
       .map(({ point }) => point)
-      .filter((point) => !hashed.has(point) && (request.rehashes === true || !isRemote(point.set.directory)));
+      .filter((point) => !hashed.has(point) && (request.rehashes === true || traitsOf(point.set.directory).hasLocks));
     const bySet = groupBy(unhashed, ({ set }) => set.directory);
     for (const directory of bySet.keys()) await request.locks.lockSet(directory);
     const failed = await rehashRestorePoints(bySet, request, ctx);

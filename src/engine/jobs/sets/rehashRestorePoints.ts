@@ -1,17 +1,17 @@
 import { basename } from 'node:path';
-import { checkFiles, type FileProblem } from '../../backupSet/manifest/checkFiles';
-import type { FileStates } from '../../backupSet/manifest/readFileStates';
-import { recordObjectVersions } from '../../backupSet/manifest/recordObjectVersions';
+import { checkFiles, type FileProblem } from '../../backupSet/check/checkFiles';
+import { recordObjectVersions } from '../../backupSet/location/bucket/recordObjectVersions';
+import type { FileStates } from '../../backupSet/location/location';
 import { createStreamLookup } from '../../backupSet/manifest/streamLookup';
 import type { Manifest, ManifestFileEntry } from '../../backupSet/manifest/manifest';
 import { readManifest } from '../../backupSet/manifest/manifestFile';
-import { isSameObject, readUploadState } from '../../backupSet/remote/readUploadState';
+import { isSameObject, readUploadState } from '../../backupSet/location/bucket/readUploadState';
 import { ignoreUnreadable } from '../../catalog/catalogFolder';
 import type { CatalogReader } from '../../catalog/catalogReader';
 import type { RestorePoint } from '../../catalog/restorePoint';
 import { isDamageCode, toBackupError, type PlainError } from '../../errors';
 import type { TransferProgress } from '../../progress';
-import { isRemote } from '../../storage/address';
+import { traitsOf } from '../../storage/traits';
 import { withWorkers } from '../../transfer/threads/workerPool';
 import { mapYielding } from '../../util/async/eventLoopYielder';
 import { reportProgress, type OperationContext } from '../run/operationContext';
@@ -49,9 +49,9 @@ export async function rehashRestorePoints(
       const files: ManifestFileEntry[] = [];
       await mapYielding(manifest.files, (file) => streams.has(streamOf(file.path)) && files.push(file));
       const report = (progress: TransferProgress) => reportProgress(ctx, meter.report(progress));
-      const problems = isRemote(set)
-        ? await rehashRemoteSet({ set, manifest, files }, checker, report, ctx.signal)
-        : await pool.run({ kind: 'hash', stream: basename(set), set, files }, report, ctx.signal);
+      const problems = traitsOf(set).isOnDisk
+        ? await pool.run({ kind: 'hash', stream: basename(set), set, files }, report, ctx.signal)
+        : await rehashRemoteSet({ set, manifest, files }, checker, report, ctx.signal);
       reportProgress(ctx, meter.end(basename(set)));
       for (const { error } of problems) ctx.emit({ kind: 'message', level: 'warning', text: error.message });
       const damage = problems.filter(({ error }) => isDamageCode(error.code));

@@ -1,11 +1,10 @@
 import { dirname } from 'node:path';
-import { setExists } from '../../catalog/catalogFolder';
+import { locationOf } from '../../backupSet/location/locationOf';
 import { isCancelled, toPlainError, type PlainError } from '../../errors';
 import type { PrunedSet } from '../../results/runResults';
-import { isRemote } from '../../storage/address';
 import { isStorageFailure } from '../../storage/storage';
-import { assertSetNotInUse } from './assessSetDeletion';
-import { deleteSet } from './deleteSet';
+import { traitsOf } from '../../storage/traits';
+import { assertSetNotInUse, deleteSet } from './assessSetDeletion';
 import { DependentFinder } from './dependentFinder';
 import { findCatalogSets, type PrunePlan, type PruneRequest } from './planPruning';
 import type { PruneLocks } from './pruneLocks';
@@ -48,9 +47,9 @@ async function removePrunedSet(
 ): Promise<PrunedSet> {
   const { directory } = set;
   try {
-    const [obstacle] = isRemote(directory)
-      ? (await request.checker.findUnreplacedSets(plan.reliedOn, findCatalogSets(plan, [set]))).values()
-      : [await request.locks.findObstacle()];
+    const [obstacle] = traitsOf(directory).hasLocks
+      ? [await request.locks.findObstacle()]
+      : (await request.checker.findUnreplacedSets(plan.reliedOn, findCatalogSets(plan, [set]))).values();
     if (obstacle !== undefined) return { ...set, action: 'keep', why: obstacle, isHeldBack: true };
     const manifest = await assertSetNotInUse(directory, request.operationLocations);
     // The plan lists increments before their parents. A parent is still needed if one was not removed, or is new.
@@ -59,10 +58,15 @@ async function removePrunedSet(
     const outcome = await (request.remove?.(directory) ?? deleteSet(directory).then(() => 'deleted' as const));
     return { ...set, outcome };
   } catch (error) {
-    if (isCancelled(error) && isRemote(directory)) return set;
+    if (isCancelled(error) && !traitsOf(directory).hasLocks) return set;
     // A concurrent prune may have deleted the set first.
-    const mayOverlap = isRemote(directory) || request.locks.mayOverlap;
-    const wasDeleted = mayOverlap && !isStorageFailure(error) && !(await setExists(directory).catch(() => true));
+    const mayOverlap = !traitsOf(directory).hasLocks || request.locks.mayOverlap;
+    const wasDeleted =
+      mayOverlap &&
+      !isStorageFailure(error) &&
+      !(await locationOf(directory)
+        .hasSet(directory)
+        .catch(() => true));
     return wasDeleted ? { ...set, outcome: 'deleted' } : { ...set, outcome: 'failed', error: toPlainError(error) };
   }
 }

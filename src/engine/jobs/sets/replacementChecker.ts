@@ -1,16 +1,16 @@
 import { basename } from 'node:path';
 import { readManifest } from '../../backupSet/manifest/manifestFile';
 import { createStreamLookup } from '../../backupSet/manifest/streamLookup';
-import type { RecordedObject } from '../../backupSet/remote/uploadMarker';
+import type { RecordedObject } from '../../backupSet/location/bucket/uploadMarker';
 import type { Catalog } from '../../catalog/catalog';
 import { ignoreUnreadable } from '../../catalog/catalogFolder';
 import type { CatalogSet, RestorePoint } from '../../catalog/restorePoint';
 import type { VerificationLog } from '../../catalog/verificationLog';
-import { isRemote } from '../../storage/address';
+import { traitsOf } from '../../storage/traits';
 import { mapYielding } from '../../util/async/eventLoopYielder';
 import { groupBy } from '../../util/groupBy';
 import { inParallel } from '../../util/async/inParallel';
-import { isSameObject, readUploadState } from '../../backupSet/remote/readUploadState';
+import { isSameObject, readUploadState } from '../../backupSet/location/bucket/readUploadState';
 
 const maxConcurrentSets = 8;
 
@@ -66,7 +66,7 @@ export class ReplacementChecker {
     comparesObjects = true,
   ): Promise<Map<CatalogSet, string>> {
     const remotePoints = findReplacementPoints(
-      reliedOn.filter(({ point }) => isRemote(point.set.directory)),
+      reliedOn.filter(({ point }) => !traitsOf(point.set.directory).hasLocks),
       removed,
     );
     const doubtful = groupBy(await this.findDoubtfulPoints(remotePoints, comparesObjects), ({ point }) => keyOf(point));

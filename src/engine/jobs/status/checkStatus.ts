@@ -1,6 +1,6 @@
 import { isOnFullDisk } from '../../disk/freeSpace';
 import { toPlainError, type PlainError } from '../../errors';
-import { isRemote } from '../../storage/address';
+import { traitsOf } from '../../storage/traits';
 import { reportError, type RunReport } from '../report/report';
 import type { BackupStatus } from './backupStatus';
 import { addMetricsFailure, writeStatusMetrics } from './metrics';
@@ -33,6 +33,6 @@ export async function checkStatus(
 }
 
 async function addDiskState(status: BackupStatus): Promise<BackupStatus> {
-  const isDiskFull = !isRemote(status.directory) && (await isOnFullDisk(status.directory));
+  const isDiskFull = traitsOf(status.directory).isOnDisk && (await isOnFullDisk(status.directory));
   return isDiskFull ? { ...status, isDiskFull } : status;
 }

@@ -3,7 +3,7 @@ import type { ChainLink, SourceStream } from '../../backupSet/read/source';
 import type { VerificationLog } from '../../catalog/verificationLog';
 import { isCancelled, toBackupError, type BackupError } from '../../errors';
 import { groupBy } from '../../util/groupBy';
-import { pathInSetOf, recordLinkFailure } from '../run/mergeChain';
+import { pathInSetOf, recordLinkFailure } from '../run/source/mergeChain';
 
 interface AncestorProblem {
   link: ChainLink;

@@ -1,10 +1,10 @@
 import { listFolder, resemblesSet } from '../../backupSet/layout/listFolder';
-import { toFileProblem } from '../../backupSet/layout/storedFiles';
+import { locationOf } from '../../backupSet/location/locationOf';
+import { toFileProblem } from '../../storage/storedFiles';
 import { isPartial } from '../../backupSet/manifest/isPartial';
 import { basename, dirname } from 'node:path';
-import { checkFiles, type FileProblem } from '../../backupSet/manifest/checkFiles';
-import { findStrayEntries, findUnlistedFiles } from '../../backupSet/manifest/checkListing';
-import { withReadLock } from '../../backupSet/manifest/readLocks';
+import { checkFiles, type FileProblem } from '../../backupSet/check/checkFiles';
+import { findStrayEntries, findUnlistedFiles } from '../../backupSet/check/checkListing';
 import { inspectSource } from '../../backupSet/read/inspectSource';
 import { isPackedBackup } from '../../backupSet/read/packedBackup';
 import { archiveFileNames, dataFolder, manifestName } from '../../backupSet/layout/layout';
@@ -14,6 +14,7 @@ import { BackupError, isCancelled, toBackupError } from '../../errors';
 import { type Emit } from '../../progress';
 import type { VerifiedArchive, VerifyProblem, VerifyResult } from '../../results/runResults';
 import type { OperationContext } from '../run/operationContext';
+import { openBackup } from '../run/source/openBackup';
 import { toVerifyProblem } from '../run/toVerifyProblem';
 import { verifyArchives } from './verifyArchives';
 import { verifyPackedBackup } from './verifyPackedBackup';
@@ -21,12 +22,9 @@ import type { VerifyRequest } from './verifyRequest';
 import { countOf } from '../../util/text/countOf';
 import { VerificationLog } from '../../catalog/verificationLog';
 import { recordDecryptedStreams, recordVerification } from './recordVerification';
-import { isRemote, joinPath, resolvePath } from '../../storage/address';
-import { assertNotDeleted, hasLostManifest } from '../../backupSet/remote/remoteSetState';
+import { joinPath, resolvePath } from '../../storage/address';
 import { findDamage } from './isInconclusive';
 import { isStorageFailure } from '../../storage/storage';
-import { readFileStates } from '../../backupSet/manifest/readFileStates';
-import { recordObjectVersions } from '../../backupSet/manifest/recordObjectVersions';
 
 /**
  * Verifies a backup without a server. Checks every archive to its last record, as during a backup; every file against
@@ -38,7 +36,7 @@ import { recordObjectVersions } from '../../backupSet/manifest/recordObjectVersi
  * `changedMeanwhile` if the set is deleted during the verification, or a failure of the store.
  */
 export async function verifyBackup(request: VerifyRequest, ctx: OperationContext): Promise<VerifyResult> {
-  return await withReadLock(request.source, () => verifyFolderOrFile(request, ctx), ctx.signal);
+  return await openBackup(request.source).read(() => verifyFolderOrFile(request, ctx), ctx.signal);
 }
 
 async function verifyFolderOrFile(request: VerifyRequest, ctx: OperationContext): Promise<VerifyResult> {
@@ -51,12 +49,13 @@ async function verifyFolderOrFile(request: VerifyRequest, ctx: OperationContext)
 }
 
 async function verify(request: VerifyRequest, ctx: OperationContext): Promise<VerifyResult> {
-  const source = await inspectSource(request.source, isRemote(request.source) ? ctx.signal : undefined).catch(
-    (error: unknown) => readSetWithoutManifest(resolvePath(request.source), error),
+  const source = await inspectSource(request.source, ctx.signal).catch((error: unknown) =>
+    readSetWithoutManifest(resolvePath(request.source), error),
   );
   const set = backupSetFolderOf(source);
-  const isRemoteSet = isRemote(set) && source.manifest !== undefined;
-  const objectStates = isRemoteSet && source.kind === 'set' ? await readFileStates(set) : undefined;
+  const location = locationOf(set);
+  const { manifest } = source;
+  const recordIntact = source.kind === 'set' && manifest ? await location.startVerification(set, manifest) : undefined;
   const archives = await verifyArchives(source, request, ctx);
   const problems = [...(await findManifestProblems(source)), ...(await findStrayFolderProblems(source, ctx.emit))];
   const folders = new Map(source.streams.map(({ folder }, index) => [folder, archives[index]]));
@@ -73,7 +72,7 @@ async function verify(request: VerifyRequest, ctx: OperationContext): Promise<Ve
     if (!list.some(({ file }) => file === verifyProblem.file)) list.push(verifyProblem);
   }
   const allProblems = [...archives.flatMap((archive) => archive.problems), ...problems];
-  if (isRemoteSet && findDamage(allProblems).length > 0) await assertNotDeleted(set);
+  if (manifest !== undefined && findDamage(allProblems).length > 0) await location.assertNotDeleted(set);
   for (const { message } of allProblems) ctx.emit({ kind: 'message', level: 'error', text: message });
   const notBackedUp = source.kind === 'set' ? findStreamsNotBackedUp(source) : [];
   if (notBackedUp.length > 0)
@@ -92,8 +91,7 @@ async function verify(request: VerifyRequest, ctx: OperationContext): Promise<Ve
     notBackedUp,
     ...(gaps.length > 0 && { gaps }),
   };
-  if (isIntact && objectStates !== undefined && source.manifest !== undefined)
-    await recordObjectVersions(set, source.manifest, objectStates);
+  if (isIntact) await recordIntact?.();
   const isDecrypted = (archive?: VerifiedArchive) => archive?.problems.length === 0 && archive.notDecrypted !== true;
   await recordDecryptedStreams(source.streams.filter((_, index) => isDecrypted(archives[index])));
   const { verifications = new VerificationLog() } = request;
@@ -176,7 +174,7 @@ async function readSetWithoutManifest(path: string, rejection: unknown): Promise
   if (toBackupError(rejection).code !== 'notABackup') throw rejection;
   const listing = await listFolder(path).catch((error: unknown) => void toFileProblem(error));
   if (listing === undefined || listing.hasManifest || !resemblesSet(listing)) throw rejection;
-  if (isRemote(path) && !(await hasLostManifest(path))) throw rejection;
+  if (!(await locationOf(path).hasLostManifest(path))) throw rejection;
   const hasData = listing.folders.includes(dataFolder);
   const remedy = hasData
     ? `Copy the backup set again, or choose its ${dataFolder} folder to use the streams without the manifest.`

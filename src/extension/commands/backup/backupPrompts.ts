@@ -1,6 +1,6 @@
 import { commands, Uri, workspace } from 'vscode';
 import type { BackupRequest, BackupResult } from '../../../engine';
-import { isRemote } from '../../../engine/helpers';
+import { traitsOf } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { Transfers } from '../../services/runs/transfers';
 import { showOpenDialog, showWorkspaceFolderPick } from '../../ui/questions/dialogs';
@@ -84,7 +84,7 @@ export class BackupPrompts {
   async backUpEach(choices: readonly BackupChoice[]): Promise<void> {
     const backupFolder = await this.chooseDestination(this.lastRemoteLocation);
     if (backupFolder === undefined) return;
-    this.lastRemoteLocation = isRemote(backupFolder) ? backupFolder : undefined;
+    this.lastRemoteLocation = traitsOf(backupFolder).isOnDisk ? undefined : backupFolder;
     const [first, ...others] = choices;
     if (first === undefined) return;
     if (others.length === 0) return void (await this.backUpInto(backupFolder, first));
@@ -114,7 +114,7 @@ export class BackupPrompts {
    * @param current The location to preselect.
    */
   async chooseDestination(current?: string): Promise<string | undefined> {
-    const isLocal = current !== undefined && !isRemote(current);
+    const isLocal = current !== undefined && traitsOf(current).isOnDisk;
     return await chooseLocation(t('Where should the backups be saved?'), {
       current,
       localLabel: isLocal ? current : t('Local backup folder'),
@@ -149,13 +149,13 @@ export class BackupPrompts {
    */
   private async reveal(directory: string): Promise<void> {
     const uri = Uri.file(directory);
-    if (isRemote(directory) || workspace.getWorkspaceFolder(uri) === undefined) this.sets.show(directory);
+    if (!traitsOf(directory).isOnDisk || workspace.getWorkspaceFolder(uri) === undefined) this.sets.show(directory);
     else await commands.executeCommand('revealInExplorer', uri);
   }
 
   private async reportResult(result: BackupResult): Promise<void> {
     const { directory } = result;
-    const title = isRemote(directory ?? '') ? t('Show in Backups') : t('Open Folder');
+    const title = traitsOf(directory ?? '').isOnDisk ? t('Open Folder') : t('Show in Backups');
     const openActions = directory === undefined ? [] : [{ title, run: () => this.reveal(directory) }];
     const remedies = createRemedyActions([...result.streams, ...(result.accounts ?? [])]);
     const actions = [...remedies, ...openActions, this.notifier.showLogAction()];

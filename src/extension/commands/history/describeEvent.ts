@@ -1,5 +1,5 @@
 import type { HistoryEvent, SetEvent, StreamPoint } from '../../../engine';
-import { formatBytes, isRemote } from '../../../engine/helpers';
+import { formatBytes, traitsOf } from '../../../engine/helpers';
 import type { Mark } from '../../../webview/protocol/backupHistory';
 import { countOf, formatStreamNameOrCount, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
@@ -53,7 +53,7 @@ export function describeContents({ contents, safety, condition, directory }: Set
     contents.hasMessages ? countOf(contents.messages, 'message') : t('configuration only'),
     formatBytes(contents.bytes),
     contents.isEncrypted ? t('encrypted') : undefined,
-    isRemote(directory) ? t('in a bucket') : undefined,
+    traitsOf(directory).isOnDisk ? undefined : t('in a bucket'),
     condition === 'future' ? t('ignored, because its date is in the future') : undefined,
   );
 }

@@ -9,7 +9,7 @@ import {
   type HistoryLocation,
   type HistoryRequest,
 } from '../../../engine';
-import { CoalescingRunner, dayMs, isRemote, isWithin } from '../../../engine/helpers';
+import { CoalescingRunner, dayMs, isWithin, parentOf, traitsOf } from '../../../engine/helpers';
 import { commandId } from '../../ids';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { ListedBackup } from '../../services/backups/listedBackup';
@@ -147,13 +147,15 @@ async function findHistoryLocations(sets: BackupSets, context: string): Promise<
     for (const backup of backups) {
       const folder = dirname(backup.path);
       const isOwnSet = backup.kind === 'set' && backup.summary.context === context;
-      const isBucket = isRemote(folder) && !isRemote(dirname(folder));
-      const isInContextFolder = basename(folder) === contextFolderName(context) && isWithin(folder, root) && !isBucket;
+      const isRoot = parentOf(folder) === folder;
+      const isInContextFolder = basename(folder) === contextFolderName(context) && isWithin(folder, root) && !isRoot;
       // The user may have opened a context's folder, or a folder that contains several locations.
       if (isInContextFolder && (isOwnSet || backup.kind === 'damaged')) paths.add(dirname(folder));
       if (isOwnSet) otherSets.add(backup.path);
     }
   }
-  const locations = [...paths].map((path): HistoryLocation => (isRemote(path) ? { path, version } : { path }));
+  const locations = [...paths].map((path): HistoryLocation =>
+    traitsOf(path).isMetered ? { path, version } : { path },
+  );
   return { locations, otherSets: [...otherSets], errors };
 }

@@ -1,6 +1,6 @@
 import { isAbsolute } from 'node:path';
 import { workspace, type WorkspaceFolder } from 'vscode';
-import { expandUserPath, isRemote, resolveUserPath } from '../../../engine/helpers';
+import { expandUserPath, resolveUserPath, traitsOf } from '../../../engine/helpers';
 import { pathBaseOf } from '../../services/settings';
 import { resolveRemotePath } from '../../services/storage/locationSetting';
 import { t } from '../../ui/l10n';
@@ -35,7 +35,7 @@ export function resolveWorkspacePath(
  * @throws BackupError `invalidOption`
  */
 export function resolveBackupPath(path: string, option = 'source', folder?: WorkspaceFolder): string {
-  return isRemote(path) ? resolveRemotePath(path, option) : resolveWorkspacePath(path, option, folder);
+  return traitsOf(path).isOnDisk ? resolveWorkspacePath(path, option, folder) : resolveRemotePath(path, option);
 }
 
 /**
@@ -44,7 +44,7 @@ export function resolveBackupPath(path: string, option = 'source', folder?: Work
  * @throws BackupError `invalidOption`
  */
 export function resolveAbsolutePath(path: string): string {
-  if (isRemote(path)) return resolveBackupPath(path);
+  if (!traitsOf(path).isOnDisk) return resolveBackupPath(path);
   if (isAbsolute(expandUserPath(path, pathBaseOf(workspace.workspaceFolders?.[0])))) return resolveWorkspacePath(path);
   throw invalidOptionError('source', t('must be an absolute path'));
 }

@@ -1,12 +1,12 @@
 import { workspace } from 'vscode';
-import { BackupError, identifySource } from '../../../engine';
+import { BackupError, openBackup, OpenedBackup } from '../../../engine';
 import { describeSource } from '../../ui/texts/describeSource';
 import { appendOmittedCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
 
 /** Returns the name of a restore source for prompts and titles. A backup set is named by its context, date and time. */
-export async function readSourceDisplayName(path: string): Promise<string> {
-  return describeSource(await identifySource(path), (each) => workspace.asRelativePath(each));
+export async function readSourceDisplayName(source: string | OpenedBackup): Promise<string> {
+  return describeSource(await openBackup(source).identify(), (each) => workspace.asRelativePath(each));
 }
 
 /**

@@ -1,4 +1,4 @@
-import { BackupError, inspectSource, type SourceStream } from '../../../engine';
+import { BackupError, openBackup, type SourceStream } from '../../../engine';
 import { formatBytes } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
 import { pickMany } from '../../ui/questions/ask';
@@ -70,8 +70,9 @@ async function chooseSources(
   const source = first?.source ?? (await pickBackup());
   if (source === undefined) return undefined;
   if (others.length > 0) return rejectDuplicates(await Promise.all(sources.map(readSelectedSource)));
-  const name = await readSourceDisplayName(source);
-  const { streams, problem } = await inspectSource(source);
+  const backup = openBackup(source);
+  const name = await readSourceDisplayName(backup);
+  const { streams, problem } = await backup.inspect().finally(() => backup.release());
   if (streams.length === 0) {
     const text = t('There are no messages in {0}. Restore its configuration, or choose another backup.', name);
     throw problem ?? new BackupError('notABackup', text);
@@ -79,7 +80,7 @@ async function chooseSources(
   const selected = first === undefined ? targetContext?.streams : first.streams?.map((stream) => stream.name);
   if (first === undefined) assertContainsStreams(selected ?? [], streams, name);
   const chosen = selected ?? (await chooseStreams(name, streams, purpose));
-  return chosen && [{ source, name, streams: chosen }];
+  return chosen && [{ source, backup, name, streams: chosen }];
 }
 
 /** Throws if the backup lacks a requested stream, so that a different stream is never restored in its place. */
@@ -96,9 +97,10 @@ function assertContainsStreams(requested: readonly string[], streams: readonly S
  * selected.
  */
 async function readSelectedSource({ source, streams }: Selection['sources'][number]): Promise<RestoreSource> {
-  const backupContents = await inspectSource(source);
+  const backup = openBackup(source);
+  const backupContents = await backup.inspect().finally(() => backup.release());
   const names = new Set((streams ?? backupContents.streams).map(({ name }) => name));
-  return { source, name: await readSourceDisplayName(source), streams: [...names] };
+  return { source, backup, name: await readSourceDisplayName(backup), streams: [...names] };
 }
 
 /** Throws if a stream is selected in more than one backup, because the choice is ambiguous. */

@@ -1,7 +1,7 @@
 import { workspace } from 'vscode';
 import {
-  identifySource,
   needsConfirmation,
+  openBackup,
   type JsonObject,
   type PlannedStream,
   type RestorePlan,
@@ -52,7 +52,9 @@ export class RestorePrompts {
     const title = t('Restore from {0}', joinWithAnd(sources.map(({ name }) => name)));
     // Do not suggest the manifest's context in an untrusted workspace, because a third party may have written the
     // manifest.
-    const suggestedContext = workspace.isTrusted ? (await identifySource(first.source)).set?.context : undefined;
+    const suggestedContext = workspace.isTrusted
+      ? (await openBackup(first.backup ?? first.source).identify()).set?.context
+      : undefined;
     const context = await this.contexts.chooseContextToConnect(
       selected,
       title,

@@ -1,6 +1,6 @@
 import { basename } from 'node:path';
 import { BackupError, fromPlainError, type RemovedSet, type SetDeletionImpact } from '../../../engine';
-import { escapeInvisible, isRemote, resolvePath } from '../../../engine/helpers';
+import { escapeInvisible, resolvePath, traitsOf } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { BackupSetManager } from '../../services/backups/backupSetManager';
 import { runPromptSteps, confirm } from '../../ui/questions/ask';
@@ -165,7 +165,7 @@ function describeSet({ directory, summary, bytes }: SetDeletionImpact, now: numb
     outcomes.backedUp === 0 ? '' : countOf(messages, 'message'),
     describeStoredSize(directory, bytes),
     // A local set and its copy in a bucket are otherwise described alike.
-    isRemote(directory) ? escapeInvisible(directory) : '',
+    traitsOf(directory).isOnDisk ? '' : escapeInvisible(directory),
   );
   return `${escapeInvisible(context)}, ${describeTime(time)} (${describeAge(time, now)}): ${statistics}`;
 }

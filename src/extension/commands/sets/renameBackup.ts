@@ -1,6 +1,6 @@
 import { basename } from 'node:path';
 import { BackupError, identifySource, findSetNameProblem } from '../../../engine';
-import { isRemote, resolvePath } from '../../../engine/helpers';
+import { resolvePath, traitsOf } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { BackupSetManager } from '../../services/backups/backupSetManager';
 import { runPromptSteps } from '../../ui/questions/ask';
@@ -27,7 +27,7 @@ export function createRenameBackupCommand(setManager: BackupSetManager, sets: Ba
       const [path, ...others] = chosen ?? [];
       if (path === undefined) return;
       if (others.length > 0) throw new BackupError('invalidOption', t('Select one backup to rename.'));
-      if (isRemote(path)) throw new BackupError('notSupported', t('A backup in a bucket cannot be renamed.'));
+      if (!traitsOf(path).isOnDisk) throw new BackupError('notSupported', t('A backup in a bucket cannot be renamed.'));
       const name = await promptForSetName(path);
       if (name === undefined || name === basename(path)) return;
       const { directory } = await setManager.rename(path, name);

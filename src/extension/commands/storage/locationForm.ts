@@ -1,5 +1,5 @@
 import { messageOf, type S3Credentials } from '../../../engine';
-import { isRemote, resolvePath } from '../../../engine/helpers';
+import { parseAddress, resolvePath } from '../../../engine/helpers';
 import { readLocations, type RemoteLocation } from '../../services/storage/locationSetting';
 import { t } from '../../ui/l10n';
 import type { Choice, Step, TextStep } from '../../ui/questions/ask';
@@ -124,9 +124,9 @@ export class LocationForm {
 }
 
 function findAddressProblem(text: string): string | undefined {
-  if (!isRemote(text)) return t('The address must start with s3://.');
   try {
-    const url = resolvePath(text);
+    const url = parseAddress(text);
+    if (url === undefined) return t('The address must start with s3://.');
     return readLocations().some((each) => each.url === url) ? t('This location has already been added.') : undefined;
   } catch (error) {
     return messageOf(error);

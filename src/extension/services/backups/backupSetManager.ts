@@ -21,7 +21,7 @@ import {
   type RenameBackupResult,
   type SetDeletionImpact,
 } from '../../../engine';
-import { isRemote } from '../../../engine/helpers';
+import { traitsOf } from '../../../engine/helpers';
 import { t } from '../../ui/l10n';
 import { signalOf } from '../runs/cancellation';
 import type { Runner } from '../runs/runner';
@@ -164,7 +164,7 @@ async function removeFolder(
 ): Promise<'trashed' | 'deleted'> {
   let cause: unknown;
   try {
-    if (!isRemote(directory)) {
+    if (traitsOf(directory).isOnDisk) {
       await workspace.fs.delete(Uri.file(directory), { recursive: true, useTrash: true });
       return 'trashed';
     }

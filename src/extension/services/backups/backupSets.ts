@@ -3,18 +3,16 @@ import { basename, isAbsolute, resolve } from 'node:path';
 import { EventEmitter, workspace, type Disposable, type Event } from 'vscode';
 import {
   CatalogReader,
-  findBackups,
   inspectSource,
   listStreamFiles,
-  SetSummaryCache,
+  type AssessedBackup,
   type BackupError,
   type BackupSource,
   type Catalog,
-  type FoundBackup,
   type SetChanges,
   type StreamFile,
 } from '../../../engine';
-import { CoalescingRunner, isRemote, isWithin } from '../../../engine/helpers';
+import { CoalescingRunner, inParallel, isWithin, traitsOf } from '../../../engine/helpers';
 import { Disposables } from '../disposables';
 import { FolderWatch } from '../folderWatch';
 import type { OpenedFolders } from './openedFolders';
@@ -28,15 +26,14 @@ import {
   firstProblemOf,
   type BackupFolder,
   type ListedBackup,
-  type OpenedBackup,
+  type BackupContents,
   type UnreadLocation,
-  withDrills,
 } from './listedBackup';
 import { RemoteBackups } from './remoteBackups';
 import { RemoteCatalogs } from './remoteCatalogs';
 import { SetChecks } from './setChecks';
 import { SetOutlines } from './setOutlines';
-import { VerificationResultCache, type Condition } from './verifications';
+import { VerificationResultCache } from './verifications';
 
 /**
  * Lists the backups in the workspace and in the folders that the user opened, and watches them for changes. All disk
@@ -50,15 +47,26 @@ export class BackupSets implements Disposable {
   /** Fires with a path that the view should reveal. */
   readonly onDidRequestReveal: Event<string> = this.revealEmitter.event;
   readonly verifications = new VerificationResultCache();
-  private readonly summaries = new SetSummaryCache();
-  private readonly outlines = new SetOutlines(this.summaries);
-  readonly catalog = new CatalogReader(this.summaries);
+  readonly catalog = new CatalogReader();
+  private readonly reader = this.catalog.sets;
+  private readonly outlines = new SetOutlines(this.reader);
   private readonly owned = new Disposables();
-  readonly remote = this.owned.add(new RemoteBackups(this.catalog, () => this.emitter.fire()));
+  readonly remote = this.owned.add(
+    new RemoteBackups({
+      search: (url, signal) => this.search(url, signal),
+      withKnownProblem: (backup) => this.withKnownProblem(backup),
+      onReload: () => {
+        this.reader.forgetChecks((set) => traitsOf(set).isMetered);
+        this.reader.forgetRecords();
+        this.emitter.fire();
+      },
+      onLateResult: () => this.emitter.fire(),
+    }),
+  );
   private readonly remoteCatalogs = new RemoteCatalogs(this.remote, this.catalog, () => this.emitter.fire());
   private readonly watch = this.owned.add(new FolderWatch());
-  private readonly checks = this.owned.add(new SetChecks(this.watch));
-  private readonly conditions = new BackupConditions(this.verifications, this.checks, this.catalog);
+  private readonly checks = this.owned.add(new SetChecks(this.reader, this.watch));
+  private readonly conditions = new BackupConditions(this.verifications, this.reader);
   /**
    * Problems found by inspecting a backup, by path. A problem is shown until the next inspection, even on a collapsed
    * row.
@@ -112,7 +120,7 @@ export class BackupSets implements Disposable {
   folders(): BackupFolder[] {
     const folders = new Map<string, BackupFolder>();
     for (const { uri, name } of workspace.workspaceFolders ?? []) {
-      if (uri.scheme !== 'file' || isRemote(this.settings.backupFolder(uri))) continue;
+      if (uri.scheme !== 'file' || !traitsOf(this.settings.backupFolder(uri)).isOnDisk) continue;
       const path = resolve(uri.fsPath, this.settings.backupFolder(uri));
       if (!folders.has(path)) folders.set(path, { path, name, opened: false });
     }
@@ -130,7 +138,7 @@ export class BackupSets implements Disposable {
   /** Returns the errors of the settings that keep a folder or a remote location out of the view. */
   findSettingProblems(): BackupError[] {
     const roots = workspace.workspaceFolders?.map(({ uri }) => uri) ?? [undefined];
-    const isFolderRemote = roots.some((root) => isRemote(this.settings.backupFolder(root)));
+    const isFolderRemote = roots.some((root) => !traitsOf(this.settings.backupFolder(root)).isOnDisk);
     return [...(isFolderRemote ? [createRemoteFolderError()] : []), findLocationSettingProblem() ?? []].flat();
   }
 
@@ -142,7 +150,13 @@ export class BackupSets implements Disposable {
     this.watch.watch(this.folders().map(({ path }) => path));
     const cached = this.listingsByFolder.get(folder);
     if (cached !== undefined) return await cached;
-    const search = this.search(folder);
+    const search = this.search(folder).then((listed) => {
+      this.checks.trackSets(
+        folder,
+        listed.flatMap(({ kind, path }) => (kind === 'set' ? path : [])),
+      );
+      return listed.map((backup) => this.withKnownProblem(backup));
+    });
     this.listingsByFolder.set(folder, search);
     return await search;
   }
@@ -152,16 +166,17 @@ export class BackupSets implements Disposable {
    *
    * @throws BackupError `notABackup` or `fileAccess`.
    */
-  async open(path: string): Promise<OpenedBackup> {
-    if (isRemote(path)) return await this.remote.open(path);
-    const opened = await this.inspect(path);
-    this.recordProblem(opened.source.path, firstProblemOf(opened));
-    return opened;
+  async open(path: string): Promise<BackupContents> {
+    return await this.remote.remember(path, [], async () => {
+      const contents = await this.inspect(path);
+      this.recordProblem(contents.source.path, firstProblemOf(contents));
+      return contents;
+    });
   }
 
   /** Returns whether the manifest of a set lists encrypted archives. Returns false if it cannot be read. */
   async isEncrypted(set: string): Promise<boolean> {
-    return (await this.summaries.of(set).catch(() => undefined))?.encryption !== undefined;
+    return (await this.reader.summaryOf(set).catch(() => undefined))?.encryption !== undefined;
   }
 
   /** Returns whether the view lists the intact files of each stream. */
@@ -171,9 +186,7 @@ export class BackupSets implements Disposable {
 
   /** Lists the files of a stream in a backup that {@link open} returned. */
   async listFiles(source: BackupSource, stream: string, folder?: string): Promise<StreamFile[]> {
-    return await (isRemote(source.path)
-      ? this.remote.listFiles(source, stream, folder)
-      : listStreamFiles(source, stream, folder));
+    return await this.remote.remember(source.path, [stream, folder], () => listStreamFiles(source, stream, folder));
   }
 
   /** Lists the backups in all {@link folders}, without saved overwritten values. */
@@ -213,7 +226,7 @@ export class BackupSets implements Disposable {
    * @returns The path that was added.
    */
   async openFolder(path: string): Promise<string> {
-    if (isRemote(path)) return path;
+    if (!traitsOf(path).isOnDisk) return path;
     const whole = await inspectSource(path).then(
       (source) => source.packedFile ?? source.path,
       () => resolve(path),
@@ -225,7 +238,7 @@ export class BackupSets implements Disposable {
   /** Adds a folder to the view permanently, unless the view already shows it. */
   async keep(path: string): Promise<void> {
     const folders = this.folders().map((folder) => folder.path);
-    if (folders.includes(path) || isRemote(path)) return;
+    if (folders.includes(path) || !traitsOf(path).isOnDisk) return;
     const found = folders.some((folder) => isWithin(path, folder)) ? await this.listAll() : [];
     if (!found.some((backup) => backup.path === path)) await this.openedFolders.add(path);
   }
@@ -250,9 +263,9 @@ export class BackupSets implements Disposable {
    * @param changed Paths that an operation changed. If one is remote, the remote locations are read again too.
    */
   refresh(changed: readonly string[] = []): void {
-    if (changed.some(isRemote)) this.remote.reload();
+    if (changed.some((path) => traitsOf(path).isMetered)) this.remote.reload();
     this.listingsByFolder = new Map();
-    this.conditions.clearCache();
+    this.reader.forgetRecords();
     this.watch.closeDirectWatchers();
     this.checks.keepOnly(this.folders().map(({ path }) => path));
     this.emitter.fire();
@@ -265,17 +278,26 @@ export class BackupSets implements Disposable {
     this.revealEmitter.dispose();
   }
 
-  private async inspect(path: string): Promise<OpenedBackup> {
-    const { source, changes } = await this.readContents(path);
-    if (changes === undefined && !source.isOutline) for (const { folder } of source.streams) this.watch.visit(folder);
+  private async inspect(path: string): Promise<BackupContents> {
+    const { isOnDisk } = traitsOf(path);
+    const { source, changes } = await (isOnDisk ? this.readWatchedContents(path) : this.readContents(path));
+    if (isOnDisk && changes === undefined && !source.isOutline)
+      for (const { folder } of source.streams) this.watch.visit(folder);
     return { source, ...(await this.conditions.readContentConditions(source)), ...(changes && { changes }) };
   }
 
+  /** Returns the contents of a backup, from the manifest alone for a large set, and checks the files of a set. */
+  private async readContents(path: string): Promise<Pick<BackupContents, 'source' | 'changes'>> {
+    const source = (await this.outlines.find(path)) ?? (await inspectSource(path));
+    const isSet = source.kind === 'set' && source.manifest !== undefined;
+    return { source, ...(isSet && { changes: await this.reader.check(source.path) }) };
+  }
+
   /**
-   * Returns the contents of a backup, from the manifest alone for a large set. The contents of an intact set are cached
-   * until a check finds a modified file, because reading thousands of streams takes seconds.
+   * Reads a local backup like {@link readContents}. The contents of an intact set are cached until a check finds a modified
+   * file, because reading thousands of streams takes seconds.
    */
-  private async readContents(path: string): Promise<Pick<OpenedBackup, 'source' | 'changes'>> {
+  private async readWatchedContents(path: string): Promise<Pick<BackupContents, 'source' | 'changes'>> {
     const last = this.checks.of(path);
     const outline = await this.outlines.find(path);
     if (outline !== undefined) return { source: outline, ...(last && { changes: last }) };
@@ -292,41 +314,37 @@ export class BackupSets implements Disposable {
     return { source, changes: checked ?? (await this.checks.check(source.path)) };
   }
 
-  private async search(folder: string): Promise<ListedBackup[]> {
-    const listed: ListedBackup[] = [];
-    const options = {
-      visit: (path: string) => void this.watch.visit(path),
-      visitLink: (path: string) => this.watch.visitLink(path),
-      summaries: this.summaries,
-    };
-    for await (const found of findBackups(folder, options)) listed.push(await this.toListedBackup(found));
-    listed.sort(compareListedBackups);
-    this.checks.trackSets(
-      folder,
-      listed.flatMap(({ kind, path }) => (kind === 'set' ? path : [])),
-    );
-    return await withDrills(await this.conditions.withChainProblems(listed));
+  private async search(folder: string, signal?: AbortSignal): Promise<ListedBackup[]> {
+    const found = await this.reader.list(folder, {
+      visit: (path) => void this.watch.visit(path),
+      visitLink: (path) => this.watch.visitLink(path),
+      ...(signal && { signal }),
+    });
+    return (await inParallel(found, 1, (each) => this.toListedBackup(each))).sort(compareListedBackups);
   }
 
-  private async toListedBackup(found: FoundBackup): Promise<ListedBackup> {
+  private async toListedBackup(found: AssessedBackup): Promise<ListedBackup> {
     const { path, kind } = found;
-    const time = kind === 'set' ? Date.parse(found.summary.started) : await readModifiedTime(path);
-    if (kind !== 'streamFolder') {
-      const added = this.checks.of(path)?.added.length ?? 0;
-      return { ...found, time, condition: await this.readOverallCondition(found), ...(added > 0 ? { added } : {}) };
+    const condition = await this.conditions.readOverallCondition(found);
+    if (kind === 'set') {
+      const added = this.reader.changesOf(path)?.added.length ?? 0;
+      return { ...found, time: Date.parse(found.summary.started), condition, ...(added > 0 ? { added } : {}) };
     }
+    if (!traitsOf(path).isOnDisk) return { ...found, time: 0, condition };
+    const listed = { ...found, time: await readModifiedTime(path), condition };
+    if (kind !== 'streamFolder') return listed;
     const { source, conditions } = await this.inspect(path);
-    const stream = source.streams[0];
-    const condition =
-      (stream && conditions.get(streamLocationOf(stream))) ?? (await this.conditions.readOverallCondition(found));
-    const overwritten = stream?.isOverwrittenValues && ({ isOverwrittenValues: true } as const);
-    return { ...found, time, condition, ...(stream === undefined ? {} : { stream }), ...overwritten };
+    const [stream] = source.streams;
+    if (stream === undefined) return listed;
+    const overwritten = stream.isOverwrittenValues && ({ isOverwrittenValues: true } as const);
+    return { ...listed, condition: conditions.get(streamLocationOf(stream)) ?? condition, stream, ...overwritten };
   }
 
-  private async readOverallCondition(found: FoundBackup): Promise<Condition> {
-    const problemText = this.problemsByPath.get(found.path);
-    if (problemText !== undefined && found.kind !== 'damaged') return { state: 'damaged', reason: problemText };
-    return await this.conditions.readOverallCondition(found);
+  private withKnownProblem(backup: ListedBackup): ListedBackup {
+    const reason = this.problemsByPath.get(backup.path);
+    // A listing has inspected a stream folder that has `stream`, so its condition is current.
+    const isCurrent = reason === undefined || backup.kind === 'damaged' || backup.stream !== undefined;
+    return isCurrent ? backup : { ...backup, condition: { state: 'damaged', reason } };
   }
 
   /** Records or clears a problem found by inspecting a backup, so that the backup's own row shows the problem too. */
@@ -344,6 +362,7 @@ export class BackupSets implements Disposable {
    */
   private recheckProblems(paths?: readonly string[]): void {
     for (const backup of this.problemsByPath.keys()) {
+      if (traitsOf(backup).isMetered) continue;
       if (paths === undefined || mayAffectPath(paths, backup)) this.pendingRechecks.add(backup);
     }
     void this.recheckRunner.run(async () => {

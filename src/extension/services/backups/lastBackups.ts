@@ -163,7 +163,7 @@ export class LastBackups implements Disposable {
   private async read(context: string, tracked: TrackedContext): Promise<void> {
     const listed = (await this.sets.listAll()).filter((each) => each.kind === 'set');
     const { backups: remote } = await this.sets.remote.listAll();
-    this.sets.catalog.pruneCache(new Set([...listed, ...remote].map(({ path }) => path)));
+    this.sets.catalog.sets.keepOnly(new Set([...listed, ...remote].map(({ path }) => path)));
     const directories = listed.filter(({ summary }) => summary.context === context).map(({ path }) => path);
     const { catalog, unread } = await this.sets.readCatalog(context, this.abortController.signal, directories);
     const backups = await catalog.selectRecoveryBackups();

@@ -1,5 +1,4 @@
 import {
-  readSetDrills,
   type BackupError,
   type BackupSource,
   type FoundBackup,
@@ -40,7 +39,7 @@ export type ListedBackup = FoundBackup & {
 };
 
 /** A backup whose contents have been inspected. */
-export interface OpenedBackup {
+export interface BackupContents {
   source: BackupSource;
   /** Condition of each stream, keyed by its archive path or, if it has no archive, its folder. */
   conditions: ReadonlyMap<string, Condition>;
@@ -57,26 +56,13 @@ export interface UnreadLocation {
   error: BackupError;
 }
 
-/**
- * Adds the recorded drill outcomes to the sets of a listing.
- *
- * @throws BackupError `storageDenied`, `storageUnavailable`
- */
-export async function withDrills(listed: readonly ListedBackup[]): Promise<ListedBackup[]> {
-  const drillsByPath = await readSetDrills(listed.filter((each) => each.kind === 'set'));
-  return listed.map((backup) => {
-    const drills = drillsByPath.get(backup.path);
-    return drills === undefined ? backup : { ...backup, drills };
-  });
-}
-
 /** Sorts entries without a backup time first, then backups from newest to oldest, then overwritten values. */
 export function compareListedBackups(a: ListedBackup, b: ListedBackup): number {
   return sortRankOf(a) - sortRankOf(b) || b.time - a.time;
 }
 
 /** Returns the first problem that the inspection of a backup found. */
-export function firstProblemOf({ whole, conditions }: OpenedBackup): string | undefined {
+export function firstProblemOf({ whole, conditions }: BackupContents): string | undefined {
   return whole ?? [...conditions.values()].find(({ state }) => state === 'damaged')?.reason;
 }
 

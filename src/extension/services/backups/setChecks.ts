@@ -1,5 +1,5 @@
 import { EventEmitter, type Disposable, type Event } from 'vscode';
-import { detectSetChanges, toBackupError, type BackupError, type SetChanges } from '../../../engine';
+import { SetReader, type SetChanges } from '../../../engine';
 import { CoalescingRunner } from '../../../engine/helpers';
 import type { FolderWatch } from '../folderWatch';
 import { mayAffectPath } from '../mayAffectPath';
@@ -14,18 +14,8 @@ const maxTimeFraction = 1 / 50;
  */
 const maxMatchedPaths = 200;
 
-/** Empty check result, used for a set that has not been checked yet. */
-export const noChanges: SetChanges = {
-  stamp: '',
-  problems: [],
-  byStream: new Map(),
-  added: [],
-  unverified: new Map(),
-  streamOf: () => undefined,
-};
-
 interface CheckResult {
-  changes: SetChanges;
+  changes: SetChanges | undefined;
   /** Start time of the check, from `performance.now()`. The check may have missed later changes. */
   checkedAt: number;
 }
@@ -46,7 +36,10 @@ export class SetChecks implements Disposable {
   private roundDurationMs = 0;
   private isDisposed = false;
 
-  constructor(private readonly watch: FolderWatch) {}
+  constructor(
+    private readonly sets: SetReader,
+    private readonly watch: FolderWatch,
+  ) {}
 
   /** Returns the latest result, or undefined if the set has not been checked yet. */
   of(set: string): SetChanges | undefined {
@@ -120,19 +113,13 @@ export class SetChecks implements Disposable {
   }
 
   private async read(set: string): Promise<SetChanges> {
-    const at = performance.now();
-    const storeResult = (changes: SetChanges) => {
-      // A check that started later may have finished first.
-      if (at >= (this.results.get(set)?.checkedAt ?? at)) this.results.set(set, { changes, checkedAt: at });
-    };
+    const checkedAt = performance.now();
     this.watch.closeDirectWatchers(set);
     try {
-      const changes = await detectSetChanges(set, this.of(set), (folder) => this.watch.visit(folder, set));
-      storeResult(changes);
-      return changes;
-    } catch (error) {
-      storeResult(createUnreadableResult(set, toBackupError(error)));
-      throw error;
+      return await this.sets.check(set, (folder) => this.watch.visit(folder, set));
+    } finally {
+      const latest = Math.max(checkedAt, this.results.get(set)?.checkedAt ?? checkedAt);
+      this.results.set(set, { changes: this.sets.changesOf(set), checkedAt: latest });
     }
   }
 
@@ -141,14 +128,6 @@ export class SetChecks implements Disposable {
     this.changedAtBySet.delete(set);
     this.watch.closeDirectWatchers(set);
   }
-}
-
-/**
- * Returns the check result for an unreadable set. Its empty `stamp` matches no readable set, so the next check reads
- * all files again.
- */
-function createUnreadableResult(path: string, problem: BackupError): SetChanges {
-  return { ...noChanges, problems: [{ path, problem }] };
 }
 
 /** Returns whether two results differ. A modified file counts, because it may change the rows of the set's streams. */

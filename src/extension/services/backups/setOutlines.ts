@@ -1,4 +1,4 @@
-import { outlineSet, type BackupSource, type SetSummaryCache, type SetSummary } from '../../../engine';
+import { outlineSet, type BackupSource, type SetReader, type SetSummary } from '../../../engine';
 
 /** Largest number of streams for which opening a set reads the files of every stream, at about 1 ms each. */
 const maxStreamsToInspect = 200;
@@ -13,14 +13,14 @@ export class SetOutlines {
    */
   private readonly cache = new Map<SetSummary, BackupSource>();
 
-  constructor(private readonly summaries: SetSummaryCache) {}
+  constructor(private readonly sets: SetReader) {}
 
   /**
    * Returns the streams of a large set as listed in its manifest, or undefined if the path is not a large set with a
    * readable manifest.
    */
   async find(path: string): Promise<BackupSource | undefined> {
-    const summary = await this.summaries.of(path).catch(() => undefined);
+    const summary = await this.sets.summaryOf(path).catch(() => undefined);
     if (summary === undefined || summary.outcomes.backedUp <= maxStreamsToInspect) return undefined;
     const outline = this.cache.get(summary) ?? (await outlineSet(path).catch(() => undefined));
     this.cache.delete(summary);

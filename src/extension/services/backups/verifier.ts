@@ -8,7 +8,7 @@ import {
   type VerifyProblem,
   type VerifyResult,
 } from '../../../engine';
-import { escapeInvisible, isRemote } from '../../../engine/helpers';
+import { escapeInvisible, traitsOf } from '../../../engine/helpers';
 import { t } from '../../ui/l10n';
 import type { BackupSets } from './backupSets';
 import type { Runner } from '../runs/runner';
@@ -39,7 +39,7 @@ export class BackupVerifier {
     };
     const title = t('Verifying backup {0}', basename(source));
     const result = await this.runner.run(title, (ctx) => verifyBackup(request, ctx), token);
-    if (!isRemote(source) && (await identifySource(source)).set === undefined) await this.cacheResult(result);
+    if (traitsOf(source).isOnDisk && (await identifySource(source)).set === undefined) await this.cacheResult(result);
     this.sets.refresh([source]);
     return result;
   }

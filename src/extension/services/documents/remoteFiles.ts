@@ -1,6 +1,6 @@
 import { Uri, type Disposable } from 'vscode';
 import { storageOf } from '../../../engine';
-import { isRemote, resolvePath } from '../../../engine/helpers';
+import { parseAddress, traitsOf } from '../../../engine/helpers';
 import { uriSchemes } from '../../ids';
 import { registerDocumentProvider } from '../../ui/documents';
 
@@ -9,7 +9,7 @@ const maxFileBytes = 50 * 1024 * 1024;
 
 /** Returns the URI that opens a local file, or an object in a remote location as a read-only document. */
 export function fileUriOf(path: string): Uri {
-  if (!isRemote(path)) return Uri.file(path);
+  if (traitsOf(path).isOnDisk) return Uri.file(path);
   // The query has the address, because a diff can replace the URI's path.
   return Uri.from({ scheme: uriSchemes.remote, path: path.slice('s3:/'.length), query: path });
 }
@@ -18,8 +18,8 @@ export function fileUriOf(path: string): Uri {
 export function registerRemoteFiles(): Disposable {
   return registerDocumentProvider(uriSchemes.remote, {
     provideTextDocumentContent: async ({ query }) => {
-      if (!isRemote(query)) return '';
-      const path = resolvePath(query);
+      const path = parseAddress(query);
+      if (path === undefined) return '';
       return (await storageOf(path).read(path, maxFileBytes)).toString('utf8');
     },
   });

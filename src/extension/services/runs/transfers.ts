@@ -15,11 +15,12 @@ import {
   type ConnectionSettings,
   type CopyStreamsRequest,
   type OperationContext,
+  type PlanRequest,
   type RestorePlan,
   type RestoreRequest,
   type RestoreResult,
 } from '../../../engine';
-import { groupBy, isRemote, resolveUserPath } from '../../../engine/helpers';
+import { groupBy, resolveUserPath, traitsOf } from '../../../engine/helpers';
 import { completeWalkthroughStep } from '../../ui/walkthrough';
 import { t } from '../../ui/l10n';
 import type { WritePermit } from '../contexts/contextGuard';
@@ -110,7 +111,7 @@ export class Transfers {
    *
    * @throws BackupError if the plan cannot be created.
    */
-  async planRestore(requested: ContextRequest<RestoreRequest>, token?: CancellationToken): Promise<RestorePlan> {
+  async planRestore(requested: ContextRequest<PlanRequest>, token?: CancellationToken): Promise<RestorePlan> {
     const title = t('Verifying the backup to restore into {0}', requested.context);
     return await this.run(requested.context, { title, token }, (target, ctx) =>
       planRestore({ ...requested, ...target }, ctx),
@@ -181,8 +182,8 @@ export class Transfers {
   backupFolder(directory?: string, folder: WorkspaceFolder | undefined = workspace.workspaceFolders?.[0]): string {
     const path = directory ?? this.settings.unexpandedBackupFolder(folder?.uri);
     const option = directory === undefined ? 'jetstream.backupFolder' : 'directory';
-    if (isRemote(path) && directory === undefined) throw createRemoteFolderError();
-    if (isRemote(path)) return resolveRemotePath(path, option);
+    if (!traitsOf(path).isOnDisk && directory === undefined) throw createRemoteFolderError();
+    if (!traitsOf(path).isOnDisk) return resolveRemotePath(path, option);
     const resolved = resolveUserPath(path, pathBaseOf(folder), 'write', option);
     if (resolved !== undefined) return resolved;
     throw new BackupError(
@@ -198,7 +199,7 @@ export class Transfers {
   /** Returns whether the backup folder setting has the same meaning with and without a workspace. */
   hasAbsoluteBackupFolder(): boolean {
     const path = this.settings.backupFolder();
-    return isAbsolute(path) || isRemote(path);
+    return isAbsolute(path) || !traitsOf(path).isOnDisk;
   }
 
   private notifyBackupFinished({ directory, accounts = [], streams }: BackupResult): void {

@@ -1,7 +1,7 @@
 import { isAbsolute, join, resolve } from 'node:path';
 import { workspace } from 'vscode';
 import { findUndoFolder, undoFolderOf } from '../../../engine';
-import { isRemote } from '../../../engine/helpers';
+import { traitsOf } from '../../../engine/helpers';
 import type { Settings } from '../settings';
 import { readLocations } from '../storage/locationSetting';
 
@@ -65,7 +65,7 @@ export class BackupDestinations {
     const locations = [
       ...folders.flatMap(({ uri }) => {
         const path = this.settings.backupFolder(uri);
-        return isRemote(path) ? [] : resolve(uri.fsPath, path);
+        return traitsOf(path).isOnDisk ? resolve(uri.fsPath, path) : [];
       }),
       ...(scheduled === undefined ? [] : [scheduled]),
       ...readLocations().map(({ url }) => url),

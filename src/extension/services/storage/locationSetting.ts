@@ -1,6 +1,6 @@
 import { ConfigurationTarget, workspace } from 'vscode';
 import { BackupError } from '../../../engine';
-import { isObject, isRemote, isWithin, resolvePath } from '../../../engine/helpers';
+import { isObject, isWithin, parseAddress, resolvePath } from '../../../engine/helpers';
 import { t } from '../../ui/l10n';
 import { completeWalkthroughStep } from '../../ui/walkthrough';
 import { readUserSetting } from '../settings';
@@ -83,9 +83,10 @@ function parseLocation(entry: unknown): RemoteLocation | undefined {
   if (!isObject(entry)) return undefined;
   const { url } = entry;
   const isValid = Object.entries(entry).every(([field, value]) => typeByField.get(field) === typeof value);
-  if (!isValid || typeof url !== 'string' || !isRemote(url)) return undefined;
+  if (!isValid || typeof url !== 'string') return undefined;
   try {
-    return { ...entry, url: resolvePath(url) };
+    const address = parseAddress(url);
+    return address === undefined ? undefined : { ...entry, url: address };
   } catch {
     return undefined;
   }

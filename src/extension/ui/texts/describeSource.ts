@@ -1,6 +1,6 @@
 import { relative } from 'node:path';
 import type { IdentifiedSource, PlanSource } from '../../../engine';
-import { formatBytes, isRemote } from '../../../engine/helpers';
+import { formatBytes, traitsOf } from '../../../engine/helpers';
 import { appendOmittedCount, describeTime } from '../format';
 import { t } from '../l10n';
 
@@ -41,5 +41,5 @@ export function describeSource({ path, set }: IdentifiedSource, shorten: (path: 
 
 /** Formats the size of a backup's files: `1.2 MiB on disk`, or only the size for a backup in a bucket. */
 export function describeStoredSize(path: string, bytes: number): string {
-  return isRemote(path) ? formatBytes(bytes) : t('{0} on disk', formatBytes(bytes));
+  return traitsOf(path).isOnDisk ? t('{0} on disk', formatBytes(bytes)) : formatBytes(bytes);
 }

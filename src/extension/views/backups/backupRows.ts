@@ -1,7 +1,7 @@
 import { basename, dirname } from 'node:path';
 import type { MarkdownString, TreeItem } from 'vscode';
 import { isSetFolderName, type BackupError } from '../../../engine';
-import { formatBytes, groupDigits, isRemote } from '../../../engine/helpers';
+import { formatBytes, groupDigits, traitsOf } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { ListedBackup } from '../../services/backups/listedBackup';
 import { nameOfContextFolder } from '../../ui/texts/describeAccount';
@@ -107,7 +107,7 @@ abstract class BackupRow<Backup extends CompleteBackup> extends Row {
   }
 
   protected override createFailureRow(error: BackupError): Row {
-    return new ErrorRow(this, error, isRemote(this.path) ? { path: this.path } : {});
+    return new ErrorRow(this, error, traitsOf(this.path).isOnDisk ? {} : { path: this.path });
   }
 }
 

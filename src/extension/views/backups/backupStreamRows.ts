@@ -9,7 +9,7 @@ import {
   type SetChanges,
   type SourceStream,
 } from '../../../engine';
-import { bucketOf, formatBytes, isRemote, joinPath, mapYielding, stringifyJson } from '../../../engine/helpers';
+import { bucketOf, formatBytes, joinPath, mapYielding, stringifyJson, traitsOf } from '../../../engine/helpers';
 import type { ListedBackup } from '../../services/backups/listedBackup';
 import type { BackupSets } from '../../services/backups/backupSets';
 import { streamLocationOf } from '../../services/backups/conditions';
@@ -55,7 +55,7 @@ export async function loadStreamRows(sets: BackupSets, backup: ListedBackup, par
   if (whole !== undefined) rows.unshift(new ErrorRow(parent, new BackupError('archiveDamaged', whole)));
   if (rows.length === 0) rows.push(new InfoRow(parent, t('No streams')));
   // The manifest of a local set is opened from the Explorer.
-  const showsManifest = sets.showsFiles && isRemote(source.path) && source.kind === 'set';
+  const showsManifest = sets.showsFiles && !traitsOf(source.path).isOnDisk && source.kind === 'set';
   return showsManifest ? [...rows, new ManifestRow(parent, source.path)] : rows;
 }
 
@@ -161,7 +161,7 @@ export class StreamWithDataRow extends Row {
     const { path, manifest, isOutline } = this.backup;
     const entry = this.content.manifestEntry;
     if (!isOutline || manifest === undefined || entry === undefined || this.state === 'damaged') return undefined;
-    if (isRemote(path)) return undefined;
+    if (!traitsOf(path).isOnDisk) return undefined;
     const [stream] = await readListedStreams(path, manifest, [entry]);
     return stream?.problem;
   }

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { commands, workspace, type Disposable, type TreeView, type ViewBadge } from 'vscode';
-import { CoalescingRunner, isRemote, isWithin } from '../../../engine/helpers';
+import { CoalescingRunner, isWithin, traitsOf } from '../../../engine/helpers';
 import { contextKeys, viewIds } from '../../ids';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { ListedBackup } from '../../services/backups/listedBackup';
@@ -68,7 +68,7 @@ async function revealPath(view: TreeView<Row>, tree: RowTree, sets: BackupSets, 
   const row = await findRow(await loadRootRows(sets), path);
   if (row === undefined) return;
   // Listing a bucket can take seconds. Taking the focus afterward would interrupt whatever the user has started since.
-  const focus = !isRemote(path);
+  const focus = !traitsOf(path).isMetered;
   await Promise.resolve(view.reveal(row, { select: true, focus, expand: true })).catch(() => undefined);
 }
 

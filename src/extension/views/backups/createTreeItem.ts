@@ -1,5 +1,5 @@
 import { ThemeColor, ThemeIcon, TreeItem, TreeItemCollapsibleState, Uri, workspace } from 'vscode';
-import { isRemote } from '../../../engine/helpers';
+import { traitsOf } from '../../../engine/helpers';
 import { t } from '../../ui/l10n';
 import { sanitizeLine } from '../../ui/sanitize';
 import type { Row } from '../row';
@@ -42,7 +42,7 @@ export function createTreeItem(owner: Row & { readonly path: string }, row: RowI
 }
 
 function placeFlagsOf(path: string): string[] {
-  if (isRemote(path)) return ['remote'];
+  if (!traitsOf(path).isOnDisk) return ['remote'];
   return workspace.getWorkspaceFolder(Uri.file(path)) === undefined ? ['onDisk'] : ['onDisk', 'inside'];
 }
 

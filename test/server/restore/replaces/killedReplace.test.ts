@@ -7,7 +7,7 @@ import { planResolution } from '../../../../src/engine/jobs/operations/planResol
 import type { Resolution } from '../../../../src/engine/jobs/operations/resolutionsOf';
 import { findOperations } from '../../../../src/engine/jobs/operations/record/findOperations';
 import { resolveOperation } from '../../../../src/engine/jobs/operations/resolveOperation';
-import { deleteSet } from '../../../../src/engine/jobs/sets/deleteSet';
+import { deleteSet } from '../../../../src/engine/jobs/sets/assessSetDeletion';
 import { planPruning } from '../../../../src/engine/jobs/sets/planPruning';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { finishRun, plainSettings } from '../../../support/engine/engineRun';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { findUnlistedFiles } from '../../../../src/engine/backupSet/manifest/checkListing';
+import { findUnlistedFiles } from '../../../../src/engine/backupSet/check/checkListing';
 import { findBackups } from '../../../../src/engine/backupSet/read/findBackups';
 import type { Manifest } from '../../../../src/engine/backupSet/manifest/manifest';
 import { readManifest, writeManifest } from '../../../../src/engine/backupSet/manifest/manifestFile';

@@ -6,7 +6,7 @@ import { listContextSets } from '../../../../src/engine/backupSet/read/listConte
 import { removeSet } from '../../../../src/engine/backupSet/write/removeSet';
 import { createSet } from '../../../../src/engine/backupSet/write/writeSet';
 import { CatalogReader } from '../../../../src/engine/catalog/catalogReader';
-import { deleteSet } from '../../../../src/engine/jobs/sets/deleteSet';
+import { deleteSet } from '../../../../src/engine/jobs/sets/assessSetDeletion';
 import { planPruning } from '../../../../src/engine/jobs/sets/planPruning';
 import { backdateSet } from '../../../support/disk/backupSetFixtures';
 import { useTempDir } from '../../../support/disk/tempDir';

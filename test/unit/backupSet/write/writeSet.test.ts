@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { basename, join, relative } from 'node:path';
-import { checkFiles } from '../../../../src/engine/backupSet/manifest/checkFiles';
+import { checkFiles } from '../../../../src/engine/backupSet/check/checkFiles';
 import { readManifest } from '../../../../src/engine/backupSet/manifest/manifestFile';
 import { createSet } from '../../../../src/engine/backupSet/write/writeSet';
 import { canMount, withFullDisk } from '../../../support/disk/fullDisk';

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, readdirSync, rmSync, utimesSync } from 'node:fs';
 import { join } from 'node:path';
-import { withReadLock } from '../../../../src/engine/backupSet/manifest/readLocks';
+import { withReadLock } from '../../../../src/engine/backupSet/location/withReadLock';
 import { catalogPath, createCatalogFolder } from '../../../../src/engine/catalog/catalogFolder';
 import { acquireLock } from '../../../../src/engine/disk/lock';
 import { fileError } from '../../../../src/engine/disk/fileError';
 import { ScheduledBackup } from '../../../../src/engine/jobs/schedule/scheduledBackup';
-import { deleteSet } from '../../../../src/engine/jobs/sets/deleteSet';
+import { deleteSet } from '../../../../src/engine/jobs/sets/assessSetDeletion';
 import { pruneSets } from '../../../../src/engine/jobs/sets/pruneSets';
 import { removeLeftovers } from '../../../../src/engine/jobs/sets/removeLeftovers';
 import { checkStatus } from '../../../../src/engine/jobs/status/checkStatus';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync, rmSync } from 'node:fs';
-import { withReadLock } from '../../../../src/engine/backupSet/manifest/readLocks';
+import { withReadLock } from '../../../../src/engine/backupSet/location/withReadLock';
 import { acceptResets } from '../../../../src/engine/catalog/acceptResets';
 import { readCatalog } from '../../../../src/engine/catalog/catalogReader';
-import { deleteSet } from '../../../../src/engine/jobs/sets/deleteSet';
+import { deleteSet } from '../../../../src/engine/jobs/sets/assessSetDeletion';
 import { flipBit } from '../../../support/disk/flipBit';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { deletedSetDirectories, readRestorePoints, runPrune } from '../../../support/engine/catalogRun';

@@ -9,7 +9,7 @@ import {
 import { readManifest } from '../../../backupSet/manifest/manifestFile';
 import { entityKey } from '../../../config/names/entityKey';
 import type { NamedConfiguration } from './comparison';
-import { toFileProblem } from '../../../backupSet/layout/storedFiles';
+import { toFileProblem } from '../../../storage/storedFiles';
 
 /**
  * Returns a predicate for whether the backup would contain a stream or consumer if it had existed at the time. A backup

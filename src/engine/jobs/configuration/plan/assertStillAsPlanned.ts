@@ -4,9 +4,9 @@ import { diffConfigurations } from '../../../config/fields/differences';
 import { BackupError } from '../../../errors';
 import type { JsonObject } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { traitsOf } from '../../../storage/traits';
 import type { ApplyRequest, PlannedConfiguration } from './plan';
 import { countConsumerMessagesAtRisk, countMessagesAtRisk } from './messagesAtRisk';
-import { isRemote } from '../../../storage/address';
 
 /**
  * Checks, immediately before an item is sent, that it still matches the plan, which may be minutes old. This prevents
@@ -59,7 +59,7 @@ function assertLiveConfigUnchanged(item: PlannedConfiguration, current: JsonObje
 /** Checks that a plain, local configuration file has not been edited since the plan was created. */
 async function assertFileUnchanged(item: PlannedConfiguration): Promise<void> {
   const { form, file, sha256 } = item.source;
-  if (form !== 'plain' || sha256 === undefined || isRemote(file)) return;
+  if (form !== 'plain' || sha256 === undefined || traitsOf(file).isMetered) return;
   const read = await readConfigurationFile(file);
   if ('parsed' in read && read.sha256 === sha256) return;
   const text = `${formatItemLabel(item)}: ${file} has changed since the plan was created. Create the plan again.`;

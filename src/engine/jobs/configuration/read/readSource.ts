@@ -9,15 +9,14 @@ import { deduplicateConfigurations } from '../../../backupSet/configuration/dedu
 import { readConfigurations } from '../../../backupSet/sources/readConfigurations';
 import { isServerOwnedConsumer } from '../../../config/names/serverOwned';
 import type { SourceProblem } from '../../../results/configurationResults';
-import { BackupError, toPlainError } from '../../../errors';
+import { BackupError, toBackupError, toPlainError } from '../../../errors';
 import type { ArchiveSummary } from '../../../model';
 import { inParallel } from '../../../util/async/inParallel';
 import { reportProgress, type OperationContext } from '../../run/operationContext';
 import { RunMeter } from '../../run/runMeter';
 import { WorkerPool } from '../../../transfer/threads/workerPool';
-import { withDownloads, type Downloads } from '../../run/downloads';
-import { isWithin } from '../../../storage/address';
-import { parentOf } from '../../../backupSet/layout/storedFiles';
+import { isWithin, parentOf } from '../../../storage/address';
+import { openBackup, OpenedBackup } from '../../run/source/openBackup';
 
 /** A configuration source and the streams to read from it. */
 interface SourceSelection {
@@ -102,7 +101,8 @@ async function readSingleSource(
     ({ stream, configurationKnown }) => streams === undefined || !configurationKnown || streams.includes(stream),
   );
   if (selected.length === 0) return source;
-  const read = await withDownloads(ctx, (downloads) => readArchives(selected, downloads, ctx));
+  const backup = openBackup(request.source);
+  const read = await backup.use(() => readArchives(selected, backup, ctx)).finally(() => backup.release());
   const { configurations, problems } = await deduplicateConfigurations([
     ...source.configurations,
     ...read.flatMap(({ found }) => found),
@@ -122,16 +122,17 @@ interface ArchiveConfigurations {
 
 async function readArchives(
   archives: readonly ConfigurationArchive[],
-  downloads: Downloads,
+  backup: OpenedBackup,
   ctx: OperationContext,
 ): Promise<ArchiveConfigurations[]> {
-  await downloads.fetch(
+  const local = await backup.fetch(
     archives.map(({ stream, path, bytes, sha256 }) => ({
       name: stream,
       archivePath: path,
       archiveBytes: bytes,
       sha256,
     })),
+    ctx,
   );
   const pool = new WorkerPool(ctx);
   const meter = new RunMeter(
@@ -144,7 +145,7 @@ async function readArchives(
       const task = { kind: 'verify' as const, archivePath, stream, anyStream: !configurationKnown };
       try {
         const { summary } = await pool.run(
-          downloads.toLocal(task),
+          local.toLocal(task),
           (progress) => reportProgress(ctx, meter.report(progress)),
           ctx.signal,
         );
@@ -154,7 +155,7 @@ async function readArchives(
         const problem = {
           file: archivePath,
           stream,
-          error: unreadableArchiveError(archive, downloads.toRemoteError(error, [archivePath])),
+          error: unreadableArchiveError(archive, toBackupError(backup.toSourceError(error))),
         };
         return { found: [], problems: [problem] };
       } finally {

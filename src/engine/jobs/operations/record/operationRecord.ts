@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { relative, resolve, sep, win32 } from 'node:path';
 import { BackupError } from '../../../errors';
 import type { JsonObject, StreamConfig } from '../../../model';
-import { isRemote } from '../../../storage/address';
+import { traitsOf } from '../../../storage/traits';
 import { findExistingNameProblem } from '../../../util/existingName';
 import { isObject } from '../../../util/isObject';
 import { isInsideFolder } from '../../../util/isInsideFolder';
@@ -94,7 +94,7 @@ function resolveStoredPath(location: string, path: string): string {
 
 /** Maps the local paths of a record. */
 function mapPaths(record: OperationRecord, mapLocal: (path: string) => string): OperationRecord {
-  const map = (path: string) => (isRemote(path) ? path : mapLocal(path));
+  const map = (path: string) => (traitsOf(path).isOnDisk ? mapLocal(path) : path);
   const { original, replacement } = record;
   return {
     ...record,

@@ -1,9 +1,8 @@
 import type { SourceStream } from '../../../backupSet/read/source';
 import { sortOriginsFirst } from '../../../config/names/origins';
-import { reserveSharedCopy } from '../../../disk/packed/sharedCopies';
 import { BackupError } from '../../../errors';
-import { createRejectedStream, type PlannedStream, type RestoreRequest } from './restorePlan';
-import { inspectStreams } from '../../../backupSet/read/inspectStreams';
+import { OpenedBackup } from '../../run/source/openBackup';
+import { createRejectedStream, type PlannedStream } from './restorePlan';
 
 export interface ChosenStreams {
   /** The selected streams, with origins before the streams that read them. */
@@ -24,32 +23,32 @@ export interface ChosenStreams {
  * @throws BackupError `notABackup` if a selected stream has only overwritten values, or as `inspectSource`
  */
 export async function chooseStreams(
-  request: Pick<RestoreRequest, 'source' | 'streams'>,
+  backup: OpenedBackup,
+  names: readonly string[] | undefined,
   signal?: AbortSignal,
 ): Promise<ChosenStreams> {
-  const source = await inspectStreams(request.source, request.streams, signal);
-  reserveSharedCopy(source.path);
+  const source = await backup.inspect(names, signal);
   const nextSteps = source.problem === undefined ? [] : [describeUnreadableManifest(source.problem)];
   const warnings = [...nextSteps, ...describeMissingData(source.configurationOnly ?? [])];
   const context = source.manifest?.context;
-  if (request.streams === undefined && source.streams.length === 0) {
-    const text = `${request.source} has no messages to restore. Restore its configuration, or choose another backup.`;
+  if (names === undefined && source.streams.length === 0) {
+    const text = `${backup.path} has no messages to restore. Restore its configuration, or choose another backup.`;
     throw source.problem ?? new BackupError('notABackup', text);
   }
-  assertWholeStreams(source.streams.filter(({ name }) => request.streams?.includes(name) ?? true));
-  if (request.streams === undefined)
+  assertWholeStreams(source.streams.filter(({ name }) => names?.includes(name) ?? true));
+  if (names === undefined)
     return { chosen: sortInRestoreOrder(source.streams), absent: [], warnings, nextSteps, context };
-  const requested = new Set(request.streams);
+  const requested = new Set(names);
   const found = source.streams.filter((stream) => requested.has(stream.name));
   for (const stream of found) requested.delete(stream.name);
   const absent = [...requested].map((name) => {
     const availableNames = source.streams.map((stream) => stream.name).join(', ') || 'none';
     if (source.configurationOnly?.includes(name) === true) {
       const advice = 'Restore its configuration instead.';
-      const text = `${request.source} contains only the configuration of stream ${name}, and no data. ${advice}`;
+      const text = `${backup.path} contains only the configuration of stream ${name}, and no data. ${advice}`;
       return createRejectedStream(name, new BackupError('notABackup', text));
     }
-    const text = `Stream ${name} is not in ${request.source}. Available streams: ${availableNames}.`;
+    const text = `Stream ${name} is not in ${backup.path}. Available streams: ${availableNames}.`;
     return createRejectedStream(name, new BackupError('streamNotFound', text));
   });
   return { chosen: sortInRestoreOrder(found), absent, warnings, nextSteps, context };

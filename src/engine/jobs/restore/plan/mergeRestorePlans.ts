@@ -12,10 +12,9 @@ export function mergeRestorePlans(plans: readonly RestorePlan[]): RestorePlan {
   if (first === undefined) throw new BackupError('notABackup', 'There is nothing to restore.');
   const { caution } = plans.find((plan) => plan.caution !== undefined) ?? {};
   const configurations = plans.flatMap((plan) => plan.configuration ?? []);
-  const downloads = plans.flatMap((plan) => plan.downloads ?? []);
   return {
     ...first,
-    ...(downloads.length > 0 && { downloads }),
+    backups: [...new Set(plans.flatMap(({ backups }) => backups))],
     streams: plans.flatMap(({ streams }) => streams),
     ...(caution !== undefined && { caution }),
     ...(configurations.length > 0 && { configuration: configurations.reduce(mergeConfigurationPlans) }),

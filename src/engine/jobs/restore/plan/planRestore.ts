@@ -1,5 +1,4 @@
 import { BackupError, toBackupError } from '../../../errors';
-import { withReadLock } from '../../../backupSet/manifest/readLocks';
 import type { SourceStream } from '../../../backupSet/read/source';
 import type { StreamInfo } from '../../../model';
 import { AccountStreams } from '../../../config/verdict/server/accountStreams';
@@ -18,6 +17,7 @@ import {
 import { assertFieldSpelling } from '../../configuration/plan/overrides';
 import { findOperationWarnings } from '../../operations/record/operationWarnings';
 import type { OperationContext } from '../../run/operationContext';
+import { openBackup, OpenedBackup } from '../../run/source/openBackup';
 import { checkAgainstServer } from '../checks/checkAgainstServer';
 import { checkMaxAge } from '../checks/checkMaxAge';
 import { replicasByPlacement } from '../checks/checkPlacement';
@@ -36,22 +36,24 @@ import { planRestoreOverMissingStream } from './lostStreams';
 import { describeFilterEffects } from './effects/filterWarnings';
 import { findArchiveChanges } from './findArchiveChanges';
 import { prepareUpload, type PreparedStream, type PreparedUpload } from './prepareUpload';
-import { RewrittenArchives } from '../rewrite/rewrittenArchives';
 import { chooseStreams } from './chooseStreams';
 import {
   createRejectedStream,
+  uploadsOf,
   type PlannedStream,
   type PlannedUpload,
   type RestorePlan,
   type RestoreRequest,
 } from './restorePlan';
-import { verifySources } from './verifySources';
+import { verifySources, type FindChanges } from './verifySources';
 import { withWorkers, type WorkerPool } from '../../../transfer/threads/workerPool';
 import { identifyServer } from '../../run/knownServer';
 import { planUpdates } from './updateExisting';
 import { statisticsOfArchive } from '../../verify/archiveStatistics';
 import { assignedStreamsOf } from '../../run/streamAvailability';
-import { findArchiveToCopy } from '../../run/remoteArchive';
+
+/** A restore request whose source may be open already. */
+export type PlanRequest = Omit<RestoreRequest, 'source'> & { source: string | OpenedBackup };
 
 /**
  * Plans a restore: verifies each selected archive to its last record and checks whether the server would accept it.
@@ -60,8 +62,20 @@ import { findArchiveToCopy } from '../../run/remoteArchive';
  * @throws BackupError if no plan can be created: the source is not a backup, the connection fails, or the run is
  * canceled.
  */
-export async function planRestore(request: RestoreRequest, ctx: OperationContext): Promise<RestorePlan> {
-  return await withReadLock(request.source, () => createPlan(request, ctx), ctx.signal);
+export async function planRestore({ source, ...options }: PlanRequest, ctx: OperationContext): Promise<RestorePlan> {
+  const backup = openBackup(source);
+  const request = { ...options, source: backup.path };
+  assertCompatibleOptions(request);
+  const earlierFiles = backup.listTemporaryFiles();
+  let plan: RestorePlan | undefined;
+  try {
+    const create = (pool: WorkerPool) => createPlan(request, backup, pool, ctx);
+    return (plan = await backup.read(() => withWorkers(ctx, 'verify', create), ctx.signal));
+  } finally {
+    const uploaded = uploadsOf(plan?.streams ?? []).flatMap(({ rewritten }) => rewritten?.path ?? []);
+    await backup.removeTemporaryFiles([...earlierFiles, ...uploaded]);
+    if (plan === undefined && backup !== source) backup.release();
+  }
 }
 
 /**
@@ -74,7 +88,7 @@ const standaloneRestoreWarning =
 const filledByRunWarning =
   'The existing stream will copy messages from a stream that is restored before it, so it gets a safety backup.';
 
-async function createPlan(request: RestoreRequest, ctx: OperationContext): Promise<RestorePlan> {
+function assertCompatibleOptions(request: RestoreRequest): void {
   assertFieldSpelling('config', request.overrides.config);
   if (request.filter !== undefined && request.existing === 'update') {
     const text =
@@ -83,24 +97,15 @@ async function createPlan(request: RestoreRequest, ctx: OperationContext): Promi
       option: 'existing',
     });
   }
-  return await withWorkers(ctx, 'verify', async (pool) => {
-    const archives = new RewrittenArchives(pool, ctx.signal);
-    let plan: RestorePlan | undefined;
-    try {
-      return (plan = await planWithWorkers(pool, archives, request, ctx));
-    } finally {
-      await archives.close(uploadsOf(plan?.streams ?? []).flatMap(({ rewritten }) => rewritten?.path ?? []));
-    }
-  });
 }
 
-async function planWithWorkers(
-  pool: WorkerPool,
-  archives: RewrittenArchives,
+async function createPlan(
   request: RestoreRequest,
+  backup: OpenedBackup,
+  pool: WorkerPool,
   ctx: OperationContext,
 ): Promise<RestorePlan> {
-  const { chosen, absent, warnings, nextSteps, context } = await chooseStreams(request, ctx.signal);
+  const { chosen, absent, warnings, nextSteps, context } = await chooseStreams(backup, request.streams, ctx.signal);
   const names = resolveNewNames(request, chosen);
   const restoredNameOf = ({ name }: SourceStream) => names.get(name) ?? name;
   const connection = await connectServer(request.settings, { purpose: 'shared', signal: ctx.signal });
@@ -119,14 +124,12 @@ async function planWithWorkers(
     const update = updates.length === 0 ? undefined : await planUpdates(request, updates, ctx);
     const toVerify = chosen.filter((source) => !updates.includes(source));
     if (toVerify.some((source) => !listed.has(restoredNameOf(source)))) await assertOwnAccount(connection);
-    const verified = await verifySources(toVerify, request, pool, ctx, {
-      archives,
-      // A stream that exists and stays is skipped or rejected, so a copy of its archive would not be used.
-      findChanges: (source, summary) =>
-        listed.has(restoredNameOf(source))
-          ? undefined
-          : findArchiveChanges(request, api, source, restoredNameOf(source), summary),
-    });
+    // A stream that exists and stays is skipped or rejected, so a copy of its archive would not be used.
+    const findChanges: FindChanges = (source, summary) =>
+      listed.has(restoredNameOf(source))
+        ? undefined
+        : findArchiveChanges(request, api, source, restoredNameOf(source), summary);
+    const verified = await verifySources(toVerify, { ...request, backup, pool, findChanges }, ctx);
     const before = uploadsOf(request.before ?? []);
     const server: TargetServer = {
       rules: api.rules,
@@ -171,15 +174,14 @@ async function planWithWorkers(
       warnings: [...warnings, ...stream.warnings, ...found.unchecked],
       ...(nextSteps.length > 0 && { nextSteps: [...nextSteps, ...(stream.nextSteps ?? [])] }),
     }));
-    const downloads = toVerify.flatMap((source) => findArchiveToCopy(source)?.path ?? []);
     return {
       context: request.settings.context,
       server: { ...identifyServer(api, listing.streams), ...(found.isUnlisted && { isUnlisted: true }) },
       source: request.source,
+      backups: [backup],
       streams: await withOperationWarnings([...streams, ...(update?.planned ?? []), ...absent], request),
       ...(api.requiresExclusiveRestore && uploadsOf(streams).length > 0 ? { caution: standaloneRestoreWarning } : {}),
       ...(update === undefined ? {} : { configuration: update.configuration }),
-      ...(downloads.length > 0 && { downloads }),
     };
   } finally {
     await connection.close();
@@ -196,12 +198,6 @@ async function withOperationWarnings(
     const unfinished = found.get(stream.name);
     return unfinished === undefined ? stream : { ...stream, unfinished, warnings: [...unfinished, ...stream.warnings] };
   });
-}
-
-function uploadsOf(planned: readonly PlannedStream[]): PlannedUpload[] {
-  return planned.flatMap(({ action, upload }) =>
-    (action === 'restore' || action === 'replace') && upload !== undefined ? [upload] : [],
-  );
 }
 
 function storedBytesOf({ summary, config, source }: PlannedUpload): StoredBytes {

@@ -1,13 +1,16 @@
+import { ManifestCache } from '../../../backupSet/manifest/manifestCache';
 import { sortOriginsFirst } from '../../../config/names/origins';
 import type { OperationContext } from '../../run/operationContext';
+import { openBackup, OpenedBackup } from '../../run/source/openBackup';
 import { mergeRestorePlans } from './mergeRestorePlans';
 import { planRestore } from './planRestore';
 import { discardRestorePlan, type RestorePlan, type RestoreRequest } from './restorePlan';
-import { inspectStreams } from '../../../backupSet/read/inspectStreams';
 
 interface MultiSourceRestoreRequest extends Omit<RestoreRequest, 'source' | 'streams' | 'before'> {
   /** Absolute path of the backup of each stream, by stream name. */
   sources: ReadonlyMap<string, string>;
+  /** The manifests that the caller has read while it chose the backups. */
+  manifests?: ManifestCache;
 }
 
 /**
@@ -17,12 +20,12 @@ interface MultiSourceRestoreRequest extends Omit<RestoreRequest, 'source' | 'str
  * @throws BackupError as {@link planRestore}
  */
 export async function planRestoreFromSources(
-  { sources, ...request }: MultiSourceRestoreRequest,
+  { sources, manifests = new ManifestCache(), ...request }: MultiSourceRestoreRequest,
   ctx: OperationContext,
 ): Promise<RestorePlan> {
   const plans: RestorePlan[] = [];
   try {
-    for (const part of await splitIntoParts(sources, ctx.signal)) {
+    for (const part of await splitIntoParts(sources, manifests, ctx.signal)) {
       const before = plans.flatMap(({ streams }) => streams);
       plans.push(await planRestore({ ...request, ...part, before }, ctx));
     }
@@ -36,17 +39,17 @@ export async function planRestoreFromSources(
 /** Returns runs of streams from the same backup, in the order in which to restore them. */
 async function splitIntoParts(
   sources: ReadonlyMap<string, string>,
+  manifests: ManifestCache,
   signal: AbortSignal,
-): Promise<{ source: string; streams: string[] }[]> {
+): Promise<{ source: OpenedBackup; streams: string[] }[]> {
   const entries = [];
-  for (const source of new Set(sources.values())) {
-    const names = [...sources].flatMap(([name, each]) => (each === source ? name : []));
-    const configs = new Map(
-      (await inspectStreams(source, names, signal)).streams.map(({ name, config }) => [name, config]),
-    );
+  for (const path of new Set(sources.values())) {
+    const source = openBackup(path, manifests);
+    const names = [...sources].flatMap(([name, each]) => (each === path ? name : []));
+    const configs = new Map((await source.inspect(names, signal)).streams.map(({ name, config }) => [name, config]));
     for (const name of names) entries.push({ source, config: { ...configs.get(name), name } });
   }
-  const parts: { source: string; streams: string[] }[] = [];
+  const parts: { source: OpenedBackup; streams: string[] }[] = [];
   for (const { source, config } of sortOriginsFirst(entries, (entry) => entry.config)) {
     const last = parts.at(-1);
     if (last?.source === source) last.streams.push(config.name);

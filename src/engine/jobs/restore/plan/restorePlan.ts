@@ -1,4 +1,4 @@
-import type { DownloadedArchive } from '../../../backupSet/remote/downloadArchive';
+import type { DownloadedArchive } from '../../../backupSet/location/bucket/downloadArchive';
 import type { FileIdentity } from '../../../disk/archiveFile';
 import type { SourceStream } from '../../../backupSet/read/source';
 import { BackupError, toPlainError, type PlainError } from '../../../errors';
@@ -16,8 +16,9 @@ import type { StreamFigures, StreamRestoreResult } from '../../../results/runRes
 import type { ConfigurationPlan } from '../../configuration/plan/plan';
 import type { RestoreOverrides } from '../../configuration/plan/overrides';
 import type { KnownServer } from '../../run/knownServer';
+import { OpenedBackup } from '../../run/source/openBackup';
 import { emptyStatistics } from '../../verify/archiveStatistics';
-import { discardRewrittenArchive, type RewrittenArchive } from '../rewrite/rewrittenArchives';
+import { type RewrittenArchive } from '../rewrite/rewriteArchive';
 import type { LossEvidence } from './streamAvailability';
 
 export interface RestoreRequest {
@@ -198,8 +199,8 @@ export interface RestorePlan {
   caution?: string;
   /** Configuration plan for the streams whose action is `update`. */
   configuration?: ConfigurationPlan;
-  /** Addresses of the archives that were downloaded for the plan. Running the plan removes their copies. */
-  downloads?: string[];
+  /** The handles of the backups that the plan reads. Running the plan closes them. */
+  backups: OpenedBackup[];
 }
 
 /**
@@ -241,10 +242,16 @@ function buildStateFromSummary({
   };
 }
 
-/** Removes the temporary archives of a plan that will not run. Running a plan removes them too. Never throws. */
-export async function discardRestorePlan({ streams }: Pick<RestorePlan, 'streams'>): Promise<void> {
-  for (const { upload } of streams)
-    if (upload?.rewritten !== undefined) await discardRewrittenArchive(upload.rewritten);
+/**
+ * Removes the changed archives of planned streams that will not be restored. Leaves the downloads of `backups` for a later
+ * plan. Never throws.
+ */
+export async function discardRestorePlan({
+  streams,
+  backups = [],
+}: Pick<RestorePlan, 'streams'> & Partial<Pick<RestorePlan, 'backups'>>): Promise<void> {
+  for (const { upload } of streams) await upload?.rewritten?.remove();
+  for (const backup of backups) backup.release();
 }
 
 export function createRejectedStream(name: string, error: BackupError): PlannedStream {
@@ -279,4 +286,11 @@ export function createNotRestoredResult(planned: PlannedStream): StreamRestoreRe
     ...(planned.skipWarning !== undefined && { warnings: [planned.skipWarning] }),
     ...(planned.error === undefined ? {} : { error: planned.error }),
   };
+}
+
+/** Returns the uploads of the streams that a plan restores or replaces. */
+export function uploadsOf(planned: readonly PlannedStream[]): PlannedUpload[] {
+  return planned.flatMap(({ action, upload }) =>
+    (action === 'restore' || action === 'replace') && upload !== undefined ? [upload] : [],
+  );
 }

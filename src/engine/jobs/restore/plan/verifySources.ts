@@ -1,15 +1,16 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { SourceStream } from '../../../backupSet/read/source';
-import type { DownloadedArchive } from '../../../backupSet/remote/downloadArchive';
+import type { DownloadedArchive } from '../../../backupSet/location/bucket/downloadArchive';
 import { BackupError, isCancelled, isDamageCode, toBackupError } from '../../../errors';
 import type { ArchiveSummary, StreamConfig } from '../../../model';
-import type { RunProgress, TransferProgress } from '../../../progress';
+import type { TransferProgress } from '../../../progress';
 import type { ArchiveChanges } from '../../../transfer/threads/rewriteTask';
 import type { VerifyTaskResult } from '../../../transfer/threads/transferTasks';
 import type { WorkerPool } from '../../../transfer/threads/workerPool';
 import { withOverrides } from '../../configuration/plan/overrides';
-import type { OperationContext } from '../../run/operationContext';
-import { chainBytesOf } from '../../run/remoteArchive';
+import { reportProgress, type OperationContext } from '../../run/operationContext';
+import { OpenedBackup } from '../../run/source/openBackup';
+import { chainBytesOf } from '../../run/source/remoteArchive';
 import { RunMeter } from '../../run/runMeter';
 import { buildVerifyTask } from '../../verify/archiveStatistics';
 import { checkAgainstDeclaredState, checkAgainstFileName } from '../../verify/compareArchive';
@@ -21,10 +22,9 @@ import {
   type RestoreRequest,
   type RewrittenUpload,
 } from './restorePlan';
-import { discardRewrittenArchive, type RewrittenArchive, type RewrittenArchives } from '../rewrite/rewrittenArchives';
+import { rewriteArchive, type RewrittenArchive } from '../rewrite/rewriteArchive';
 import { VerificationLog } from '../../../catalog/verificationLog';
 import { recordDamage, recordDecryptedStreams, recordGap } from '../../verify/recordVerification';
-import { withDownloads, type Downloads } from '../../run/downloads';
 
 /** A source stream with its verification result, or the error that prevents restoring it. */
 export type SourceVerification = VerifiedSource | { name: string; error: BackupError };
@@ -37,76 +37,52 @@ export interface VerifiedSource extends Pick<PlannedUpload, 'download'> {
   rewritten?: RewrittenUpload;
 }
 
-/** Decides which archives need changes, and writes their copies. */
-export interface Rewriting {
-  archives: RewrittenArchives;
-  /**
-   * Returns the changes that a stream's archive needs, or undefined if it can be uploaded as it is.
-   *
-   * @param summary The archive's summary, if it is already known.
-   */
-  findChanges(source: SourceStream, summary?: ArchiveSummary): ArchiveChanges | undefined;
-}
+/**
+ * Returns the changes that a stream's archive needs, or undefined if it can be uploaded as it is.
+ *
+ * @param summary The archive's summary, if it is already known.
+ */
+export type FindChanges = (source: SourceStream, summary?: ArchiveSummary) => ArchiveChanges | undefined;
 
-interface VerificationRun {
+interface VerificationRequest extends Pick<RestoreRequest, 'overrides' | 'parallel'> {
+  /** The backup that has the streams. It must be in use, and it keeps their copies for the caller. */
+  backup: OpenedBackup;
   pool: WorkerPool;
-  downloads: Downloads;
-  reportProgress: (progress: RunProgress) => void;
-  signal: AbortSignal;
+  /** Default: no archive is changed. */
+  findChanges?: FindChanges;
 }
 
 /**
  * Verifies each archive to its last record, and counts the messages that the limits of the new configuration would
- * remove. Remote archives are downloaded and increments are merged first, and their copies are kept for the caller.
+ * remove. Remote archives are downloaded and increments are merged first.
  *
- * @param pool Worker pool, which the caller must close.
  * @throws BackupError `cancelled`, `diskFull`, `changedMeanwhile`, or a failure of the store. A problem with an individual stream is reported in its result.
  */
 export async function verifySources(
   chosen: SourceStream[],
-  request: Pick<RestoreRequest, 'overrides' | 'parallel'>,
-  pool: WorkerPool,
+  { backup, pool, overrides, parallel, findChanges = () => undefined }: VerificationRequest,
   ctx: OperationContext,
-  rewriting?: Rewriting,
 ): Promise<SourceVerification[]> {
-  const reportProgress = (progress: RunProgress) => ctx.emit({ kind: 'progress', progress });
-  return await withDownloads(ctx, async (downloads) => {
-    await downloads.fetch(chosen);
-    const verified = await verifyLocalCopies(
-      chosen,
-      request,
-      { pool, downloads, reportProgress, signal: ctx.signal },
-      rewriting,
-    );
-    await recordDecryptedStreams(verified.flatMap((each) => ('error' in each ? [] : each.source)));
-    return verified;
-  });
-}
-
-async function verifyLocalCopies(
-  chosen: SourceStream[],
-  request: Pick<RestoreRequest, 'overrides' | 'parallel'>,
-  { pool, downloads, reportProgress, signal }: VerificationRun,
-  rewriting: Rewriting | undefined,
-): Promise<SourceVerification[]> {
+  const { signal } = ctx;
+  const archives = await backup.fetch(chosen, ctx);
   const meter = new RunMeter(
     'verify',
     chosen.map((source) => [source.name, chainBytesOf(source)]),
   );
   const verifications = new VerificationLog();
-  return await scheduleVerification(chosen, request.parallel, async (source, isSmall): Promise<SourceVerification> => {
-    const sent = withOverrides(source.config ?? { name: source.name }, request.overrides);
-    const onProgress = (progress: TransferProgress) => reportProgress(meter.report(progress));
-    const verify = () => pool.run({ ...buildVerifyTask(downloads.toLocal(source)), sent, isSmall }, onProgress, signal);
+  const results = await scheduleVerification(chosen, parallel, async (source, isSmall): Promise<SourceVerification> => {
+    const sent = withOverrides(source.config ?? { name: source.name }, overrides);
+    const onProgress = (progress: TransferProgress) => reportProgress(ctx, meter.report(progress));
+    const verify = () => pool.run({ ...buildVerifyTask(archives.toLocal(source)), sent, isSmall }, onProgress, signal);
     try {
-      const copy = downloads.copyOf(source.archivePath);
+      const copy = archives.copyOf(source.archivePath);
       // A server's count of a stream's bytes can be off, so a merged archive has its own state.
       const described = copy?.merged === undefined ? source : { ...source, state: copy.merged.state };
       // A rewrite verifies the archive itself.
-      const isRewritten = rewriting?.findChanges(source) !== undefined;
+      const isRewritten = findChanges(source) !== undefined;
       const found = isRewritten ? undefined : (findMergeVerification(copy, sent) ?? (await verify()));
-      const changes = rewriting?.findChanges(source, found?.summary);
-      if (rewriting === undefined || changes === undefined) {
+      const changes = findChanges(source, found?.summary);
+      if (changes === undefined) {
         const verified = found ?? (await verify());
         await recordGap(source, verified.summary, verifications);
         return {
@@ -116,27 +92,29 @@ async function verifyLocalCopies(
         };
       }
       const write = (applied: ArchiveChanges) =>
-        rewriting.archives
-          .write(downloads.toLocal(source), applied, sent, onProgress)
-          .catch(async (error: unknown) => await rethrowRewriteError(source, error, verify));
+        rewriteArchive(archives.toLocal(source), applied, sent, { backup, pool, onProgress, signal }).catch(
+          async (error: unknown) => await rethrowRewriteError(source, error, verify),
+        );
       let archive = await write(changes);
       // Only the copy shows whether the messages that a filter keeps need another format.
-      const { format = archive.copy.summary.format } = rewriting.findChanges(source, archive.copy.summary) ?? {};
+      const { format = archive.copy.summary.format } = findChanges(source, archive.copy.summary) ?? {};
       if (format !== archive.copy.summary.format) {
-        await discardRewrittenArchive(archive);
+        await archive.remove();
         archive = await write({ ...changes, format });
       }
       await recordGap(source, archive.original, verifications);
       return toRewrittenSource(described, archive);
     } catch (error) {
       if (isCancelled(error)) throw error;
-      const problem = downloads.toRemoteError(error, [source.archivePath ?? source.folder]);
+      const problem = toBackupError(backup.toSourceError(error));
       await recordDamage(source, problem, verifications);
       return { name: source.name, error: problem };
     } finally {
-      reportProgress(meter.end(source.name));
+      reportProgress(ctx, meter.end(source.name));
     }
   });
+  await recordDecryptedStreams(results.flatMap((each) => ('error' in each ? [] : each.source)));
+  return results;
 }
 
 /** Returns the result of the verification that was part of a merge, if it applies to the configuration to send. */

@@ -39,7 +39,7 @@ import type { WorkerPool } from '../../../transfer/threads/workerPool';
 import { statisticsOfState } from '../../verify/archiveStatistics';
 import { classifyLeftover, isLoadedFromExistingFiles, startsWithArchiveData } from './classifyLeftover';
 import { countOf } from '../../../util/text/countOf';
-import { withAddress } from '../../run/remoteArchive';
+import { withAddress } from '../../run/source/remoteArchive';
 
 /** Maximum attempts to create a consumer if it starts at an earlier sequence than expected. */
 const maxConsumerAttempts = 5;

@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { withReadLock } from '../../../backupSet/manifest/readLocks';
+import { withReadLock } from '../../../backupSet/location/withReadLock';
 import { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { assertWritable } from '../../../nats/connection/readOnly';
 import { orDenial } from '../../../nats/api/orDenial';

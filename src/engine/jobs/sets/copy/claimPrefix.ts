@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { claimNamePrefix, manifestName } from '../../../backupSet/layout/layout';
-import { readUploadMarker } from '../../../backupSet/remote/uploadMarker';
+import { readUploadMarker } from '../../../backupSet/location/bucket/uploadMarker';
 import { sha256Of } from '../../../disk/privateFile';
 import { BackupError } from '../../../errors';
 import { joinPath } from '../../../storage/address';

@@ -1,15 +1,16 @@
 import { randomUUID } from 'node:crypto';
 import { extname, join } from 'node:path';
 import { manifestName } from '../../../backupSet/layout/layout';
-import { assertCopyMatches } from '../../../backupSet/manifest/assertCopyMatches';
-import { assertDownloadSpace } from '../../../backupSet/remote/downloadArchive';
-import { downloadFile } from '../../../backupSet/remote/downloadFile';
-import { SetUpload } from '../../../backupSet/remote/setUpload';
+import { assertCopyMatches } from '../../../backupSet/check/assertCopyMatches';
+import { assertDownloadSpace } from '../../../backupSet/location/bucket/downloadArchive';
+import { downloadFile } from '../../../backupSet/location/bucket/downloadFile';
+import { SetUpload } from '../../../backupSet/location/bucket/setUpload';
 import { assertInsideFolder } from '../../../disk/assertInsideFolder';
 import { createTemporaryFolder } from '../../../disk/temporary/temporaryFolder';
 import { removeWithRetry } from '../../../disk/retryWhileFileBusy';
-import { isRemote, joinPath } from '../../../storage/address';
+import { joinPath } from '../../../storage/address';
 import type { FileTransferOptions } from '../../../storage/storage';
+import { traitsOf } from '../../../storage/traits';
 import type { CopiedFile } from '../../../transfer/threads/transferTasks';
 import { maxBytesInFlight, transferFiles, type SetCopy } from './setCopy';
 
@@ -22,10 +23,11 @@ import { maxBytesInFlight, transferFiles, type SetCopy } from './setCopy';
 export async function copyIntoBucket(copy: SetCopy): Promise<void> {
   const { source, directory, files, bytes } = copy;
   const { signal } = copy.ctx;
-  if (isRemote(source))
+  const { isOnDisk } = traitsOf(source);
+  if (!isOnDisk)
     await assertDownloadSpace(files.reduce((max, { size }) => Math.max(max, size), Math.min(bytes, maxBytesInFlight)));
   const upload = new SetUpload(directory);
-  const scratch = isRemote(source) ? await createTemporaryFolder('upload', `copy ${source}`) : undefined;
+  const scratch = isOnDisk ? undefined : await createTemporaryFolder('upload', `copy ${source}`);
   const uploadFile = async (localFile: string, file: CopiedFile, options: FileTransferOptions) => {
     if (file.path === manifestName) return await upload.commit(localFile, { signal });
     const { sha256 } = await upload.put(localFile, file.path, options);

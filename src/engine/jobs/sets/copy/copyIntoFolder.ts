@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { basename, dirname, join } from 'node:path';
 import { formatSetFolderName, partialFolderName } from '../../../backupSet/layout/layout';
-import { downloadFile } from '../../../backupSet/remote/downloadFile';
+import { downloadFile } from '../../../backupSet/location/bucket/downloadFile';
 import { moveUnlessExists, removeWithEmptyParents } from '../../../backupSet/write/moveIntoPlace';
 import { withFileErrors } from '../../../disk/fileError';
 import { readFreeDiskBytes } from '../../../disk/freeSpace';
@@ -9,7 +9,8 @@ import { claimFolder, ownerFile } from '../../../disk/owner';
 import { createPrivateFolder, flush } from '../../../disk/privateFile';
 import { removeWithRetry } from '../../../disk/retryWhileFileBusy';
 import { BackupError } from '../../../errors';
-import { isRemote, joinPath } from '../../../storage/address';
+import { joinPath } from '../../../storage/address';
+import { traitsOf } from '../../../storage/traits';
 import { withWorkers } from '../../../transfer/threads/workerPool';
 import { formatBytes } from '../../../util/text/formatBytes';
 import { alreadyExistsError, transferFiles, type SetCopy } from './setCopy';
@@ -31,7 +32,7 @@ export async function copyIntoFolder(copy: SetCopy): Promise<void> {
   try {
     const heartbeat = await claimFolder(partial);
     try {
-      await (isRemote(source) ? downloadFiles : copyFiles)(copy, partial);
+      await (traitsOf(source).isOnDisk ? copyFiles : downloadFiles)(copy, partial);
     } finally {
       await heartbeat.stop();
     }

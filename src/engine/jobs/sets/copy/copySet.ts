@@ -2,16 +2,15 @@ import { lstat, stat } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
 import { formatSetFolderName, gitFiles, manifestName } from '../../../backupSet/layout/layout';
 import { contextFolderName } from '../../../backupSet/layout/names';
-import { realPathOf } from '../../../backupSet/layout/resolveFolderLinks';
-import { pathExists } from '../../../backupSet/layout/storedFiles';
-import { assertOutsideSets } from '../../../backupSet/manifest/assertOutsideSets';
-import { checkFiles } from '../../../backupSet/manifest/checkFiles';
-import { detectSetChanges } from '../../../backupSet/manifest/detectSetChanges';
+import { locationOf } from '../../../backupSet/location/locationOf';
+import { withReadLock } from '../../../backupSet/location/withReadLock';
+import { pathExists, realPathOf } from '../../../storage/storedFiles';
+import { assertOutsideSets } from '../../../backupSet/check/assertOutsideSets';
+import { checkFiles } from '../../../backupSet/check/checkFiles';
+import { detectSetChanges } from '../../../backupSet/check/detectSetChanges';
 import { manifestVersionOf, type Manifest } from '../../../backupSet/manifest/manifest';
 import { readManifest } from '../../../backupSet/manifest/manifestFile';
-import { withReadLock } from '../../../backupSet/manifest/readLocks';
-import { downloadArchive } from '../../../backupSet/remote/downloadArchive';
-import { assertNotDeleted } from '../../../backupSet/remote/remoteSetState';
+import { downloadArchive } from '../../../backupSet/location/bucket/downloadArchive';
 import { ignoreUnreadable } from '../../../catalog/catalogFolder';
 import { VerificationLog } from '../../../catalog/verificationLog';
 import { withFileErrors } from '../../../disk/fileError';
@@ -19,8 +18,9 @@ import { hashFile } from '../../../disk/hashFile';
 import { ifExists } from '../../../disk/readJson';
 import { BackupError, toBackupError } from '../../../errors';
 import type { CopyBackupResult } from '../../../results/runResults';
-import { isRemote, joinPath } from '../../../storage/address';
+import { joinPath } from '../../../storage/address';
 import { storageOf } from '../../../storage/storageOf';
+import { traitsOf } from '../../../storage/traits';
 import type { CopiedFile } from '../../../transfer/threads/transferTasks';
 import { countOf } from '../../../util/text/countOf';
 import { formatBytes } from '../../../util/text/formatBytes';
@@ -112,17 +112,17 @@ async function copy(
     seconds: (performance.now() - startTime) / 1000,
   });
   const explainMissingFile = async (error: unknown) => {
-    if (toBackupError(error).code === 'fileAccess') await assertNotDeleted(source);
+    if (toBackupError(error).code === 'fileAccess') await locationOf(source).assertNotDeleted(source);
     throw error;
   };
   const isFree = !(await isTaken(directory));
   if (isFree && removesLeftovers) await removeLeftovers(dirname(directory), ctx);
-  if (!isFree || (isRemote(directory) && !(await claimPrefix(setCopy)))) {
+  if (!isFree || (!traitsOf(directory).hasLocks && !(await claimPrefix(setCopy)))) {
     if (!acceptsExistingCopy || (await isSameSet(directory, source))) throw alreadyExistsError(directory);
     await withReadLock(directory, () => assertIntactCopy(setCopy), ctx.signal).catch(explainMissingFile);
     return { ...buildResult(), wasAlreadyCopied: true };
   }
-  await (isRemote(directory) ? copyIntoBucket : copyIntoFolder)(setCopy).catch(explainMissingFile);
+  await (traitsOf(directory).isOnDisk ? copyIntoFolder : copyIntoBucket)(setCopy).catch(explainMissingFile);
   await clearEarlierFailures(directory);
   reportProgress(ctx, meter.end(name));
   const text = `Copied ${source} to ${directory} and verified every file (${countOf(files.length, 'file')}, ${formatBytes(bytes)})`;
@@ -149,7 +149,7 @@ async function listFilesToCopy(source: string, manifest: Manifest): Promise<Copi
     throw new BackupError(damage.problem.code, text, { cause: damage.problem });
   }
   // On Windows, a backslash in the key of an object could lead out of the copy's folder.
-  const unsafePath = isRemote(source) ? added.find((path) => path.includes('\\')) : undefined;
+  const unsafePath = traitsOf(source).isOnDisk ? undefined : added.find((path) => path.includes('\\'));
   if (unsafePath !== undefined) {
     const text = `${joinPath(source, unsafePath)} was added after the backup and has a backslash in its name. Delete it, then copy again.`;
     throw new BackupError('fileAccess', text);
@@ -165,7 +165,7 @@ async function listFilesToCopy(source: string, manifest: Manifest): Promise<Copi
 
 async function assertHasManifest(source: string): Promise<void> {
   // A missing folder gets the more specific error of the file system.
-  if (!isRemote(source)) await withFileErrors('read the backup', source, () => stat(source));
+  if (traitsOf(source).isOnDisk) await withFileErrors('read the backup', source, () => stat(source));
   const path = joinPath(source, manifestName);
   if (await withFileErrors('read the backup', path, () => pathExists(path))) return;
   const text = `${source} is not a backup set, so it was not copied. Choose the folder that contains ${manifestName}.`;
@@ -173,12 +173,12 @@ async function assertHasManifest(source: string): Promise<void> {
 }
 
 async function isTaken(directory: string): Promise<boolean> {
-  if (isRemote(directory)) return await pathExists(joinPath(directory, manifestName));
+  if (!traitsOf(directory).isOnDisk) return await locationOf(directory).hasSet(directory);
   return (await withFileErrors('check the destination', directory, () => ifExists(lstat(directory)))) !== undefined;
 }
 
 async function isSameSet(a: string, b: string): Promise<boolean> {
-  return isRemote(a) || isRemote(b) ? a === b : (await realPathOf(a)) === (await realPathOf(b));
+  return (await realPathOf(a)) === (await realPathOf(b));
 }
 
 /**
@@ -211,7 +211,7 @@ async function isStandaloneCopy(directory: string, source: string): Promise<bool
 
 async function hashSourceFile(set: string, { path: name, size }: CopiedFile, signal: AbortSignal): Promise<string> {
   const path = joinPath(set, name);
-  if (!isRemote(path)) return await hashFile(path, signal);
+  if (traitsOf(path).isOnDisk) return await hashFile(path, signal);
   const copy = await downloadArchive({ path, size }, { signal });
   await copy.remove();
   return copy.sha256;

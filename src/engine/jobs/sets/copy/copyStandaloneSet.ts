@@ -1,15 +1,14 @@
 import { formatSetFolderName, isSetFolderName } from '../../../backupSet/layout/layout';
 import { listOptionalFolder } from '../../../backupSet/layout/listFolder';
 import { contextFolderName } from '../../../backupSet/layout/names';
+import { locationOf } from '../../../backupSet/location/locationOf';
+import { withReadLock } from '../../../backupSet/location/withReadLock';
 import { manifestVersionOf, type Manifest } from '../../../backupSet/manifest/manifest';
 import { readManifest } from '../../../backupSet/manifest/manifestFile';
-import { withReadLock } from '../../../backupSet/manifest/readLocks';
-import { createRemoteSet } from '../../../backupSet/write/writeRemoteSet';
-import { createSet } from '../../../backupSet/write/writeSet';
 import { ignoreUnreadable } from '../../../catalog/catalogFolder';
 import { BackupError } from '../../../errors';
 import type { CopyBackupResult } from '../../../results/runResults';
-import { isRemote, joinPath, resolvePath } from '../../../storage/address';
+import { joinPath, resolvePath } from '../../../storage/address';
 import { withWorkers, type WorkerPool } from '../../../transfer/threads/workerPool';
 import type { OperationContext } from '../../run/operationContext';
 import { verifyBackup } from '../../verify/verify';
@@ -55,7 +54,7 @@ async function copy(request: CopySetRequest, ctx: OperationContext): Promise<Cop
     startedAt: new Date(started),
     streams: streams.map(({ name }) => name),
   };
-  const set = await (isRemote(target) ? createRemoteSet(options, ctx.signal) : createSet(options));
+  const set = await locationOf(target).createSet(options, ctx.signal);
   const write = (pool: WorkerPool) => writeStandaloneSet(source, manifest, { set, pool, ctx });
   const directory = await withWorkers(ctx, 'export', write).catch(async (error: unknown) => {
     await set.discard();

@@ -1,8 +1,8 @@
-import { detectSetChanges } from '../../../backupSet/manifest/detectSetChanges';
+import { detectSetChanges } from '../../../backupSet/check/detectSetChanges';
 import type { Manifest } from '../../../backupSet/manifest/manifest';
 import { readManifest } from '../../../backupSet/manifest/manifestFile';
 import { AncestorFinder, listChainPoints } from '../../../backupSet/read/ancestorFinder';
-import { toFileProblem } from '../../../backupSet/layout/storedFiles';
+import { toFileProblem } from '../../../storage/storedFiles';
 import { assessSet } from '../../../catalog/setHealth';
 import { VerificationLog } from '../../../catalog/verificationLog';
 import { BackupError } from '../../../errors';

@@ -1,5 +1,5 @@
 import { manifestName } from '../../../backupSet/layout/layout';
-import { maxConcurrentUploads } from '../../../backupSet/remote/setUpload';
+import { maxConcurrentUploads } from '../../../backupSet/location/bucket/setUpload';
 import { BackupError } from '../../../errors';
 import type { FileTransferOptions } from '../../../storage/storage';
 import type { CopiedFile } from '../../../transfer/threads/transferTasks';

@@ -7,9 +7,9 @@ import { BackupError } from '../../../errors';
 import type { StreamConfig } from '../../../model';
 import type { WorkerPool } from '../../../transfer/threads/workerPool';
 import { groupBy } from '../../../util/groupBy';
-import { withDownloads } from '../../run/downloads';
 import { reportProgress, type OperationContext } from '../../run/operationContext';
-import { chainBytesOf } from '../../run/remoteArchive';
+import { openBackup, OpenedBackup } from '../../run/source/openBackup';
+import { chainBytesOf } from '../../run/source/remoteArchive';
 import { RunMeter } from '../../run/runMeter';
 import { buildVerifyTask } from '../../verify/archiveStatistics';
 import { recordDecryptedStreams } from '../../verify/recordVerification';
@@ -30,7 +30,7 @@ export async function writeStandaloneSet(source: string, manifest: Manifest, run
     streams.map((stream) => [stream.name, chainBytesOf(stream)]),
   );
   const written = new Map<string, Partial<ManifestStream>>();
-  for (const stream of streams) written.set(stream.name, await writeStream(stream, meter, run));
+  for (const stream of streams) written.set(stream.name, await writeStream(openBackup(source), stream, meter, run));
   await recordDecryptedStreams(streams);
   const content = { ...manifest, streams: manifest.streams.map((entry) => ({ ...entry, ...written.get(entry.name) })) };
   delete content.chain;
@@ -59,21 +59,21 @@ async function copyConfigurations(source: string, set: BackupSetWriter): Promise
 
 /** Returns the manifest fields that describe the new archive. */
 async function writeStream(
+  backup: OpenedBackup,
   stream: SourceStream,
   meter: RunMeter,
   { set, pool, ctx }: StandaloneCopy,
 ): Promise<Partial<ManifestStream>> {
   const { name } = stream;
   const folder = await set.createStreamFolder(name);
-  const { summary, files } = await withDownloads(ctx, async (downloads) => {
-    await downloads.fetch([stream]);
-    const local = downloads.toLocal(stream);
+  const exportArchive = async () => {
+    const local = (await backup.fetch([stream], ctx)).toLocal(stream);
     const { config = { name }, state = {} } = local;
     const task = { kind: 'export', stream: name, archive: buildVerifyTask(local), folder, config, state } as const;
-    const result = await pool.run(task, (progress) => reportProgress(ctx, meter.report(progress)), ctx.signal);
-    await downloads.discard();
-    return result;
-  });
+    return await pool.run(task, (progress) => reportProgress(ctx, meter.report(progress)), ctx.signal);
+  };
+  // The temporary folder needs room for only one stream at a time.
+  const { summary, files } = await backup.use(exportArchive).finally(() => backup.close());
   for (const file of files) set.addDataFile(name, file);
   await set.uploadStream?.(name, () => undefined);
   reportProgress(ctx, meter.end(name));

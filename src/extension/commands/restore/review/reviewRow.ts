@@ -1,5 +1,6 @@
 import {
   isUnusedStream,
+  OpenedBackup,
   type JsonObject,
   type PlannedStream,
   type SourceStream,
@@ -11,6 +12,8 @@ import type { FieldName, RowAction } from '../../../../webview/protocol/restoreR
 
 /** The backup that a row's stream is restored from. */
 export interface ReviewSource {
+  /** The handle of `source`, if a prompt has read it. */
+  backup?: OpenedBackup;
   /** Absolute path of the backup. */
   source: string;
   /** Display name of the backup. */

@@ -1,8 +1,10 @@
 import { CancellationTokenSource, commands, ViewColumn, window } from 'vscode';
 import {
   discardRestorePlan,
-  inspectSource,
   isBackupError,
+  openBackup,
+  OpenedBackup,
+  type PlanRequest,
   type RestorePlan,
   type SetEncryption,
 } from '../../../../engine';
@@ -10,6 +12,7 @@ import { onAbort } from '../../../../engine/helpers';
 import type { LinkName } from '../../../../webview/protocol/restoreReview';
 import { commandId } from '../../../ids';
 import { backupUri } from '../../../services/documents/uris';
+import type { ContextRequest } from '../../../services/runs/contextRequest';
 import type { Transfers } from '../../../services/runs/transfers';
 import type { EncryptionKeys } from '../../../services/storage/encryptionKeys';
 import { t } from '../../../ui/l10n';
@@ -21,7 +24,6 @@ import type { ContextPrompts } from '../../contexts/contextPrompts';
 import { ensurePrivateKey } from '../../storage/privateKeyPrompts';
 import { buildReviewView } from './buildReviewView';
 import { parseReviewMessage } from './parseReviewMessage';
-import type { BatchRequest } from './planBatches';
 import { RestoreReview, type ApprovedRestore, type ReviewTarget } from './restoreReview';
 import type { ExistingStream, RestorePreset, ReviewRow, ReviewSource } from './reviewRow';
 
@@ -51,15 +53,35 @@ export class ReviewScreen {
    * @throws BackupError if the backup or the server cannot be read.
    */
   async show<Confirmation, Result>(request: ReviewRequest<Confirmation, Result>): Promise<Result | undefined> {
+    // A caller may have changed `source` after a prompt opened the handle.
+    const backups = new Map(
+      request.sources.map(({ source, backup }) => [source, backup?.path === source ? backup : openBackup(source)]),
+    );
+    try {
+      return await this.showOpened(request, backups);
+    } finally {
+      for (const backup of backups.values()) backup.release();
+    }
+  }
+
+  private async showOpened<Confirmation, Result>(
+    request: ReviewRequest<Confirmation, Result>,
+    backups: ReadonlyMap<string, OpenedBackup>,
+  ): Promise<Result | undefined> {
     const { context } = request;
-    const { rows, encryptions } = await withWaitingIndicator(t('Reading the backup'), readRows(request));
+    const { rows, encryptions } = await withWaitingIndicator(t('Reading the backup'), readRows(request, backups));
     for (const encryption of encryptions) if (!(await ensurePrivateKey(this.keys, encryption))) return undefined;
     const target = await this.readTarget(context);
     endBackNavigation();
     const review = new RestoreReview(context, rows, target, {
-      plan: (batch, signal) => this.plan(context, batch, signal),
+      plan: (batch, signal) =>
+        this.plan({ ...batch, context, source: backups.get(batch.source) ?? batch.source }, signal),
       discard: discardRestorePlan,
-      readTarget: () => this.readTarget(context),
+      readTarget: () => {
+        // The user may have repaired the backup too.
+        for (const backup of backups.values()) backup.reload();
+        return this.readTarget(context);
+      },
       onChange: () => panel.render(),
     });
     let isOpen = true;
@@ -108,11 +130,11 @@ export class ReviewScreen {
     return undefined;
   }
 
-  private async plan(context: string, batch: BatchRequest, signal: AbortSignal): Promise<RestorePlan> {
+  private async plan(request: ContextRequest<PlanRequest>, signal: AbortSignal): Promise<RestorePlan> {
     const cancellation = new CancellationTokenSource();
     const stopListening = onAbort(signal, () => cancellation.cancel());
     try {
-      const plan = await this.transfers.planRestore({ ...batch, context }, cancellation.token);
+      const plan = await this.transfers.planRestore(request, cancellation.token);
       this.transfers.prestartWorker('restore');
       return plan;
     } finally {
@@ -134,12 +156,15 @@ export class ReviewScreen {
   }
 }
 
-async function readRows({ sources, preset }: Pick<ReviewRequest<never, never>, 'sources' | 'preset'>) {
+async function readRows(
+  { sources, preset }: Pick<ReviewRequest<never, never>, 'sources' | 'preset'>,
+  backups: ReadonlyMap<string, OpenedBackup>,
+) {
   const rows: ReviewRow[] = [];
   const encryptions: SetEncryption[] = [];
   const isExpanded = sources.flatMap(({ streams }) => streams).length === 1;
   for (const from of sources) {
-    const { streams, manifest } = await inspectSource(from.source);
+    const { streams, manifest } = await openBackup(backups.get(from.source) ?? from.source).inspect();
     const contents = new Map(streams.map((each) => [each.name, each]));
     if (manifest?.encryption !== undefined) encryptions.push(manifest.encryption);
     for (const stream of from.streams)

@@ -1,7 +1,7 @@
 import type { ConsumerSnapshot, MessageFilter, StreamConfig } from '../../../../model';
 import { countOf } from '../../../../util/text/countOf';
 import { findStoredBucket } from '../../rewrite/renameBucket';
-import type { RewrittenArchive } from '../../rewrite/rewrittenArchives';
+import type { RewrittenArchive } from '../../rewrite/rewriteArchive';
 import type { PlannedUpload } from '../restorePlan';
 
 /** Maximum number of consumers that one warning names. */

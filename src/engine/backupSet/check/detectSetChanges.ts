@@ -1,0 +1,170 @@
+import { createHash } from 'node:crypto';
+import { setImmediate } from 'node:timers/promises';
+import { BackupError } from '../../errors';
+import { mapYielding, EventLoopYielder } from '../../util/async/eventLoopYielder';
+import { dataFolder, isSystemFolderName, manifestName } from '../layout/layout';
+import type { FileStates } from '../location/location';
+import { locationOf } from '../location/locationOf';
+import { ManifestCache } from '../manifest/manifestCache';
+import { checkFiles, type FileProblem } from './checkFiles';
+import type { Manifest } from '../manifest/manifest';
+import { readManifest } from '../manifest/manifestFile';
+import { createStreamLookup } from '../manifest/streamLookup';
+import { groupBy } from '../../util/groupBy';
+import { joinPath } from '../../storage/address';
+
+/** Maximum size of a modified file that is hashed to check its content. Most archives are larger. */
+const maxHashedFileBytes = 1024 * 1024;
+/** Files that file managers and users leave in any folder: dotfiles, `Thumbs.db` and `desktop.ini`. */
+const ignoredFileNamePattern = /^(\..*|Thumbs\.db|desktop\.ini)$/i;
+
+/** A file of a set that differs from what was backed up. Its path is as in the manifest. */
+export interface ChangedFile extends FileProblem {
+  /** Stream that the file belongs to, if any. */
+  stream?: string;
+}
+
+/** Changes to a set since it was written, as far as they can be detected without reading its archives. */
+export interface SetChanges {
+  /** Fingerprint that changes whenever a file is added, removed or modified. */
+  stamp: string;
+  problems: ChangedFile[];
+  /** Problems that belong to a stream, by stream name. */
+  byStream: ReadonlyMap<string, readonly ChangedFile[]>;
+  /** Files added after the backup, relative to the set's folder. They are harmless. */
+  added: string[];
+  /**
+   * Archives that have the expected size but were not verified since they were last written. Maps each absolute path to
+   * the reason.
+   */
+  unverified: ReadonlyMap<string, string>;
+  /** Returns the stream that a file belongs to, given its path in the manifest. */
+  streamOf: (path: string) => string | undefined;
+}
+
+/** Empty check result, used for a set that has not been checked yet. */
+export const noChanges: SetChanges = {
+  stamp: '',
+  problems: [],
+  byStream: new Map(),
+  added: [],
+  unverified: new Map(),
+  streamOf: () => undefined,
+};
+
+interface DetectionOptions {
+  /** Previous result. If nothing has changed, it is returned without reading any file. */
+  previous?: SetChanges | undefined;
+  /** Called with each folder before it is listed. */
+  visit?: ((folder: string) => void) | undefined;
+  manifests?: ManifestCache;
+}
+
+/**
+ * Compares a set with its manifest by file names, sizes, and times or ETags. Also hashes small files that were
+ * modified after the backup.
+ *
+ * @throws BackupError `fileAccess`, or any error of {@link readManifest}.
+ */
+export async function detectSetChanges(set: string, options: DetectionOptions = {}): Promise<SetChanges> {
+  const { previous, manifests = new ManifestCache() } = options;
+  const files = await locationOf(set).readFileStates(set, options.visit);
+  const stamp = await computeFingerprint(files);
+  if (stamp === previous?.stamp) return previous;
+  const manifest = await manifests.read(set, files.get(manifestName)?.version ?? 'absent');
+  const isModifiedAfterBackup = await locationOf(set).createModificationTest(set, files);
+  const found = await checkFiles(set, manifest, {
+    only: ({ path, size }) =>
+      files.get(path)?.size !== size || (size <= maxHashedFileBytes && isModifiedAfterBackup(path)),
+  });
+  const { problems: unlistedFolders, added } = await findAdditions(set, manifest, files.keys());
+  const streamOf = createStreamLookup(manifest);
+  const changed = await attachStreamNames(streamOf, found);
+  return {
+    stamp,
+    problems: [...changed, ...unlistedFolders],
+    byStream: groupBy(
+      changed.filter(({ stream }) => stream !== undefined),
+      ({ stream = '' }) => stream,
+    ),
+    added,
+    streamOf,
+    unverified: await findUnverifiedArchives(set, manifest, isModifiedAfterBackup),
+  };
+}
+
+async function computeFingerprint(files: FileStates): Promise<string> {
+  const hash = createHash('sha256');
+  const yielder = new EventLoopYielder();
+  for (const [path, { version }] of files) {
+    await yielder.yieldIfDue();
+    hash.update(`${path}\0${version}\n`);
+  }
+  return hash.digest('hex');
+}
+
+async function attachStreamNames(
+  streamOf: SetChanges['streamOf'],
+  found: readonly FileProblem[],
+): Promise<ChangedFile[]> {
+  if (found.length === 0) return [];
+  // Yield to the event loop first, because building the index is slow for 10,000 streams.
+  await setImmediate();
+  return await mapYielding(found, (each) => {
+    const stream = streamOf(each.path);
+    return stream === undefined ? each : { ...each, stream };
+  });
+}
+
+/**
+ * Finds files that are not in the manifest. An unknown folder in `data` is a problem, because it prevents the NATS CLI
+ * from restoring the account.
+ */
+async function findAdditions(
+  set: string,
+  manifest: Manifest,
+  paths: Iterable<string>,
+): Promise<{ problems: ChangedFile[]; added: string[] }> {
+  const listed = new Set([manifestName, ...manifest.files.map(({ path }) => path)]);
+  const streams = new Set(manifest.streams.map(({ folder }) => folder));
+  const unlistedFolders = new Set<string>();
+  const added: string[] = [];
+  const yielder = new EventLoopYielder();
+  for (const path of paths) {
+    await yielder.yieldIfDue();
+    if (listed.has(path) || ignoredFileNamePattern.test(path.slice(path.lastIndexOf('/') + 1))) continue;
+    const [top, name, nestedName] = path.split('/');
+    if (!streams.has(name) && path.split('/').slice(0, -1).some(isSystemFolderName)) continue;
+    if (top === dataFolder && nestedName !== undefined && !streams.has(name)) unlistedFolders.add(`${top}/${name}`);
+    else added.push(path);
+  }
+  const problems = [...unlistedFolders].map((path) => {
+    const text = `${joinPath(set, path)} is not in the manifest of its backup set. It was added after the backup.`;
+    return { path, problem: new BackupError('archiveMismatch', text) };
+  });
+  return { problems, added };
+}
+
+async function findUnverifiedArchives(
+  set: string,
+  { streams, files }: Manifest,
+  isModifiedAfterBackup: (path: string) => boolean,
+): Promise<Map<string, string>> {
+  const yielder = new EventLoopYielder();
+  const verified = new Map(streams.map(({ folder, verified }) => [`${dataFolder}/${folder}`, verified]));
+  const unverified = new Map<string, string>();
+  const { modifiedReason } = locationOf(set);
+  for (const { path, size } of files) {
+    await yielder.yieldIfDue();
+    const folder = path.slice(0, path.lastIndexOf('/'));
+    if (!verified.has(folder) || path.endsWith('.json')) continue;
+    const reason =
+      size > maxHashedFileBytes && isModifiedAfterBackup(path)
+        ? modifiedReason
+        : verified.get(folder) === true
+          ? undefined
+          : 'Not verified.';
+    if (reason !== undefined) unverified.set(joinPath(set, path), reason);
+  }
+  return unverified;
+}

@@ -1,0 +1,68 @@
+import { basename } from 'node:path';
+import { BackupError } from '../../../errors';
+import { joinPath, resolvePath } from '../../../storage/address';
+import { storageOf } from '../../../storage/storageOf';
+import { mapYielding } from '../../../util/async/eventLoopYielder';
+import { isSetFolderName, listPossibleSets, uploadMarkerName } from '../../layout/layout';
+import { isStreamFolder, resemblesSet } from '../../layout/listFolder';
+import { type FileStates, type Location } from '../location';
+import { removeAbandonedUploads } from './abandonedUploads';
+import { checkObject } from './checkObject';
+import { assertHasManifestObject, hasManifestObject, isBeingUploaded } from './readUploadState';
+import { recordObjectVersions } from './recordObjectVersions';
+import { removeRemoteSet } from './removeRemoteSet';
+import { readUploadMarker } from './uploadMarker';
+import { createRemoteSet } from './writeRemoteSet';
+
+/**
+ * Sets in object storage. A bucket has neither locks nor atomic renames, so a reader can find a set that is only partly
+ * there. The manifest is therefore stored last and deleted first, and a marker records whether the set was complete.
+ */
+export const bucketLocation: Location = {
+  createSet: createRemoteSet,
+  hasSet: hasManifestObject,
+  isBeingWritten: isBeingUploaded,
+  mayBeUnfinishedSet(listing) {
+    if (isStreamFolder(listing)) return false;
+    if (isSetFolderName(basename(listing.path)) || listing.files.includes(uploadMarkerName)) return true;
+    // A shared bucket may have unrelated prefixes named `data` and `config` next to the folders of contexts.
+    return resemblesSet(listing) && listing.folders.length === 2;
+  },
+  // The upload may have finished since the listing.
+  hasLostManifest: async (set) =>
+    (await readUploadMarker(set))?.state === 'complete' && !(await hasManifestObject(set)),
+  assertNotUnfinished,
+  lockForReading: () => Promise.resolve(() => Promise.resolve()),
+  assertNotDeleted: assertHasManifestObject,
+  readFileStates,
+  // An object's time is that of its upload, so an object is tested by the ETag in the marker.
+  async createModificationTest(set, files) {
+    const marker = await readUploadMarker(set);
+    return (path) => files.has(path) && files.get(path)?.version !== marker?.objects.get(path)?.version;
+  },
+  modifiedReason: 'Copied or replaced by another tool, and not verified since.',
+  async checkFile(set, file, { signal, onRead }) {
+    await checkObject(joinPath(set, file.path), file, signal);
+    onRead?.(file.size);
+  },
+  async startVerification(set, manifest) {
+    const states = await readFileStates(set);
+    return () => recordObjectVersions(set, manifest, states);
+  },
+  isChangeableSet: hasManifestObject,
+  deleteSet: (set) => removeRemoteSet(resolvePath(set)),
+  removeLeftovers: removeAbandonedUploads,
+};
+
+async function assertNotUnfinished(folder: string): Promise<void> {
+  const set = listPossibleSets(folder).find((path) => isSetFolderName(basename(path)));
+  if (set === undefined || (await hasManifestObject(set))) return;
+  if ((await readUploadMarker(set))?.state !== 'incomplete') return;
+  const text = `${set} is not a complete backup set: its upload or deletion is in progress or was interrupted. Choose another backup.`;
+  throw new BackupError('notABackup', text);
+}
+
+async function readFileStates(set: string): Promise<FileStates> {
+  const { files } = await storageOf(set).list(set, { recursive: true });
+  return new Map(await mapYielding(files, (file) => [file.name, file] as const));
+}

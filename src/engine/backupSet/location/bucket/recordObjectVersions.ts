@@ -1,0 +1,29 @@
+import type { FileStates } from '../location';
+import { hasManifestObject, isSameObject, readUploadState } from './readUploadState';
+import { writeUploadMarker } from './uploadMarker';
+import type { Manifest } from '../../manifest/manifest';
+
+/**
+ * Records the ETags of a remote set whose files all match the manifest, so that later checks need no download. Never
+ * throws, because the credentials may be read-only.
+ *
+ * @param states The states from before the files were read. An object that was replaced since then stays unverified.
+ */
+export async function recordObjectVersions(set: string, { files }: Manifest, states: FileStates): Promise<void> {
+  const objects = new Map(
+    files.flatMap(({ path }) => {
+      const state = states.get(path);
+      return state === undefined ? [] : [[path, state] as const];
+    }),
+  );
+  try {
+    const { condition, recorded } = await readUploadState(set);
+    if (condition !== 'listed' || [...objects].every(([path, state]) => isSameObject(state, recorded.get(path))))
+      return;
+    await writeUploadMarker(set, { state: 'complete', objects });
+    // After a concurrent deletion, a complete marker would make the prefix look like a damaged set.
+    if (!(await hasManifestObject(set))) await writeUploadMarker(set, { state: 'incomplete', objects });
+  } catch {
+    // Without the record, the archives are only shown as unverified.
+  }
+}

@@ -1,0 +1,147 @@
+import { randomBytes } from 'node:crypto';
+import { lstat, readdir, stat } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+import { assertInsideFolder } from '../../../disk/assertInsideFolder';
+import { ignoreDiskFull, systemErrorCodeOf, withFileErrors } from '../../../disk/fileError';
+import { hashFile } from '../../../disk/hashFile';
+import { isAbandoned, mayOwnerBeSuspended } from '../../../disk/owner';
+import { ifExists, statRegularFile } from '../../../disk/readJson';
+import { removeWithRetry, renameWithRetry } from '../../../disk/retryWhileFileBusy';
+import { isConvertedText } from '../../../disk/sha256OfText';
+import { BackupError } from '../../../errors';
+import { joinPath } from '../../../storage/address';
+import { pathExists } from '../../../storage/storedFiles';
+import { inParallel } from '../../../util/async/inParallel';
+import { isDriveRoot } from '../../../util/isDriveRoot';
+import {
+  formatSetFolderName,
+  isPartialFolderName,
+  isSystemFolderName,
+  manifestName,
+  partialFolderName,
+} from '../../layout/layout';
+import { listFolder } from '../../layout/listFolder';
+import { hashMismatchError, sizeMismatchError } from '../../layout/mismatchErrors';
+import type { ManifestFileEntry } from '../../manifest/manifest';
+import { createSet } from '../../write/writeSet';
+import { type CheckFileOptions, type FileStates, type Leftover, type Location } from '../location';
+import { acquireReadLock, assertNotReadLocked } from './readLocks';
+
+const maxConcurrentFiles = 16;
+/** Tolerance in milliseconds for comparing modification times. Some file systems have a resolution of two seconds. */
+const timestampToleranceMs = 2000;
+
+/** Sets in a local folder. A set has a temporary name while it is written or deleted, and a lock while it is read. */
+export const folderLocation: Location = {
+  createSet,
+  hasSet: pathExists,
+  isBeingWritten: async (folder) => isPartialFolderName(basename(folder)) && !(await isAbandoned(folder)),
+  mayBeUnfinishedSet: () => false,
+  hasLostManifest: () => Promise.resolve(true),
+  assertNotUnfinished: () => Promise.resolve(),
+  lockForReading: acquireReadLock,
+  assertNotDeleted: () => Promise.resolve(),
+  readFileStates,
+  createModificationTest(_, files) {
+    const backupEndTime = (files.get(manifestName)?.modified ?? 0) + timestampToleranceMs;
+    return Promise.resolve((path) => (files.get(path)?.modified ?? 0) > backupEndTime);
+  },
+  modifiedReason: 'Copied or modified after the backup, and not verified since.',
+  checkFile,
+  // The catalog's verification log has the time of each file.
+  startVerification: () => Promise.resolve(() => Promise.resolve()),
+  isChangeableSet,
+  deleteSet: deleteFolder,
+  removeLeftovers: removePartialFolders,
+};
+
+async function readFileStates(set: string, visit?: (folder: string) => void): Promise<FileStates> {
+  const listPaths = async (folder: string, depth: number): Promise<string[]> => {
+    visit?.(join(set, folder));
+    const { files, folders, linkedFolders } = await listFolder(join(set, folder));
+    const filePaths = files.map((name) => `${folder}${name}`);
+    if (depth === 0) return filePaths;
+    // A set at the root of a drive shares its folder with the catalog and with system folders that cannot be read.
+    const names = [...folders, ...linkedFolders].filter((name) => folder !== '' || !isSystemFolderName(name));
+    return [
+      ...filePaths,
+      ...(await inParallel(names, maxConcurrentFiles, (name) => listPaths(`${folder}${name}/`, depth - 1))).flat(),
+    ];
+  };
+  const paths = await listPaths('', 2);
+  const states = await inParallel(paths, maxConcurrentFiles, async (path) => {
+    const found = await ifExists(stat(join(set, path)));
+    if (found === undefined) return [];
+    const { size, mtimeMs: modified, ctimeMs, ino } = found;
+    return [[path, { size, modified, version: `${ino} ${size} ${modified} ${ctimeMs}` }] as const];
+  });
+  return new Map(states.flat());
+}
+
+async function checkFile(
+  set: string,
+  { path, size, sha256 }: ManifestFileEntry,
+  { signal, onRead }: CheckFileOptions,
+): Promise<void> {
+  const file = joinPath(set, path);
+  await assertInsideFolder(set, file);
+  const found = await withFileErrors('read the file', file, () => statRegularFile(file));
+  if (found.size !== size) {
+    if (await isConvertedText(file, { size, sha256 })) return onRead?.(size);
+    throw sizeMismatchError(file, found.size, size);
+  }
+  if ((await hashFile(file, signal, onRead)) !== sha256 && !(await isConvertedText(file, { size, sha256 })))
+    throw hashMismatchError(file);
+}
+
+async function isChangeableSet(set: string): Promise<boolean> {
+  const found = await withFileErrors('access the backup', set, () => lstat(set));
+  if (found.isSymbolicLink()) {
+    const text = `${set} is a symbolic link, so it was not changed. Remove the link yourself, or open the folder that it points to.`;
+    throw new BackupError('notABackup', text);
+  }
+  if (!found.isDirectory() || (await ifExists(lstat(join(set, manifestName))))?.isFile() !== true) return false;
+  if (isDriveRoot(set)) {
+    const text = `${set} is the root of a drive, so it cannot be deleted or renamed. Delete or move the backup's files yourself.`;
+    throw new BackupError('fileAccess', text);
+  }
+  await assertNotReadLocked(set);
+  return true;
+}
+
+/** Renames a set to a partial set first, so that the remains of an interrupted deletion are offered for removal. */
+async function deleteFolder(set: string, started: Date): Promise<void> {
+  const partialPath = partialFolderName(
+    join(dirname(set), formatSetFolderName(started)),
+    randomBytes(4).toString('hex'),
+  );
+  await withFileErrors('delete the backup', set, async () => {
+    const rename = () => renameWithRetry(set, partialPath).then(() => partialPath, ignoreDiskFull);
+    let remainder = await rename();
+    if (remainder === undefined) {
+      // The new name needs a block. Deleting the manifest frees one, and keeps the remainder from counting as a backup.
+      await removeWithRetry(join(set, manifestName));
+      remainder = (await rename()) ?? set;
+    }
+    await removeWithRetry(remainder, { recursive: true, force: true });
+  });
+}
+
+async function* removePartialFolders(contextFolder: string): AsyncGenerator<Leftover, void> {
+  for (const entry of await readdir(contextFolder, { withFileTypes: true }).catch(() => [])) {
+    if (!entry.isDirectory() || !isPartialFolderName(entry.name)) continue;
+    const path = join(contextFolder, entry.name);
+    try {
+      if (!(await isAbandoned(path)) || (await mayOwnerBeSuspended(path))) continue;
+      // Rename first. If the owner is alive after all, its run then fails instead of completing a half-deleted set.
+      const renamed = path.replace(/[0-9a-f]{8}$/, randomBytes(4).toString('hex'));
+      // A full disk can lack the room for another name.
+      const remainder = await renameWithRetry(path, renamed).then(() => renamed, ignoreDiskFull);
+      await removeWithRetry(remainder ?? path, { recursive: true, force: true });
+      yield { path };
+    } catch (error) {
+      // ENOENT means that another run has removed the folder.
+      if (systemErrorCodeOf(error) !== 'ENOENT') yield { path, error };
+    }
+  }
+}

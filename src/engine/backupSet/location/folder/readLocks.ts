@@ -1,0 +1,110 @@
+import { randomBytes } from 'node:crypto';
+import { mkdir, readdir, rm, rmdir } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+import { BackupError } from '../../../errors';
+import { isDiskFull } from '../../../disk/fileError';
+import { claimFolder, heartbeatIntervalMs, isAbandoned, ownerFile } from '../../../disk/owner';
+import { privateFolderMode, writePrivateFile } from '../../../disk/privateFile';
+import { removeWithRetry } from '../../../disk/retryWhileFileBusy';
+import { isDriveRoot } from '../../../util/isDriveRoot';
+import { isReadLockName, readLockPathOf } from '../../layout/layout';
+import { findEnclosingSet } from '../../manifest/identifySource';
+import { hasReadMark, ReadMark } from './readMark';
+
+const ignoreFile = '.gitignore';
+
+/**
+ * Creates a read lock, a folder next to the set that contains `source`, which prevents any window or machine from deleting
+ * or renaming it. On a full disk, a {@link ReadMark} takes its place. If the lock cannot be created for another reason,
+ * this process cannot delete the set either. Never throws.
+ *
+ * @returns The function that releases the lock.
+ */
+export async function acquireReadLock(source: string): Promise<() => Promise<void>> {
+  return (await createReadLock(source)) ?? (() => Promise.resolve());
+}
+
+/**
+ * Checks that no process holds a read lock on a set. Removes stale locks of exited processes.
+ *
+ * @throws BackupError `fileAccess`
+ */
+export async function assertNotReadLocked(set: string): Promise<void> {
+  if (!(await hasReadMark(set)) && (await sweepStaleLocks(set)) === 0) return;
+  const text =
+    `${set} is being read by an operation in this window or another process. ` +
+    'Wait for that operation to finish, or cancel it.';
+  throw new BackupError('fileAccess', text);
+}
+
+/** Removes the stale locks of exited processes and returns the number of remaining locks. */
+async function sweepStaleLocks(set: string): Promise<number> {
+  const entries = await readdir(dirname(set), { withFileTypes: true }).catch(() => []);
+  let remainingLocks = 0;
+  for (const { name } of entries.filter((each) => each.isDirectory() && isReadLockName(each.name, basename(set)))) {
+    const lockPath = join(dirname(set), name);
+    if (await isAbandoned(lockPath)) await removeReadLock(lockPath);
+    else remainingLocks += 1;
+  }
+  return remainingLocks;
+}
+
+/**
+ * Removes only a lock's own files, so that an unrelated folder with such a name is kept. Never throws.
+ *
+ * @param removeFile Default: no retry, because a stale lock on a read-only share would delay every read.
+ */
+async function removeReadLock(path: string, removeFile: (file: string) => Promise<void> = rm): Promise<void> {
+  await Promise.allSettled([ownerFile, ignoreFile].map((name) => removeFile(join(path, name))));
+  await rmdir(path).catch(() => undefined);
+}
+
+/**
+ * Creates a read lock.
+ *
+ * @returns A function that releases the lock, or undefined if it could not be created.
+ */
+async function createReadLock(source: string): Promise<(() => Promise<void>) | undefined> {
+  const set = await findEnclosingSet(source).catch(() => undefined);
+  // A root has no folder next to it, and cannot be deleted or renamed.
+  if (set === undefined || isDriveRoot(set)) return undefined;
+  return await createLockFolder(set).catch((error: unknown) => (isDiskFull(error) ? holdReadMark(set) : undefined));
+}
+
+/** Marks a set as being read. Adds a lock folder as soon as there is room, because release 0.2.0 does not know marks. */
+async function holdReadMark(set: string): Promise<() => Promise<void>> {
+  const mark = new ReadMark(set);
+  let releaseFolder: (() => Promise<void>) | undefined;
+  let pendingBeat: Promise<void> | undefined;
+  const beat = async () => {
+    await mark.refresh();
+    releaseFolder ??= await createLockFolder(set).catch(() => undefined);
+  };
+  await mark.refresh();
+  const timer = setInterval(() => {
+    pendingBeat ??= beat().finally(() => (pendingBeat = undefined));
+  }, heartbeatIntervalMs).unref();
+  return async () => {
+    clearInterval(timer);
+    await pendingBeat;
+    await releaseFolder?.();
+    await mark.remove();
+  };
+}
+
+async function createLockFolder(set: string): Promise<() => Promise<void>> {
+  const path = readLockPathOf(set, randomBytes(4).toString('hex'));
+  try {
+    await sweepStaleLocks(set);
+    await mkdir(path, { mode: privateFolderMode });
+    await writePrivateFile(join(path, ignoreFile), '*\n');
+    const heartbeat = await claimFolder(path);
+    return async () => {
+      await heartbeat.stop();
+      await removeReadLock(path, removeWithRetry);
+    };
+  } catch (error) {
+    await removeReadLock(path);
+    throw error;
+  }
+}

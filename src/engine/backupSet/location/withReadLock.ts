@@ -1,0 +1,26 @@
+import { raceWithAbort } from '../../util/async/abort';
+import { settledWithin } from '../../util/async/withTimeout';
+import { locationOf } from './locationOf';
+
+/**
+ * Timeouts in milliseconds for releasing read locks, normally and after cancellation. A hung disk must not block a
+ * finished operation, but a slow disk gets time to finish because the set may be deleted next.
+ */
+const releaseTimeoutMs = 5000;
+const canceledReleaseTimeoutMs = 300;
+
+/**
+ * Runs `body` while the set that contains a path cannot be deleted or renamed. Any other path is not locked.
+ *
+ * @param signal Ends the wait for an unresponsive disk. `body` must handle cancellation itself.
+ */
+export async function withReadLock<T>(path: string, body: () => Promise<T>, signal?: AbortSignal): Promise<T> {
+  const acquired = locationOf(path).lockForReading(path);
+  await raceWithAbort(acquired, signal, 'Reading the backup').catch(() => undefined);
+  try {
+    return await body();
+  } finally {
+    const released = acquired.then((release) => release());
+    await settledWithin(released, signal?.aborted === true ? canceledReleaseTimeoutMs : releaseTimeoutMs);
+  }
+}

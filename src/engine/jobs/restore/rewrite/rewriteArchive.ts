@@ -1,0 +1,45 @@
+import type { SourceStream } from '../../../backupSet/read/source';
+import type { TemporaryEntry } from '../../../disk/temporary/temporaryFolder';
+import type { StreamConfig } from '../../../model';
+import type { TransferProgress } from '../../../progress';
+import type { ArchiveChanges, RewriteTaskResult } from '../../../transfer/threads/rewriteTask';
+import type { WorkerPool } from '../../../transfer/threads/workerPool';
+import { OpenedBackup } from '../../run/source/openBackup';
+import { buildVerifyTask } from '../../verify/archiveStatistics';
+
+/** A temporary copy of an archive with the changes that a restore needs. */
+export interface RewrittenArchive extends RewriteTaskResult, TemporaryEntry {
+  changes: ArchiveChanges;
+}
+
+interface RewriteRun {
+  backup: OpenedBackup;
+  pool: WorkerPool;
+  onProgress: (progress: TransferProgress) => void;
+  signal: AbortSignal;
+}
+
+/**
+ * Verifies a stream's archive and writes a changed copy, which the backup's handle owns. A server aborts a restore after
+ * five seconds without data, so a filter cannot run during the upload.
+ *
+ * @param sent The configuration that the restore will send.
+ * @throws BackupError if the archive is damaged or the copy cannot be written.
+ */
+export async function rewriteArchive(
+  source: SourceStream,
+  changes: ArchiveChanges,
+  sent: StreamConfig,
+  { backup, pool, onProgress, signal }: RewriteRun,
+): Promise<RewrittenArchive> {
+  const { name, config, state } = source;
+  const original = { ...buildVerifyTask(source), ...(config && { config }), ...(state && { state }) };
+  const file = await backup.createTemporaryFile(`write a temporary copy of stream ${name}`);
+  try {
+    const task = { ...original, kind: 'rewrite' as const, sent, changes, path: file.path };
+    return { ...(await pool.run(task, onProgress, signal)), changes, ...file };
+  } catch (error) {
+    await file.remove();
+    throw error;
+  }
+}
