@@ -13,11 +13,14 @@ interface Keys {
   recipients: string[];
 }
 
-/** Creates the keyring that the flags specify. Its first use reads all key files, and fails if any is unreadable. */
-export function createKeyring(invocation: Invocation, threads: WorkerThreads): Keyring {
+/**
+ * Creates the keyring that the flags specify. Its first use reads all key files, and fails if any is unreadable. No file
+ * is read again, so each can be a pipe.
+ */
+export function createKeyring(invocation: Invocation, threads: WorkerThreads, signal: AbortSignal): Keyring {
   let keys: Promise<Keys> | undefined;
   let ownRecipients: Promise<string[]> | undefined;
-  const load = () => (keys ??= readKeys(invocation));
+  const load = () => (keys ??= readKeys(invocation, signal));
   return {
     recipients: async () => (await load()).recipients,
     identities: async () => (await load()).identities,
@@ -29,11 +32,14 @@ export function createKeyring(invocation: Invocation, threads: WorkerThreads): K
   };
 }
 
-/** @throws BackupError `invalidOption`, `fileAccess` */
-async function readKeys({ flags }: Invocation): Promise<Keys> {
-  const readFiles = async (flag: 'identity' | 'recipients-file', read: (path: string) => Promise<string[]>) => {
-    const paths = (flags[flag] ?? []).map((path) => resolveLocalPath(path, 'read', `--${flag}`));
-    return (await Promise.all(paths.map(read))).flat();
+/** @throws BackupError `invalidOption`, `fileAccess`, `limitExceeded`, `cancelled` */
+async function readKeys({ flags }: Invocation, signal: AbortSignal): Promise<Keys> {
+  const readFiles = async (flag: 'identity' | 'recipients-file', read: typeof readIdentityFile) => {
+    const keys: string[][] = [];
+    // One at a time, so that a pipe that is still open cannot keep the process alive after another file has failed.
+    for (const path of flags[flag] ?? [])
+      keys.push(await read(resolveLocalPath(path, 'read', `--${flag}`), { allowPipes: true, signal }));
+    return keys.flat();
   };
   return {
     identities: await readFiles('identity', readIdentityFile),

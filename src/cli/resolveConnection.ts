@@ -3,7 +3,6 @@ import {
   BackupError,
   CatalogReader,
   contextFolderName,
-  ContextStore,
   findMissingUrlWarning,
   isBackupError,
   registerContextSecrets,
@@ -12,6 +11,7 @@ import {
   type ContextFile,
 } from '../engine';
 import { describeFlagProblem, mergeConnectionFields } from './connectionFields';
+import { findContext, parseContextReference, readContext, type ContextReference } from './findContext';
 import { printLog } from './output';
 import type { Invocation } from './readArguments';
 import { usageError } from './usageError';
@@ -20,22 +20,12 @@ import { usageError } from './usageError';
 export const unnamedServer = 'server';
 
 /**
- * Returns the context from `--context`, then `NATS_CONTEXT`, then the selected one, as the NATS CLI does. With `--server`,
- * the selected context is not used, because that server's backups do not belong in its folder.
- */
-export async function findContextName({ context, flags }: Invocation): Promise<string | undefined> {
-  if (flags['no-context']) return undefined;
-  const named = context ?? (process.env['NATS_CONTEXT'] || undefined);
-  return named ?? (flags.server === undefined ? await new ContextStore().readSelectedName() : undefined);
-}
-
-/**
  * Returns the name under which the backups are stored in the location: `--name`, or else the context's name.
  *
  * @throws BackupError `invalidOption`, `fileAccess`
  */
 export async function resolveBackupName(invocation: Invocation): Promise<string> {
-  const name = invocation.flags.name ?? (await findContextName(invocation));
+  const name = invocation.flags.name ?? (await findContext(invocation))?.name;
   if (name !== undefined) return name;
   const advice = "Specify one with --context or NATS_CONTEXT, or name the backups' folder with --name.";
   throw new BackupError(
@@ -67,10 +57,11 @@ export async function resolveReadOnlySettings(
   signal: AbortSignal,
   defaultName?: string,
 ): Promise<ConnectionSettings> {
-  const context = await findContextName(invocation);
+  const reference = await findContext(invocation);
+  const context = reference?.name;
   const ignoredUrl = describeIgnoredUrl(invocation, context);
   if (ignoredUrl !== undefined) printLog(invocation, 'warning', `${ignoredUrl} To use it, pass --no-context.`);
-  const file = await readConnectionFields(invocation, context);
+  const file = await readConnectionFields(invocation, reference);
   const name = invocation.flags.name ?? context ?? defaultName ?? (await resolveBackupName(invocation));
   return {
     ...(await resolveFields({ name: context ?? name, isContext: context !== undefined }, file, invocation, signal)),
@@ -91,26 +82,29 @@ export async function resolveWritableSettings(
   signal: AbortSignal,
   defaultName?: string,
 ): Promise<ConnectionSettings> {
-  const context = await findContextName(invocation);
+  const reference = await findContext(invocation);
+  const context = reference?.name;
   const ignoredUrl = describeIgnoredUrl(invocation, context);
   if (ignoredUrl !== undefined) {
-    const advice = `Pass --context ${context} to write to the context's server, or --no-context to write to NATS_URL.`;
+    const advice = `Pass --context ${reference?.path ?? context} to write to the context's server, or --no-context to write to NATS_URL.`;
     throw new BackupError('invalidOption', `${ignoredUrl} ${advice}`);
   }
-  const file = await readConnectionFields(invocation, context);
+  const file = await readConnectionFields(invocation, reference);
   const name = context ?? invocation.flags.name ?? defaultName ?? (await resolveBackupName(invocation));
   const settings = await resolveFields({ name, isContext: context !== undefined }, file, invocation, signal);
   return invocation.flags['dry-run'] ? { ...settings, readOnly: true } : settings;
 }
 
-/** Returns read-only settings for a further context. Connection flags and variables do not apply to it. */
+/** Returns read-only settings for the context of `--system-context`. Connection flags and variables do not apply to it. */
 export async function resolveOtherContext(
-  name: string,
+  value: string,
   invocation: Invocation,
   signal: AbortSignal,
 ): Promise<ConnectionSettings> {
+  const reference = parseContextReference(value, '--system-context');
+  const file = await readContext(reference);
   return {
-    ...(await resolveFields({ name, isContext: true }, await new ContextStore().read(name), invocation, signal)),
+    ...(await resolveFields({ name: reference.name, isContext: true }, file, invocation, signal)),
     readOnly: true,
   };
 }
@@ -121,8 +115,12 @@ function describeIgnoredUrl({ flags }: Invocation, context: string | undefined):
   return `NATS_URL is set, but context "${context}" takes precedence.`;
 }
 
-async function readConnectionFields(invocation: Invocation, context: string | undefined): Promise<ContextFile> {
+async function readConnectionFields(
+  invocation: Invocation,
+  reference: ContextReference | undefined,
+): Promise<ContextFile> {
   const { flags } = invocation;
+  const context = reference?.name;
   if (context === undefined && flags.server === undefined && !process.env['NATS_URL']) {
     throw usageError(
       'No context is selected. Specify one with --context or NATS_CONTEXT, or an address with --server or NATS_URL.',
@@ -131,7 +129,7 @@ async function readConnectionFields(invocation: Invocation, context: string | un
   if (context !== undefined && flags.server !== undefined) {
     printLog(invocation, 'info', `The credentials of context "${context}" are not sent to the address from --server.`);
   }
-  const file = context === undefined ? undefined : await new ContextStore().read(context);
+  const file = reference && (await readContext(reference));
   const fields = mergeConnectionFields(flags, file, process.env);
   const warning = findMissingUrlWarning(fields, context ?? '');
   if (warning !== undefined) printLog(invocation, 'warning', warning);
@@ -146,7 +144,7 @@ async function resolveFields(
 ): Promise<ConnectionSettings> {
   registerContextSecrets(name, file);
   try {
-    return await resolveContext(name, file, { allowPrograms, signal });
+    return await resolveContext(name, file, { allowPrograms, allowPipes: true, signal });
   } catch (error) {
     if (!isBackupError(error)) throw error;
     if (!isContext && error.code === 'invalidContext') throw usageError(describeFlagProblem(error.message));

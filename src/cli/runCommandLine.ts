@@ -25,6 +25,7 @@ import { createKeyring } from './createKeyring';
 import { flagsByOption } from './flags';
 import { workerFile } from './installation';
 import { createEventLogger, printLog, printOutcome, type Outcome } from './output';
+import { provideHomeVariable } from './provideHomeVariable';
 import { readArguments, type Invocation } from './readArguments';
 import { needsRelaunch, relaunch } from './relaunchForAddressLimit';
 import { resolveSetName } from './resolveSetName';
@@ -58,6 +59,7 @@ export async function runCommandLine(args: string[]): Promise<number> {
     const invocation = readArguments(args);
     const signal = createTerminationSignal();
     if (needsRelaunch()) return await relaunch(signal);
+    provideHomeVariable();
     const { command } = invocation;
     const threads = new WorkerThreads(workerFile);
     // Let the first worker start while this thread connects or reads the manifest.
@@ -65,7 +67,8 @@ export async function runCommandLine(args: string[]): Promise<number> {
       threads.prepare(invocation.flags.incremental === true ? 'readStream' : command);
     if (invocation.directoryWarning !== undefined) printLog(invocation, 'warning', invocation.directoryWarning);
     configureStorage(createStorageAccess(invocation));
-    const ctx = { signal, emit: createEventLogger(invocation), threads, keyring: createKeyring(invocation, threads) };
+    const keyring = createKeyring(invocation, threads, signal);
+    const ctx = { signal, emit: createEventLogger(invocation), threads, keyring };
     // Reject an unreadable key file before any work. A backup does so itself, because it records its failure.
     if (command !== 'backup') await ctx.keyring.recipients();
     const resolved = await resolveSetName(invocation);

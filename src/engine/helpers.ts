@@ -1,10 +1,12 @@
 /** General-purpose helpers that the front ends share with the engine. None of them is an operation. */
 export { canWriteToFolder } from './disk/canWriteToFolder';
+export { descriptorOf } from './disk/readFileOrPipe';
 export { readJsonObject } from './disk/readJson';
 export { readFileFingerprint } from './disk/readFileFingerprint';
 export { createPrivateFolder, flush, writePrivateFile } from './disk/privateFile';
 export { replaceFile } from './disk/replaceFile';
 export { resolveLinks } from './disk/resolveLinks';
+export { findHomeFolder, missingHomeFolder } from './disk/userFolders';
 export {
   expandUserPath,
   findUnexpandedPath,

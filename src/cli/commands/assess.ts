@@ -12,10 +12,11 @@ import {
   type StreamRecovery,
   type VerifiedBackup,
 } from '../../engine';
+import { findContextArgument } from '../findContext';
 import { formatTable } from '../formatTable';
 import { type Outcome } from '../output';
 import type { Invocation } from '../readArguments';
-import { findContextName, resolveOtherContext, resolveReadOnlySettings } from '../resolveConnection';
+import { resolveOtherContext, resolveReadOnlySettings } from '../resolveConnection';
 import { formatCommandLines } from './formatCommandLines';
 
 export async function runAssess(invocation: Invocation, ctx: OperationContext): Promise<Outcome> {
@@ -28,7 +29,7 @@ export async function runAssess(invocation: Invocation, ctx: OperationContext): 
   const catalog = await readCatalog(invocation.directory, settings.context, { signal: ctx.signal });
   const report = await assessRecovery({ settings, catalog, ...system }, ctx);
   // Command lines for the NATS CLI must name the real context, which `--name` and `--server` override.
-  const context = invocation.flags.server === undefined ? await findContextName(invocation) : undefined;
+  const context = invocation.flags.server === undefined ? await findContextArgument(invocation) : undefined;
   const { steps } = await buildRunbook({ ...report, context: context ?? '' });
 
   const assessment = assessRisks(report, system.systemSettings !== undefined);

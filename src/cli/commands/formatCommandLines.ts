@@ -1,10 +1,10 @@
 import { basename } from 'node:path';
 import type { RecoveryReport, RestoreAlternative, RunbookCommand } from '../../engine';
-import { groupBy } from '../../engine/helpers';
+import { descriptorOf, groupBy } from '../../engine/helpers';
 import { placement, recipients } from '../commandTable';
+import { findContextArgument } from '../findContext';
 import { connectionFlags, storageFlags } from '../flags';
 import type { Invocation } from '../readArguments';
-import { findContextName } from '../resolveConnection';
 
 /** Maximum number of command lines for one step. The next assessment shows more. */
 const maxLines = 5;
@@ -71,15 +71,20 @@ export async function describeAlternatives(
   const { command, flags } = invocation;
   // `status --name` uses no context, so the selected one may belong to another server.
   const isUnrelated = command === 'status' && flags.name !== undefined;
-  const context = isUnrelated ? flags.context : await findContextName(invocation);
+  const context = isUnrelated ? flags.context : await findContextArgument(invocation);
   const hasConnectionFlags = Object.keys(flags).some((name) => Object.hasOwn(connectionFlags, name));
-  const options = repeatedRestoreFlags.flatMap((name) => formatFlag(name, flags[name]));
+  const options = repeatedRestoreFlags.flatMap((name) => formatFlag(name, flags[name])).map(replaceDescriptor);
   return alternatives.flatMap((alternative) => {
     const words = ['restore', ...formatSelection(invocation, alternative), ...options];
     const line = formatToolCommand(words, invocation, context);
     const connection = context !== undefined && hasConnectionFlags ? ` ${formatConnection(undefined)}` : '';
     return [`To ${describeGoal(alternative)}, run:`, `  ${line}${connection}`];
   });
+}
+
+/** Replaces the path that a shell gave to `<(…)`, which no other command can read. */
+function replaceDescriptor(word: string): string {
+  return (descriptorOf(word) ?? 0) > 0 ? '<KEY FILE>' : word;
 }
 
 function describeGoal(alternative: RestoreAlternative): string {

@@ -6,6 +6,7 @@ import { ifExists } from '../disk/readJson';
 import { removeWithRetry, renameWithRetry } from '../disk/retryWhileFileBusy';
 import { replaceFile } from '../disk/replaceFile';
 import { isRenameTargetTaken } from '../disk/isRenameTargetTaken';
+import { missingHomeFolder } from '../disk/userFolders';
 import { BackupError, isBackupError } from '../errors';
 import { decodeTextLeniently } from '../util/text/decodeText';
 import { checkContextName, findContextNameProblem } from './contextName';
@@ -41,9 +42,9 @@ export class ContextStore {
   /**
    * Creates a store for the contexts under a configuration root.
    *
-   * @param config Configuration root. See {@link configRoot}.
+   * @param config Configuration root. See {@link configRoot}. Without one, the store is empty.
    */
-  constructor(config: string = configRoot()) {
+  constructor(config: string = configRoot() ?? missingHomeFolder) {
     this.root = join(config, 'nats');
     this.folder = join(this.root, 'context');
   }
@@ -74,7 +75,7 @@ export class ContextStore {
    */
   async read(name: string): Promise<ContextFile> {
     checkContextName(name);
-    const text = await this.readText(name);
+    const text = await readContextText(this.path(name), name);
     if (text === undefined) throw this.notFoundError(name);
     if (text === '')
       throw new BackupError(
@@ -157,30 +158,13 @@ export class ContextStore {
   private async readEntry(name: string): Promise<ContextEntry | undefined> {
     const path = this.path(name);
     try {
-      const text = await this.readText(name);
+      const text = await readContextText(path, name);
       if (text === undefined || text === '') return undefined;
       return { name, path, file: parseAndRegisterSecrets(text, name) };
     } catch (error) {
       if (isBackupError(error)) return { name, path, error };
       throw error;
     }
-  }
-
-  /** Returns the file's text, or undefined if the file does not exist. */
-  private async readText(name: string): Promise<string | undefined> {
-    const path = this.path(name);
-    return withFileErrors(`read context "${name}"`, path, async () => {
-      const info = await ifExists(stat(path));
-      if (info === undefined) return undefined;
-      if (!info.isFile() || info.size > maxContextFileBytes) {
-        const reason = info.isFile() ? `is larger than ${maxContextFileBytes} bytes` : 'is not a regular file';
-        throw new BackupError('invalidContext', `The file for context "${name}" (${path}) ${reason}.`, {
-          context: name,
-        });
-      }
-      const bytes = await ifExists(readFile(path));
-      return bytes && decodeContextFile(bytes, name);
-    });
   }
 
   private async exists(name: string): Promise<boolean> {
@@ -210,6 +194,32 @@ export class ContextStore {
   private notFoundError(name: string): BackupError {
     return new BackupError('contextNotFound', `Context "${name}" does not exist in ${this.folder}.`);
   }
+}
+
+/**
+ * Reads a context file that can be outside the store, and registers its secrets for redaction.
+ *
+ * @throws BackupError `contextNotFound`, `invalidContext`, `fileAccess`
+ */
+export async function readContextFile(path: string, name: string): Promise<ContextFile> {
+  const text = await readContextText(path, name);
+  if (text) return parseAndRegisterSecrets(text, name);
+  const problem = text === undefined ? 'does not exist' : 'is empty';
+  throw new BackupError('contextNotFound', `The context file ${path} ${problem}. Check the path.`);
+}
+
+/** Returns the file's text, or undefined if the file does not exist. */
+async function readContextText(path: string, name: string): Promise<string | undefined> {
+  return withFileErrors(`read context "${name}"`, path, async () => {
+    const info = await ifExists(stat(path));
+    if (info === undefined) return undefined;
+    if (!info.isFile() || info.size > maxContextFileBytes) {
+      const reason = info.isFile() ? `is larger than ${maxContextFileBytes} bytes` : 'is not a regular file';
+      throw new BackupError('invalidContext', `The file for context "${name}" (${path}) ${reason}.`, { context: name });
+    }
+    const bytes = await ifExists(readFile(path));
+    return bytes && decodeContextFile(bytes, name);
+  });
 }
 
 /**

@@ -1,4 +1,4 @@
-import { homeFolder } from './configRoot';
+import { findContextHome } from './configRoot';
 import { containsKey } from '../redact';
 
 /** The values used to expand variables and `~` in a context's fields. */
@@ -59,12 +59,15 @@ export function parseNscUser(value: string): SecretSource {
   return { kind: 'unusable', why: 'it does not have the format operator/account/user' };
 }
 
-/** Expands `$NAME`, `${NAME}` and a leading `~` as the NATS CLI does. An unset variable expands to an empty string. */
+/**
+ * Expands `$NAME`, `${NAME}` and a leading `~` as the NATS CLI does. An unset variable expands to an empty string. The
+ * `~` is kept if the user has no home folder.
+ */
 export function expandPath(path: string, { env, home }: ExpansionEnvironment): string {
   const expanded = path.replace(/\$(?:\{(\w+)\}|(\w+))/g, (_, braced?: string, bare?: string) => {
     return env[braced ?? bare ?? ''] ?? '';
   });
-  return expanded.replace(/^~(?=$|[/\\])/, () => home ?? homeFolder());
+  return expanded.replace(/^~(?=$|[/\\])/, () => home ?? findContextHome() ?? '~');
 }
 
 /**

@@ -17,6 +17,8 @@ interface ResolveOptions {
    * it, such a context is rejected with `notSupported` and `option` "allowPrograms".
    */
   allowPrograms?: boolean;
+  /** Whether a secret or a certificate may come from a pipe, which can be read only once. */
+  allowPipes?: boolean;
   /** Environment variables. Default: `process.env`. */
   env?: NodeJS.ProcessEnv;
   /** Folder that `~` expands to. Default: the user's home folder. */

@@ -1,9 +1,11 @@
 import { execFile, type ExecFileException } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { BackupError } from '../errors';
 import type { JsonObject } from '../model';
 import { parseJson } from '../util/json/losslessJson';
 import { throwIfAborted } from '../util/async/abort';
-import { homeFolder } from './configRoot';
+import { findContextHome } from './configRoot';
 import type { ContextFieldRef } from './fieldValue';
 
 /**
@@ -72,9 +74,10 @@ function runProgram(
     const message = `"${fieldRef.field}" in context "${fieldRef.context}" requires running a program: ${commandLine}.`;
     throw new BackupError('notSupported', `${message} You must explicitly allow this.`, { option: 'allowPrograms' });
   }
+  const home = findContextHome();
   const settings = {
     // Windows searches the current folder for programs first, and that folder could be a workspace.
-    cwd: homeFolder(),
+    cwd: home !== undefined && existsSync(home) ? home : dirname(process.execPath),
     env: options.env,
     timeout: programTimeoutMs,
     maxBuffer: maxOutputBytes,

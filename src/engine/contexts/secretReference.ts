@@ -1,5 +1,5 @@
-import { readFile, stat } from 'node:fs/promises';
 import { isAbsolute } from 'node:path';
+import { readFileOrPipe, UnusableFileError, type PipeOptions } from '../disk/readFileOrPipe';
 import { BackupError } from '../errors';
 import { decodeText, decodeTextLeniently, EncodingError } from '../util/text/decodeText';
 import {
@@ -12,7 +12,7 @@ import {
 import { runNsc, runOp, type ProgramOptions } from './secretProgram';
 
 /** Options for resolving secrets, including whether programs may be run. */
-export interface SecretOptions extends ProgramOptions, ExpansionEnvironment {
+export interface SecretOptions extends ProgramOptions, ExpansionEnvironment, Pick<PipeOptions, 'allowPipes'> {
   env: NodeJS.ProcessEnv;
 }
 
@@ -70,17 +70,16 @@ async function resolveReference(
 export async function readTextFile(value: string, fieldRef: ContextFieldRef, options: SecretOptions): Promise<string> {
   const path = expandPath(expandPath(value, options).replace(/^file:\/\//i, ''), options);
   if (path === '') throw unusableFieldError(fieldRef, 'its path is empty');
+  if (/^~($|[/\\])/.test(path))
+    throw unusableFieldError(fieldRef, 'its path starts with ~, but this user has no home folder and HOME is not set');
   if (!isAbsolute(path)) throw unusableFieldError(fieldRef, 'it is not an absolute file path');
   const fileError = (reason: string) => unusableFieldError(fieldRef, `the referenced file ${reason}`);
   try {
-    const info = await stat(path);
-    if (!info.isFile()) throw fileError('is not a regular file');
-    if (info.size > maxSecretFileBytes) throw fileError(`is larger than ${maxSecretFileBytes} bytes`);
     // Key and certificate files can have comments in any encoding. A password or token is the entire file.
     const decode = fieldRef.field === 'password' || fieldRef.field === 'token' ? decodeText : decodeTextLeniently;
-    return decode(await readFile(path));
+    return decode(await readFileOrPipe(path, maxSecretFileBytes, options));
   } catch (error) {
-    if (error instanceof EncodingError) throw fileError(error.message);
+    if (error instanceof EncodingError || error instanceof UnusableFileError) throw fileError(error.message);
     if (error instanceof BackupError) throw error;
     // Use only the error code, because the system's message quotes the path.
     const code = error instanceof Error && 'code' in error ? String(error.code) : 'unknown cause';

@@ -1,4 +1,5 @@
 import { BackupError, isBackupError, messageOf, type ErrorCode } from '../errors';
+import { isTemporaryPath, temporaryFolderVariable, temporaryRoot } from './temporaryPath';
 
 interface FileErrorReason {
   cause: string;
@@ -42,6 +43,9 @@ const reasonsByErrorCode: Record<string, FileErrorReason> = {
   EIO: { cause: 'the disk reported an I/O error', advice: 'Check the disk.' },
 };
 
+/** Errors that another disk would avoid. Other errors about a temporary file, such as a missing one, have other causes. */
+const diskErrorCodes = ['ENOSPC', 'EDQUOT', 'EROFS', 'EFBIG', 'EIO'];
+
 /**
  * Converts a file system error to a {@link BackupError} (`diskFull`, `outOfResources` or `fileAccess`) that states the
  * path, the cause and the next step. `action` completes "Could not …", for example `write the manifest`. A BackupError
@@ -49,12 +53,26 @@ const reasonsByErrorCode: Record<string, FileErrorReason> = {
  */
 export function fileError(error: unknown, action: string, path: string): BackupError {
   if (isBackupError(error)) return error;
-  const reason = reasonsByErrorCode[systemErrorCodeOf(error) ?? ''];
+  const systemCode = systemErrorCodeOf(error) ?? '';
+  if (diskErrorCodes.includes(systemCode) && isTemporaryPath(path)) return temporaryFolderError(error, action);
+  const reason = reasonsByErrorCode[systemCode];
   if (reason === undefined) {
     return new BackupError('fileAccess', `Could not ${action} (${path}): ${messageOf(error)}.`, { cause: error });
   }
   const { code = 'fileAccess', cause, advice: next } = reason;
   return new BackupError(code, `Could not ${action} (${path}): ${cause}. ${next}`, { cause: error });
+}
+
+/** Converts an error of the system's temporary folder like {@link fileError}, and names the variable that moves it. */
+export function temporaryFolderError(error: unknown, action: string): BackupError {
+  const reason = reasonsByErrorCode[systemErrorCodeOf(error) ?? ''];
+  if (reason?.code === 'outOfResources') return fileError(error, action, temporaryRoot());
+  const advice =
+    reason?.code === 'diskFull'
+      ? `Free some space, or set ${temporaryFolderVariable} to a folder on another disk.`
+      : `Set ${temporaryFolderVariable} to an existing, writable folder.`;
+  const text = `Could not ${action} (temporary folder ${temporaryRoot()}): ${reason?.cause ?? messageOf(error)}. ${advice}`;
+  return new BackupError(reason?.code ?? 'fileAccess', text, { cause: error });
 }
 
 /** Runs `body` and converts any error with {@link fileError}. */

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
-import { homedir } from 'node:os';
 import { isAbsolute, join, resolve, sep } from 'node:path';
 import { BackupError } from '../errors';
+import { findHomeFolder } from './userFolders';
 
 /** Matches the prefixes that are expanded. */
 const prefixPattern = /^(?:~(?=$|[/\\])|\$\{userHome\}|\$\{workspaceFolder\})/;
@@ -25,7 +25,7 @@ export interface PathBase {
  */
 export function expandUserPath(path: string, { folder, isWorkspace }: PathBase): string {
   const [prefix] = prefixPattern.exec(path) ?? [];
-  const value = prefix === '${workspaceFolder}' ? (isWorkspace ? folder : undefined) : homedir();
+  const value = prefix === '${workspaceFolder}' ? (isWorkspace ? folder : undefined) : findHomeFolder();
   if (prefix === undefined || value === undefined) return path;
   // The rest is appended without a separator, as VS Code does for `${workspaceFolder}-backups`.
   return resolve(value + path.slice(prefix.length));
@@ -72,6 +72,11 @@ export function resolveUserPath(
 ): string | undefined {
   assertNotUrl(path, option);
   const expanded = expandUserPath(path, base);
+  const prefix = prefixPattern.exec(expanded)?.[0];
+  if (prefix === '~' || prefix === '${userHome}') {
+    const message = `Cannot expand ${prefix} in the path "${path}" of "${option}": this user has no home folder. Set HOME, or specify an absolute path.`;
+    throw new BackupError('invalidOption', message, { option });
+  }
   const absolute = isAbsolute(expanded) ? expanded : base.folder && join(base.folder, expanded);
   if (absolute === undefined) return undefined;
   const variable = findUnsupportedVariable(path, base);

@@ -1,5 +1,5 @@
-import { withFileErrors } from '../disk/fileError';
-import { readSmallFile, statRegularFile } from '../disk/readJson';
+import { fileError } from '../disk/fileError';
+import { readFileOrPipe, UnusableFileError, type PipeOptions } from '../disk/readFileOrPipe';
 import { BackupError } from '../errors';
 import { decodeTextLeniently, EncodingError } from '../util/text/decodeText';
 import { parseIdentities, parseRecipients } from './parseKeys';
@@ -9,30 +9,32 @@ const maxKeyFileBytes = 1024 * 1024;
 /**
  * Reads a file of public keys, in the format of `age --recipients-file`.
  *
- * @throws BackupError `fileAccess`, `limitExceeded`, `invalidOption`
+ * @throws BackupError `fileAccess`, `limitExceeded`, `invalidOption`, `cancelled`
  */
-export async function readRecipientsFile(path: string): Promise<string[]> {
-  return parseRecipients(await readKeyFile(path), path);
+export async function readRecipientsFile(path: string, options: PipeOptions = {}): Promise<string[]> {
+  return parseRecipients(await readKeyFile(path, options), path);
 }
 
 /**
  * Reads a file of private keys, as `age-keygen` writes it.
  *
- * @throws BackupError `fileAccess`, `limitExceeded`, `invalidOption`
+ * @throws BackupError `fileAccess`, `limitExceeded`, `invalidOption`, `cancelled`
  */
-export async function readIdentityFile(path: string): Promise<string[]> {
-  return parseIdentities(await readKeyFile(path), path);
+export async function readIdentityFile(path: string, options: PipeOptions = {}): Promise<string[]> {
+  return parseIdentities(await readKeyFile(path, options), path);
 }
 
-async function readKeyFile(path: string): Promise<string> {
+async function readKeyFile(path: string, options: PipeOptions): Promise<string> {
   // The error for a missing file would quote the key.
   if (/AGE-SECRET-KEY-(PQ-)?1\w{20}/i.test(path))
     throw new BackupError(
       'invalidOption',
       'A private key was specified instead of a file. Specify the path of a key file.',
     );
-  await withFileErrors('read the key file', path, () => statRegularFile(path));
-  const bytes = await readSmallFile(path, maxKeyFileBytes);
+  const bytes = await readFileOrPipe(path, maxKeyFileBytes, options).catch((error: unknown) => {
+    if (!(error instanceof UnusableFileError)) throw fileError(error, 'read the key file', path);
+    throw new BackupError(error.code, `The key file ${path} ${error.message}.`);
+  });
   try {
     // Comments may be in any encoding, and a key file with a passphrase is binary.
     return decodeTextLeniently(bytes);

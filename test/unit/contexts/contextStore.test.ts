@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, readdirSync, readFileSync, lstatSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import { userInfo } from 'node:os';
 import { join } from 'node:path';
-import { configRoot, homeFolder } from '../../../src/engine/contexts/configRoot';
+import { configRoot } from '../../../src/engine/contexts/configRoot';
 import { ContextStore } from '../../../src/engine/contexts/contextStore';
 import { useTempDir } from '../../support/disk/tempDir';
 
@@ -10,8 +11,8 @@ const readPermissions = (path: string) => statSync(path).mode & 0o777;
 describe('context folder location', () => {
   it("is under $XDG_CONFIG_HOME, or else under .config in the system's home folder regardless of $HOME", () => {
     assert.equal(configRoot({ XDG_CONFIG_HOME: '/somewhere' }), '/somewhere');
-    assert.equal(configRoot({ XDG_CONFIG_HOME: '', HOME: '/wrong' }), join(homeFolder(), '.config'));
-    assert.equal(configRoot({ HOME: '/wrong' }), join(homeFolder(), '.config'));
+    assert.equal(configRoot({ XDG_CONFIG_HOME: '', HOME: '/wrong' }), join(userInfo().homedir, '.config'));
+    assert.equal(configRoot({ HOME: '/wrong' }), join(userInfo().homedir, '.config'));
     assert.equal(new ContextStore('/somewhere').folder, join('/somewhere', 'nats', 'context'));
   });
 });

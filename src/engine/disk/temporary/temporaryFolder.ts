@@ -1,15 +1,11 @@
 import { rmSync } from 'node:fs';
 import { mkdtemp, readdir, rm, stat } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { endOrphanedProcess } from './endOrphanedProcess';
-import { withFileErrors } from '../fileError';
+import { temporaryFolderError } from '../fileError';
 import { claimFolder, isAbandoned, mayOwnerBeSuspended } from '../owner';
 import { removeWithRetry } from '../retryWhileFileBusy';
-
-const purposes = ['unpacked', 'rewritten', 'upload', 'download', 'drill'] as const;
-/** The contents of a temporary folder: an unpacked tar file, rewritten archives, remote files, or a drill's store. */
-type TemporaryFolderPurpose = (typeof purposes)[number];
+import { isTemporaryPath, temporaryPathPrefixOf, temporaryRoot, type TemporaryFolderPurpose } from '../temporaryPath';
 
 const removeOptions = { recursive: true, force: true };
 
@@ -37,7 +33,9 @@ let nextFileNumber = 1;
  */
 export async function createTemporaryFolder(purpose: TemporaryFolderPurpose, action: string): Promise<TemporaryFolder> {
   await removeAbandonedFolders();
-  const path = await withFileErrors(action, tmpdir(), () => mkdtemp(pathPrefixOf(purpose)));
+  const path = await mkdtemp(temporaryPathPrefixOf(purpose)).catch((error: unknown) => {
+    throw temporaryFolderError(error, action);
+  });
   if (ownFolders.size === 0) process.on('exit', removeOwnFolders);
   ownFolders.add(path);
   const claimed = claimFolder(path);
@@ -91,11 +89,7 @@ export async function createTemporaryFile(purpose: TemporaryFolderPurpose, actio
 
 /** Returns whether a path is inside a temporary folder, which may no longer exist. */
 export function isInTemporaryFolder(purpose: TemporaryFolderPurpose, path: string): boolean {
-  return path.startsWith(pathPrefixOf(purpose));
-}
-
-function pathPrefixOf(purpose: TemporaryFolderPurpose): string {
-  return join(tmpdir(), `jetstream-backup-${purpose}-`);
+  return path.startsWith(temporaryPathPrefixOf(purpose));
 }
 
 function removeOwnFolders(): void {
@@ -109,11 +103,10 @@ function removeOwnFolders(): void {
 }
 
 async function removeAbandonedFolders(): Promise<void> {
-  const folder = tmpdir();
-  const prefixes = purposes.map(pathPrefixOf);
+  const folder = temporaryRoot();
   for (const name of await readdir(folder).catch(() => [])) {
     const path = join(folder, name);
-    if (!prefixes.some((prefix) => path.startsWith(prefix)) || ownFolders.has(path)) continue;
+    if (!isTemporaryPath(path) || ownFolders.has(path)) continue;
     // The folder can belong to another user.
     if (!(await isAbandoned(path).catch(() => false)) || (await mayOwnerBeSuspended(path).catch(() => true))) continue;
     await endOrphanedProcess(path);

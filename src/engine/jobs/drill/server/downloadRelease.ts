@@ -96,7 +96,7 @@ async function extractProgram({ fileName, entry }: Release, packed: Buffer, targ
   }
   const file = await createTemporaryFile('download', 'unpack nats-server');
   try {
-    await writeFile(file.path, packed);
+    await withFileErrors('unpack nats-server', file.path, () => writeFile(file.path, packed));
     for await (const { path, type, size, contents } of readTarEntries(file.path, signal)) {
       if (path !== entry || type !== 'file' || size > maxProgramBytes) continue;
       await writeFile(target, contents, options);

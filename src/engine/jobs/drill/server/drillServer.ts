@@ -4,6 +4,7 @@ import { createInterface } from 'node:readline';
 import { endOrphanedProcess, pidFileOf } from '../../../disk/temporary/endOrphanedProcess';
 import { writePrivateFile } from '../../../disk/privateFile';
 import { createTemporaryFolder, type TemporaryFolder } from '../../../disk/temporary/temporaryFolder';
+import { temporaryFolderVariable, temporaryRoot } from '../../../disk/temporaryPath';
 import { BackupError } from '../../../errors';
 import type { ConnectionSettings } from '../../../model';
 import { isMachineFailure } from '../../../nats/api/serverTexts';
@@ -130,7 +131,8 @@ class ServerProcess {
     if (isMachineFailure({ serverText: text }))
       this.failure ??= new BackupError(
         'outOfResources',
-        `The drill's server reported a problem of this machine: ${text}`,
+        `The drill's server reported a problem of this machine: ${text}. Its store is in the temporary folder ` +
+          `${temporaryRoot()}. To use another disk, set ${temporaryFolderVariable}.`,
       );
     if (/^(panic:|fatal error:|\[FTL\]|nats-server: )/.test(text)) this.crashLine ??= text;
     this.lastLine = text;

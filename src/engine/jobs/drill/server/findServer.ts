@@ -1,8 +1,9 @@
 import { execFile } from 'node:child_process';
 import { readdir } from 'node:fs/promises';
-import { homedir } from 'node:os';
 import { delimiter, isAbsolute, join } from 'node:path';
 import { promisify } from 'node:util';
+import { canWriteToFolder } from '../../../disk/canWriteToFolder';
+import { cacheVariable, findCacheFolder } from '../../../disk/userFolders';
 import { BackupError } from '../../../errors';
 import { raceWithAbort } from '../../../util/async/abort';
 import { isPlainVersion, minorVersionOf, olderVersionOf } from '../../../util/serverVersion';
@@ -56,13 +57,16 @@ export async function findServer(
   }
   const release = required === undefined ? undefined : locateRelease(required, choice.releasesUrl);
   const approval = release && choice.approveDownload?.({ version: release.version, url: release.url });
-  if (release !== undefined && approval !== undefined && (await raceWithAbort(approval, signal, 'The drill')))
-    return await inspectSpecifiedProgram(await downloadRelease(release, cacheFolder, signal));
+  if (release !== undefined && approval !== undefined && (await raceWithAbort(approval, signal, 'The drill'))) {
+    const target = choice.cacheFolder ?? (await requireWritableCache(cacheFolder, release.version));
+    return await inspectSpecifiedProgram(await downloadRelease(release, target, signal));
+  }
   const substitute = serverVersion === undefined ? selectSubstitute(installed, backupVersion) : undefined;
   if (substitute !== undefined) return substitute;
   const name = required === undefined ? 'a nats-server' : `nats-server ${required}`;
   const advice = release === undefined ? 'Install it' : 'Allow its download, install it';
-  const text = `The drill needs ${name}, which is not on PATH or in ${cacheFolder}. ${advice}, or specify its path.`;
+  const places = cacheFolder === undefined ? 'on PATH' : `on PATH or in ${cacheFolder}`;
+  const text = `The drill needs ${name}, which is not ${places}. ${advice}, or specify its path.`;
   throw new BackupError('notSupported', text);
 }
 
@@ -81,12 +85,16 @@ function selectSubstitute(installed: readonly ServerProgram[], backupVersion?: s
   return newestFirst.find(({ version }) => minorVersionOf(version) === minor) ?? newestFirst[0];
 }
 
-async function listCandidates(cacheFolder: string): Promise<string[]> {
+async function listCandidates(cacheFolder: string | undefined): Promise<string[]> {
   // Skip relative entries, which would run a program from the working directory.
   const onPath = (process.env['PATH'] ?? '').split(delimiter).filter((folder) => isAbsolute(folder));
-  const cached = (await readdir(cacheFolder).catch(() => [])).filter(isPlainVersion);
-  const folders = new Set([...onPath, ...cached.map((version) => join(cacheFolder, version))]);
+  const folders = new Set([...onPath, ...(cacheFolder === undefined ? [] : await listCachedFolders(cacheFolder))]);
   return [...folders].map((folder) => join(folder, programNameOf(process.platform)));
+}
+
+async function listCachedFolders(cacheFolder: string): Promise<string[]> {
+  const names = await readdir(cacheFolder).catch(() => []);
+  return names.filter(isPlainVersion).map((version) => join(cacheFolder, version));
 }
 
 async function inspectSpecifiedProgram(path: string): Promise<ServerProgram> {
@@ -107,7 +115,15 @@ async function inspectProgram(path: string): Promise<ServerProgram | undefined> 
   }
 }
 
-function findDefaultCacheFolder(): string {
-  const configured = process.env[process.platform === 'win32' ? 'LOCALAPPDATA' : 'XDG_CACHE_HOME'] ?? '';
-  return join(isAbsolute(configured) ? configured : join(homedir(), '.cache'), 'jetstream-backup', 'nats-server');
+function findDefaultCacheFolder(): string | undefined {
+  const cache = findCacheFolder();
+  return cache && join(cache, 'nats-server');
+}
+
+/** @throws BackupError `fileAccess` */
+async function requireWritableCache(folder: string | undefined, version: string): Promise<string> {
+  if (folder !== undefined && (await canWriteToFolder(folder))) return folder;
+  const cause = folder === undefined ? 'this user has no home folder for the cache' : `${folder} is not writable`;
+  const advice = `Set ${cacheVariable} to a writable folder, or install nats-server and specify its path.`;
+  throw new BackupError('fileAccess', `Cannot download nats-server ${version}: ${cause}. ${advice}`);
 }

@@ -1,6 +1,6 @@
 import { spawn, type ChildProcessByStdio } from 'node:child_process';
-import { tmpdir } from 'node:os';
 import type { Readable, Writable } from 'node:stream';
+import { temporaryRoot } from '../../../disk/temporaryPath';
 
 /**
  * Source of the supervisor. Its standard input ends when its parent closes it or dies, even from SIGKILL. It signals
@@ -32,7 +32,7 @@ export function startSupervised(program: string, args: readonly string[], folder
   return spawn(process.execPath, ['-e', script, '--', folder, program, ...args], {
     // In VS Code, `process.execPath` is Electron.
     env: { ...process.env, ELECTRON_RUN_AS_NODE: '1', NODE_OPTIONS: '' },
-    cwd: tmpdir(),
+    cwd: temporaryRoot(),
     stdio: ['pipe', 'ignore', 'pipe'],
     // Use a separate process group, so that the supervisor survives a SIGKILL to the group of this process.
     detached: true,
