@@ -1,6 +1,7 @@
-# Backs up an account every night, then prunes and checks the backups. A step runs only if the previous one succeeded.
+# Backs up an account every night, then prunes and checks the backups. The job fails if any step of backup-job.sh fails.
 # Set the image, NATS_URL and the storage size, then run:
 #   kubectl create secret generic jetstream-backup --from-file=backup.creds
+#   kubectl create configmap jetstream-backup --from-file=backup-job.sh
 #   kubectl apply --filename backup-cronjob.yaml
 apiVersion: v1
 kind: PersistentVolumeClaim
@@ -23,35 +24,34 @@ spec:
   jobTemplate:
     spec:
       backoffLimit: 1
+      # A job that never ends would block all later ones. This limit of 16 hours allows the script two attempts.
+      activeDeadlineSeconds: 57600
       template:
         spec:
           restartPolicy: Never
           automountServiceAccountToken: false
+          # A canceled backup needs time to save its completed streams.
+          terminationGracePeriodSeconds: 150
           securityContext:
             runAsNonRoot: true
             fsGroup: 1000
             fsGroupChangePolicy: OnRootMismatch
-          initContainers:
+          containers:
             - name: backup
-              image: &image registry.example.com/jetstream-backup:latest
-              args: [backup, --directory=/backups, --name=prod]
+              image: registry.example.com/jetstream-backup:latest
+              command: [/bin/sh, /opt/jetstream-backup/backup-job.sh]
+              args: [--directory=/backups, --name=prod]
               env:
                 - { name: NATS_URL, value: 'nats://nats.example.com:4222' }
                 - { name: NATS_CREDS, value: /etc/jetstream-backup/backup.creds }
               volumeMounts:
-                - &backups { name: backups, mountPath: /backups }
+                - { name: backups, mountPath: /backups }
                 - { name: credentials, mountPath: /etc/jetstream-backup, readOnly: true }
-            - name: prune
-              image: *image
-              args: [prune, --directory=/backups, --name=prod, --keep-daily=7, --keep-weekly=4, --yes]
-              volumeMounts: [*backups]
-          containers:
-            - name: status
-              image: *image
-              args: [status, --directory=/backups, --name=prod, --max-age=26h]
-              volumeMounts: [*backups]
+                - { name: script, mountPath: /opt/jetstream-backup, readOnly: true }
           volumes:
             - name: backups
               persistentVolumeClaim: { claimName: jetstream-backups }
             - name: credentials
               secret: { secretName: jetstream-backup }
+            - name: script
+              configMap: { name: jetstream-backup }

@@ -1,16 +1,25 @@
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
-import { mkdirSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { credsAuthenticator } from 'nats';
-import { runOrThrow } from '../../support/cli/installTool';
-import { readExample, readKubernetesSteps, readSystemdSteps, type ExampleStep } from '../../support/cli/readExamples';
+import { execFileSync, spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { closeSync, constants, mkdirSync, openSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { delimiter, dirname } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { credsAuthenticator, StorageType } from 'nats';
+import {
+  readExample,
+  readKubernetesJob,
+  readSystemdJob,
+  toSeconds,
+  type ExampleJob,
+} from '../../support/cli/readExamples';
 import { useCleanUp } from '../../support/disk/cleanUp';
 import { useTempDir } from '../../support/disk/tempDir';
+import { toolFile } from '../../support/engine/useTool';
+import { eventually } from '../../support/eventually';
 import { startNatsServer } from '../../support/servers/natsServer';
 import { createOperatorSetup } from '../../support/servers/operator';
 import { connectTestClient } from '../../support/servers/testClient';
-import { natsServerVersions, repositoryRoot } from '../../support/servers/tools';
+import { natsServerVersions } from '../../support/servers/tools';
 
 describe('the deployment examples', () => {
   const folder = useTempDir();
@@ -18,68 +27,157 @@ describe('the deployment examples', () => {
   const operator = createOperatorSetup();
   const { creds } = operator.createUser('backup');
 
-  async function startServer() {
-    const options = { version: natsServerVersions.at(-1) ?? '', config: operator.config };
+  const script = readExample('backup-job.sh');
+
+  beforeEach(function () {
+    // Other systems lack the program `timeout`.
+    if (process.platform !== 'linux') this.skip();
+    for (const name of ['storage', 'bin']) mkdirSync(folder(name));
+    symlinkSync(toolFile, folder('bin', 'jetstream-backup'));
+    writeFileSync(folder('user.creds'), creds);
+    writeFileSync(folder('backup-job.sh'), script, { mode: 0o755 });
+  });
+
+  async function startServer(version = natsServerVersions.at(-1) ?? '') {
+    const options = { version, config: operator.config };
     const { url } = cleanUp(await startNatsServer(options), (server) => server.stop());
     const authenticator = credsAuthenticator(Buffer.from(creds));
     const nc = cleanUp(await connectTestClient({ servers: url, authenticator }), (client) => client.close());
     return { url, js: nc.jetstream(), jsm: await nc.jetstreamManager() };
   }
 
-  async function startServerWithOrder() {
-    const server = await startServer();
+  async function startServerWithOrder(version?: string) {
+    const server = await startServer(version);
     await server.jsm.streams.add({ name: 'ORDERS', subjects: ['orders'] });
     await server.js.publish('orders', 'first');
     return server;
   }
 
-  /** Runs the steps in order. Only the server's address and the mounted paths differ from the example. */
-  async function runSteps(steps: ExampleStep[], url: string): Promise<void> {
-    mkdirSync(folder('storage'), { recursive: true });
-    writeFileSync(folder('user.creds'), creds);
-    for (const { program, args, env, storage, credentialsFile } of steps) {
-      assert.equal(program, 'jetstream-backup');
-      assert.ok(args.includes(`--directory=${storage}`), `${args[0]} does not use the persistent folder`);
-      const variables: NodeJS.ProcessEnv = { ...env, HOME: folder('home') };
-      if (env['NATS_URL'] !== undefined) {
-        assert.equal(env['NATS_CREDS'], credentialsFile);
-        Object.assign(variables, { NATS_URL: url, NATS_CREDS: folder('user.creds') });
-      }
-      const localArgs = args.map((arg) => arg.replace(`=${storage}`, `=${folder('storage')}`));
-      await runOrThrow(process.execPath, [join(repositoryRoot, 'dist', 'cli.js'), ...localArgs], folder(), variables);
-    }
+  /** Starts an example's command. Only the server's address and the mounted paths differ from the example. */
+  function startJob({ command, env, storage, credentialsFile, scriptFile }: ExampleJob, url: string) {
+    assert.ok(command.includes(`--directory=${storage}`), 'The job does not use the persistent folder.');
+    assert.equal(env['NATS_CREDS'], credentialsFile);
+    const variables = {
+      ...env,
+      NATS_URL: url,
+      NATS_CREDS: folder('user.creds'),
+      HOME: folder('home'),
+      XDG_CONFIG_HOME: folder('home'),
+      PATH: [folder('bin'), dirname(process.execPath), '/usr/bin', '/bin'].join(delimiter),
+    };
+    const [program = '', ...args] = command.map((word) =>
+      word === scriptFile ? folder('backup-job.sh') : word.replace(`=${storage}`, `=${folder('storage')}`),
+    );
+    const child = spawn(program, args, { cwd: folder(), env: variables });
+    const ended = Promise.all([text(child.stdout), text(child.stderr), once(child, 'close')]);
+    return { child, ended: ended.then(([out, log]) => ({ code: child.exitCode, output: out + log })) };
+  }
+
+  async function runJob(exitCode: number, job: ExampleJob, url: string): Promise<string> {
+    const { code, output } = await startJob(job, url).ended;
+    assert.equal(code, exitCode, output);
+    return output;
+  }
+
+  const listSets = () => readdirSync(folder('storage', 'prod')).filter((name) => name.endsWith('Z'));
+
+  /** Writes three sets, and returns the name of one that the job's rule does not keep. */
+  async function createPrunableSet(job: ExampleJob, url: string): Promise<string> {
+    const backup = { ...job, command: ['jetstream-backup', 'backup', `--directory=${job.storage}`, '--name=prod'] };
+    for (let count = 0; count < 3; count++) await runJob(0, backup, url);
+    // If midnight falls after the first set, the rule keeps that one instead of the second.
+    const [first = '', second = ''] = listSets().sort();
+    return first.slice(0, 10) === second.slice(0, 10) ? first : second;
+  }
+
+  /** Makes the backup wait indefinitely for its credentials. */
+  function blockCredentials(): void {
+    rmSync(folder('user.creds'));
+    execFileSync('mkfifo', [folder('user.creds')]);
   }
 
   const backupExamples = {
-    'the CronJob': () => readKubernetesSteps('backup-cronjob.yaml'),
-    'the systemd service': () => readSystemdSteps('jetstream-backup.service'),
+    'the CronJob': () => readKubernetesJob('backup-cronjob.yaml'),
+    'the systemd service': () => readSystemdJob('jetstream-backup.service'),
   };
-  for (const [title, readSteps] of Object.entries(backupExamples)) {
+  for (const [title, readJob] of Object.entries(backupExamples)) {
     it(`restore the latest backup of ${title} to a new server with the restore Job`, async () => {
       const original = await startServerWithOrder();
-      await runSteps(readSteps(), original.url);
+      await runJob(0, readJob(), original.url);
       await original.js.publish('orders', 'second');
-      await runSteps(readSteps(), original.url);
+      await runJob(0, readJob(), original.url);
       const replacement = await startServer();
-      await runSteps(readKubernetesSteps('restore-job.yaml'), replacement.url);
+      await runJob(0, readKubernetesJob('restore-job.yaml'), replacement.url);
       assert.equal((await replacement.jsm.streams.getMessage('ORDERS', { seq: 2 })).string(), 'second');
     });
 
     it(`fail ${title} if a stream lost its messages`, async () => {
       const { url, jsm } = await startServerWithOrder();
-      await runSteps(readSteps(), url);
+      await runJob(0, readJob(), url);
       await jsm.streams.delete('ORDERS');
       await jsm.streams.add({ name: 'ORDERS', subjects: ['orders'] });
-      await assert.rejects(runSteps(readSteps(), url), /cli\.js status [^]*ORDERS/);
+      assert.match(await runJob(7, readJob(), url), /ORDERS[^]*status exited with 7/);
+    });
+
+    it(`fail ${title} after an incomplete backup, but prune and check the status first`, async () => {
+      // Before 2.15, a snapshot cannot contain the messages of a memory stream.
+      const { url, js, jsm } = await startServerWithOrder(natsServerVersions[0]);
+      const prunable = await createPrunableSet(readJob(), url);
+      await jsm.streams.add({ name: 'CACHE', storage: StorageType.Memory });
+      await js.publish('CACHE', 'value');
+      assert.match(await runJob(3, readJob(), url), /backup exited with 3[^]*status exited with \d/);
+      assert.ok(!listSets().includes(prunable));
+    });
+
+    it(`cancel a hung backup of ${title}, and still prune and check the status`, async () => {
+      const { url } = await startServerWithOrder();
+      const prunable = await createPrunableSet(readJob(), url);
+      writeFileSync(folder('backup-job.sh'), script.replace(/^step \w+ backup/m, 'step 3s backup'));
+      blockCredentials();
+      const output = await runJob(124, readJob(), url);
+      assert.match(output, /backup was canceled, because it did not finish within 3s/);
+      assert.match(output, /^The backups /m);
+      assert.ok(!listSets().includes(prunable));
+    });
+
+    it(`end ${title} before its next run, but not before the time limits of its steps`, () => {
+      const grace = toSeconds(/timeout -k (\w+)/.exec(script)?.[1] ?? '');
+      const limits = [...script.matchAll(/^step (\w+) /gm)].map(([, limit = '']) => toSeconds(limit) + grace);
+      const { secondsPerAttempt } = readJob();
+      assert.equal(limits.length, 3);
+      assert.ok(secondsPerAttempt > limits.reduce((sum, limit) => sum + limit));
+      assert.ok(secondsPerAttempt < toSeconds('12h'));
     });
   }
+
+  it('fail with the exit code of a backup that saved nothing, and keep the last good set', async () => {
+    const job = readSystemdJob('jetstream-backup.service');
+    const { url } = await startServerWithOrder();
+    await runJob(0, job, url);
+    const sets = listSets();
+    writeFileSync(folder('user.creds'), createOperatorSetup().createUser('stranger').creds);
+    assert.match(await runJob(1, job, url), /backup exited with 1[^]*status exited with 3/);
+    assert.deepEqual(listSets(), sets);
+  });
+
+  it('cancel the backup and start no further step if only the shell receives SIGTERM, as in a pod', async () => {
+    const { url } = await startServerWithOrder();
+    blockCredentials();
+    const { child, ended } = startJob(readKubernetesJob('backup-cronjob.yaml'), url);
+    // The open fails until the backup has opened the other end.
+    const writer = await eventually(() => openSync(folder('user.creds'), constants.O_WRONLY | constants.O_NONBLOCK));
+    child.kill('SIGTERM');
+    const { code, output } = await ended.finally(() => closeSync(writer));
+    assert.equal(code, 130, output);
+    assert.match(output, /canceled/);
+    assert.doesNotMatch(output, /prune|status/);
+  });
 
   it('have units that systemd accepts', function () {
     const units = ['jetstream-backup.service', 'jetstream-backup.timer'];
     // systemd checks that the program exists.
-    const program = `ExecStart=${process.execPath}`;
     for (const unit of units)
-      writeFileSync(folder(unit), readExample(unit).replaceAll('ExecStart=jetstream-backup', program));
+      writeFileSync(folder(unit), readExample(unit).replace(/^ExecStart=\S+/m, `ExecStart=${process.execPath}`));
     const { error, status, stderr } = spawnSync('systemd-analyze', ['verify', ...units.map((unit) => folder(unit))], {
       encoding: 'utf8',
     });

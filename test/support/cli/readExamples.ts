@@ -4,29 +4,39 @@ import { createRequire } from 'node:module';
 import { basename, join } from 'node:path';
 import { repositoryRoot } from '../servers/tools';
 
-/** One run of the tool in an example. */
-export interface ExampleStep {
-  program: string;
-  args: string[];
+/** The command that an example runs. */
+export interface ExampleJob {
+  command: string[];
   env: Record<string, string>;
-  /** The persistent folder that the step can write to. */
+  /** The persistent folder that the command can write to. */
   storage: string;
-  /** The file in which the step receives credentials, if any. */
-  credentialsFile: string | undefined;
+  /** The file in which the command receives credentials. */
+  credentialsFile: string;
+  /** The path at which the example's instructions put `backup-job.sh`, if any. */
+  scriptFile: string | undefined;
+  /** Time after which the platform ends the job, divided by the number of attempts. Infinity if there is none. */
+  secondsPerAttempt: number;
 }
 
 interface Container {
+  command?: string[];
   args: string[];
   env?: { name: string; value: string }[];
   volumeMounts: { name: string; mountPath: string }[];
 }
 
 interface JobSpec {
+  backoffLimit: number;
+  activeDeadlineSeconds?: number;
   template: {
     spec: {
-      initContainers?: Container[];
       containers: Container[];
-      volumes: { name: string; persistentVolumeClaim?: object; secret?: { secretName: string } }[];
+      volumes: {
+        name: string;
+        persistentVolumeClaim?: object;
+        secret?: { secretName: string };
+        configMap?: { name: string };
+      }[];
     };
   };
 }
@@ -42,48 +52,51 @@ export function readExample(name: string): string {
   return readFileSync(join(repositoryRoot, 'docs', 'examples', name), 'utf8');
 }
 
-/** Returns the containers of a Job or CronJob in the order in which they run, with the Dockerfile's entry point. */
-export function readKubernetesSteps(name: string): ExampleStep[] {
-  const text = readExample(name);
-  const [program = '', ...entryArgs] = JSON.parse(
-    /^ENTRYPOINT (.*)/m.exec(readExample('Dockerfile'))?.[1] ?? '',
-  ) as string[];
-  const job = loadAll(text).find((manifest) => manifest.kind !== 'PersistentVolumeClaim');
-  assert.ok(job, `${name} has no job`);
-  const {
-    initContainers = [],
-    containers,
-    volumes,
-  } = (job.kind === 'Job' ? job.spec : job.spec.jobTemplate.spec).template.spec;
-  // The instructions at the top of the file create the secret.
-  const [, secretName, secretFile = ''] = /create secret generic (\S+) --from-file=(\S+)/.exec(text) ?? [];
-  const storage = volumes.find((volume) => volume.persistentVolumeClaim !== undefined);
-  const secret = volumes.find((volume) => volume.secret !== undefined && volume.secret.secretName === secretName);
-  return [...initContainers, ...containers].map(({ args, env = [], volumeMounts }) => {
-    const [storagePath, secretPath] = [storage, secret].map(
-      (volume) => volumeMounts.find((mount) => mount.name === volume?.name)?.mountPath,
-    );
-    assert.ok(storagePath, `a container in ${name} does not mount the backups`);
-    return {
-      program,
-      args: [...entryArgs, ...args],
-      env: Object.fromEntries(env.map((variable) => [variable.name, variable.value])),
-      storage: storagePath,
-      credentialsFile: secretPath && `${secretPath}/${secretFile}`,
-    };
-  });
+/** Converts a duration such as `6h` or `10m`, as both `timeout` and systemd read it. */
+export function toSeconds(duration: string): number {
+  const [, count, unit = ''] = /^(\d+)([hms]?)$/.exec(duration) ?? assert.fail(`${duration} is not a duration`);
+  return Number(count) * ({ h: 3600, m: 60 }[unit] ?? 1);
 }
 
-/** Returns the commands of a systemd service in the order in which they run. */
-export function readSystemdSteps(name: string): ExampleStep[] {
+/** Reads the only container of a Job or CronJob. Its default command is the Dockerfile's entry point. */
+export function readKubernetesJob(name: string): ExampleJob {
+  const text = readExample(name);
+  const entryPoint = JSON.parse(/^ENTRYPOINT (.*)/m.exec(readExample('Dockerfile'))?.[1] ?? '') as string[];
+  const job = loadAll(text).find((manifest) => manifest.kind !== 'PersistentVolumeClaim');
+  assert.ok(job, `${name} has no job`);
+  const spec = job.kind === 'Job' ? job.spec : job.spec.jobTemplate.spec;
+  const { containers, volumes } = spec.template.spec;
+  assert.equal(containers.length, 1);
+  const { command = entryPoint, args, env = [], volumeMounts } = containers[0] ?? assert.fail();
+  const findMount = (isMatch: (volume: (typeof volumes)[number]) => boolean) =>
+    volumeMounts.find((mount) => mount.name === volumes.find(isMatch)?.name)?.mountPath;
+  // The instructions at the top of the file create the secret and the ConfigMap.
+  const [, secretName, secretFile] = /create secret generic (\S+) --from-file=(\S+)/.exec(text) ?? [];
+  const [, configMapName] = /create configmap (\S+) --from-file=backup-job\.sh/.exec(text) ?? [];
+  const scriptFolder = configMapName && findMount((volume) => volume.configMap?.name === configMapName);
+  return {
+    command: [...command, ...args],
+    env: Object.fromEntries(env.map((variable) => [variable.name, variable.value])),
+    storage: findMount((volume) => volume.persistentVolumeClaim !== undefined) ?? assert.fail(`${name} has no storage`),
+    credentialsFile: `${findMount((volume) => volume.secret?.secretName === secretName)}/${secretFile}`,
+    scriptFile: scriptFolder && `${scriptFolder}/backup-job.sh`,
+    secondsPerAttempt: (spec.activeDeadlineSeconds ?? Infinity) / (spec.backoffLimit + 1),
+  };
+}
+
+/** Reads the only command of a systemd service. */
+export function readSystemdJob(name: string): ExampleJob {
   const credentialsFolder = `/run/credentials/${basename(name)}`;
   const text = readExample(name).replaceAll('%d', credentialsFolder);
   const valuesOf = (key: string) => [...text.matchAll(new RegExp(`^${key}=(.*)`, 'gm'))].map(([, value = '']) => value);
-  const env = Object.fromEntries(valuesOf('Environment').map((entry) => entry.split('=') as [string, string]));
-  const storage = `/var/lib/${valuesOf('StateDirectory').join()}`;
-  const credentialsFile = `${credentialsFolder}/${valuesOf('LoadCredential').join().split(':')[0]}`;
-  return valuesOf('ExecStart').map((line) => {
-    const [program = '', ...args] = line.split(' ');
-    return { program, args, env, storage, credentialsFile };
-  });
+  assert.equal(valuesOf('ExecStart').length, 1);
+  const [timeout] = valuesOf('TimeoutStartSec');
+  return {
+    command: valuesOf('ExecStart').join().split(' '),
+    env: Object.fromEntries(valuesOf('Environment').map((entry) => entry.split('=') as [string, string])),
+    storage: `/var/lib/${valuesOf('StateDirectory').join()}`,
+    credentialsFile: `${credentialsFolder}/${valuesOf('LoadCredential').join().split(':')[0]}`,
+    scriptFile: `${/install backup-job\.sh (\S+)/.exec(text)?.[1]}backup-job.sh`,
+    secondsPerAttempt: timeout === undefined ? Infinity : toSeconds(timeout),
+  };
 }

@@ -20,6 +20,8 @@ export interface Operator {
   /** Text for the server's configuration file. */
   config: string;
   createUser(name: string, options?: UserOptions): OperatorUser;
+  /** Returns the server's configuration with a second JetStream account, and a user of that account. */
+  addAccount(): { config: string; user: OperatorUser };
   createSystemUser(): OperatorUser;
 }
 
@@ -50,6 +52,11 @@ export function createOperatorSetup(tiers?: TieredLimits): Operator {
   return {
     config,
     createUser: (name, options = {}) => createOperatorUser(account, name, options),
+    addAccount: () => {
+      const other = createAccount();
+      const entry = `${other.getPublicKey()}: ${encodeJwt(operator, other, 'B', { type: 'account', limits })}`;
+      return { config: config.replace(/ }$/, `, ${entry} }`), user: createOperatorUser(other, 'user', {}) };
+    },
     createSystemUser: () => createOperatorUser(system, 'sys', {}),
   };
 }
