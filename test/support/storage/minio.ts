@@ -78,7 +78,8 @@ async function start(program: string, adminProgram: string, address: string): Pr
     createBucket,
     setQuota: async (bucket, bytes) => void (await administer('quota', 'set', `test/${bucket}`, '--size', `${bytes}`)),
     async createUser(policy) {
-      const [name, secretAccessKey] = [randomName('user'), randomName('s3cr3t')];
+      const name = randomName('user');
+      const secretAccessKey = randomName('s3cr3t');
       writeFileSync(join(folder, name), JSON.stringify(policy));
       await administer('admin', 'user', 'add', 'test', name, secretAccessKey);
       await administer('admin', 'policy', 'create', 'test', name, join(folder, name));

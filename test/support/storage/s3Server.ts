@@ -46,7 +46,9 @@ export interface S3Server<Store extends ObjectStore = ObjectStore> {
 
 /** Directs the engine in this process to SeaweedFS during the suite. Call this inside a `describe`. */
 export function useS3Server(): S3Server {
-  return useObjectStore(async () => ({ ...(await openSeaweedFs()), credentials: identities.user }));
+  const s3 = useObjectStore(async () => ({ ...(await openSeaweedFs()), credentials: identities.user }));
+  // These keys are constant, so a suite can use them before the server has started.
+  return Object.defineProperty(s3, 'credentials', { value: identities.user });
 }
 
 /**
