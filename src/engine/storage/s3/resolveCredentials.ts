@@ -83,7 +83,11 @@ async function resolveProfile(
   const { fromIni } = await import('@aws-sdk/credential-provider-ini');
   // A failed program's error quotes its command line and output, which may contain secrets.
   const hint = runsProgram ? 'Run its credential_process in a terminal to see the cause' : undefined;
-  return await loadFrom(`the AWS profile "${name}"`, fromIni({ profile: name, clientConfig }), hint);
+  // A region in `clientConfig` would override `sso_region`. That of the caller is only the default for other services.
+  const { region, ...withoutRegion } = clientConfig;
+  const provider = fromIni({ profile: name, clientConfig: withoutRegion, parentClientConfig: { region } });
+  const callerClientConfig = { region: () => Promise.resolve(region) };
+  return await loadFrom(`the AWS profile "${name}"`, () => provider({ callerClientConfig }), hint);
 }
 
 async function resolveWorkloadIdentity(settings: S3Settings, clientConfig: ClientConfig): Promise<Identity> {
