@@ -42,6 +42,8 @@ export const storageFlags = {
   's3-path-style': toggle("Put the bucket in the URL's path (default with an endpoint)"),
   'no-s3-path-style': toggle("Put the bucket in the URL's host name"),
   's3-instance-metadata': toggle('Allow credentials from the instance metadata service'),
+  's3-sse': text('kind', "Server-side encryption of new objects: AES256 or aws:kms (default: the bucket's)"),
+  's3-sse-kms-key-id': text('key', 'ID, ARN or alias of the KMS key; implies --s3-sse aws:kms'),
 } satisfies Record<string, Flag>;
 
 /** Flags that every command accepts. */

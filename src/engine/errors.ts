@@ -62,6 +62,8 @@ export type ErrorCode =
   | 'storageUnavailable'
   /** There are no credentials for object storage, or they are invalid, expired or lack a permission. */
   | 'storageDenied'
+  /** An object is in an archive storage class, and must be thawed before it can be read. It may be intact. */
+  | 'archived'
   /** An archive is encrypted, and no available private key decrypts it. The archive may be intact. */
   | 'keyRequired'
   /** This process ran out of memory, file handles or threads. */

@@ -31,8 +31,10 @@ export const localStorage: Storage = {
   },
   download: copyFile,
   remove: (path) => withFileErrors('delete the file', path, () => removeWithRetry(path, { force: true })),
-  removeFolder: (path) =>
-    withFileErrors('delete the folder', path, () => removeWithRetry(path, { recursive: true, force: true })),
+  async removeFolder(path) {
+    await withFileErrors('delete the folder', path, () => removeWithRetry(path, { recursive: true, force: true }));
+    return {};
+  },
 };
 
 async function list(folder: string, recursive = false): Promise<StorageListing> {

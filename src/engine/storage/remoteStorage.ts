@@ -1,4 +1,4 @@
-import type { Storage, StorageListing, StoredFile, TransferredFile } from './storage';
+import type { FolderRemoval, Storage, StorageListing, StoredFile, TransferredFile } from './storage';
 import type { StorageThread } from './storageThread';
 
 /** Returns the storage of buckets, which forwards each call to the storage thread. */
@@ -17,6 +17,6 @@ export function createRemoteStorage(thread: StorageThread): Storage {
     download: (path, localFile, options) =>
       thread.call({ method: 'download', path, localFile }, options) as Promise<TransferredFile>,
     remove: (path, options) => thread.call({ method: 'remove', path }, options) as Promise<void>,
-    removeFolder: (path, options) => thread.call({ method: 'removeFolder', path }, options) as Promise<void>,
+    removeFolder: (path, options) => thread.call({ method: 'removeFolder', path }, options) as Promise<FolderRemoval>,
   };
 }

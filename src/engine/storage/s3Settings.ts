@@ -4,6 +4,13 @@ export interface S3Credentials {
   sessionToken?: string | undefined;
 }
 
+/** Encryption by the service: `AES256` with its own keys (SSE-S3), or `aws:kms` with a key management service (SSE-KMS). */
+export type ServerSideEncryption = 'AES256' | 'aws:kms';
+
+export function isServerSideEncryption(value: unknown): value is ServerSideEncryption {
+  return value === 'AES256' || value === 'aws:kms';
+}
+
 /** How to reach a bucket. A missing value comes from the standard AWS variables and profiles. */
 export interface S3Settings {
   /** URL of an S3-compatible service. Default: Amazon S3. */
@@ -17,7 +24,21 @@ export interface S3Settings {
   profile?: string | undefined;
   /** Whether the instance metadata service may be asked for credentials. Default: false. */
   usesInstanceMetadata?: boolean | undefined;
-  /** Time in milliseconds after which a request that transfers nothing is retried. Default: 15,000. */
+  /** Encryption to request for new objects. Default: `aws:kms` with `kmsKeyId`, otherwise the bucket's default. */
+  serverSideEncryption?: ServerSideEncryption | undefined;
+  /** ID, ARN or alias of the key for `aws:kms`. Default: the service's key. */
+  kmsKeyId?: string | undefined;
+  /** Time in ISO 8601 format. If set, reads see the object versions that were current then, and changes are rejected. */
+  asOf?: string | undefined;
+  /**
+   * Address to which `asOf` is limited, with everything below it. Its versions are listed once for all calls. Default:
+   * every path that has these settings.
+   */
+  asOfLocation?: string | undefined;
+  /**
+   * Time in milliseconds after which a request that transfers nothing is retried. Uploads in progress extend it.
+   * Default: 15,000.
+   */
   stallTimeoutMs?: number | undefined;
 }
 

@@ -9,6 +9,12 @@ export interface StoredFile {
   modified: number;
   /** Value that changes when the file is replaced or modified. In object storage, the ETag without quotes. */
   version: string;
+  /**
+   * Present if the object is in an archive storage class and must be thawed before it can be read. Only a read is proof:
+   * some services omit from listings that an object has been thawed, and no listing shows the archive tiers of
+   * Intelligent-Tiering. `stat` detects a thawed object on every service.
+   */
+  archived?: true;
 }
 
 /** The contents of a folder, sorted by name. Both lists are empty if the folder does not exist. */
@@ -32,12 +38,17 @@ export interface FileTransferOptions extends RequestOptions {
 /** A file that was transferred. `sha256` is the hash of the transferred bytes, in lowercase hex. */
 export type TransferredFile = Pick<StoredFile, 'size' | 'version'> & { sha256: string };
 
+export interface FolderRemoval {
+  /** Sentences for the user, if the parts of interrupted uploads may remain: why, and what removes them. */
+  remainingParts?: string;
+}
+
 /**
  * The files of a backup location, in a local folder or in object storage. Paths are described in `address.ts`.
  *
  * Every method can throw a BackupError: `fileAccess` or `diskFull` for a problem with one file, `storageDenied` or
- * `storageUnavailable` for a problem with the store, and `cancelled`. A failure is never reported as a missing file or an
- * empty folder.
+ * `storageUnavailable` for a problem with the store, and `cancelled`. `read` and `download` throw `archived` for an object
+ * that must be thawed first. A failure is never reported as a missing file or an empty folder.
  */
 export interface Storage {
   list(folder: string, options?: RequestOptions & { recursive?: boolean }): Promise<StorageListing>;
@@ -58,7 +69,7 @@ export interface Storage {
   /** Removes a file if it exists. */
   remove(path: string, options?: RequestOptions): Promise<void>;
   /** Removes a folder with its contents, including the parts of interrupted uploads, if it exists. */
-  removeFolder(folder: string, options?: RequestOptions): Promise<void>;
+  removeFolder(folder: string, options?: RequestOptions): Promise<FolderRemoval>;
 }
 
 /**

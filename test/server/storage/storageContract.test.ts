@@ -8,7 +8,7 @@ import { storageOf } from '../../../src/engine/storage/storageOf';
 import { inParallel } from '../../../src/engine/util/async/inParallel';
 import { useTempDir } from '../../support/disk/tempDir';
 import { startGarage } from '../../support/storage/garage';
-import { startMinio } from '../../support/storage/minio';
+import { minioKmsKey, startMinio } from '../../support/storage/minio';
 import { useObjectStore, useS3Server } from '../../support/storage/s3Server';
 
 const mebibyte = 1024 * 1024;
@@ -33,6 +33,12 @@ describe('S3 storage on MinIO @full', () => {
 describe('S3 storage on MinIO with versioning @full', () => {
   const s3 = useObjectStore(startMinio);
   itBehavesAsStorage(async () => s3.newLocation(await s3.store.createBucket({ isVersioned: true })));
+});
+
+describe('S3 storage on MinIO with SSE-KMS @full', () => {
+  const s3 = useObjectStore(startMinio);
+  beforeEach(() => s3.useSettings({ kmsKeyId: minioKmsKey }));
+  itBehavesAsStorage(() => s3.newLocation());
 });
 
 describe('S3 storage on Garage @full', () => {

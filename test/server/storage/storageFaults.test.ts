@@ -95,6 +95,21 @@ describe('S3 storage behind a faulty proxy', () => {
     assert.equal((await storage().list(root)).files[0]?.name, 'manifest.json');
   });
 
+  it('finds an object behind a page that is empty but has a continuation token', async () => {
+    await s3.put(`${root}/file`, 'text');
+    const { bucket, key } = parseS3Address(root);
+    const stored = await storage().stat(`${root}/file`);
+    const entry = `<Key>${key}/file</Key><Size>4</Size><ETag>${stored?.version}</ETag><LastModified>${new Date(stored?.modified ?? 0).toISOString()}</LastModified>`;
+    const first = '<IsTruncated>true</IsTruncated><NextContinuationToken>next</NextContinuationToken>';
+    const second = `<IsTruncated>false</IsTruncated><Contents>${entry}</Contents>`;
+    proxy().inject(({ query }) => {
+      const fields = query.get('continuation-token') === 'next' ? second : first;
+      const body = Buffer.from(`<ListBucketResult><Name>${bucket}</Name>${fields}</ListBucketResult>`);
+      return { status: 200, headers: {}, body };
+    });
+    assert.deepEqual(await storage().stat(`${root}/file`), stored ?? assert.fail());
+  });
+
   it('takes the time of a listing from the service, and ignores folder placeholders', async () => {
     const { bucket, key } = parseS3Address(root);
     const placeholder = `<Contents><Key>${key}/</Key><Size>0</Size><LastModified>2026-01-01T00:00:00Z</LastModified></Contents>`;
@@ -190,6 +205,19 @@ describe('S3 storage behind a faulty proxy', () => {
     }
     await storage().removeFolder(`${root}/set`);
     assert.deepEqual(await s3.unfinishedUploads(root), [`${key}/set-2/a`]);
+  });
+
+  it('lists the unfinished uploads by prefix if those of the bucket need several pages or are denied', async () => {
+    const { bucket, key } = parseS3Address(root);
+    const truncated = editBody(
+      () => '<ListMultipartUploadsResult><IsTruncated>true</IsTruncated></ListMultipartUploadsResult>',
+    );
+    for (const fault of [truncated, 'denied'] as const) {
+      await s3.client.send(new CreateMultipartUploadCommand({ Bucket: bucket, Key: `${key}/set/a` }));
+      proxy().inject(({ query }) => (query.has('uploads') && !query.has('prefix') ? fault : undefined));
+      assert.deepEqual(await storage().removeFolder(`${root}/set`), {});
+      assert.deepEqual(await s3.unfinishedUploads(root), []);
+    }
   });
 
   it('does not take a page with status 200 for a deletion', async () => {

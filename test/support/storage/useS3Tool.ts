@@ -11,7 +11,7 @@ import { toolFile } from '../engine/useTool';
 import { startNatsServer, type NatsServer } from '../servers/natsServer';
 import { natsServerVersions } from '../servers/tools';
 import { startFaultyProxy, type FaultHook, type ProxiedRequest } from './faultyProxy';
-import { useS3Server } from './s3Server';
+import { useS3Server, type S3Server } from './s3Server';
 
 export interface ToolRun {
   /** Null if the process was killed. */
@@ -34,8 +34,7 @@ export interface ToolOptions {
  * Starts NATS and S3 for the suite. Each run of the command-line tool has its own proxy, home folder and temporary
  * folder, like a run on another machine. Call this inside a `describe`.
  */
-export function useS3Tool() {
-  const s3 = useS3Server();
+export function useS3Tool(s3: S3Server = useS3Server()) {
   const folder = useSuiteTempDir();
   const version = natsServerVersions.at(-1) ?? '';
   let nats: NatsServer;

@@ -2,6 +2,14 @@ import assert from 'node:assert/strict';
 import { InvalidReplyError } from '../../../src/engine/storage/s3/diagnoseFailure';
 import { ChecksumCheck, md5MetadataName } from '../../../src/engine/storage/s3/objectChecksum';
 
+describe('the expected MD5 of an object', () => {
+  it('is its ETag, unless it is encrypted with SSE-KMS', () => {
+    const md5 = 'a'.repeat(32);
+    assert.equal(ChecksumCheck.expectedOf({ ETag: `"${md5}"`, ServerSideEncryption: 'AES256' }), md5);
+    assert.equal(ChecksumCheck.expectedOf({ ETag: `"${md5}"`, ServerSideEncryption: 'aws:kms' }), undefined);
+  });
+});
+
 describe('an object that differs twice in the same way from its checksum', () => {
   const reply = { Metadata: { [md5MetadataName]: 'a'.repeat(32) } };
   async function readTwice(usesTls: boolean) {

@@ -5,8 +5,10 @@ import { raceWithAbort, throwIfAborted } from '../../util/async/abort';
 import { retry } from '../../util/async/retry';
 import { Semaphore } from '../../util/async/semaphore';
 import type { S3Settings } from '../s3Settings';
+import type { StoredFile } from '../storage';
 import { createClient, type Connection } from './createClient';
 import { diagnoseFailure, toStorageError, type S3Action } from './diagnoseFailure';
+import { StallError } from './httpTransport';
 
 /** The object or prefix that a call of the storage concerns. */
 export interface S3Call {
@@ -15,19 +17,25 @@ export interface S3Call {
   /** The address, for error messages. */
   path: string;
   signal: AbortSignal;
+  /** The version to read instead of the current one, and its entry in the listing. */
+  version?: { id: string; file: StoredFile };
 }
 
 const maxAttempts = 7;
 /** Attempts for a service that has never replied, whose address is probably wrong. */
 const maxFirstContactAttempts = 2;
-/** Time in milliseconds after the first failure within which another attempt may start. */
-const retryWindowMs = 30_000;
+/** Attempts that may stall. Each has already waited long. No limit depends on how long a transfer takes. */
+const maxStalledAttempts = 3;
 const firstRetryDelayMs = 100;
 
 const requestSlots = new Semaphore(64);
 
 /** A bucket and the client that reaches it. Retries here instead of in the SDK, which does not retry a failed body. */
 export class Bucket {
+  /** Whether listings request the restore status: `needed` after an archived object was listed, unless `rejected`. */
+  restoreStatus: 'unneeded' | 'needed' | 'rejected' = 'unneeded';
+  /** Whether the service has required the encryption headers in every request of an upload in parts. */
+  repeatsEncryption = false;
   private connection: Promise<Connection> | undefined;
   /** The region that the service redirected to. */
   private region: string | undefined;
@@ -35,7 +43,7 @@ export class Bucket {
 
   constructor(
     readonly name: string,
-    private readonly settings: S3Settings,
+    readonly settings: S3Settings,
     private readonly approveProgram: (command: string) => Promise<void>,
   ) {}
 
@@ -55,7 +63,7 @@ export class Bucket {
     const what = `Accessing ${path}`;
     let failures = 0;
     let renewals = 0;
-    let firstFailureAt = 0;
+    let stalls = 0;
     let connecting: Promise<Connection> | undefined;
     let connection: Connection | undefined;
     const tryOnce = async () => {
@@ -81,10 +89,11 @@ export class Bucket {
       if (isStale && this.connection === connecting) this.connection = undefined;
       if (isRenewable) return ++renewals <= (isMoved ? 2 : 1);
       if (recovery === 'none') return false;
-      if (hasProgressed()) failures = 0;
-      if (++failures === 1) firstFailureAt = performance.now();
+      if (hasProgressed()) failures = stalls = 0;
+      failures++;
+      if (error instanceof StallError && error.wasConnected) stalls++;
       const limit = recovery === 'reconnect' && !this.hasReplied ? maxFirstContactAttempts : maxAttempts;
-      return failures < limit && performance.now() - firstFailureAt < retryWindowMs;
+      return failures < limit && stalls < maxStalledAttempts;
     };
     const delayMs = () => firstRetryDelayMs * 2 ** (failures - 1) * (0.5 + Math.random() / 2);
     try {

@@ -7,6 +7,7 @@ import { getSystemAuthorities } from '../../disk/authorities/systemAuthorities';
 import { BackupError, messageOf } from '../../errors';
 import type { S3Settings } from '../s3Settings';
 import { readEnvironment, withProfiles } from './awsProfiles';
+import { HttpTransport } from './httpTransport';
 import { resolveCredentials } from './resolveCredentials';
 
 export interface Connection {
@@ -16,6 +17,7 @@ export interface Connection {
   service: string;
 }
 
+/** Timeout in milliseconds for connecting to STS or SSO. */
 const connectionTimeoutMs = 5000;
 const defaultStallTimeoutMs = 15_000;
 const maxAuthoritiesBytes = 16 * 1024 * 1024;
@@ -46,24 +48,19 @@ export async function createClient(
     settings.region ?? readEnvironment('AWS_REGION', 'AWS_DEFAULT_REGION') ?? profile['region'] ?? 'us-east-1';
   const authoritiesFile = readEnvironment('AWS_CA_BUNDLE') ?? profile['ca_bundle'];
   const tls = service.startsWith('http:') ? {} : { secureContext: await createTlsContext(authoritiesFile) };
+  const agents = { httpAgent: new HttpAgent(agentOptions), httpsAgent: new HttpsAgent({ ...agentOptions, ...tls }) };
+  const stallTimeoutMs = settings.stallTimeoutMs ?? defaultStallTimeoutMs;
   // Without a region and a mode, the SDK would ask the instance metadata service for them.
-  const common = {
-    region,
-    defaultsMode: 'standard' as const,
-    requestHandler: {
-      connectionTimeout: connectionTimeoutMs,
-      socketTimeout: settings.stallTimeoutMs ?? defaultStallTimeoutMs,
-      httpAgent: new HttpAgent(agentOptions),
-      httpsAgent: new HttpsAgent({ ...agentOptions, ...tls }),
-    },
-  };
+  const common = { region, defaultsMode: 'standard' as const };
+  const requestHandler = { ...agents, connectionTimeout: connectionTimeoutMs, socketTimeout: stallTimeoutMs };
   const client = new S3Client({
     ...common,
+    requestHandler: new HttpTransport(agents, stallTimeoutMs),
     ...(endpoint !== undefined && { endpoint }),
     ...(settings.profile !== undefined && { profile: settings.profile }),
     ignoreConfiguredEndpointUrls: true,
     forcePathStyle: settings.pathStyle ?? endpoint !== undefined,
-    credentials: () => resolveCredentials(settings, common, approveProgram),
+    credentials: () => resolveCredentials(settings, { ...common, requestHandler }, approveProgram),
     maxAttempts: 1,
     // Many S3-compatible services reject the SDK's default checksums. Uploads carry Content-MD5 instead.
     requestChecksumCalculation: 'WHEN_REQUIRED',

@@ -1,11 +1,14 @@
 import { BackupError, isBackupError, messageOf } from '../../errors';
 import { escapeInvisible } from '../../util/text/escapeInvisible';
 import { isStorageFailure } from '../storage';
+import { StallError } from './httpTransport';
 
 /** The verb for each request in an error message, by the name of the permission that it needs. */
 const verbs = {
   ListBucket: 'list',
+  ListBucketVersions: 'list the earlier versions in',
   GetObject: 'read',
+  GetObjectVersion: 'read an earlier version of',
   PutObject: 'write',
   DeleteObject: 'delete',
   ListBucketMultipartUploads: 'list the unfinished uploads in',
@@ -29,7 +32,6 @@ interface Diagnosis {
 
 /** The parts of an error from the SDK or from Node that identify a failure. */
 interface Failure {
-  name?: string;
   code?: string;
   Code?: string;
   Region?: string;
@@ -58,7 +60,7 @@ const diagnosesByCode: Record<string, Diagnosis | undefined> = {
     isDenied: true,
   },
   NoSuchBucket: permanent('the bucket does not exist. Check its name and the endpoint, or create the bucket.'),
-  InvalidObjectState: permanent('the object is in an archive storage class. Restore it in the service first.'),
+  XMinioStorageFull: permanent('the service has no free space. Prune backups, or add storage to the service.'),
   BadDigest: corrupted,
   InvalidDigest: corrupted,
   XAmzContentSHA256Mismatch: corrupted,
@@ -66,6 +68,10 @@ const diagnosesByCode: Record<string, Diagnosis | undefined> = {
 
 /** Codes of errors with a 4xx status that an interrupted or corrupted request causes. */
 const transientCodes = ['RequestTimeout', 'IncompleteBody', 'MalformedXML', 'InvalidPart', 'OperationAborted'];
+/** Matches the codes of MinIO and Ceph, and the message with which Garage sends `AccessDenied`. */
+const quotaPattern = /^\w*QuotaExceeded:|\bquota is reached\b/;
+const setEncryption =
+  'set its kind and key with --s3-sse and --s3-sse-kms-key-id, or with "serverSideEncryption" and "kmsKeyId" in the settings of the location.';
 const unreachablePattern = /^(ECONNREFUSED|ENOTFOUND|EAI_AGAIN|EHOSTUNREACH|ENETUNREACH|EADDRNOTAVAIL)$/;
 
 /** Returns the error code in the service's reply, such as `NoSuchKey`. */
@@ -94,8 +100,13 @@ function diagnoseReply(error: unknown, status: number, action: S3Action): Diagno
   const known = Object.hasOwn(diagnosesByCode, code ?? '') ? diagnosesByCode[code ?? ''] : undefined;
   if (known !== undefined) return known;
   const reply = code === undefined ? `status ${status}` : quote(`status ${status}, ${code}: ${messageOf(error)}`);
+  const specific = diagnoseFeature(`${code}: ${messageOf(error)}`, status, action, reply);
+  if (specific !== undefined) return specific;
   if (status === 401 || status === 403) {
-    return denied(`access was denied (${reply}). Check that the credentials have the permission s3:${action}.`);
+    // No service reveals which condition of a policy a request has violated.
+    const hint =
+      action === 'PutObject' ? ` If the bucket's policy demands server-side encryption, ${setEncryption}` : '';
+    return denied(`access was denied (${reply}). Check that the credentials have the permission s3:${action}.${hint}`);
   }
   if ((status >= 500 && status !== 501) || status === 408 || status === 429 || transientCodes.includes(code ?? '')) {
     return { recovery: 'retry', text: `the service keeps failing (${reply}). Try again later.` };
@@ -105,7 +116,44 @@ function diagnoseReply(error: unknown, status: number, action: S3Action): Diagno
   return code === undefined || status === 404 ? { recovery: 'reconnect', text } : permanent(text);
 }
 
-function diagnoseTransport(error: unknown, { name, code = '' }: Failure, hasReply: boolean): Diagnosis {
+/**
+ * Recognizes a rejection that is due to a quota, versioning or server-side encryption.
+ *
+ * @param text The service's code and message.
+ * @param reply The reply as it is shown to the user.
+ */
+function diagnoseFeature(text: string, status: number, action: S3Action, reply: string): Diagnosis | undefined {
+  if (status === 429 || (status >= 500 && status !== 501)) return undefined;
+  if (quotaPattern.test(text)) {
+    return permanent(`the bucket's quota is exceeded (${reply}). Prune backups, or raise the quota.`);
+  }
+  if (action === 'ListBucketVersions' && (status === 501 || status === 405)) {
+    return permanent(
+      `the service does not keep versions (${reply}). Read the current objects, or use another copy of the backups.`,
+    );
+  }
+  if (/^(KMS\.)?ThrottlingException:/.test(text)) {
+    return { recovery: 'retry', text: `the key management service is limiting requests (${reply}). Try again later.` };
+  }
+  if (status === 403 && /\bkms:[A-Z]/.test(text)) {
+    return denied(
+      `access to the KMS key was denied (${reply}). Check that the credentials have the permissions kms:GenerateDataKey and kms:Decrypt for the key.`,
+    );
+  }
+  if (/^kms[.:]/i.test(text)) {
+    return permanent(
+      `the KMS key cannot be used (${reply}). Check that the key exists, is enabled and is in the bucket's region.`,
+    );
+  }
+  if (action === 'PutObject' && /server[ -]side[ -]encryption/i.test(text)) {
+    return permanent(
+      `the server-side encryption is missing or not accepted (${reply}). If the bucket demands it, ${setEncryption}`,
+    );
+  }
+  return undefined;
+}
+
+function diagnoseTransport(error: unknown, { code = '' }: Failure, hasReply: boolean): Diagnosis {
   const message = messageOf(error);
   if (/CERT|UNABLE_TO_VERIFY/.test(code)) {
     const text = `its TLS certificate is not trusted (${quote(message)}). Check the endpoint, or add the certificate authority to this computer or to AWS_CA_BUNDLE.`;
@@ -114,13 +162,13 @@ function diagnoseTransport(error: unknown, { name, code = '' }: Failure, hasRepl
   if (code === 'EPROTO' || code.startsWith('ERR_SSL_')) {
     return { recovery: 'reconnect', text: 'the TLS connection failed. Check whether the endpoint uses https or http.' };
   }
-  if (unreachablePattern.test(code) || message.includes('did not establish a connection')) {
+  if (unreachablePattern.test(code) || (error instanceof StallError && !error.wasConnected)) {
     return {
       recovery: 'reconnect',
       text: `the service is unreachable (${code || 'timeout'}). Check the endpoint and the network.`,
     };
   }
-  if (code !== '' || name === 'TimeoutError') {
+  if (code !== '' || error instanceof StallError) {
     const cause = code === '' ? 'the service stopped responding' : `the connection was interrupted (${code})`;
     return { recovery: 'retry', text: `${cause}. Check the network, then try again.` };
   }

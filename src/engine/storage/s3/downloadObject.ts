@@ -3,8 +3,9 @@ import { createHash } from 'node:crypto';
 import type { Readable } from 'node:stream';
 import { BackupError } from '../../errors';
 import type { TransferredFile } from '../storage';
+import { createArchivedError } from './archivedObjects';
 import type { S3Call } from './bucket';
-import { InvalidReplyError, serviceCodeOf, statusOf } from './diagnoseFailure';
+import { InvalidReplyError, serviceCodeOf, statusOf, type S3Action } from './diagnoseFailure';
 import { statObject } from './listObjects';
 import { ChecksumCheck, versionOf } from './objectChecksum';
 import { PartialDownload } from './partialDownload';
@@ -22,7 +23,7 @@ export function readObject(call: S3Call, maxBytes: number): Promise<Uint8Array> 
     const text = `${call.path} is too large: it is ${size} bytes, but the limit for this kind of file is ${maxBytes} bytes.`;
     throw new BackupError('limitExceeded', text);
   };
-  return call.bucket.request(call, 'GetObject', (client) =>
+  return call.bucket.request(call, actionOf(call), (client) =>
     withObject(client, call, {}, async (reply) => {
       assertWithinLimit(reply.ContentLength ?? 0);
       const chunks: Buffer[] = [];
@@ -84,9 +85,9 @@ export async function downloadObject(
   };
   try {
     for (let count = 0; count < maxShortDownloads; count++) {
-      const { isChecked, ...result } = await call.bucket.request(call, 'GetObject', attempt, hasProgressed);
+      const { isChecked, ...result } = await call.bucket.request(call, actionOf(call), attempt, hasProgressed);
       // Without an MD5, only the listed size reveals a proxy that shortened both the body and its stated length.
-      const listed = isChecked ? undefined : await statObject(call);
+      const listed = isChecked ? undefined : (call.version?.file ?? (await statObject(call)));
       if (listed?.version === result.version && listed.size !== result.size) continue;
       await file.commit();
       return result;
@@ -102,27 +103,40 @@ export async function downloadObject(
 /** Requests an object and passes the reply to `consume`. Closes the connection if the body is not read to its end. */
 async function withObject<T>(
   client: S3Client,
-  { bucket, key, path, signal }: S3Call,
+  call: S3Call,
   range: Pick<GetObjectCommandInput, 'Range' | 'IfMatch'>,
   consume: (reply: Reply) => Promise<T>,
 ): Promise<T> {
-  const command = new GetObjectCommand({ Bucket: bucket.name, Key: key, ...range });
+  const { bucket, key, path, signal, version } = call;
+  const command = new GetObjectCommand({ Bucket: bucket.name, Key: key, VersionId: version?.id, ...range });
   const reply = await client.send(command, { abortSignal: signal }).catch((error: unknown) => {
+    const code = serviceCodeOf(error);
+    if (code === 'InvalidObjectState') throw createArchivedError(call, error);
     // Any other 404 comes from a missing bucket, or from something that is not S3.
-    throw serviceCodeOf(error) === 'NoSuchKey' ? createMissingError(path) : error;
+    throw code === 'NoSuchKey' || code === 'NoSuchVersion' ? createMissingError(path) : error;
   });
   const body = reply.Body as Readable;
   try {
     if (reply.ETag === undefined) throw new InvalidReplyError('the reply is not an S3 object');
     // SeaweedFS serves a folder as an empty object with an empty ETag.
     if (reply.ETag === '""' && reply.ContentLength === 0) throw createMissingError(path);
+    if (
+      version !== undefined &&
+      (reply.VersionId ?? 'null') !== version.id &&
+      versionOf(reply.ETag) !== version.file.version
+    )
+      throw new InvalidReplyError('the service sent another version than was requested');
     return await consume({ ...reply, body });
   } finally {
     if (!body.readableEnded) body.destroy();
   }
 }
 
-function createMissingError(path: string): BackupError {
+function actionOf({ version }: S3Call): S3Action {
+  return version === undefined ? 'GetObject' : 'GetObjectVersion';
+}
+
+export function createMissingError(path: string): BackupError {
   const text = `Could not read the file (${path}): it does not exist. Check the path; it may have been moved or deleted.`;
   return new BackupError('fileAccess', text);
 }

@@ -1,16 +1,25 @@
-import { CompleteMultipartUploadCommand, CreateMultipartUploadCommand, UploadPartCommand } from '@aws-sdk/client-s3';
-import { createHash } from 'node:crypto';
+import {
+  CompleteMultipartUploadCommand,
+  CreateMultipartUploadCommand,
+  HeadObjectCommand,
+  UploadPartCommand,
+} from '@aws-sdk/client-s3';
+import { createHash, randomUUID } from 'node:crypto';
 import { BackupError } from '../../errors';
 import { onAbort, throwIfAborted } from '../../util/async/abort';
 import type { S3Call } from './bucket';
+import { withHeaders } from './commandHeaders';
 import { InvalidReplyError, serviceCodeOf } from './diagnoseFailure';
 import { statObject } from './listObjects';
 import { versionOf } from './objectChecksum';
 import { leaseBuffer, partBytesOf } from './partBuffers';
 import { abortUpload } from './removeObjects';
+import { encryptionFieldsOf, sendInUpload } from './serverEncryption';
 
-/** Time in milliseconds for aborting a failed upload. It is short, because a cancellation waits for it. */
+/** Time in milliseconds for aborting a canceled upload. It is short, because the user is waiting. */
 const abortTimeoutMs = 1500;
+/** Name of the metadata that identifies the upload that created an object. */
+const tokenMetadataName = 'jetstream-backup-upload';
 
 /** Error for an upload that the service does not know. Its ID was corrupted in transit, or a cleanup has aborted it. */
 export class UnknownUploadError extends BackupError {}
@@ -26,19 +35,25 @@ export async function uploadInParts(
   readNext: (buffer: Buffer) => Promise<void>,
   onProgress: (bytes: number) => void,
 ): Promise<string> {
+  const token = randomUUID();
   const uploadId = await call.bucket.request(call, 'PutObject', async (client, options) => {
-    const { UploadId } = await client.send(
-      new CreateMultipartUploadCommand({ Bucket: call.bucket.name, Key: call.key }),
-      options,
-    );
+    const command = new CreateMultipartUploadCommand({
+      Bucket: call.bucket.name,
+      Key: call.key,
+      Metadata: { [tokenMetadataName]: token },
+      ...encryptionFieldsOf(call.bucket.settings),
+    });
+    const { UploadId } = await client.send(command, options);
     if (!UploadId) throw new InvalidReplyError('the service did not start the upload');
     return UploadId;
   });
   try {
-    return await completeUpload(call, uploadId, await uploadParts(call, uploadId, size, readNext, onProgress), size);
+    const etags = await uploadParts(call, uploadId, size, readNext, onProgress);
+    return await confirmUpload(call, size, token, await completeUpload(call, uploadId, etags));
   } catch (error) {
+    const signal = call.signal.aborted ? AbortSignal.timeout(abortTimeoutMs) : call.signal;
     // If this fails too, the parts are removed with the folder of the unfinished set.
-    await abortUpload({ ...call, signal: AbortSignal.timeout(abortTimeoutMs) }, uploadId).catch(() => undefined);
+    await abortUpload({ ...call, signal }, uploadId).catch(() => undefined);
     throw error;
   }
 }
@@ -80,25 +95,16 @@ async function uploadParts(
 
 async function uploadPart(call: S3Call, UploadId: string, PartNumber: number, Body: Buffer): Promise<string> {
   const ContentMD5 = createHash('md5').update(Body).digest('base64');
-  const etag = await call.bucket.request(call, 'PutObject', async (client, options) => {
-    const command = new UploadPartCommand({
-      Bucket: call.bucket.name,
-      Key: call.key,
-      UploadId,
-      PartNumber,
-      Body,
-      ContentMD5,
-    });
-    // The signature covers Content-MD5, so the SDK need not hash every byte once more.
-    command.middlewareStack.add(
-      (next) => (args) => {
-        (args.request as { headers: Record<string, string> }).headers['x-amz-content-sha256'] = 'UNSIGNED-PAYLOAD';
-        return next(args);
-      },
-      { step: 'build' },
-    );
-    return await readEtag(client.send(command, options));
-  });
+  const input = { Bucket: call.bucket.name, Key: call.key, UploadId, PartNumber, Body, ContentMD5 };
+  // The signature covers Content-MD5, so the SDK need not hash every byte once more.
+  const unsigned = { 'x-amz-content-sha256': 'UNSIGNED-PAYLOAD' };
+  const etag = await call.bucket.request(call, 'PutObject', (client, options) =>
+    readEtag(
+      sendInUpload(call.bucket, (headers) =>
+        client.send(withHeaders(new UploadPartCommand(input), { ...unsigned, ...headers }), options),
+      ),
+    ),
+  );
   if (etag !== undefined) return etag;
   const text = `Could not write ${call.path}: the service has discarded the unfinished upload. Try again.`;
   throw new UnknownUploadError('storageUnavailable', text);
@@ -116,19 +122,36 @@ async function readEtag(reply: Promise<{ ETag?: string | undefined }>): Promise<
   }
 }
 
-/** Joins the parts, and returns the version of the object. */
-async function completeUpload(call: S3Call, UploadId: string, etags: string[], size: number): Promise<string> {
+/** Joins the parts. Returns the ETag of the object, or undefined if the service does not know the upload. */
+function completeUpload(call: S3Call, UploadId: string, etags: string[]): Promise<string | undefined> {
   const MultipartUpload = { Parts: etags.map((ETag, index) => ({ ETag, PartNumber: index + 1 })) };
   const input = { Bucket: call.bucket.name, Key: call.key, UploadId, MultipartUpload };
-  // If the upload is unknown, an earlier attempt may have succeeded although its reply was lost.
-  const reportedEtag = await call.bucket.request(call, 'PutObject', (client, options) =>
-    readEtag(client.send(new CompleteMultipartUploadCommand(input), options)),
+  return call.bucket.request(call, 'PutObject', (client, options) =>
+    readEtag(
+      sendInUpload(call.bucket, (headers) =>
+        client.send(withHeaders(new CompleteMultipartUploadCommand(input), headers), options),
+      ),
+    ),
   );
-  const partHashes = Buffer.concat(etags.map((etag) => Buffer.from(versionOf(etag), 'hex')));
-  const computedVersion = `${createHash('md5').update(partHashes).digest('hex')}-${etags.length}`;
+}
+
+/**
+ * Checks that the stored object is the uploaded one, and returns its version. If the service reported no ETag, an earlier
+ * attempt may have succeeded although its reply was lost. The token shows that, because the ETag of an encrypted object
+ * cannot be computed from those of its parts.
+ */
+async function confirmUpload(call: S3Call, size: number, token: string, etag: string | undefined): Promise<string> {
   const stored = await statObject(call);
-  if (stored?.size === size && [computedVersion, versionOf(reportedEtag)].includes(stored.version))
+  if (stored?.size === size && (stored.version === versionOf(etag) || (await readToken(call)) === token))
     return stored.version;
   const text = `Could not write ${call.path}: the service did not store the uploaded parts as that object. Try again.`;
   throw new BackupError('storageUnavailable', text);
+}
+
+function readToken(call: S3Call): Promise<string | undefined> {
+  return call.bucket.request(call, 'GetObject', async (client, options) => {
+    const reply = await client.send(new HeadObjectCommand({ Bucket: call.bucket.name, Key: call.key }), options);
+    if (reply.ETag === undefined) throw new InvalidReplyError('the reply does not describe an object');
+    return reply.Metadata?.[tokenMetadataName];
+  });
 }

@@ -16,9 +16,10 @@ export class ChecksumCheck {
   /** @param isTransitProtected Resolves to whether TLS protects the replies. */
   constructor(private readonly isTransitProtected: () => Promise<boolean>) {}
 
-  /** Returns the MD5 that the object probably has. An object that was uploaded in parts has none. */
-  static expectedOf({ Metadata, ETag }: GetObjectOutput): string | undefined {
-    return Metadata?.[md5MetadataName] ?? /^[0-9a-f]{32}$/.exec(versionOf(ETag).toLowerCase())?.[0];
+  /** Returns the MD5 that the object probably has. The ETag is none after an upload in parts, or with SSE-KMS. */
+  static expectedOf({ Metadata, ETag, ServerSideEncryption }: GetObjectOutput): string | undefined {
+    const etag = ServerSideEncryption?.startsWith('aws:kms') === true ? '' : versionOf(ETag).toLowerCase();
+    return Metadata?.[md5MetadataName] ?? /^[0-9a-f]{32}$/.exec(etag)?.[0];
   }
 
   /**

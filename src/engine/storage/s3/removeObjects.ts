@@ -1,11 +1,31 @@
 import { AbortMultipartUploadCommand, DeleteObjectCommand, ListMultipartUploadsCommand } from '@aws-sdk/client-s3';
 import { BackupError } from '../../errors';
 import { inParallel } from '../../util/async/inParallel';
+import type { FolderRemoval } from '../storage';
 import type { S3Call } from './bucket';
-import { InvalidReplyError, serviceCodeOf, statusOf } from './diagnoseFailure';
-import { decodeKey, listAll, statObject } from './listObjects';
+import { captureHeaders } from './commandHeaders';
+import { serviceCodeOf, statusOf } from './diagnoseFailure';
+import { decodeKey, throwMalformed } from './listingPages';
+import { listAll, statObject } from './listObjects';
 
 const maxConcurrentDeletes = 16;
+
+/** Texts for {@link FolderRemoval.remainingParts}. */
+const remainingPartsTexts = {
+  denied:
+    'The parts of an unfinished upload may remain, because the credentials lack the permission s3:ListBucketMultipartUploads. A lifecycle rule can remove them.',
+  unsupported:
+    'The parts of an unfinished upload may remain, because the service cannot list them. A lifecycle rule can remove them.',
+  minio:
+    'The parts of an upload that began on another MinIO node, or before MinIO was restarted, may remain. MinIO removes them automatically, by default after 24 hours.',
+};
+
+interface UploadPage {
+  uploads: { key: string; id: string }[];
+  /** Input that requests the next page. Undefined on the last page. */
+  next: object | undefined;
+  isFromMinio: boolean;
+}
 
 export async function removeObject(call: S3Call): Promise<void> {
   const status = await call.bucket.request(call, 'DeleteObject', async (client, options) => {
@@ -24,10 +44,11 @@ export async function removeObject(call: S3Call): Promise<void> {
 }
 
 /** Deletes objects one by one, because a batch needs a checksum that some services reject. */
-export async function removeFolder(call: S3Call): Promise<void> {
-  await abortUploadsIn(call);
+export async function removeFolder(call: S3Call): Promise<FolderRemoval> {
+  const remainingParts = await abortUploadsIn(call);
   const { objects } = await listAll(call, { Prefix: `${call.key}/` });
   await inParallel(objects, maxConcurrentDeletes, ({ name }) => removeObject(callFor(call, name)));
+  return remainingParts === undefined ? {} : { remainingParts };
 }
 
 export async function abortUpload(call: S3Call, UploadId: string): Promise<void> {
@@ -39,28 +60,44 @@ export async function abortUpload(call: S3Call, UploadId: string): Promise<void>
   });
 }
 
-/** Aborts the unfinished uploads in a folder, unless the service or the credentials do not allow listing them. */
-async function abortUploadsIn(call: S3Call): Promise<void> {
+/** Aborts the unfinished uploads in a folder. Returns an explanation if there may be others that are not listed. */
+async function abortUploadsIn(call: S3Call): Promise<string | undefined> {
   const Prefix = `${call.key}/`;
+  // MinIO takes a prefix for a whole key, and so finds the uploads in a folder only in a listing of the whole bucket.
+  let page = await listUploads(call, {});
+  if (typeof page === 'string' || page.next !== undefined) page = await listUploads(call, { Prefix });
   const seenIds = new Set<string>();
-  for (let markers = {}, hasMore = true; hasMore;) {
-    const page = await call.bucket.request(call, 'ListBucketMultipartUploads', async (client, options) => {
-      const command = new ListMultipartUploadsCommand({ Bucket: call.bucket.name, Prefix, ...markers });
-      const reply = await client.send(command, options).catch((error: unknown) => {
-        if (serviceCodeOf(error) !== 'AccessDenied' && statusOf(error) !== 501) throw error;
-      });
-      if (reply && reply.IsTruncated === undefined) throw new InvalidReplyError('the listing is malformed');
-      return reply ?? undefined;
-    });
-    const uploads = (page?.Uploads ?? []).filter(({ UploadId = '' }) => !seenIds.has(UploadId));
-    for (const { Key = '', UploadId = '' } of uploads) {
-      seenIds.add(UploadId);
-      const key = decodeKey(Key, page?.EncodingType);
-      if (key.startsWith(Prefix)) await abortUpload(callFor(call, key), UploadId);
+  while (typeof page !== 'string') {
+    const uploads = page.uploads.filter(({ id }) => !seenIds.has(id));
+    for (const { key, id } of uploads) {
+      seenIds.add(id);
+      if (key.startsWith(Prefix)) await abortUpload(callFor(call, key), id);
     }
-    markers = { KeyMarker: page?.NextKeyMarker, UploadIdMarker: page?.NextUploadIdMarker };
-    hasMore = page?.IsTruncated === true && uploads.length > 0;
+    if (page.next === undefined || uploads.length === 0)
+      return page.isFromMinio ? remainingPartsTexts.minio : undefined;
+    page = await listUploads(call, { Prefix, ...page.next });
   }
+  return remainingPartsTexts[page];
+}
+
+function listUploads(call: S3Call, query: object): Promise<UploadPage | 'denied' | 'unsupported'> {
+  return call.bucket.request(call, 'ListBucketMultipartUploads', async (client, options) => {
+    const command = new ListMultipartUploadsCommand({ Bucket: call.bucket.name, ...query });
+    const headers = captureHeaders(command);
+    try {
+      const reply = await client.send(command, options);
+      const { Uploads = [], IsTruncated = throwMalformed(), EncodingType } = reply;
+      return {
+        uploads: Uploads.map(({ Key = '', UploadId = '' }) => ({ key: decodeKey(Key, EncodingType), id: UploadId })),
+        next: IsTruncated ? { KeyMarker: reply.NextKeyMarker, UploadIdMarker: reply.NextUploadIdMarker } : undefined,
+        isFromMinio: headers()['server']?.startsWith('MinIO') === true,
+      };
+    } catch (error) {
+      if (serviceCodeOf(error) === 'AccessDenied') return 'denied';
+      if (statusOf(error) === 501) return 'unsupported';
+      throw error;
+    }
+  });
 }
 
 function callFor(call: S3Call, key: string): S3Call {

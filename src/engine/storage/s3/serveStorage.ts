@@ -1,18 +1,21 @@
 import { setMaxListeners } from 'node:events';
 import type { MessagePort } from 'node:worker_threads';
 import { BackupError, fromPlainError, isBackupError, messageOf, toPlainError, type PlainError } from '../../errors';
-import { parseS3Address } from '../address';
+import { isWithin, parseS3Address, resolvePath } from '../address';
 import type { S3Settings } from '../s3Settings';
 import type { FromStorageThread, StorageCall, ToStorageThread } from '../storageProtocol';
 import { Bucket, type S3Call } from './bucket';
-import { downloadObject, readObject } from './downloadObject';
+import { createMissingError, downloadObject, readObject } from './downloadObject';
 import { listFolder, statObject } from './listObjects';
 import { removeFolder, removeObject } from './removeObjects';
 import { uploadFile, writeObject } from './uploadObject';
+import { VersionHistory } from './versionHistory';
 
 const progressIntervalMs = 100;
 /** Maximum number of buckets whose client, credentials and region are kept. */
 const maxCachedBuckets = 32;
+
+const histories = new WeakMap<Bucket, VersionHistory>();
 
 /** Entry point of the storage thread. */
 export function serveStorage(port: MessagePort): void {
@@ -56,11 +59,9 @@ export function serveStorage(port: MessagePort): void {
     try {
       const { path } = call;
       const { bucket, key } = parseS3Address(path);
-      const result = await run(
-        call,
-        { bucket: bucketOf(bucket, settings, path), key, path, signal: abort.signal },
-        onProgress,
-      );
+      const target = { bucket: bucketOf(bucket, settings, path), key, path, signal: abort.signal };
+      const history = historyOf(target);
+      const result = await (history ? runAsOf(history, call, target, onProgress) : run(call, target, onProgress));
       if (bytes >= 0) post({ type: 'progress', id, bytes });
       post({ type: 'done', id, result });
     } catch (error) {
@@ -81,6 +82,38 @@ export function serveStorage(port: MessagePort): void {
     else if (message.type === 'abort') aborts.get(message.id)?.abort();
     else approvals.get(message.id)?.(message.error);
   });
+}
+
+/** Returns the history to read if the settings specify an earlier time for the path. */
+function historyOf({ bucket, path }: S3Call): VersionHistory | undefined {
+  const { asOf, asOfLocation } = bucket.settings;
+  if (asOf === undefined) return undefined;
+  if (asOfLocation !== undefined && !isWithin(resolvePath(path), resolvePath(asOfLocation))) return undefined;
+  const time = Date.parse(asOf);
+  if (Number.isNaN(time)) {
+    const text = `Could not read ${path} as of "${asOf}": that is not a time. Write it like 2026-01-31T12:00:00Z.`;
+    throw new BackupError('storageUnavailable', text);
+  }
+  const history = histories.get(bucket) ?? new VersionHistory(time, asOfLocation && parseS3Address(asOfLocation).key);
+  histories.set(bucket, history);
+  return history;
+}
+
+async function runAsOf(
+  history: VersionHistory,
+  call: StorageCall,
+  target: S3Call,
+  onProgress: (bytes: number) => void,
+): Promise<unknown> {
+  if (call.method === 'list') return await history.list(target, call.recursive);
+  if (call.method === 'stat') return await history.stat(target);
+  if (call.method !== 'read' && call.method !== 'download') {
+    const text = `Could not change ${call.path}: the location is opened as of ${target.bucket.settings.asOf}, and is therefore read-only. To change it, open it without a time.`;
+    throw new BackupError('storageDenied', text);
+  }
+  const pinned = await history.pin(target);
+  if (pinned === undefined) throw createMissingError(call.path);
+  return await run(call, pinned, onProgress);
 }
 
 function run(call: StorageCall, target: S3Call, onProgress: (bytes: number) => void): Promise<unknown> {

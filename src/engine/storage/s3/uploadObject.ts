@@ -11,6 +11,7 @@ import { InvalidReplyError } from './diagnoseFailure';
 import { UnknownUploadError, uploadInParts } from './multipartUpload';
 import { md5MetadataName, versionOf } from './objectChecksum';
 import { leaseBuffer, standardPartBytes } from './partBuffers';
+import { assertEncrypted, encryptionFieldsOf } from './serverEncryption';
 
 export async function writeObject(call: S3Call, text: string): Promise<void> {
   await putObject(call, Buffer.from(text));
@@ -76,9 +77,11 @@ function putObject(call: S3Call, body: Buffer): Promise<string> {
   const md5 = createHash('md5').update(body).digest();
   const checksums = { ContentMD5: md5.toString('base64'), Metadata: { [md5MetadataName]: md5.toString('hex') } };
   return call.bucket.request(call, 'PutObject', async (client, options) => {
-    const command = new PutObjectCommand({ Bucket: call.bucket.name, Key: call.key, Body: body, ...checksums });
-    const { ETag } = await client.send(command, options);
+    const encryption = encryptionFieldsOf(call.bucket.settings);
+    const input = { Bucket: call.bucket.name, Key: call.key, Body: body, ...checksums, ...encryption };
+    const { ETag, ServerSideEncryption } = await client.send(new PutObjectCommand(input), options);
     if (ETag === undefined) throw new InvalidReplyError('the service did not confirm the upload');
+    assertEncrypted(encryption, ServerSideEncryption);
     return versionOf(ETag);
   });
 }

@@ -52,6 +52,9 @@ export class LocationForm {
       pathStyle: this.pathStyle,
       profile: this.source === 'profile' ? profile : undefined,
       instanceMetadata: this.source === 'instanceMetadata' || undefined,
+      // The form has no prompts for these settings, and keeps them.
+      serverSideEncryption: this.existing?.serverSideEncryption,
+      kmsKeyId: this.existing?.kmsKeyId,
     };
   }
 

@@ -1,6 +1,6 @@
 import { ConfigurationTarget, workspace } from 'vscode';
-import { BackupError } from '../../../engine';
-import { isObject, isWithin, parseAddress, resolvePath } from '../../../engine/helpers';
+import { BackupError, type S3Settings } from '../../../engine';
+import { isObject, isServerSideEncryption, isWithin, parseAddress, resolvePath } from '../../../engine/helpers';
 import { t } from '../../ui/l10n';
 import { completeWalkthroughStep } from '../../ui/walkthrough';
 import { readUserSetting } from '../settings';
@@ -17,11 +17,14 @@ export interface RemoteLocation {
   pathStyle?: boolean | undefined;
   profile?: string | undefined;
   instanceMetadata?: boolean | undefined;
+  serverSideEncryption?: S3Settings['serverSideEncryption'];
+  kmsKeyId?: string | undefined;
 }
 
 const typeByField = new Map<string, string>([
   ...['url', 'endpoint', 'region', 'profile'].map((field) => [field, 'string'] as const),
   ...['pathStyle', 'instanceMetadata'].map((field) => [field, 'boolean'] as const),
+  ...['serverSideEncryption', 'kmsKeyId'].map((field) => [field, 'string'] as const),
 ]);
 
 /** Returns the valid locations in the user settings, one for each address. */
@@ -81,7 +84,8 @@ export async function writeLocation(url: string, location?: RemoteLocation): Pro
 /** Rejects unknown fields, because ignoring a misspelled `endpoint` would send the backups to another service. */
 function parseLocation(entry: unknown): RemoteLocation | undefined {
   if (!isObject(entry)) return undefined;
-  const { url } = entry;
+  const { url, serverSideEncryption } = entry;
+  if (serverSideEncryption !== undefined && !isServerSideEncryption(serverSideEncryption)) return undefined;
   const isValid = Object.entries(entry).every(([field, value]) => typeByField.get(field) === typeof value);
   if (!isValid || typeof url !== 'string') return undefined;
   try {

@@ -117,8 +117,16 @@ export class RemoteLocations implements StorageAccess {
 }
 
 function toS3Settings(location: RemoteLocation, credentials: S3Credentials | undefined): S3Settings {
-  const { endpoint, region, pathStyle, profile, instanceMetadata: usesInstanceMetadata } = location;
-  return { endpoint, region, pathStyle, profile, usesInstanceMetadata, credentials };
+  const {
+    endpoint,
+    region,
+    pathStyle,
+    profile,
+    instanceMetadata: usesInstanceMetadata,
+    serverSideEncryption,
+    kmsKeyId,
+  } = location;
+  return { endpoint, region, pathStyle, profile, usesInstanceMetadata, serverSideEncryption, kmsKeyId, credentials };
 }
 
 /** @throws BackupError `storageDenied`, which the engine never mistakes for a missing file or for damage. */

@@ -1,0 +1,35 @@
+import type { S3Client } from '@aws-sdk/client-s3';
+
+/** Adds headers to a command that its input has no fields for. They are signed. */
+export function withHeaders<Command extends { middlewareStack: unknown }>(
+  command: Command,
+  headers: Record<string, string>,
+): Command {
+  (command.middlewareStack as S3Client['middlewareStack']).add(
+    (next) => (args) => {
+      Object.assign((args.request as { headers: object }).headers, headers);
+      return next(args);
+    },
+    { step: 'build' },
+  );
+  return command;
+}
+
+/** Returns a function that gives the headers of the reply, after the command has been sent. */
+export function captureHeaders(command: { middlewareStack: unknown }): () => Record<string, string | undefined> {
+  let headers: Record<string, string | undefined> = {};
+  (command.middlewareStack as S3Client['middlewareStack']).add(
+    (next) => async (args) => {
+      const result = await next(args);
+      headers = (result.response as { headers: typeof headers }).headers;
+      return result;
+    },
+    { step: 'deserialize' },
+  );
+  return () => headers;
+}
+
+/** Returns the time of a reply by the store's clock, or by this computer's if the reply has none. */
+export function timeOf(headers: Record<string, string | undefined>): number {
+  return Date.parse(headers['date'] ?? '') || Date.now();
+}
