@@ -148,6 +148,7 @@ describe('Stream resets and pruning in the workbench', () => {
     await vscode.page.getByText('Its date is in the future').waitFor();
     await vscode.screenshot('prune-plan');
     await vscode.pickMany([]);
+    await vscode.waitForInputPrompt(/Type delete to confirm/);
     await vscode.typeInput('delete');
     await vscode.waitForNotification(/Deleted 1 backup/);
     assert.deepEqual([oldest, intact, damaged, lessComplete, future].map(existsSync), [false, true, true, true, true]);
