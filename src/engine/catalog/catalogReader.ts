@@ -124,9 +124,7 @@ export class CatalogReader {
     const streamOf = (path: string) => changes.streamOf(`${dataFolder}/${basename(dirname(path))}`);
     if (modified.length === 0) this.modifiedStreams.delete(directory);
     else this.modifiedStreams.set(directory, new Set(modified.map(streamOf)));
-    // Invalidate the cache entry of a damaged set. If its manifest has no stream states, they were read from
-    // `backup.json` files, which may be repaired later.
-    if (damage.size > 0) this.sets.forgetEntry(directory);
+    if (damage.size > 0) this.sets.distrust(directory);
     return points.filter(({ stream }) => damage.has(stream));
   }
 }

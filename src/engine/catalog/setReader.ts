@@ -43,7 +43,7 @@ export class SetReader {
   readonly manifests = new ManifestCache();
   readonly verifications = new VerificationLog();
   private readonly sets = new Map<string, CachedSet>();
-  private readonly checks = new Map<string, { changes: SetChanges; startedAt: number }>();
+  private readonly checks = new Map<string, { changes: SetChanges; startedAt: number; isDistrusted?: true }>();
   private readonly healthBySet = new Map<string, { changes: SetChanges; health: Promise<SetHealth> }>();
   private readonly gapsByFolder = new Map<string, Promise<Gap[]>>();
 
@@ -97,8 +97,9 @@ export class SetReader {
       if (startedAt >= (this.checks.get(set)?.startedAt ?? startedAt)) this.checks.set(set, { changes, startedAt });
       return changes;
     };
+    const previous = this.checks.get(set)?.isDistrusted ? undefined : this.changesOf(set);
     try {
-      return store(await detectSetChanges(set, { previous: this.changesOf(set), visit, manifests: this.manifests }));
+      return store(await detectSetChanges(set, { previous, visit, manifests: this.manifests }));
     } catch (error) {
       ignoreUnreadable(error);
       store({ ...noChanges, problems: [{ path: set, problem: toBackupError(error) }] });
@@ -156,9 +157,11 @@ export class SetReader {
     for (const set of this.checks.keys()) if (isSelected(set)) this.checks.delete(set);
   }
 
-  /** Discards the catalog entry of a set, so that it is built again. */
-  forgetEntry(set: string): void {
+  /** Has a damaged set read again in full next time, because a read error or a repair may leave no trace in its listing. */
+  distrust(set: string): void {
     delete this.sets.get(set)?.set;
+    const check = this.checks.get(set);
+    if (check !== undefined) check.isDistrusted = true;
   }
 
   /** Releases the cached data of all sets except these. */
@@ -206,8 +209,11 @@ export class SetReader {
         continue;
       }
       // The damage in a parent's set may concern another stream.
-      const manifest = await readManifest(path).catch(ignoreUnreadable);
-      if (manifest !== undefined) healthBySet.set(path, await this.healthOf(path, manifest));
+      // One failed request must not hide the whole listing. Opening the set reports the failure.
+      const health = await readManifest(path)
+        .then((manifest) => this.healthOf(path, manifest))
+        .catch(() => undefined);
+      if (health !== undefined) healthBySet.set(path, health);
     }
     return healthBySet;
   }

@@ -87,6 +87,8 @@ export interface Location {
    */
   startVerification(set: string, manifest: Manifest): Promise<() => Promise<void>>;
 
+  /** Returns a sentence that explains why a prune must leave a set alone, if there is a reason. */
+  findRemovalObstacle(set: string): Promise<string | undefined>;
   /**
    * Returns whether a folder has a manifest file, and checks that it may be deleted or renamed now.
    *

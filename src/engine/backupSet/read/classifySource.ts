@@ -22,7 +22,7 @@ interface ClassifyOptions {
   /** The noun for the source in errors. Default: `backup`. */
   noun?: 'backup' | 'configuration';
   /** Holds the unpacked copy of a tar file. Default: the copy is kept until it is idle. */
-  copies?: CopyHolder;
+  copies?: CopyHolder | undefined;
   signal?: AbortSignal | undefined;
 }
 
@@ -72,6 +72,11 @@ async function listPrefixSource(path: string, signal?: AbortSignal): Promise<Fol
 }
 
 /** Waits for the reading of a source. A cancellation ends the wait for requests, which can take minutes to time out. */
-export async function awaitSource<T>(path: string, reading: Promise<T>, signal?: AbortSignal): Promise<T> {
-  return await raceWithAbort(reading, traitsOf(path).isMetered ? signal : undefined, 'Reading the backup');
+export async function awaitSource<T>(
+  path: string,
+  reading: Promise<T>,
+  signal?: AbortSignal,
+  noun = 'backup',
+): Promise<T> {
+  return await raceWithAbort(reading, traitsOf(path).isMetered ? signal : undefined, `Reading the ${noun}`);
 }

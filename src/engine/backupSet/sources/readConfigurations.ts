@@ -3,6 +3,7 @@ import { basename, dirname, join, relative, resolve, sep } from 'node:path';
 import { ConfigurationError } from '../../config/text/configurationError';
 import type { SkippedEntry } from '../../disk/packed/unpackTar';
 import { toPackedFileError, toPackedFilePaths, type UnpackedCopy } from '../../disk/packed/unpackedCopy';
+import { CopyHolder } from '../../disk/temporary/copyHolder';
 import { BackupError } from '../../errors';
 import { isInsideFolder } from '../../util/isInsideFolder';
 import type { ConfigurationSource } from '../configuration/configurationSource';
@@ -29,9 +30,13 @@ import { pathExists } from '../../storage/storedFiles';
  *
  * @throws BackupError `notABackup` if the path contains no configuration; `fileAccess`
  */
-export async function readConfigurations(source: string, signal?: AbortSignal): Promise<ConfigurationSource> {
-  const classified = classifySource(source, { noun: 'configuration', signal });
-  return await awaitSource(source, classified.then(readClassifiedConfigurations), signal);
+export async function readConfigurations(
+  source: string,
+  signal?: AbortSignal,
+  copies?: CopyHolder,
+): Promise<ConfigurationSource> {
+  const classified = classifySource(source, { noun: 'configuration', signal, copies });
+  return await awaitSource(source, classified.then(readClassifiedConfigurations), signal, 'configuration');
 }
 
 async function readClassifiedConfigurations(source: ClassifiedSource): Promise<ConfigurationSource> {

@@ -88,7 +88,7 @@ export async function recordJobRun(
     const failures = keepFailures(previous === undefined ? [] : listJobFailures(previous));
     const content = { context, ...job, ...failures };
     const replace = () => writeCatalogFile(contextFolder, [folderName, name], content);
-    await (traitsOf(path).hasLocks ? overwriteIfDiskFull(path, `${stringifyJson(content)}\n`, replace) : replace());
+    await (traitsOf(path).isOnDisk ? overwriteIfDiskFull(path, `${stringifyJson(content)}\n`, replace) : replace());
     await removeDiskFullMarkers(contextFolder, markerKey);
     const markers = (previous?.paths ?? []).filter((each) => each !== path && traitsOf(each).hasLocks);
     for (const marker of markers) await localStorage.removeFolder(marker);

@@ -64,9 +64,10 @@ export async function readEntryHistory(
     } catch (error) {
       if (catalog === undefined || isCancelled(error) || isStorageFailure(error)) throw error;
       unreadable.push({ source, error: toPlainError(error) });
+    } finally {
+      // A history can cover hundreds of backups, so only the copy of the one that the user is browsing is kept.
+      if (!isBrowsed) await backup.close();
     }
-    // A history can cover hundreds of backups, so only the copy of the one that the user is browsing is kept.
-    if (!isBrowsed) await backup.close();
   }
   return {
     revisions: [...revisions.values()].sort((a, b) => compareNames(b.time, a.time) || Number(b.revision - a.revision)),

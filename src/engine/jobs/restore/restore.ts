@@ -6,6 +6,7 @@ import { buildRestoreObservations, replaceStream, type ReplaceRequest } from '..
 import { omitStreamFromIdentity } from '../run/knownServer';
 import type { OperationContext } from '../run/operationContext';
 import { LocalArchives } from '../run/source/fetchArchives';
+import { OpenedBackup } from '../run/source/openBackup';
 import { uploadsOf, type PlannedStream, type RestorePlan } from './plan/restorePlan';
 import { uploadStreams } from './upload/uploadStreams';
 
@@ -27,10 +28,19 @@ export async function restore(
   try {
     // Hold the read locks throughout, because a backup may be the only copy of a stream that this run deletes.
     const run = async () => await executePlan(request, await withCurrentCopies(plan, ctx), ctx);
-    return await plan.backups.reduce((body, backup) => () => backup.read(body, ctx.signal), run)();
+    return await whileReading(plan.backups, run, ctx.signal);
   } finally {
     for (const backup of plan.backups) await backup.close();
   }
+}
+
+/** Runs `body` inside `OpenedBackup.read` of every backup. */
+function whileReading<T>(
+  [first, ...others]: readonly OpenedBackup[],
+  body: () => Promise<T>,
+  signal: AbortSignal,
+): Promise<T> {
+  return first === undefined ? body() : first.read(() => whileReading(others, body, signal), signal);
 }
 
 async function executePlan(request: ReplaceRequest, plan: RestorePlan, ctx: OperationContext): Promise<RestoreResult> {

@@ -1,5 +1,5 @@
-import { lstat } from 'node:fs/promises';
 import { basename } from 'node:path';
+import { locationOf } from '../../backupSet/location/locationOf';
 import type { Catalog } from '../../catalog/catalog';
 import { CatalogReader } from '../../catalog/catalogReader';
 import type { CatalogSet } from '../../catalog/restorePoint';
@@ -8,10 +8,8 @@ import type { RetentionRule } from '../../catalog/retention/retentionSlots';
 import { messageOf } from '../../errors';
 import type { PrunedSet } from '../../results/runResults';
 import { resolvePath } from '../../storage/address';
-import { traitsOf } from '../../storage/traits';
 import { inParallel } from '../../util/async/inParallel';
 import { createOperationFinder, type OperationFinder } from './operationFinder';
-import { readUploadState } from '../../backupSet/location/bucket/readUploadState';
 import { listReliedPoints, ReplacementChecker, type ReliedPoint } from './replacementChecker';
 
 const maxConcurrentChecks = 8;
@@ -128,11 +126,9 @@ async function findRemovalObstacle(
   { directory }: CatalogSet,
   findOperation: OperationFinder,
 ): Promise<RetentionDecision | undefined> {
-  if (!traitsOf(directory).hasLocks && (await readUploadState(directory)).condition === 'busy')
-    return { isKept: true, why: 'Another process is uploading or deleting it.' };
+  const obstacle = await locationOf(directory).findRemovalObstacle(directory);
+  if (obstacle !== undefined) return { isKept: true, why: obstacle };
   try {
-    if (traitsOf(directory).hasLocks && (await lstat(directory)).isSymbolicLink())
-      return { isKept: true, why: 'It is a symbolic link to a backup.' };
     const operation = await findOperation(directory);
     return operation && { isKept: true, why: `An unfinished operation on stream ${operation.stream} needs it.` };
   } catch (error) {

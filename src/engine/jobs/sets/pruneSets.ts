@@ -88,7 +88,7 @@ async function planWithVerifiedPoints(
     const plan = await planPruningFromCatalogs(request, catalogs, request.checker);
     const unhashed = findReplacementPoints(plan.reliedOn, findCatalogSets(plan, plan.sets.filter(shouldRemove)))
       .map(({ point }) => point)
-      .filter((point) => !hashed.has(point) && (request.rehashes === true || traitsOf(point.set.directory).hasLocks));
+      .filter((point) => !hashed.has(point) && (request.rehashes === true || !traitsOf(point.set.directory).isMetered));
     const bySet = groupBy(unhashed, ({ set }) => set.directory);
     for (const directory of bySet.keys()) await request.locks.lockSet(directory);
     const failed = await rehashRestorePoints(bySet, request, ctx);

@@ -1,5 +1,6 @@
 import { listFolder, resemblesSet } from '../../backupSet/layout/listFolder';
 import { locationOf } from '../../backupSet/location/locationOf';
+import { withReadLock } from '../../backupSet/location/withReadLock';
 import { toFileProblem } from '../../storage/storedFiles';
 import { isPartial } from '../../backupSet/manifest/isPartial';
 import { basename, dirname } from 'node:path';
@@ -14,7 +15,6 @@ import { BackupError, isCancelled, toBackupError } from '../../errors';
 import { type Emit } from '../../progress';
 import type { VerifiedArchive, VerifyProblem, VerifyResult } from '../../results/runResults';
 import type { OperationContext } from '../run/operationContext';
-import { openBackup } from '../run/source/openBackup';
 import { toVerifyProblem } from '../run/toVerifyProblem';
 import { verifyArchives } from './verifyArchives';
 import { verifyPackedBackup } from './verifyPackedBackup';
@@ -36,7 +36,7 @@ import { isStorageFailure } from '../../storage/storage';
  * `changedMeanwhile` if the set is deleted during the verification, or a failure of the store.
  */
 export async function verifyBackup(request: VerifyRequest, ctx: OperationContext): Promise<VerifyResult> {
-  return await openBackup(request.source).read(() => verifyFolderOrFile(request, ctx), ctx.signal);
+  return await withReadLock(request.source, () => verifyFolderOrFile(request, ctx), ctx.signal);
 }
 
 async function verifyFolderOrFile(request: VerifyRequest, ctx: OperationContext): Promise<VerifyResult> {

@@ -105,8 +105,10 @@ export class SetChecks implements Disposable {
       );
       if (known !== undefined && known.checkedAt > since) continue;
       // The reason for a failed check is stored as the set's problem.
+      const shown = this.sets.changesOf(set);
       await this.read(set).catch(() => undefined);
-      hasChanged ||= resultsDiffer(known?.changes, this.of(set));
+      // The catalog checks sets too, so the rows may show a result that this class has not reported.
+      hasChanged ||= [known?.changes, shown].some((before) => resultsDiffer(before, this.of(set)));
     }
     this.roundDurationMs = Math.max(performance.now() - startedAt, this.roundDurationMs / 2);
     if (hasChanged && !this.isDisposed) this.emitter.fire();
@@ -125,6 +127,7 @@ export class SetChecks implements Disposable {
 
   private drop(set: string): void {
     this.results.delete(set);
+    this.sets.forgetChecks((each) => each === set);
     this.changedAtBySet.delete(set);
     this.watch.closeDirectWatchers(set);
   }

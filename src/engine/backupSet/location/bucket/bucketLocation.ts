@@ -8,7 +8,7 @@ import { isStreamFolder, resemblesSet } from '../../layout/listFolder';
 import { type FileStates, type Location } from '../location';
 import { removeAbandonedUploads } from './abandonedUploads';
 import { checkObject } from './checkObject';
-import { assertHasManifestObject, hasManifestObject, isBeingUploaded } from './readUploadState';
+import { assertHasManifestObject, hasManifestObject, isBeingUploaded, readUploadState } from './readUploadState';
 import { recordObjectVersions } from './recordObjectVersions';
 import { removeRemoteSet } from './removeRemoteSet';
 import { readUploadMarker } from './uploadMarker';
@@ -49,6 +49,8 @@ export const bucketLocation: Location = {
     const states = await readFileStates(set);
     return () => recordObjectVersions(set, manifest, states);
   },
+  findRemovalObstacle: async (set) =>
+    (await readUploadState(set)).condition === 'busy' ? 'Another process is uploading or deleting it.' : undefined,
   isChangeableSet: hasManifestObject,
   deleteSet: (set) => removeRemoteSet(resolvePath(set)),
   removeLeftovers: removeAbandonedUploads,

@@ -8,7 +8,7 @@ import { isAbandoned, mayOwnerBeSuspended } from '../../../disk/owner';
 import { ifExists, statRegularFile } from '../../../disk/readJson';
 import { removeWithRetry, renameWithRetry } from '../../../disk/retryWhileFileBusy';
 import { isConvertedText } from '../../../disk/sha256OfText';
-import { BackupError } from '../../../errors';
+import { BackupError, messageOf } from '../../../errors';
 import { joinPath } from '../../../storage/address';
 import { pathExists } from '../../../storage/storedFiles';
 import { inParallel } from '../../../util/async/inParallel';
@@ -50,6 +50,8 @@ export const folderLocation: Location = {
   checkFile,
   // The catalog's verification log has the time of each file.
   startVerification: () => Promise.resolve(() => Promise.resolve()),
+  findRemovalObstacle: (set) =>
+    lstat(set).then((found) => (found.isSymbolicLink() ? 'It is a symbolic link to a backup.' : undefined), messageOf),
   isChangeableSet,
   deleteSet: deleteFolder,
   removeLeftovers: removePartialFolders,

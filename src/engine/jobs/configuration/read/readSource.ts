@@ -6,7 +6,6 @@ import type {
 } from '../../../backupSet/configuration/configurationSource';
 import type { FoundConfiguration } from '../../../backupSet/configuration/collectedConfigurations';
 import { deduplicateConfigurations } from '../../../backupSet/configuration/deduplicateConfigurations';
-import { readConfigurations } from '../../../backupSet/sources/readConfigurations';
 import { isServerOwnedConsumer } from '../../../config/names/serverOwned';
 import type { SourceProblem } from '../../../results/configurationResults';
 import { BackupError, toBackupError, toPlainError } from '../../../errors';
@@ -95,14 +94,21 @@ async function readSingleSource(
   request: Omit<ConfigurationSourceRequest, 'also'>,
   ctx: OperationContext,
 ): Promise<ConfigurationSource> {
-  const source = await readConfigurations(request.source, ctx.signal);
-  const { streams } = request;
+  const backup = openBackup(request.source);
+  return await backup.use(() => readOpenedSource(backup, request.streams, ctx)).finally(() => backup.release());
+}
+
+async function readOpenedSource(
+  backup: OpenedBackup,
+  streams: string[] | undefined,
+  ctx: OperationContext,
+): Promise<ConfigurationSource> {
+  const source = await backup.readConfigurations(ctx.signal);
   const selected = source.archives.filter(
     ({ stream, configurationKnown }) => streams === undefined || !configurationKnown || streams.includes(stream),
   );
   if (selected.length === 0) return source;
-  const backup = openBackup(request.source);
-  const read = await backup.use(() => readArchives(selected, backup, ctx)).finally(() => backup.release());
+  const read = await readArchives(selected, backup, ctx);
   const { configurations, problems } = await deduplicateConfigurations([
     ...source.configurations,
     ...read.flatMap(({ found }) => found),

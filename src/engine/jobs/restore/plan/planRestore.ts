@@ -74,6 +74,8 @@ export async function planRestore({ source, ...options }: PlanRequest, ctx: Oper
   } finally {
     const uploaded = uploadsOf(plan?.streams ?? []).flatMap(({ rewritten }) => rewritten?.path ?? []);
     await backup.removeTemporaryFiles([...earlierFiles, ...uploaded]);
+    // Another plan may follow much later, after the user has repaired or renamed files.
+    backup.reload({ keepsManifests: true });
     if (plan === undefined && backup !== source) backup.release();
   }
 }

@@ -24,14 +24,18 @@ export async function planRestoreFromSources(
   ctx: OperationContext,
 ): Promise<RestorePlan> {
   const plans: RestorePlan[] = [];
+  const parts = await splitIntoParts(sources, manifests, ctx.signal);
   try {
-    for (const part of await splitIntoParts(sources, manifests, ctx.signal)) {
+    for (const part of parts) {
       const before = plans.flatMap(({ streams }) => streams);
       plans.push(await planRestore({ ...request, ...part, before }, ctx));
     }
     return mergeRestorePlans(plans);
   } catch (error) {
-    for (const plan of plans) await discardRestorePlan(plan);
+    await discardRestorePlan({
+      streams: plans.flatMap(({ streams }) => streams),
+      backups: parts.map(({ source }) => source),
+    });
     throw error;
   }
 }

@@ -1,9 +1,11 @@
+import type { ConfigurationSource } from '../../../backupSet/configuration/configurationSource';
 import { withReadLock } from '../../../backupSet/location/withReadLock';
 import { identifySource, type IdentifiedSource } from '../../../backupSet/manifest/identifySource';
 import { ManifestCache } from '../../../backupSet/manifest/manifestCache';
 import { awaitSource, classifySource, type ClassifiedSource } from '../../../backupSet/read/classifySource';
 import { inspectClassifiedSource } from '../../../backupSet/read/inspectSource';
 import type { BackupSource } from '../../../backupSet/read/source';
+import { readConfigurations } from '../../../backupSet/sources/readConfigurations';
 import { CopyHolder } from '../../../disk/temporary/copyHolder';
 import { createTemporaryFile, type TemporaryEntry } from '../../../disk/temporary/temporaryFolder';
 import { isBackupError } from '../../../errors';
@@ -67,11 +69,24 @@ export class OpenedBackup {
     return (this.inspected = source);
   }
 
-  /** Discards what has been read, so that the source is read again. Keeps the copies of its archives. */
-  reload(): void {
+  /**
+   * Returns the configurations in the source.
+   *
+   * @throws BackupError as `readConfigurations`
+   */
+  readConfigurations(signal?: AbortSignal): Promise<ConfigurationSource> {
+    return readConfigurations(this.path, signal, this.copies);
+  }
+
+  /**
+   * Discards what has been read, so that the source is read again. Keeps the copies of its archives.
+   *
+   * @param keepsManifests Whether to read only the folders and the files of the streams again.
+   */
+  reload({ keepsManifests = false } = {}): void {
     this.classified = undefined;
     this.inspected = undefined;
-    this.manifests = new ManifestCache();
+    if (!keepsManifests) this.manifests = new ManifestCache();
   }
 
   /** Returns whether an archive is one that {@link inspect} has returned. */

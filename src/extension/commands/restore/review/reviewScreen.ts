@@ -53,10 +53,7 @@ export class ReviewScreen {
    * @throws BackupError if the backup or the server cannot be read.
    */
   async show<Confirmation, Result>(request: ReviewRequest<Confirmation, Result>): Promise<Result | undefined> {
-    // A caller may have changed `source` after a prompt opened the handle.
-    const backups = new Map(
-      request.sources.map(({ source, backup }) => [source, backup?.path === source ? backup : openBackup(source)]),
-    );
+    const backups = new Map(request.sources.map(({ source, backup }) => [source, openBackup(backup ?? source)]));
     try {
       return await this.showOpened(request, backups);
     } finally {
