@@ -144,14 +144,13 @@ export { unknownServersPlaceholder } from './jobs/recovery/runbook/serverSteps';
 export type { RunbookCommand, RunbookPhase, RunbookStep, RunbookTarget } from './jobs/recovery/runbook/step';
 export { describeReset } from './jobs/recovery/describeResetBackups';
 export { simulateServerLoss } from './jobs/recovery/simulateServerLoss';
-export { exitCodes, reportError, type RunReport, type RunStatus } from './jobs/report/report';
+export { exitCodes, reportError, reportReadError, type RunReport, type RunStatus } from './jobs/report/report';
 export { needsAttention, sortBySeverity, type Finding, type Judgement } from './jobs/report/assessment';
 export { assessBackup, isCompleteBackup } from './jobs/report/assessBackup';
 export { assessRisks, listStreamsNeedingAction, riskOf } from './jobs/report/assessRisks';
 export { describePlannedChanges, assessApply, assessExport } from './jobs/report/assessConfiguration';
 export * from './jobs/report/assessChanges';
 export { assessDrift } from './jobs/report/assessDrift';
-export { reportReadError } from './jobs/report/reportReadError';
 export { describePruneExtent, describePrunePlan, assessPrune, reportPrunePlan } from './jobs/report/assessPrune';
 export {
   describeExpiredMessages,

@@ -26,10 +26,7 @@ export function assessBackup(result: BackupResult): BackupAssessment {
     ...streams.flatMap(findStreamProblems),
     ...toFindings('note', describeFullBackups(streams)),
     ...sets.flatMap(({ context, mayLackStreams }) => toFindings('error', [mayLackStreams], { context })),
-    ...toFindings(
-      'error',
-      accounts.map(({ error }) => error?.message),
-    ),
+    ...accounts.flatMap(({ error }) => toFindings('error', [error?.message])),
   ];
   const conclude = (status: RunStatus, conclusion: string | undefined, totals: string) => ({
     ...createAssessment(status, conclusion === undefined ? totals : `${conclusion} ${totals}`, findings),

@@ -93,13 +93,8 @@ export function assessExport({
     ),
     replaced && `The previous contents of the changed files are in ${replaced}`,
   ];
-  const findings = [
-    ...toFindings(
-      'error',
-      failed.map(({ error }) => error.message),
-    ),
-    ...toFindings('note', notes),
-  ];
+  const errors = failed.map(({ error }) => error.message);
+  const findings = [...toFindings('error', errors), ...toFindings('note', notes)];
   const totals = `Wrote ${countOf(written.length, 'file')}, ${unchanged.length} unchanged: ${directory}`;
   if (failed.some(({ error }) => error.code === 'cancelled'))
     return createAssessment('cancelled', `The export was canceled. ${totals}`, findings);

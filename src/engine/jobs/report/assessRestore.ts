@@ -151,14 +151,8 @@ function findStreamProblems(result: StreamRestoreResult, formatPath: (path: stri
   const namesStream = error !== undefined && streamCodes.includes(error.code);
   const findings = [
     ...toFindings('error', [error?.message], { kind: outcome === 'cancelled' ? 'canceled' : 'failed', namesStream }),
-    ...toFindings(
-      'error',
-      differences.map((each) => `${describeDifference(each)}.`),
-    ),
-    ...toFindings(
-      'note',
-      explained.map((each) => `${describeDifference(each)}: ${each.because}.`),
-    ),
+    ...differences.flatMap((each) => toFindings('error', [`${describeDifference(each)}.`])),
+    ...explained.flatMap((each) => toFindings('note', [`${describeDifference(each)}: ${each.because}.`])),
     ...toFindings('note', [
       ...describeExpiredMessages(result),
       ...(outcome === 'skipped' ? (result.warnings ?? []) : []),

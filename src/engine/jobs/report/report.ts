@@ -1,4 +1,4 @@
-import { toPlainError } from '../../errors';
+import { isDamageCode, toPlainError, type PlainError } from '../../errors';
 
 /** Exit codes for scripts. Node.js exits with 1 when it crashes, so 1 never represents a finding. */
 export const exitCodes = {
@@ -42,4 +42,11 @@ export function reportError(error: unknown): RunReport {
   const { code, message } = toPlainError(error);
   const status = code === 'cancelled' ? 'cancelled' : code === 'invalidOption' ? 'invalid' : 'failed';
   return { status, details: [], summary: message };
+}
+
+/** Builds the report for an error of a command that reads a backup, which is `damaged` if the backup is the cause. */
+export function reportReadError(error: unknown): RunReport & { error: PlainError } {
+  const report = { ...reportError(error), error: toPlainError(error) };
+  const { code } = report.error;
+  return isDamageCode(code) || code === 'objectDamaged' ? { ...report, status: 'damaged' } : report;
 }

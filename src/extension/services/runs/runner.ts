@@ -50,8 +50,10 @@ export class Runner implements Disposable {
     };
     const ui = { log: this.log, cancel: run.cancel };
     const result = withRunProgress(this.settings.progress(), title, ui, async (report) => {
-      const emit: Emit = (event) =>
-        event.kind === 'progress' ? report(event.progress) : this.logMessage(event.level, event.text);
+      const emit: Emit = (event) => {
+        if (event.kind === 'progress') report(event.progress);
+        else this.log[event.level === 'info' ? 'info' : 'warn'](event.text);
+      };
       return await runOperation({ ...this.runtime, signal: controller.signal, emit }, start);
     });
     this.running.set(run, result);
@@ -88,10 +90,5 @@ export class Runner implements Disposable {
 
   dispose(): void {
     this.cancelAll();
-  }
-
-  private logMessage(level: 'info' | 'warning' | 'error', text: string): void {
-    if (level === 'info') this.log.info(text);
-    else this.log.warn(text);
   }
 }
