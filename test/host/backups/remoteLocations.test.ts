@@ -18,6 +18,7 @@ import { useTempDir } from '../../support/disk/tempDir';
 import { runtime } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';
 import { startRelay } from '../../support/servers/network/relay';
+import { startFaultyProxy } from '../../support/storage/faultyProxy';
 import { useS3Server } from '../../support/storage/s3Server';
 import { deleteStream, readStream } from '../../support/streams/sampleStreams';
 import {
@@ -130,6 +131,21 @@ describe('a remote backup location', () => {
       await enterAccessKeys(prompts, s3.credentials);
       await prompts.notification(/Connected to/);
       assert.ok(await hasManifest(await backUp(url)));
+    });
+
+    it('requests its server-side encryption, and keeps it when the credentials are updated', async () => {
+      const proxy = cleanUp(await startFaultyProxy(s3.endpoint), (each) => each.stop());
+      proxy.inject(({ method }) => (method === 'PUT' ? 'denied' : undefined));
+      const location = { url, endpoint: proxy.endpoint, serverSideEncryption: 'aws:kms', kmsKeyId: 'alias/backups' };
+      await setUserSetting('backupLocations', [location]);
+      const command = prompts.run('updateLocationCredentials');
+      await enterAccessKeys(prompts, s3.credentials);
+      await prompts.notification(/the write test failed/);
+      await command;
+      assert.deepEqual(readUserSetting('backupLocations'), [location]);
+      const { headers } = proxy.requests.find(({ method }) => method === 'PUT') ?? assert.fail();
+      assert.equal(headers['x-amz-server-side-encryption'], 'aws:kms');
+      assert.equal(headers['x-amz-server-side-encryption-aws-kms-key-id'], 'alias/backups');
     });
 
     it('keeps its backups when it is removed, and can then no longer be reached', async () => {
