@@ -141,7 +141,12 @@ export default tseslint.config(
     rules: { 'no-restricted-syntax': ['error', ...syntax, ...otherJson, replyJson] },
   },
   {
-    files: ['src/engine/nats/**', 'src/engine/backupSet/read/backupJson.ts', 'src/engine/util/json/json*.ts'],
+    files: [
+      'src/engine/nats/**',
+      'src/engine/backupSet/read/backupJson.ts',
+      'src/engine/catalog/setIndex.ts',
+      'src/engine/util/json/json*.ts',
+    ],
     rules: { 'no-restricted-syntax': ['error', ...syntax, ...otherJson] },
   },
   {

@@ -55,6 +55,7 @@ export const commandTable = {
       ...selection,
       ...([
         'before',
+        'as-of',
         'existing',
         'rename-to',
         'until',
@@ -78,6 +79,7 @@ export const commandTable = {
     examples: [
       'restore --context new-cluster --name prod --directory /mnt/backups --yes',
       'restore --context prod --directory s3://acme-backups/nats --identity key.txt',
+      'restore --context prod --directory s3://acme-backups/nats --as-of 2026-03-01T02:00:00Z',
       'restore --context prod --existing replace-empty --yes',
       'restore --context prod --before 2026-03-01T02:30:00Z --existing replace-empty',
       'restore --context prod --stream ORDERS --existing replace --confirm ORDERS',
@@ -89,7 +91,7 @@ export const commandTable = {
     arguments: [],
     summary: 'List backup sets or restore points',
     description: 'Lists the backup sets in the location, or the restore points of the streams that --stream selects.',
-    flags: ['stream'],
+    flags: ['stream', 'as-of'],
     examples: ['list --directory /mnt/backups --name prod', 'list --context prod --stream ORDERS'],
   },
   verify: {
@@ -97,7 +99,7 @@ export const commandTable = {
     summary: 'Check that a backup is intact, without a server',
     description:
       'Reads every message of a backup and checks its hashes. Without --identity, only the hashes of encrypted archives are checked. The default source is the newest set.',
-    flags: ['parallel', 'identity'],
+    flags: ['parallel', 'identity', 'as-of'],
     examples: ['verify --directory /mnt/backups --name prod', 'verify /mnt/offsite/2026-03-01T02-30-00Z'],
   },
   drill: {
@@ -105,7 +107,16 @@ export const commandTable = {
     summary: 'Restore into a throwaway local server and compare',
     description:
       "Starts a temporary nats-server on this machine, restores a backup into it, compares every message and consumer, and removes the server. Connects to no other server. By default, each stream's latest good restore point is used.",
-    flags: [...selection, 'server-version', 'server-binary', 'allow-download', 'report', 'parallel', 'identity'],
+    flags: [
+      ...selection,
+      'server-version',
+      'server-binary',
+      'allow-download',
+      'report',
+      'parallel',
+      'identity',
+      'as-of',
+    ],
     examples: [
       'drill --directory /mnt/backups --name prod --allow-download --report drill.md',
       'drill /mnt/backups/prod/2026-03-01T02-30-00Z --stream ORDERS --server-version 2.15.2',
@@ -116,7 +127,7 @@ export const commandTable = {
     summary: 'Print a KV value or an object from a backup',
     description:
       "Verifies the bucket's backup, then writes the value of a key or the content of an object. Needs no server. The source is any backup that restore accepts.",
-    flags: ['output', 'revision', 'history', 'identity'],
+    flags: ['output', 'revision', 'history', 'identity', 'as-of'],
     examples: [
       'get /mnt/backups/prod/2026-03-01T02-30-00Z CONFIG db.url',
       'get /mnt/backups/prod/2026-03-01T02-30-00Z FILES logo.png --output logo.png',
@@ -158,7 +169,7 @@ export const commandTable = {
     summary: 'Copy a backup set to another location',
     description:
       "Copies a set to <target>/<name>/<UTC time>, and verifies the copy. The source is a set's path, or its name in the location that --directory and --name select. An existing copy is verified, never replaced. The sets that increments need are copied too.",
-    flags: ['full', 'identity'],
+    flags: ['full', 'identity', 'as-of'],
     examples: [
       'copy /mnt/backups/prod/2026-03-01T02-30-00Z /mnt/offsite',
       'copy 2026-03-01T02-30-00Z s3://acme-backups/nats --directory /mnt/backups --name prod',

@@ -85,6 +85,7 @@ export const flags = {
   existing: text('mode', 'For an existing stream: fail (default), skip, update, replace or replace-empty'),
   'accept-damaged': list('stream', 'Replace this stream even if its safety backup is damaged'),
   'assume-lost': list('stream', 'Replace this unresponsive stream without a safety backup'),
+  'as-of': text('time', 'Read a versioned bucket as it was at this time, and write nothing to it'),
   before: text('time', "Use each stream's last good restore point before this time"),
   'from-mirror': text('mirror', "Replace this mirror's lost origin with a copy of the mirror"),
   resolve: text('action', 'Resolve interrupted replaces and deletions: finish or roll-back'),

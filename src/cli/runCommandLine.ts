@@ -8,6 +8,7 @@ import {
   type OperationContext,
 } from '../engine';
 import { setUserTerms } from '../engine/helpers';
+import { applyAsOf } from './applyAsOf';
 import { runApply } from './commands/apply';
 import { runAssess } from './commands/assess';
 import { runBackup } from './commands/backup';
@@ -71,7 +72,7 @@ export async function runCommandLine(args: string[]): Promise<number> {
     const ctx = { signal, emit: createEventLogger(invocation), threads, keyring };
     // Reject an unreadable key file before any work. A backup does so itself, because it records its failure.
     if (command !== 'backup') await ctx.keyring.recipients();
-    const resolved = await resolveSetName(invocation);
+    const resolved = applyAsOf(await resolveSetName(invocation));
     outcome = await runOperation(ctx, (each) => runners[command](resolved, each));
   } catch (error) {
     outcome = { ...reportError(error), error: toPlainError(error) };

@@ -15,7 +15,16 @@ export {
   type PathBase,
 } from './disk/userPath';
 export { redact, redactName, rememberSecrets } from './redact';
-export { isWithin, joinPath, parentOf, parseAddress, parseS3Address, resolvePath } from './storage/address';
+export {
+  asOfTimeOf,
+  withAsOf,
+  isWithin,
+  joinPath,
+  parentOf,
+  parseAddress,
+  parseS3Address,
+  resolvePath,
+} from './storage/address';
 export { isServerSideEncryption } from './storage/s3Settings';
 export { traitsOf } from './storage/traits';
 export { onAbort } from './util/async/abort';

@@ -219,3 +219,5 @@ export { WorkerThreads } from './transfer/threads/workerThreads';
 export { openBackup, type OpenedBackup } from './jobs/run/source/openBackup';
 export type { AssessedBackup, SetReader } from './catalog/setReader';
 export type { PlanRequest } from './jobs/restore/plan/planRestore';
+
+export { suggestAsOf } from './backupSet/read/listContextSets';

@@ -37,6 +37,7 @@ export const storageCommandNames = [
   'forgetPrivateKeys',
   'removeBackupLocation',
   'setUpEncryption',
+  'showLocationAsOf',
   'updateLocationCredentials',
 ] as const;
 export type StorageCommandName = (typeof storageCommandNames)[number];
@@ -185,6 +186,7 @@ const rowCommandEffects: Readonly<Record<RowCommandName | OperationCommandName, 
   refreshEntries: 'reads',
   removeAbandonedBackup: 'local',
   removeBackupLocation: 'local',
+  showLocationAsOf: 'local',
   resolveOperation: 'destroys',
   restoreEntry: 'writes',
   retry: 'reads',

@@ -2,6 +2,7 @@ import { basename } from 'node:path';
 import {
   BackupError,
   listBackups,
+  suggestAsOf,
   type BackupListing,
   type ListedRestorePoint,
   type ListedSet,
@@ -36,18 +37,22 @@ export async function runList(invocation: Invocation, ctx: OperationContext): Pr
 /** Creates the error for a location that has no set under a name. It lists the names that do have sets. */
 export async function noBackupsError(location: string, name: string): Promise<BackupError> {
   const hint = (await describeBackupNames(location)) || ' Check --directory, or create a backup.';
-  return new BackupError('notABackup', `${location} has no backup set of "${name}".${hint}`);
+  return new BackupError('notABackup', `${location} has no backup set of "${name}".${hint}${suggestAsOf(location)}`);
 }
 
 function formatSets({ sets, unreadableSets }: BackupListing): string[] {
   const rows = [
     ...sets.map(toSetRow),
-    ...unreadableSets.map(({ directory, exceedsLimit }) => [
+    ...unreadableSets.map(({ directory, exceedsLimit, isArchived }) => [
       basename(directory),
       '-',
       '-',
       '-',
-      ...(exceedsLimit ? ['unverified', 'manifest exceeds a limit'] : ['damaged', 'no readable manifest']),
+      ...(isArchived
+        ? ['archived', 'manifest must be thawed']
+        : exceedsLimit
+          ? ['unverified', 'manifest exceeds a limit']
+          : ['damaged', 'no readable manifest']),
     ]),
   ].sort(([a = ''], [b = '']) => (a < b ? -1 : 1));
   return formatTable([['SET', 'STREAMS', 'MESSAGES', 'SIZE', 'STATE', 'NOTES'], ...rows]);

@@ -1,5 +1,6 @@
 import {
   BackupError,
+  Catalog,
   CatalogReader,
   createRejectedStream,
   OpenedBackup,
@@ -7,15 +8,11 @@ import {
   planRestoreFromSources,
   readLocation,
   selectDefaultRestorePoints,
+  suggestAsOf,
   type OperationContext,
 } from '../../engine';
-import {
-  hasPatternsOrExclusions,
-  isStreamPattern,
-  isStreamSelected,
-  parseMessagePosition,
-  selectStreams,
-} from '../../engine/helpers';
+import { hasPatternsOrExclusions, isStreamPattern, isStreamSelected, selectStreams } from '../../engine/helpers';
+import { readTime } from '../applyAsOf';
 import type { Invocation } from '../readArguments';
 import { describeBackupNames, resolveBackupName } from '../resolveConnection';
 import { usageError } from '../usageError';
@@ -38,12 +35,14 @@ export async function planSelectedStreams(
   if (source !== undefined) return await planFromSource(invocation, source, request, ctx);
   const name = await resolveBackupName(invocation);
   const reader = new CatalogReader();
-  const backups = await readLocation(directory, name, { signal: ctx.signal }, reader);
+  // The sets that `--before` selects are not the ones that the catalog checks by default.
+  const selectsChecked = (catalog: Catalog) => (before === undefined ? [] : catalog.findLastGoodSetsBefore(before));
+  const backups = await readLocation(directory, name, { signal: ctx.signal, selectsChecked }, reader);
   if (backups.catalog.input.sets.length + backups.unreadableSets.length === 0) {
     const advice = 'Specify the location with --directory, and the name of the backups with --name.';
     throw new BackupError(
       'notABackup',
-      `${directory} has no backups of ${name}. ${advice}${await describeBackupNames(directory)}`,
+      `${directory} has no backups of ${name}. ${advice}${await describeBackupNames(directory)}${suggestAsOf(directory)}`,
     );
   }
   const { points, notes, omissions, alternatives, gaps, unavailable } = selectDefaultRestorePoints(backups, {
@@ -79,9 +78,7 @@ export async function planSelectedStreams(
 function readBeforeTime({ flags: { before }, source }: Invocation): number | undefined {
   if (before === undefined) return undefined;
   if (source !== undefined) throw usageError('--before selects the backups, so it cannot be combined with a source.');
-  const position = parseMessagePosition(before.trim());
-  if (position !== undefined && 'time' in position) return Date.parse(position.time);
-  throw usageError('--before must be a time such as 2026-03-01T10:00:00Z or "2026-03-01 10:00" (local time).');
+  return readTime('before', before);
 }
 
 async function planFromSource(

@@ -39,20 +39,21 @@ export async function runPrune(invocation: Invocation, ctx: OperationContext): P
     rehashes: flags.rehash === true,
     operationLocations: [findSafetyLocation(invocation)],
     reader: new CatalogReader(),
+    mayBlock: true,
   };
   const sets = await planPruning(request, ctx.signal);
   if (sets.length === 0) throw await noBackupsError(directory, context);
   const approved = new Set(sets.filter(({ action }) => action === 'remove').map((set) => set.directory));
   if (flags['dry-run']) return { ...reportPrunePlan(sets), result: { sets } };
   if (approved.size === 0) {
-    if (flags.yes) await removeLeftovers(folder, ctx);
+    if (flags.yes) await removeLeftovers(folder, ctx, request.reader.sets);
     return { ...reportPrunePlan(sets), result: { sets } };
   }
   const question = `Permanently delete ${describePruneExtent(sets)}?`;
   await approvePlan(invocation, { lines: describePrunePlan(sets), question }, ctx.signal);
-  await removeLeftovers(folder, ctx);
+  await removeLeftovers(folder, ctx, request.reader.sets);
   const isConfirmed = (set: string) => approved.has(set);
-  const result = await pruneSets({ ...request, isConfirmed }, ctx);
+  const result = await pruneSets({ ...request, isConfirmed, preview: sets }, ctx);
   return { ...assessPrune(result, approved), result };
 }
 

@@ -25,6 +25,8 @@ interface CatalogInput {
   log: HistoryLog;
   /** Restore points that are known to be damaged. */
   damaged: ReadonlySet<RestorePoint>;
+  /** Restore points that are known to be in an archive storage class. They are intact, but must be thawed first. */
+  archived?: ReadonlySet<RestorePoint>;
   /** Restore points that failed a drill because of the backup, each with the problem. */
   drillFailures: ReadonlyMap<RestorePoint, string>;
   /** IDs of the recipients whose backups have been decrypted. */
@@ -78,6 +80,7 @@ export class Catalog {
       sets: inputs.flatMap(({ sets }) => sets),
       log: mergeHistoryLogs(inputs.map(({ log }) => log)),
       damaged: new Set(inputs.flatMap(({ damaged }) => [...damaged])),
+      archived: new Set(inputs.flatMap(({ archived = [] }) => [...archived])),
       drillFailures: new Map(inputs.flatMap(({ drillFailures }) => [...drillFailures])),
       decrypted: new Set(inputs.flatMap(({ decrypted }) => [...decrypted])),
     });
@@ -131,6 +134,12 @@ export class Catalog {
   /** Returns the newest restore point that an increment needs and that has damaged files or has failed a drill. */
   findDamagedAncestor(point: RestorePoint): RestorePoint | undefined {
     return this.chains.listAncestors(point).find((each) => !this.isIntact(each));
+  }
+
+  /** Returns the restore point, or the newest one that it needs, that must be thawed before it can be restored. */
+  findArchivedPoint(point: RestorePoint): RestorePoint | undefined {
+    const { archived } = this.input;
+    return archived?.size ? [point, ...this.chains.listAncestors(point)].find((each) => archived.has(each)) : undefined;
   }
 
   private isIntact(point: RestorePoint): boolean {
@@ -209,6 +218,13 @@ export class Catalog {
       if (backup !== undefined) backups.set(stream, backup);
     });
     return backups;
+  }
+
+  /** Returns the sets with each stream's last good restore point before a time, in milliseconds since 1970. */
+  findLastGoodSetsBefore(time: number): CatalogSet[] {
+    const isCandidate = (point: RestorePoint) =>
+      point.time < time && point.set.safety === undefined && this.isGood(point);
+    return [...this.histories.values()].flatMap(({ points }) => points.findLast(isCandidate)?.set ?? []);
   }
 
   /** Returns the sets that {@link selectRecoveryBackups} and {@link findLastAccountBackup} refer to. */

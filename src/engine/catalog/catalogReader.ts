@@ -1,12 +1,11 @@
 import { basename, dirname } from 'node:path';
+import { noChanges } from '../backupSet/check/detectSetChanges';
 import { dataFolder } from '../backupSet/layout/layout';
-import type { FolderListing } from '../backupSet/layout/listFolder';
 import { contextFolderName } from '../backupSet/layout/names';
-import { findBackups } from '../backupSet/read/findBackups';
+import type { ScanOptions } from '../backupSet/location/location';
 import { joinPath } from '../storage/address';
-import { traitsOf } from '../storage/traits';
-import { throwIfAborted } from '../util/async/abort';
 import { inParallel } from '../util/async/inParallel';
+import { groupBy } from '../util/groupBy';
 import { Catalog } from './catalog';
 import { ignoreUnreadable } from './catalogFolder';
 import { readDecryptions } from './decryptionLog';
@@ -14,14 +13,15 @@ import { readDrillFailures } from './drillLog';
 import { mergeHistoryLogs, readHistory } from './historyLog';
 import type { HistoryLog } from './judgement/records';
 import type { CatalogSet, RestorePoint } from './restorePoint';
+import { mapSets } from './setCache';
 import { assessSet } from './setHealth';
-import { listedVersionOf, SetReader } from './setReader';
+import { SetReader } from './setReader';
 
-/** Maximum number of remote sets that are read concurrently. Latency dominates in object storage. */
-const maxConcurrentRemoteSets = 8;
+/** Maximum number of readings of a location whose sets keep changing. */
+const maxAttempts = 5;
+const maxConcurrentRecords = 8;
 
-export interface CatalogOptions {
-  signal?: AbortSignal | undefined;
+export interface CatalogOptions extends ScanOptions {
   /**
    * Whether to check the files of every set. By default, only the sets that the catalog's results refer to are checked.
    */
@@ -52,11 +52,9 @@ export class CatalogReader {
 
   /** Reads one catalog of a context from the sets in and below `folders`. */
   async read(folders: readonly string[], context: string, options: CatalogOptions = {}): Promise<Catalog> {
-    return await this.readSets(
-      (await this.findSetsByContext(folders, options.signal)).get(context) ?? [],
-      context,
-      options,
-    );
+    const find = async (isRetry: boolean) =>
+      (await this.findSetsByContext(folders, options.signal, { isExhaustive: isRetry })).get(context) ?? [];
+    return await this.readUntilStable(find, context, options);
   }
 
   /**
@@ -67,13 +65,15 @@ export class CatalogReader {
   async findSetsByContext(
     folders: readonly string[],
     signal?: AbortSignal,
-    { skipsLinks = false } = {},
+    { skipsLinks = false, isExhaustive = false } = {},
   ): Promise<Map<string, Set<string>>> {
     const contexts = new Map<string, Set<string>>();
-    const summarize = async (listing: FolderListing) =>
-      (await this.sets.read(listing.path, listedVersionOf(listing))).summary;
     for (const folder of folders) {
-      for await (const found of findBackups(folder, { summarize, ...(signal && { signal }) })) {
+      for await (const found of this.sets.search(folder, {
+        buildsEntries: true,
+        isExhaustive,
+        ...(signal && { signal }),
+      })) {
         if (found.kind !== 'set' || (skipsLinks && found.isLink)) continue;
         const { context } = found.summary;
         contexts.set(context, (contexts.get(context) ?? new Set<string>()).add(found.path));
@@ -84,29 +84,8 @@ export class CatalogReader {
 
   /** Reads the catalog of a context from the sets in these directories. */
   async readSets(directories: Iterable<string>, context: string, options: CatalogOptions = {}): Promise<Catalog> {
-    const { signal, checksAllSets = false, alsoChecks, selectsChecked, now = Date.now() } = options;
-    // A set may have been deleted since it was found.
-    const found = await mapSets([...directories], signal, (each) => this.sets.read(each).catch(ignoreUnreadable));
-    const ownSets = found.flatMap((each) => (each?.set.context === context ? [each.set] : []));
-    const sets = await this.verifications.gaps.applyTo(ownSets);
-    const damaged = new Set<RestorePoint>();
-    const [log, decrypted, drillFailures] = await Promise.all([
-      readHistoryLogs(sets, context),
-      readDecryptionLogs(sets),
-      readDrillFailures(sets),
-    ]);
-    const input = { context, sets, log, damaged, drillFailures, decrypted, now };
-    const unchecked = new Set(sets);
-    const requested = sets.filter(({ directory }) => checksAllSets || alsoChecks?.has(directory));
-    // Checking a set can reveal damage, which makes the catalog refer to an older set that must be checked in turn.
-    for (;;) {
-      const catalog = await Catalog.build(input);
-      const previousDamagedCount = damaged.size;
-      const used = [...requested, ...catalog.findReferencedSets(), ...(selectsChecked?.(catalog) ?? [])];
-      const due = [...used, ...catalog.chains.findNeededSets(used).keys()].filter((set) => unchecked.delete(set));
-      for (const point of (await mapSets(due, signal, (set) => this.findDamagedPoints(set))).flat()) damaged.add(point);
-      if (damaged.size === previousDamagedCount) return catalog;
-    }
+    const listed = [...directories];
+    return await this.readUntilStable(() => Promise.resolve(listed), context, options);
   }
 
   /** Returns whether the last check of a restore point's set found its archive modified and not verified since. */
@@ -114,18 +93,89 @@ export class CatalogReader {
     return this.modifiedStreams.get(set.directory)?.has(stream) ?? false;
   }
 
-  private async findDamagedPoints({ directory, points, chainDepth }: CatalogSet): Promise<RestorePoint[]> {
-    const changes = await this.sets.check(directory).catch(ignoreUnreadable);
-    if (changes === undefined) return points;
+  /** Reads again if a set is deleted meanwhile, which would look like damage, or if the index was wrong. */
+  private async readUntilStable(
+    find: (isRetry: boolean) => Promise<Iterable<string>>,
+    context: string,
+    options: CatalogOptions,
+  ): Promise<Catalog> {
+    for (let attempt = 1; ; attempt++) {
+      const { corrections } = this.sets;
+      const catalog = await this.buildCatalog([...(await find(attempt > 1))], context, options);
+      if (corrections !== this.sets.corrections && attempt < maxAttempts) continue;
+      await this.sets.updateIndexes(options.signal);
+      return catalog;
+    }
+  }
+
+  private async buildCatalog(directories: string[], context: string, options: CatalogOptions): Promise<Catalog> {
+    const { signal, checksAllSets = false, alsoChecks, selectsChecked, now = Date.now() } = options;
+    const found: (CatalogSet | undefined)[] = [];
+    // A set may have been deleted since it was found.
+    for (const [folder, group] of groupBy(directories, dirname))
+      found.push(...(await mapSets(folder, group, signal, (set) => this.sets.read(set).catch(ignoreUnreadable))));
+    const sets = await this.verifications.gaps.applyTo(found.flatMap((set) => (set?.context === context ? set : [])));
+    const [log, decrypted, drillFailures, verifiedSets] = await Promise.all([
+      readHistoryLogs(sets, context),
+      readDecryptionLogs(sets),
+      readDrillFailures(sets),
+      this.listVerifiedSets(sets),
+    ]);
+    const health = { damaged: new Set<RestorePoint>(), archived: new Set<RestorePoint>() };
+    const input = { context, sets, log, drillFailures, decrypted, now, ...health };
+    const unchecked = new Set(sets);
+    const requested = sets.filter(({ directory }) => checksAllSets || alsoChecks?.has(directory));
+    // Checking a set can reveal damage, which makes the catalog refer to an older set that must be checked in turn.
+    for (;;) {
+      const catalog = await Catalog.build(input);
+      const previousDamagedCount = health.damaged.size;
+      const relied = new Set([...catalog.findReferencedSets(), ...(selectsChecked?.(catalog) ?? [])]);
+      // A wrong entry for the newest set could keep the catalog from relying on it.
+      for (const { directory } of new Set([...relied, ...catalog.regularSets.slice(0, 1)]))
+        await this.sets.confirm(directory).catch(ignoreUnreadable);
+      const used = [...requested, ...relied];
+      const due = [...used, ...catalog.chains.findNeededSets(used).keys()].filter((set) => unchecked.delete(set));
+      await this.sets.checkAll(
+        due.map(({ directory }) => directory),
+        options,
+      );
+      await inParallel(due, maxConcurrentRecords, (set) => this.assess(set, verifiedSets.has(set.directory), health));
+      if (health.damaged.size === previousDamagedCount) return catalog;
+    }
+  }
+
+  private async listVerifiedSets(sets: readonly CatalogSet[]): Promise<Set<string>> {
+    const folders = new Set(sets.map(({ directory }) => dirname(directory)));
+    const found = await Promise.all([...folders].map((folder) => this.verifications.listVerifiedSets(folder)));
+    return new Set(found.flatMap((each) => [...each]));
+  }
+
+  /** Adds the damaged and the archived restore points of a set that has just been checked. */
+  private async assess(
+    { directory, points, chainDepth }: CatalogSet,
+    hasVerifications: boolean,
+    health: Record<'damaged' | 'archived', Set<RestorePoint>>,
+  ): Promise<void> {
+    const changes = this.sets.changesOf(directory) ?? noChanges;
+    const failure = changes.problems.find(({ path }) => path === directory)?.problem;
+    if (failure !== undefined) {
+      for (const point of points) health[failure.code === 'archived' ? 'archived' : 'damaged'].add(point);
+      return;
+    }
     const needsSuccesses = chainDepth !== undefined && changes.unverified.size > 0;
-    const verifications = await this.verifications.read(directory, needsSuccesses ? 'all' : 'failures');
-    const { damage, unverified } = assessSet(directory, changes, verifications);
+    const verifications = hasVerifications
+      ? await this.verifications.read(directory, needsSuccesses ? 'all' : 'failures')
+      : [];
+    const { damage, unverified, archived } = assessSet(directory, changes, verifications);
     const modified = needsSuccesses ? [...unverified.keys()] : [];
     const streamOf = (path: string) => changes.streamOf(`${dataFolder}/${basename(dirname(path))}`);
     if (modified.length === 0) this.modifiedStreams.delete(directory);
     else this.modifiedStreams.set(directory, new Set(modified.map(streamOf)));
     if (damage.size > 0) this.sets.distrust(directory);
-    return points.filter(({ stream }) => damage.has(stream));
+    for (const point of points) {
+      if (damage.has(point.stream)) health.damaged.add(point);
+      else if (archived.has(point.stream) || archived.has(undefined)) health.archived.add(point);
+    }
   }
 }
 
@@ -138,17 +188,4 @@ async function readDecryptionLogs(sets: readonly CatalogSet[]): Promise<Set<stri
   const encryptedSets = sets.filter(({ recipientsId }) => recipientsId !== undefined);
   const folders = new Set(encryptedSets.map(({ directory }) => dirname(directory)));
   return new Set((await Promise.all([...folders].map(readDecryptions))).flat());
-}
-
-/** Calls `body` for each set or directory: one after the other if all are local, and otherwise concurrently. */
-async function mapSets<T extends string | CatalogSet, R>(
-  sets: readonly T[],
-  signal: AbortSignal | undefined,
-  body: (set: T) => Promise<R>,
-): Promise<R[]> {
-  const hasRemoteSet = sets.some((set) => traitsOf(typeof set === 'string' ? set : set.directory).isMetered);
-  return await inParallel(sets, hasRemoteSet ? maxConcurrentRemoteSets : 1, (set) => {
-    throwIfAborted(signal, 'The search for backups');
-    return body(set);
-  });
 }

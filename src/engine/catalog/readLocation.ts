@@ -1,4 +1,5 @@
 import { contextFolderName } from '../backupSet/layout/names';
+import { locationOf } from '../backupSet/location/locationOf';
 import { readManifest } from '../backupSet/manifest/manifestFile';
 import { listContextSets } from '../backupSet/read/listContextSets';
 import { toBackupError } from '../errors';
@@ -6,8 +7,8 @@ import { joinPath } from '../storage/address';
 import type { Catalog } from './catalog';
 import { folderExists, ignoreUnreadable } from './catalogFolder';
 import { CatalogReader, type CatalogOptions } from './catalogReader';
-
-const maxAttempts = 5;
+import { mapSets } from './setCache';
+import { describeThawing } from './setHealth';
 
 /** A folder that is named like a set, but whose manifest is missing or cannot be read. */
 export interface UnreadableSet {
@@ -15,6 +16,8 @@ export interface UnreadableSet {
   problem: string;
   /** Set if the manifest exceeds a limit, which does not mean that the set is damaged. */
   exceedsLimit?: true;
+  /** Set if the manifest is in an archive storage class, which does not mean that the set is damaged. */
+  isArchived?: true;
 }
 
 /** The backups of one context in one location. */
@@ -38,31 +41,25 @@ export async function readLocation(
   reader = new CatalogReader(),
 ): Promise<ContextBackups> {
   const contextFolder = joinPath(location, contextFolderName(context));
-  let directories = await listContextSets(location, context);
-  for (let attempt = 1; ; attempt++) {
-    const catalog = await reader.read([contextFolder], context, options);
-    const unreadableSets = await findUnreadableSets(directories, catalog);
-    // A set that a concurrent prune deletes while it is being read looks damaged, so read again.
-    const remaining = new Set(await listContextSets(location, context));
-    if (attempt === maxAttempts || directories.every((directory) => remaining.has(directory)))
-      return { contextFolder, catalog, unreadableSets };
-    directories = [...remaining];
-  }
+  const catalog = await reader.read([contextFolder], context, options);
+  const known = new Set(catalog.input.sets.map(({ directory }) => directory));
+  const others = await listContextSets(location, context, known);
+  const unreadableSets = await mapSets(contextFolder, others, options.signal, describeIfUnreadable);
+  return { contextFolder, catalog, unreadableSets: unreadableSets.flat() };
 }
 
-async function findUnreadableSets(directories: readonly string[], catalog: Catalog): Promise<UnreadableSet[]> {
-  const known = new Set(catalog.input.sets.map(({ directory }) => directory));
-  const unreadableSets: UnreadableSet[] = [];
-  for (const directory of directories.filter((each) => !known.has(each))) {
-    const error = await readManifest(directory).then(() => undefined, toBackupError);
-    if (error === undefined) continue;
-    ignoreUnreadable(error);
-    if (await folderExists(directory))
-      unreadableSets.push({
-        directory,
-        problem: error.message,
-        ...(error.code === 'limitExceeded' && { exceedsLimit: true }),
-      });
-  }
-  return unreadableSets;
+async function describeIfUnreadable(directory: string): Promise<UnreadableSet[]> {
+  const error = await readManifest(directory).then(() => undefined, toBackupError);
+  if (error === undefined) return [];
+  ignoreUnreadable(error);
+  if (error.code === 'archived')
+    return [{ directory, problem: `${directory} is archived. ${describeThawing(directory)}`, isArchived: true }];
+  // A concurrent prune may have deleted the set since it was listed.
+  const location = locationOf(directory);
+  const isDamaged =
+    (await location.hasSet(directory)) ||
+    ((await location.hasLostManifest(directory)) && (await folderExists(directory)));
+  return isDamaged
+    ? [{ directory, problem: error.message, ...(error.code === 'limitExceeded' && { exceedsLimit: true }) }]
+    : [];
 }

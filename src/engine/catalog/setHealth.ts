@@ -10,6 +10,8 @@ export interface SetHealth {
   verifiedAt: ReadonlyMap<string, number>;
   /** Archives that are presumably intact but were not verified in their present form, by absolute path, with the reason. */
   unverified: ReadonlyMap<string, string>;
+  /** Streams with a file that must be thawed before it can be read. `undefined` stands for the manifest. */
+  archived: ReadonlySet<string | undefined>;
 }
 
 /** Determines a set's health from the detected file changes and the stored verification results. */
@@ -20,7 +22,11 @@ export function assessSet(set: string, changes: SetChanges, verifications: reado
     damage.set(stream, texts);
     texts.push(text);
   };
-  for (const { stream, problem } of changes.problems) addDamage(stream, problem.message);
+  const archived = new Set(changes.archived.map(changes.streamOf));
+  for (const { stream, problem } of changes.problems) {
+    if (problem.code === 'archived') archived.add(stream);
+    else addDamage(stream, problem.message);
+  }
   const reported = new Set(changes.problems.map(({ path }) => path));
   const verifiedAt = new Map<string, number>();
   const unverified = new Map(changes.unverified);
@@ -35,5 +41,13 @@ export function assessSet(set: string, changes: SetChanges, verifications: reado
       unverified.delete(path);
     }
   }
-  return { damage, verifiedAt, unverified };
+  return { damage, verifiedAt, unverified, archived };
+}
+
+/** Returns the sentences that explain how to make an archived set readable. */
+export function describeThawing(set: string): string {
+  return (
+    `Thaw every object below ${set}/ in the service's console or with "aws s3api restore-object". ` +
+    'That can take hours. Change the lifecycle rule so that it leaves the latest backups readable.'
+  );
 }

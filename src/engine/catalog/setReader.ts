@@ -1,22 +1,15 @@
 import { basename, dirname } from 'node:path';
-import { detectSetChanges, noChanges, type SetChanges } from '../backupSet/check/detectSetChanges';
-import { manifestName } from '../backupSet/layout/layout';
-import type { FolderListing } from '../backupSet/layout/listFolder';
+import { noChanges, type SetChanges } from '../backupSet/check/detectSetChanges';
 import type { Manifest } from '../backupSet/manifest/manifest';
-import { ManifestCache } from '../backupSet/manifest/manifestCache';
 import { readManifest } from '../backupSet/manifest/manifestFile';
-import { summarizeManifest, type SetSummary } from '../backupSet/manifest/summarizeManifest';
+import { type SetSummary } from '../backupSet/manifest/summarizeManifest';
 import { AncestorFinder } from '../backupSet/read/ancestorFinder';
-import { findBackups, type FindBackupsOptions, type FoundBackup } from '../backupSet/read/findBackups';
-import { toBackupError } from '../errors';
-import { joinPath } from '../storage/address';
-import { readStoredFingerprint, toFileProblem } from '../storage/storedFiles';
+import { type FoundBackup } from '../backupSet/read/findBackups';
+import { toFileProblem } from '../storage/storedFiles';
 import { inParallel } from '../util/async/inParallel';
-import { ignoreUnreadable } from './catalogFolder';
 import type { Gap } from './gapLog';
-import { readCatalogSet } from './readCatalogSet';
 import { readSetDrills, type SetDrills } from './readSetDrills';
-import type { CatalogSet } from './restorePoint';
+import { SetCache, type SearchOptions } from './setCache';
 import { assessSet, type SetHealth } from './setHealth';
 import { VerificationLog } from './verificationLog';
 
@@ -27,24 +20,11 @@ export type AssessedBackup =
   | Exclude<FoundBackup, { kind: 'set' }>
   | (Extract<FoundBackup, { kind: 'set' }> & { health: SetHealth; gaps: Gap[]; drills?: SetDrills });
 
-interface CachedSet {
-  /** Version of the manifest's file. */
-  version: string;
-  summary: SetSummary;
-  /** Built on first use, because a listing needs only the summary. */
-  set?: Promise<CatalogSet>;
-}
-
-/**
- * Reads sets in folders and buckets, and caches what it finds out about each: its manifest's contents until the file
- * changes, the last check of its files, and its health. Reads no archive.
- */
-export class SetReader {
-  readonly manifests = new ManifestCache();
+/** Adds the health of sets to a {@link SetCache}, from their last checks and the stored verification results. */
+export class SetReader extends SetCache {
   readonly verifications = new VerificationLog();
-  private readonly sets = new Map<string, CachedSet>();
-  private readonly checks = new Map<string, { changes: SetChanges; startedAt: number; isDistrusted?: true }>();
   private readonly healthBySet = new Map<string, { changes: SetChanges; health: Promise<SetHealth> }>();
+  private readonly verifiedByFolder = new Map<string, Promise<ReadonlySet<string>>>();
   private readonly gapsByFolder = new Map<string, Promise<Gap[]>>();
 
   /**
@@ -52,10 +32,9 @@ export class SetReader {
    *
    * @throws BackupError `cancelled`, or an error of object storage.
    */
-  async list(folder: string, options: Omit<FindBackupsOptions, 'summarize'>): Promise<AssessedBackup[]> {
+  async list(folder: string, options: SearchOptions): Promise<AssessedBackup[]> {
     const found: FoundBackup[] = [];
-    const summarize = (listing: FolderListing) => this.summaryOf(listing.path, listedVersionOf(listing));
-    for await (const each of findBackups(folder, { ...options, summarize })) found.push(each);
+    for await (const each of this.search(folder, options)) found.push(each);
     const sets = found.filter((each) => each.kind === 'set');
     const drillsBySet = await readSetDrills(sets);
     const healthBySet = await this.assessChains(sets);
@@ -65,51 +44,6 @@ export class SetReader {
       const gaps = await this.gapsOf(each.path, each.summary);
       return { ...each, health: healthBySet.get(each.path)!, gaps, ...(drills && { drills }) };
     });
-  }
-
-  /**
-   * Returns the summary of a set. It is the same object until the manifest changes.
-   *
-   * @param version Version of the manifest's file, if a listing has provided it.
-   * @throws BackupError as `readManifest`
-   */
-  async summaryOf(set: string, version?: string): Promise<SetSummary> {
-    return (await this.load(set, version)).summary;
-  }
-
-  /** Returns the catalog entry of a set. Has the parameters and errors of {@link summaryOf}. */
-  async read(set: string, version?: string): Promise<{ set: CatalogSet; summary: SetSummary; version: string }> {
-    const cached = await this.load(set, version);
-    cached.set ??= this.manifests.read(set, cached.version).then((manifest) => readCatalogSet(set, manifest));
-    cached.set.catch(() => this.sets.delete(set));
-    return { ...cached, set: await cached.set };
-  }
-
-  /**
-   * Checks the files of a set for changes. A set that cannot be read has that problem until the next check.
-   *
-   * @throws BackupError as {@link detectSetChanges}
-   */
-  async check(set: string, visit?: (folder: string) => void): Promise<SetChanges> {
-    const startedAt = performance.now();
-    const store = (changes: SetChanges) => {
-      // A check that started later may have finished first.
-      if (startedAt >= (this.checks.get(set)?.startedAt ?? startedAt)) this.checks.set(set, { changes, startedAt });
-      return changes;
-    };
-    const previous = this.checks.get(set)?.isDistrusted ? undefined : this.changesOf(set);
-    try {
-      return store(await detectSetChanges(set, { previous, visit, manifests: this.manifests }));
-    } catch (error) {
-      ignoreUnreadable(error);
-      store({ ...noChanges, problems: [{ path: set, problem: toBackupError(error) }] });
-      throw error;
-    }
-  }
-
-  /** Returns the result of the last check, or undefined if the set has not been checked. */
-  changesOf(set: string): SetChanges | undefined {
-    return this.checks.get(set)?.changes;
   }
 
   /**
@@ -139,55 +73,24 @@ export class SetReader {
 
   /** Returns the findings of verifications that make intact archives of a set incomplete. */
   async gapsOf(set: string, { context, started }: Pick<SetSummary, 'context' | 'started'>): Promise<Gap[]> {
-    const folder = dirname(set);
-    const gaps = this.gapsByFolder.get(folder) ?? this.verifications.gaps.read(folder);
-    this.gapsByFolder.set(folder, gaps);
-    gaps.catch(() => this.gapsByFolder.delete(folder));
-    return (await gaps).filter((gap) => gap.context === context && gap.started === Date.parse(started));
+    const gaps = await remember(this.gapsByFolder, dirname(set), (folder) => this.verifications.gaps.read(folder));
+    return gaps.filter((gap) => gap.context === context && gap.started === Date.parse(started));
   }
 
   /** Discards the cached verification results, so that they are read again. */
   forgetRecords(): void {
     this.healthBySet.clear();
+    this.verifiedByFolder.clear();
     this.gapsByFolder.clear();
-  }
-
-  /** Discards the checks of the selected sets. */
-  forgetChecks(isSelected: (set: string) => boolean): void {
-    for (const set of this.checks.keys()) if (isSelected(set)) this.checks.delete(set);
-  }
-
-  /** Has a damaged set read again in full next time, because a read error or a repair may leave no trace in its listing. */
-  distrust(set: string): void {
-    delete this.sets.get(set)?.set;
-    const check = this.checks.get(set);
-    if (check !== undefined) check.isDistrusted = true;
-  }
-
-  /** Releases the cached data of all sets except these. */
-  keepOnly(sets: ReadonlySet<string>): void {
-    for (const set of this.sets.keys()) if (!sets.has(set)) this.sets.delete(set);
-    this.forgetChecks((set) => !sets.has(set));
-  }
-
-  private async load(set: string, listedVersion: string | undefined): Promise<CachedSet> {
-    const version = listedVersion ?? (await readStoredFingerprint(joinPath(set, manifestName)));
-    const known = this.sets.get(set);
-    if (known?.version === version) return known;
-    this.sets.delete(set);
-    const summary = summarizeManifest(await this.manifests.read(set, version));
-    // A concurrent call may have loaded the same version.
-    const loaded = this.sets.get(set);
-    const cached = loaded?.version === version ? loaded : { version, summary };
-    this.sets.set(set, cached);
-    return cached;
   }
 
   private ownHealthOf(set: string): Promise<SetHealth> {
     const changes = this.changesOf(set) ?? noChanges;
     const cached = this.healthBySet.get(set);
     if (cached?.changes === changes) return cached.health;
-    const health = this.verifications.read(set).then((results) => assessSet(set, changes, results));
+    const health = remember(this.verifiedByFolder, dirname(set), (folder) =>
+      this.verifications.listVerifiedSets(folder),
+    ).then(async (verified) => assessSet(set, changes, verified.has(set) ? await this.verifications.read(set) : []));
     this.healthBySet.set(set, { changes, health });
     health.catch(() => this.healthBySet.delete(set));
     return health;
@@ -219,7 +122,10 @@ export class SetReader {
   }
 }
 
-/** Returns the version of a set's manifest, if the listing has it. */
-export function listedVersionOf({ objects }: FolderListing): string | undefined {
-  return objects?.get(manifestName)?.version;
+/** Returns the cached result for a folder, or reads it. A failure is not cached. */
+function remember<T>(cache: Map<string, Promise<T>>, folder: string, read: (folder: string) => Promise<T>): Promise<T> {
+  const result = cache.get(folder) ?? read(folder);
+  cache.set(folder, result);
+  result.catch(() => cache.delete(folder));
+  return result;
 }

@@ -67,6 +67,19 @@ export class VerificationLog {
   }
 
   /**
+   * Returns the sets in a context's folder that have results, so that the others cost no request.
+   *
+   * @throws BackupError `storageDenied`, `storageUnavailable`
+   */
+  async listVerifiedSets(contextFolder: string): Promise<Set<string>> {
+    const { files } = await listCatalogFolder(contextFolder, folderName);
+    return new Set([
+      ...files.map(({ name }) => joinPath(contextFolder, basename(name, '.json'))),
+      ...this.unsaved.keys(),
+    ]);
+  }
+
+  /**
    * Stores verification results, replacing earlier results for the same files. Never throws.
    *
    * @param shouldReplaceAll Whether to discard the earlier results for all other files too.
@@ -109,8 +122,10 @@ export class VerificationLog {
   /**
    * Deletes the results of the sets that no longer exist in a context's folder, and stores those for which the disk had no
    * room before. Never throws.
+   *
+   * @param keptSets Sets that are known to exist.
    */
-  async trim(contextFolder: string): Promise<void> {
+  async trim(contextFolder: string, keptSets: ReadonlySet<string> = new Set()): Promise<void> {
     const saveAgain = async () => {
       for (const [set, files] of [...this.unsaved].filter(([each]) => dirname(each) === contextFolder)) {
         // Another process may have stored later results.
@@ -124,7 +139,8 @@ export class VerificationLog {
       const { files } = await listCatalogFolder(contextFolder, folderName);
       await inParallel(files, maxConcurrentStats, async ({ name }) => {
         const set = joinPath(contextFolder, basename(name, '.json'));
-        if (!(await locationOf(set).hasSet(set))) await storageOf(set).remove(verificationFilePathOf(set));
+        if (!keptSets.has(set) && !(await locationOf(set).hasSet(set)))
+          await storageOf(set).remove(verificationFilePathOf(set));
       });
     } catch {
       // The next prune tries again.

@@ -8,19 +8,19 @@ import { removeWithRetry, renameWithRetry } from './retryWhileFileBusy';
 import { resolveLinks } from './resolveLinks';
 
 /**
- * Atomically creates or replaces a file, by default with owner-only permissions. The text is written to a temporary file in the
+ * Atomically creates or replaces a file, by default with owner-only permissions. The content is written to a temporary file in the
  * same folder, flushed and renamed, so a reader sees either the old or the new contents, even after a power failure. If
  * `path` is a symbolic link, the link is kept and its target is replaced.
  *
  * @throws BackupError `fileAccess`, `diskFull`. The file is then unchanged.
  */
-export async function replaceFile(path: string, text: string, mode = privateFileMode): Promise<void> {
+export async function replaceFile(path: string, content: string | Uint8Array, mode = privateFileMode): Promise<void> {
   await withFileErrors('write the file', path, async () => {
     const target = (await ifExists(resolveLinks(path))) ?? path;
     // Do not derive the temporary name from the target's name, which may already have the maximum length.
     const temporaryPath = join(dirname(target), `.${randomBytes(6).toString('hex')}.tmp`);
     try {
-      await writeAndFlush(temporaryPath, text, mode);
+      await writeAndFlush(temporaryPath, content, mode);
       await renameWithRetry(temporaryPath, target);
     } catch (error) {
       await removeWithRetry(temporaryPath, { force: true });
@@ -31,10 +31,10 @@ export async function replaceFile(path: string, text: string, mode = privateFile
   });
 }
 
-async function writeAndFlush(path: string, text: string, mode: number): Promise<void> {
+async function writeAndFlush(path: string, content: string | Uint8Array, mode: number): Promise<void> {
   const file = await open(path, exclusiveCreateFlags, mode);
   try {
-    await file.writeFile(text);
+    await file.writeFile(content);
     // The umask may have removed required permissions. Call chmod only if needed, because some file systems reject
     // it.
     if (((await file.stat()).mode & mode) !== mode) await file.chmod(mode);

@@ -2,17 +2,22 @@
  * Paths in backup locations. A path is either an absolute path on this computer or an address such as
  * `s3://bucket/prefix/name`. `basename` and `dirname` of `node:path` work on both kinds, but `join` and `resolve` would
  * turn an address into a local path.
+ *
+ * An address such as `s3://bucket~2026-03-01T10-00-00Z/prefix` names the object versions that were current at that time.
+ * The time is part of the address, so that it stays with every path that is derived from it.
  */
 import { dirname, join, resolve, sep } from 'node:path';
 import { BackupError } from '../errors';
 
 const scheme = 's3://';
-const bucketNamePattern = /^[A-Za-z0-9][A-Za-z0-9._-]{1,254}$/;
+const bucketPattern = /^([A-Za-z0-9][A-Za-z0-9._-]{1,254})(?:~(\d{4}-\d\d-\d\d)T(\d\d)-(\d\d)-(\d\d(?:\.\d{3})?)Z)?$/;
 
 interface S3Address {
   bucket: string;
   /** Object key or prefix, without a slash at either end. Empty for the whole bucket. */
   key: string;
+  /** Time of the versions to read, in milliseconds since 1970. Absent for the current objects. */
+  asOf?: number;
 }
 
 /** Returns whether a path is in object storage. */
@@ -40,8 +45,24 @@ export function joinPath(folder: string, ...names: string[]): string {
  */
 export function resolvePath(path: string): string {
   if (!isRemote(path)) return resolve(path);
-  const { bucket, key } = parseS3Address(path);
-  return joinPath(scheme + bucket, key);
+  return withAsOf(path, parseS3Address(path).asOf);
+}
+
+/**
+ * Returns the canonical address of the same objects as of a time or, without one, in their current state.
+ *
+ * @throws BackupError `invalidOption` if the address is malformed.
+ */
+export function withAsOf(address: string, time: number | undefined): string {
+  if (time === undefined && asOfTimeOf(address) === undefined) return address;
+  const { bucket, key } = parseS3Address(address);
+  const suffix = time === undefined ? '' : `~${new Date(time).toISOString().replace('.000', '').replaceAll(':', '-')}`;
+  return joinPath(scheme + bucket + suffix, key);
+}
+
+/** Returns the time that a path names, in milliseconds since 1970, or undefined for current or local files. */
+export function asOfTimeOf(path: string): number | undefined {
+  return isRemote(path) ? parseS3Address(path).asOf : undefined;
 }
 
 /** Returns the folder that contains a path. A bucket is its own parent, like the root of a file system. */
@@ -64,8 +85,10 @@ export function parseAddress(text: string): string | undefined {
  * @throws BackupError `invalidOption`
  */
 export function parseS3Address(address: string): S3Address {
-  const [bucket = '', ...names] = address.slice(scheme.length).replace(/\/+$/, '').split('/');
-  if (!isRemote(address) || !bucketNamePattern.test(bucket)) {
+  const [first = '', ...names] = address.slice(scheme.length).replace(/\/+$/, '').split('/');
+  const [, bucket, day, ...clock] = bucketPattern.exec(first) ?? [];
+  const asOf = day === undefined ? undefined : Date.parse(`${day}T${clock.join(':')}Z`);
+  if (!isRemote(address) || bucket === undefined || Number.isNaN(asOf)) {
     // The address is not quoted, because it may contain credentials.
     const text =
       'The S3 address has no valid bucket name. Write it as s3://bucket/prefix, and specify the endpoint and the credentials separately.';
@@ -75,5 +98,5 @@ export function parseS3Address(address: string): S3Address {
     const text = `The S3 address ${address} has an empty name, "." or "..". Write it as s3://bucket/prefix.`;
     throw new BackupError('invalidOption', text);
   }
-  return { bucket, key: names.join('/') };
+  return { bucket, key: names.join('/'), ...(asOf !== undefined && { asOf }) };
 }

@@ -9,7 +9,14 @@ import { ifExists, readSmallFile } from '../disk/readJson';
 import { removeWithRetry, renameWithRetry } from '../disk/retryWhileFileBusy';
 import { replaceFile } from '../disk/replaceFile';
 import { inParallel } from '../util/async/inParallel';
-import type { FileTransferOptions, Storage, StorageListing, StoredFile, TransferredFile } from './storage';
+import {
+  type FileState,
+  type FileTransferOptions,
+  type Storage,
+  type StorageListing,
+  type StoredFile,
+  type TransferredFile,
+} from './storage';
 
 const maxConcurrentStats = 16;
 
@@ -21,9 +28,9 @@ export const localStorage: Storage = {
     return found?.isFile() === true ? toStoredFile(basename(path), found) : undefined;
   },
   read: readSmallFile,
-  async write(path, text) {
+  async write(path, content) {
     await createPrivateFolder(dirname(path));
-    await replaceFile(path, text);
+    await replaceFile(path, content);
   },
   async upload(localFile, path, options) {
     await createPrivateFolder(dirname(path));
@@ -31,6 +38,9 @@ export const localStorage: Storage = {
   },
   download: copyFile,
   remove: (path) => withFileErrors('delete the file', path, () => removeWithRetry(path, { force: true })),
+  async removeAll(folder, names) {
+    for (const name of names) await this.remove(join(folder, name));
+  },
   async removeFolder(path) {
     await withFileErrors('delete the folder', path, () => removeWithRetry(path, { recursive: true, force: true }));
     return {};
@@ -49,8 +59,13 @@ async function list(folder: string, recursive = false): Promise<StorageListing> 
   return listing;
 }
 
-function toStoredFile(name: string, { size, mtimeMs, ctimeMs, ino }: Stats): StoredFile {
-  return { name, size, modified: mtimeMs, version: `${ino} ${size} ${mtimeMs} ${ctimeMs}` };
+function toStoredFile(name: string, stats: Stats): StoredFile {
+  return { name, ...toFileState(stats) };
+}
+
+/** Returns the state of a local file. Its version includes the ctime, which users cannot set. */
+export function toFileState({ size, mtimeMs, ctimeMs, ino }: Stats): FileState {
+  return { size, modified: mtimeMs, version: `${ino} ${size} ${mtimeMs} ${ctimeMs}` };
 }
 
 async function copyFile(from: string, to: string, options: FileTransferOptions = {}): Promise<TransferredFile> {

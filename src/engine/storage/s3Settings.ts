@@ -28,13 +28,6 @@ export interface S3Settings {
   serverSideEncryption?: ServerSideEncryption | undefined;
   /** ID, ARN or alias of the key for `aws:kms`. Default: the service's key. */
   kmsKeyId?: string | undefined;
-  /** Time in ISO 8601 format. If set, reads see the object versions that were current then, and changes are rejected. */
-  asOf?: string | undefined;
-  /**
-   * Address to which `asOf` is limited, with everything below it. Its versions are listed once for all calls. Default:
-   * every path that has these settings.
-   */
-  asOfLocation?: string | undefined;
   /**
    * Time in milliseconds after which a request that transfers nothing is retried. Uploads in progress extend it.
    * Default: 15,000.

@@ -17,6 +17,8 @@ export interface StoredFile {
   archived?: true;
 }
 
+export type FileState = Omit<StoredFile, 'name'>;
+
 /** The contents of a folder, sorted by name. Both lists are empty if the folder does not exist. */
 export interface StorageListing {
   files: StoredFile[];
@@ -24,10 +26,20 @@ export interface StorageListing {
   folders: string[];
   /** Time of the listing by the store's clock, in milliseconds since 1970. */
   time: number;
+  /** Present if `maxFiles` ended the listing: the name of the last entry that the store returned. */
+  continuesAfter?: string;
 }
 
 export interface RequestOptions {
   signal?: AbortSignal | undefined;
+}
+
+export interface ListOptions extends RequestOptions {
+  recursive?: boolean;
+  /** With `recursive`, a store may omit the files up to this name. */
+  after?: string;
+  /** With `recursive`, a store may end the listing after the request that reaches this number of files. */
+  maxFiles?: number;
 }
 
 export interface FileTransferOptions extends RequestOptions {
@@ -51,7 +63,7 @@ export interface FolderRemoval {
  * that must be thawed first. A failure is never reported as a missing file or an empty folder.
  */
 export interface Storage {
-  list(folder: string, options?: RequestOptions & { recursive?: boolean }): Promise<StorageListing>;
+  list(folder: string, options?: ListOptions): Promise<StorageListing>;
   /** Returns the size, time and version of a file, or undefined if it does not exist. */
   stat(path: string, options?: RequestOptions): Promise<StoredFile | undefined>;
   /**
@@ -61,13 +73,15 @@ export interface Storage {
    */
   read(path: string, maxBytes: number, options?: RequestOptions): Promise<Buffer>;
   /** Atomically creates or replaces a small file, and creates its folders. */
-  write(path: string, text: string, options?: RequestOptions): Promise<void>;
+  write(path: string, content: string | Uint8Array, options?: RequestOptions): Promise<void>;
   /** Atomically creates or replaces a file with a copy of a local file. */
   upload(localFile: string, path: string, options?: FileTransferOptions): Promise<TransferredFile>;
   /** Copies a file to a new, private local file in an existing folder. Leaves nothing behind after a failure. */
   download(path: string, localFile: string, options?: FileTransferOptions): Promise<TransferredFile>;
   /** Removes a file if it exists. */
   remove(path: string, options?: RequestOptions): Promise<void>;
+  /** Removes those of the files in a folder that exist, with few requests. Their names may contain forward slashes. */
+  removeAll(folder: string, names: readonly string[], options?: RequestOptions): Promise<void>;
   /** Removes a folder with its contents, including the parts of interrupted uploads, if it exists. */
   removeFolder(folder: string, options?: RequestOptions): Promise<FolderRemoval>;
 }

@@ -1,11 +1,13 @@
 import type { PlainError } from '../errors';
 import type { S3Settings } from './s3Settings';
+import type { ListOptions } from './storage';
 
 /** A method of `Storage` with its arguments. `path` is always the remote one. */
 export type StorageCall = { path: string } & (
-  | { method: 'list'; recursive: boolean }
+  | { method: 'list'; query: Omit<ListOptions, 'signal'> }
   | { method: 'read'; maxBytes: number }
-  | { method: 'write'; text: string }
+  | { method: 'write'; content: string | Uint8Array }
+  | { method: 'removeAll'; names: readonly string[] }
   | { method: 'upload' | 'download'; localFile: string }
   | { method: 'stat' | 'remove' | 'removeFolder' }
 );

@@ -3,7 +3,7 @@ import { BackupError, fromPlainError, isCancelled, messageOf, toPlainError } fro
 import { rememberSecrets } from '../redact';
 import { onAbort, raceWithAbort, throwIfAborted } from '../util/async/abort';
 import { startThread } from '../util/startThread';
-import { parseS3Address } from './address';
+import { withAsOf } from './address';
 import type { StorageAccess } from './s3Settings';
 import type { FileTransferOptions } from './storage';
 import type { FromStorageThread, StorageCall, ToStorageThread } from './storageProtocol';
@@ -30,8 +30,8 @@ export class StorageThread {
   async call(call: StorageCall, { signal, onProgress }: FileTransferOptions = {}): Promise<unknown> {
     const { path } = call;
     const operation = `Accessing ${path}`;
-    parseS3Address(path);
-    const settings = await raceWithAbort(this.access.settingsOf(path), signal, operation).catch((error: unknown) => {
+    const current = withAsOf(path, undefined);
+    const settings = await raceWithAbort(this.access.settingsOf(current), signal, operation).catch((error: unknown) => {
       throw toDenial(error);
     });
     rememberSecrets([settings.credentials?.secretAccessKey, settings.credentials?.sessionToken]);

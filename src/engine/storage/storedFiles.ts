@@ -45,7 +45,7 @@ export function toFileProblem(error: unknown): BackupError {
 /** Returns the error for a remote file that can be read only from a local disk. */
 export function localOnlyError(path: string): BackupError {
   const text =
-    `${path} cannot be read from object storage, because only backup sets and stream folders are read there. ` +
+    `${path} cannot be read from object storage, because only backup sets, stream folders and tar files of them are read there. ` +
     'Download it, and choose the local copy.';
   return new BackupError('notSupported', text);
 }

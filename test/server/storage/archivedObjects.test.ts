@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
+import { withAsOf } from '../../../src/engine/storage/address';
 import { storageOf } from '../../../src/engine/storage/storageOf';
 import { useTempDir } from '../../support/disk/tempDir';
 import { useArchiveMock } from '../../support/storage/archiveMock';
@@ -60,7 +61,7 @@ describe('objects in archive storage classes', () => {
   });
 
   it('are reported with their version when they are read as of a time', async () => {
-    s3.useSettings({ endpoint: mock.proxy.endpoint, asOf: new Date().toISOString() });
+    root = withAsOf(root, Date.now());
     assert.deepEqual(await listArchived(), ['deep', 'glacier', 'thawing']);
     await assert.rejects(storage().read(`${root}/deep`, 9), { code: 'archived', message: /--version-id [\w-]{36} / });
   });

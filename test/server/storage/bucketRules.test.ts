@@ -25,7 +25,7 @@ import { createSampleStreams } from '../../support/streams/sampleStreams';
 const storage = () => storageOf('s3://any');
 const large = randomBytes(17 * 1024 * 1024);
 const quotaError = {
-  code: 'storageUnavailable',
+  code: 'storageDenied',
   message: /^(?!.*(permission|endpoint)).*the bucket's quota is exceeded/,
 };
 

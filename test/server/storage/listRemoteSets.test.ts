@@ -3,7 +3,6 @@ import { basename } from 'node:path';
 import { findUndoFolder } from '../../../src/engine/backupSet/configuration/findUndoFolder';
 import { assertOutsideSets } from '../../../src/engine/backupSet/check/assertOutsideSets';
 import { detectSetChanges } from '../../../src/engine/backupSet/check/detectSetChanges';
-import type { FolderListing } from '../../../src/engine/backupSet/layout/listFolder';
 import { identifySource } from '../../../src/engine/backupSet/manifest/identifySource';
 import { findBackups, type FindBackupsOptions } from '../../../src/engine/backupSet/read/findBackups';
 import { inspectSource } from '../../../src/engine/backupSet/read/inspectSource';
@@ -12,8 +11,6 @@ import { listStreamFiles } from '../../../src/engine/backupSet/read/listStreamFi
 import { outlineSet } from '../../../src/engine/backupSet/read/outlineSet';
 import { writeUploadMarker } from '../../../src/engine/backupSet/location/bucket/uploadMarker';
 import { readConfigurations } from '../../../src/engine/backupSet/sources/readConfigurations';
-import { listedVersionOf, SetReader } from '../../../src/engine/catalog/setReader';
-import { inParallel } from '../../../src/engine/util/async/inParallel';
 import { useRemoteBackups } from '../../support/storage/useRemoteBackups';
 import { createBigStream } from '../../support/streams/bigStream';
 import { deleteStream } from '../../support/streams/sampleStreams';
@@ -29,21 +26,6 @@ describe('listing and inspecting sets in object storage', () => {
     for await (const { kind, path } of findBackups(root, options)) found.push(`${kind} ${path}`);
     return found;
   }
-
-  it('lists 1,001 sets with two requests each, and rereads only a changed manifest', async () => {
-    const manifest = await s3.get(`${await backUp()}/manifest.json`);
-    const location = await s3.newLocation();
-    const sets = Array.from({ length: 1001 }, (_, index) => `${location}/test/2026-01-01T00-00-00Z-${index + 1}`);
-    await inParallel(sets, 16, (set) => s3.put(`${set}/manifest.json`, manifest));
-    const reader = new SetReader();
-    const summarize = (set: FolderListing) => reader.summaryOf(set.path, listedVersionOf(set));
-    assert.equal((await find(location, { summarize })).length, 1001);
-    assert.equal(countRequests(), 3 + 2 * 1001);
-    await s3.put(`${sets[7]}/manifest.json`, `${manifest.toString()}\n`);
-    proxy().inject();
-    assert.equal((await find(location, { summarize })).length, 1001);
-    assert.equal(proxy().requests.filter(({ key }) => key !== '').length, 1);
-  });
 
   it('finds the sets of a location that also has unrelated prefixes named data and config', async () => {
     const location = await s3.newLocation();

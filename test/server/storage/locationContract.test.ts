@@ -62,7 +62,7 @@ function itBehavesAsLocation(newLocation: () => Promise<string>): void {
 
   async function removeLeftovers(): Promise<Leftover[]> {
     const removed: Leftover[] = [];
-    for await (const each of location().removeLeftovers(contextFolder(), neverAborted)) removed.push(each);
+    for await (const each of location().removeLeftovers(contextFolder(), {})) removed.push(each);
     return removed;
   }
 
@@ -99,7 +99,7 @@ function itBehavesAsLocation(newLocation: () => Promise<string>): void {
   it('reports the size of every file that the manifest lists, and none as modified', async () => {
     const set = await writeSet();
     const states = await location().readFileStates(set);
-    const isModified = await location().createModificationTest(set, states);
+    const { isModified } = await location().readWriteRecord(set, states);
     const { files } = await readManifest(set);
     assert.equal(files.length, 3);
     for (const file of files) {
@@ -114,7 +114,7 @@ function itBehavesAsLocation(newLocation: () => Promise<string>): void {
     // A folder tolerates two seconds between a file and its manifest.
     await delay(2100);
     await storageOf(set).write(joinPath(set, archive), 'x'.repeat(file.size));
-    const isModified = await location().createModificationTest(set, await location().readFileStates(set));
+    const { isModified } = await location().readWriteRecord(set, await location().readFileStates(set));
     assert.equal(isModified(archive), true);
     await assert.rejects(location().checkFile(set, file, {}), { code: 'archiveMismatch' });
   });
@@ -149,7 +149,9 @@ function itBehavesAsLocation(newLocation: () => Promise<string>): void {
     const set = await writeSet();
     const release = await location().lockForReading(joinPath(set, archive));
     await location().assertNotDeleted(set);
-    const refusal = await location().isChangeableSet(set).then(() => undefined, toBackupError);
+    const refusal = await location()
+      .isChangeableSet(set)
+      .then(() => undefined, toBackupError);
     if (refusal === undefined) {
       await location().deleteSet(set, startedAt);
       await assert.rejects(location().assertNotDeleted(set), { code: 'changedMeanwhile' });

@@ -3,8 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { PutBucketVersioningCommand } from '@aws-sdk/client-s3';
 import { sha256Of } from '../../../src/engine/disk/privateFile';
-import { parseS3Address } from '../../../src/engine/storage/address';
-import { readAsOf } from '../../../src/engine/storage/readAsOf';
+import { parseS3Address, withAsOf } from '../../../src/engine/storage/address';
 import type { S3Settings } from '../../../src/engine/storage/s3Settings';
 import { configureStorage, storageOf } from '../../../src/engine/storage/storageOf';
 import { inParallel } from '../../../src/engine/util/async/inParallel';
@@ -33,14 +32,17 @@ describe('reading a versioned MinIO bucket as of a time', () => {
   const local = useTempDir();
   let bucket = '';
   let root = '';
-  const read = async (name: string) => String(await storage().read(`${root}/${name}`, 100));
-  const listNames = async () => (await storage().list(root, { recursive: true })).files.map(({ name }) => name);
+  /** The address that the engine reads, which `open` sets. */
+  let opened = '';
+  const read = async (name: string) => String(await storage().read(`${opened}/${name}`, 100));
+  const listNames = async () => (await storage().list(opened, { recursive: true })).files.map(({ name }) => name);
 
   /** Opens the location as of a time, or in its current state. */
   function open(asOf?: string, changes: S3Settings = {}): void {
     const settings = { endpoint: proxy().endpoint, region: testRegion, credentials: s3.credentials, ...changes };
     const access = { workerFile, settingsOf: () => Promise.resolve(settings), approveProgram: () => assert.fail() };
-    configureStorage(asOf === undefined ? access : readAsOf(access, root, asOf));
+    configureStorage(access);
+    opened = withAsOf(root, asOf === undefined ? undefined : Date.parse(asOf));
     proxy().inject();
   }
 
@@ -58,12 +60,12 @@ describe('reading a versioned MinIO bucket as of a time', () => {
       const uploaded = await storage().upload(local('large'), `${root}/set/data/large`);
       for (const name of ['top', 'set/a b+%é', 'set-2/c']) await storage().write(`${root}/${name}`, name);
       const observe = async () => {
-        const listings = [root, `${root}/set`].flatMap((path) =>
+        const listings = [opened, `${opened}/set`].flatMap((path) =>
           [false, true].map((recursive) => ({ path, recursive })),
         );
         const listed = await Promise.all(listings.map((each) => storage().list(each.path, each)));
         const stats = await Promise.all(
-          ['top', 'set', 'to', 'new/file'].map((name) => storage().stat(`${root}/${name}`)),
+          ['top', 'set', 'to', 'new/file'].map((name) => storage().stat(`${opened}/${name}`)),
         );
         return [listed.map(({ files, folders }) => ({ files, folders })), stats, await read('set/a b+%é')];
       };
@@ -73,10 +75,10 @@ describe('reading a versioned MinIO bucket as of a time', () => {
       await s3.put(`${root}/new/file`, 'new');
       open(time);
       assert.deepEqual(await observe(), before);
-      assert.equal((await storage().list(root)).time <= Date.parse(time), true);
+      assert.equal((await storage().list(opened)).time <= Date.parse(time), true);
       await assert.rejects(read('new/file'), { code: 'fileAccess' });
       proxy().inject(({ number }) => (number === 1 ? 'truncateReply' : undefined));
-      assert.deepEqual(await storage().download(`${root}/set/data/large`, local('copy')), uploaded);
+      assert.deepEqual(await storage().download(`${opened}/set/data/large`, local('copy')), uploaded);
       assert.equal(uploaded.sha256, sha256Of(large));
     });
   }
@@ -89,7 +91,7 @@ describe('reading a versioned MinIO bucket as of a time', () => {
     }
     for (const [time, content] of states) {
       open(time);
-      assert.deepEqual((await storage().list(root)).folders, content === undefined ? [] : ['dir']);
+      assert.deepEqual((await storage().list(opened)).folders, content === undefined ? [] : ['dir']);
       if (content !== undefined) assert.equal(await read('dir/file'), content);
     }
   });
@@ -103,7 +105,8 @@ describe('reading a versioned MinIO bucket as of a time', () => {
     const time = await markTime();
     await inParallel(names, 16, (name) => s3.put(`${root}/${name}`, 'newest'));
     open(time);
-    const sizes = await inParallel(names, 16, async (name) => (await storage().stat(`${root}/${name}`))?.size);
+    await listNames();
+    const sizes = await inParallel(names, 16, async (name) => (await storage().stat(`${opened}/${name}`))?.size);
     assert.deepEqual(
       sizes,
       names.map((_, index) => (index % 3 === 0 ? undefined : 3)),
@@ -120,12 +123,13 @@ describe('reading a versioned MinIO bucket as of a time', () => {
     writeFileSync(local('file'), 'local');
     await s3.put(`${root}/file`, 'old');
     open(await markTime());
-    const path = `${root}/file`;
+    const path = `${opened}/file`;
     const changes = [
       () => storage().write(path, 'new'),
       () => storage().upload(local('file'), path),
       () => storage().remove(path),
-      () => storage().removeFolder(root),
+      () => storage().removeAll(opened, ['file']),
+      () => storage().removeFolder(opened),
     ];
     for (const change of changes)
       await assert.rejects(change, { code: 'storageDenied', message: /as of .* read-only/ });
@@ -139,7 +143,7 @@ describe('reading a versioned MinIO bucket as of a time', () => {
     open(await markTime());
     const abort = new AbortController();
     proxy().inject(({ number }) => (number === 1 ? (abort.abort(), 'stall') : undefined));
-    const canceled = assert.rejects(storage().list(root, { signal: abort.signal }), { code: 'cancelled' });
+    const canceled = assert.rejects(storage().list(opened, { signal: abort.signal }), { code: 'cancelled' });
     await eventually(() => assert.ok(abort.signal.aborted));
     assert.deepEqual(await Promise.all([canceled, listNames()]), [undefined, ['file']]);
   });
@@ -182,8 +186,7 @@ describe('reading a versioned MinIO bucket as of a time', () => {
   });
 
   it('rejects a time that it cannot parse', async () => {
-    open('yesterday');
-    await assert.rejects(listNames(), { code: 'storageUnavailable', message: /"yesterday": that is not a time/ });
+    await assert.rejects(storage().list(`s3://${bucket}~2026-13-01T00-00-00Z/nats`), { code: 'invalidOption' });
   });
 });
 
@@ -191,8 +194,7 @@ describe('reading Garage as of a time', () => {
   const s3 = useObjectStore(startGarage);
 
   it('explains that the service keeps no versions', async () => {
-    s3.useSettings({ asOf: new Date().toISOString() });
     const expected = { code: 'storageUnavailable', message: /the service does not keep versions/ };
-    await assert.rejects(storage().list(await s3.newLocation()), expected);
+    await assert.rejects(storage().list(withAsOf(await s3.newLocation(), Date.now())), expected);
   });
 });

@@ -58,7 +58,8 @@ export interface FaultyProxy {
 }
 
 /** A hook that denies every deletion. */
-export const refuseDeletes: FaultHook = ({ method }) => (method === 'DELETE' ? 'denied' : undefined);
+export const refuseDeletes: FaultHook = ({ method, query }) =>
+  method === 'DELETE' || query.has('delete') ? 'denied' : undefined;
 
 /** Returns an error reply in the format of S3. */
 export function errorReply(status: number, code: string, headers: IncomingHttpHeaders = {}): Reply {

@@ -7,7 +7,7 @@ import type { FileStates } from '../location/location';
 import { locationOf } from '../location/locationOf';
 import { ManifestCache } from '../manifest/manifestCache';
 import { checkFiles, type FileProblem } from './checkFiles';
-import type { Manifest } from '../manifest/manifest';
+import { type Manifest, type ManifestFileEntry } from '../manifest/manifest';
 import { readManifest } from '../manifest/manifestFile';
 import { createStreamLookup } from '../manifest/streamLookup';
 import { groupBy } from '../../util/groupBy';
@@ -15,6 +15,9 @@ import { joinPath } from '../../storage/address';
 
 /** Maximum size of a modified file that is hashed to check its content. Most archives are larger. */
 const maxHashedFileBytes = 1024 * 1024;
+/** Number of characters that are hashed between two turns of the event loop. */
+const fingerprintSliceLength = 256 * 1024;
+
 /** Files that file managers and users leave in any folder: dotfiles, `Thumbs.db` and `desktop.ini`. */
 const ignoredFileNamePattern = /^(\..*|Thumbs\.db|desktop\.ini)$/i;
 
@@ -38,6 +41,10 @@ export interface SetChanges {
    * the reason.
    */
   unverified: ReadonlyMap<string, string>;
+  /** Listed files that are in an archive storage class, and must be thawed before they can be read. */
+  archived: readonly string[];
+  /** Whether the set has exactly the files that were written and verified, so that the check had to read none of them. */
+  isAsWritten: boolean;
   /** Returns the stream that a file belongs to, given its path in the manifest. */
   streamOf: (path: string) => string | undefined;
 }
@@ -49,14 +56,18 @@ export const noChanges: SetChanges = {
   byStream: new Map(),
   added: [],
   unverified: new Map(),
+  archived: [],
+  isAsWritten: false,
   streamOf: () => undefined,
 };
 
 interface DetectionOptions {
   /** Previous result. If nothing has changed, it is returned without reading any file. */
   previous?: SetChanges | undefined;
-  /** Called with each folder before it is listed. */
-  visit?: ((folder: string) => void) | undefined;
+  /** The states of the set's files, if the caller has read them. */
+  files?: FileStates | undefined;
+  /** The fingerprint of the files as they were written, and the manifest's streams. If it matches, no file is read. */
+  written?: { stamp: string; streams: readonly string[] } | undefined;
   manifests?: ManifestCache;
 }
 
@@ -67,19 +78,32 @@ interface DetectionOptions {
  * @throws BackupError `fileAccess`, or any error of {@link readManifest}.
  */
 export async function detectSetChanges(set: string, options: DetectionOptions = {}): Promise<SetChanges> {
-  const { previous, manifests = new ManifestCache() } = options;
-  const files = await locationOf(set).readFileStates(set, options.visit);
+  const { previous, written, manifests = new ManifestCache() } = options;
+  const files = options.files ?? (await locationOf(set).readFileStates(set));
   const stamp = await computeFingerprint(files);
-  if (stamp === previous?.stamp) return previous;
+  const archived = listArchivedFiles(files);
+  if (stamp === previous?.stamp && archived.length === previous.archived.length) return previous;
+  if (stamp === written?.stamp) {
+    const streamOf = createStreamLookup({ streams: written.streams.map((name) => ({ name })) });
+    return { ...noChanges, stamp, archived, isAsWritten: true, streamOf };
+  }
   const manifest = await manifests.read(set, files.get(manifestName)?.version ?? 'absent');
-  const isModifiedAfterBackup = await locationOf(set).createModificationTest(set, files);
-  const found = await checkFiles(set, manifest, {
-    only: ({ path, size }) =>
-      files.get(path)?.size !== size || (size <= maxHashedFileBytes && isModifiedAfterBackup(path)),
-  });
+  const { isModified: isModifiedAfterBackup, isSettled } = await locationOf(set).readWriteRecord(set, files);
+  const isSuspect = ({ path, size }: ManifestFileEntry) => {
+    const file = files.get(path);
+    return file?.size !== size || (size <= maxHashedFileBytes && !file.archived && isModifiedAfterBackup(path));
+  };
+  const found = await checkFiles(set, manifest, { only: isSuspect });
   const { problems: unlistedFolders, added } = await findAdditions(set, manifest, files.keys());
   const streamOf = createStreamLookup(manifest);
-  const changed = await attachStreamNames(streamOf, found);
+  // No listing shows the archive tiers of Intelligent-Tiering.
+  const unreadable = found.filter(({ problem }) => problem.code === 'archived');
+  const changed = await attachStreamNames(
+    streamOf,
+    found.filter((each) => !unreadable.includes(each)),
+  );
+  const unverified = await findUnverifiedArchives(set, manifest, isModifiedAfterBackup);
+  const hasFindings = found.length + unlistedFolders.length + added.length + unverified.size > 0;
   return {
     stamp,
     problems: [...changed, ...unlistedFolders],
@@ -89,18 +113,30 @@ export async function detectSetChanges(set: string, options: DetectionOptions = 
     ),
     added,
     streamOf,
-    unverified: await findUnverifiedArchives(set, manifest, isModifiedAfterBackup),
+    unverified,
+    archived: [...archived, ...unreadable.map(({ path }) => path)],
+    isAsWritten: isSettled && !hasFindings && !manifest.files.some(({ path }) => isModifiedAfterBackup(path)),
   };
+}
+
+function listArchivedFiles(files: FileStates): string[] {
+  const archived: string[] = [];
+  // No restore needs the marker or the files for Git.
+  for (const [path, file] of files) if (file.archived && !path.startsWith('.')) archived.push(path);
+  return archived;
 }
 
 async function computeFingerprint(files: FileStates): Promise<string> {
   const hash = createHash('sha256');
-  const yielder = new EventLoopYielder();
+  let text = '';
   for (const [path, { version }] of files) {
-    await yielder.yieldIfDue();
-    hash.update(`${path}\0${version}\n`);
+    text += `${path}\0${version}\n`;
+    if (text.length < fingerprintSliceLength) continue;
+    hash.update(text);
+    text = '';
+    await setImmediate();
   }
-  return hash.digest('hex');
+  return hash.update(text).digest('hex');
 }
 
 async function attachStreamNames(

@@ -1,18 +1,39 @@
-import { type RequestOptions, type StoredFile } from '../../storage/storage';
+import { type FileState, type FolderRemoval, type RequestOptions } from '../../storage/storage';
 import type { FolderListing } from '../layout/listFolder';
 import { type Manifest, type ManifestFileEntry } from '../manifest/manifest';
 import { type BackupSetWriter, type CreateSetOptions } from '../write/writeSet';
 
-/** The state of each file by its path in the set. A local file's version includes the ctime, which users cannot set. */
-export type FileStates = ReadonlyMap<string, Omit<StoredFile, 'name'>>;
+/** The state of each file by its path in the set. */
+export type FileStates = ReadonlyMap<string, FileState>;
+
+/** What a folder that is named like a set holds: a manifest of some version, other files only, or nothing. */
+export type SetPresence = { manifestVersion: string } | 'noManifest' | 'empty';
+
+export interface SurveyOptions extends RequestOptions {
+  /** Returns whether the caller knows a set already, so that it need not be examined if that costs a request. */
+  isKnown?: (name: string) => boolean;
+}
 
 export interface CheckFileOptions extends RequestOptions {
   /** Called with the size of each chunk that was hashed. */
   onRead?: ((bytes: number) => void) | undefined;
 }
 
+export interface ScanOptions extends RequestOptions {
+  /** Whether the thread may be blocked for a moment at a time, which makes a folder several times as fast. Default: false. */
+  mayBlock?: boolean | undefined;
+}
+
+/** What a location has recorded about the writing of a set. */
+export interface WriteRecord {
+  /** Returns whether a file may have been written after the backup. */
+  isModified: (path: string) => boolean;
+  /** Whether no process is still uploading the set, or has begun to delete it. */
+  isSettled: boolean;
+}
+
 /** The outcome of removing the remains of an interrupted run. */
-export interface Leftover {
+export interface Leftover extends FolderRemoval {
   path: string;
   /** Present if the remains could not be removed. */
   error?: unknown;
@@ -31,6 +52,15 @@ export interface Location {
    * @throws BackupError `diskFull`, `fileAccess`, `cancelled`
    */
   createSet(options: CreateSetOptions, signal: AbortSignal): Promise<BackupSetWriter>;
+  /**
+   * Examines many folders in a context's folder with few requests. A folder that the result omits must be listed, unless the
+   * caller knows it.
+   */
+  surveySets(
+    contextFolder: string,
+    names: readonly string[],
+    options: SurveyOptions,
+  ): Promise<Map<string, SetPresence>>;
   /** Returns whether a set has not been deleted. */
   hasSet(set: string): Promise<boolean>;
   /** Returns whether a process is still writing a folder among the sets. */
@@ -68,9 +98,18 @@ export interface Location {
    * @param visit Called with each folder that can be watched, before it is listed.
    */
   readFileStates(set: string, visit?: (folder: string) => void): Promise<FileStates>;
-  /** Returns a function that tests whether a file may have been written after the backup. */
-  createModificationTest(set: string, files: FileStates): Promise<(path: string) => boolean>;
-  /** The explanation for an archive that fails that test. */
+  /**
+   * Yields the states of the files of many sets in one folder, in batches by name, as far as that is cheaper than
+   * {@link readFileStates}. The caller reads the omitted sets itself.
+   */
+  scanSets(
+    contextFolder: string,
+    names: readonly string[],
+    options: ScanOptions,
+  ): AsyncGenerator<Map<string, FileStates>, void>;
+  /** Returns how files that were written after the backup are recognized. */
+  readWriteRecord(set: string, files: FileStates): Promise<WriteRecord>;
+  /** The explanation for an archive that was written after the backup. */
   readonly modifiedReason: string;
   /**
    * Compares a file with its size and SHA-256 in the manifest. A JSON file matches even if its encoding or line endings
@@ -99,8 +138,9 @@ export interface Location {
    * Permanently deletes a set. An interrupted deletion leaves either the intact set or remains that no reader lists.
    *
    * @param started Start time of the backup.
+   * @throws BackupError `fileAccess` or `notABackup` if the set no longer exists.
    */
   deleteSet(set: string, started: Date): Promise<void>;
   /** Removes the remains of the interrupted runs and deletions in a context's folder. Never throws. */
-  removeLeftovers(contextFolder: string, signal: AbortSignal): AsyncGenerator<Leftover, void>;
+  removeLeftovers(contextFolder: string, options: SurveyOptions): AsyncGenerator<Leftover, void>;
 }

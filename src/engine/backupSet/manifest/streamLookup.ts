@@ -1,9 +1,10 @@
 import { configFolder, dataFolder } from '../layout/layout';
 import { assignStreamFileNameParts, parseConfigurationFileName } from '../layout/names';
-import type { Manifest } from './manifest';
 
 /** Returns a function that maps the path of a file in a set to its stream. It builds its index on first use. */
-export function createStreamLookup(manifest: Pick<Manifest, 'streams'>): (path: string) => string | undefined {
+export function createStreamLookup(manifest: {
+  streams: readonly { name: string }[];
+}): (path: string) => string | undefined {
   const names = manifest.streams.map(({ name }) => name);
   let streams: Map<string, string> | undefined;
   return (path) => {

@@ -1,6 +1,6 @@
 import { stat } from 'node:fs/promises';
 import { withFileErrors } from '../../disk/fileError';
-import { createUnpackedCopy, type UnpackedCopy } from '../../disk/packed/unpackedCopy';
+import { type UnpackedCopy } from '../../disk/packed/unpackedCopy';
 import { CopyHolder, type CopyRequest } from '../../disk/temporary/copyHolder';
 import { resolvePath } from '../../storage/address';
 import { assertNotBrokenLink, pathExists, readStoredFingerprint } from '../../storage/storedFiles';
@@ -8,7 +8,7 @@ import { traitsOf } from '../../storage/traits';
 import { raceWithAbort } from '../../util/async/abort';
 import { listFolder, listOptionalFolder, type FolderListing } from '../layout/listFolder';
 import { locationOf } from '../location/locationOf';
-import { isPackedBackup } from './packedBackup';
+import { isPackedBackup, unpackBackup } from './packedBackup';
 
 /** What a path that the user chose as a source refers to. */
 export type ClassifiedSource = { path: string } & (
@@ -43,11 +43,7 @@ export async function classifySource(source: string, options: ClassifyOptions = 
     isCurrent: (copy) => copy.fingerprint === fingerprint,
     isIntact: ({ folder }) => pathExists(folder),
   };
-  const copy = await copies.get(
-    request,
-    async () => ({ ...(await createUnpackedCopy(path, signal)), fingerprint }),
-    signal,
-  );
+  const copy = await copies.get(request, async () => ({ ...(await unpackBackup(path, signal)), fingerprint }), signal);
   if (options.copies === undefined) copies.release();
   return { kind: 'packed', path, copy };
 }

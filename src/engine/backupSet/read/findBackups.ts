@@ -13,6 +13,7 @@ import {
   isConfigurationFileName,
   isPartialFolderName,
   isReadLockName,
+  isSetFolderName,
   manifestName,
   undoFolderName,
   unverifiedFolderName,
@@ -69,6 +70,11 @@ export interface FindBackupsOptions {
   visitLink?: (link: string) => void;
   /** Returns the summary of a set, and throws like `readManifest`. Default: reads the manifest. */
   summarize?: (set: FolderListing) => Promise<SetSummary>;
+  /**
+   * Returns what is known about the folders in `folder` that are named like sets, by name. Those folders are not listed.
+   * `empty` stands for a prefix without objects.
+   */
+  resolveSets?: (folder: string, names: readonly string[]) => Promise<ReadonlyMap<string, SetSummary | 'empty'>>;
   signal?: AbortSignal;
 }
 
@@ -198,10 +204,21 @@ async function* searchSubfolders(
     const path = joinPath(listing.path, name);
     yield { kind: 'partial', path, abandoned: await isAbandoned(path) };
   }
-  const others = names.filter((name) => !isPartialFolderName(name));
+  const setNames = names.filter(isSetFolderName);
+  const known = setNames.length === 0 ? undefined : await options.resolveSets?.(listing.path, setNames);
+  let hasSets = false;
+  for (const name of setNames) {
+    const summary = known?.get(name);
+    if (summary === undefined || summary === 'empty') continue;
+    const path = joinPath(listing.path, name);
+    hasSets = true;
+    beforeListing(path, options);
+    yield { kind: 'set', path, summary };
+  }
+  const others = names.filter((name) => !isPartialFolderName(name) && known?.has(name) !== true);
   const subfolders = await listSubfolders(listing.path, others, (path) => beforeListing(path, options), options.signal);
   const streamFolders = subfolders.filter(isStreamListing);
-  if (await isAccountFolder(subfolders, streamFolders)) {
+  if (!hasSets && (await isAccountFolder(subfolders, streamFolders))) {
     yield { kind: 'accountFolder', path: listing.path, streamFolders: streamFolders.length };
     return;
   }

@@ -1,4 +1,4 @@
-import { basename } from 'node:path';
+import { basename, dirname } from 'node:path';
 import { BackupError } from '../../errors';
 import { traitsOf } from '../../storage/traits';
 import { joinNames } from '../../util/text/joinNames';
@@ -6,7 +6,7 @@ import { compareNewestFirst, formatSetFolderName, isSetFolderName } from '../lay
 import { listFolderIfExists, listSubfolders, type FolderListing } from '../layout/listFolder';
 import { contextFolderName } from '../layout/names';
 import { resolveFolderLinks } from '../layout/resolveFolderLinks';
-import { joinPath, parentOf } from '../../storage/address';
+import { asOfTimeOf, joinPath, parentOf } from '../../storage/address';
 import { assertNotBrokenLink, realPathOf, toFileProblem } from '../../storage/storedFiles';
 import { groupBy } from '../../util/groupBy';
 import { inParallel } from '../../util/async/inParallel';
@@ -20,10 +20,17 @@ const maxConcurrentRequests = 16;
  * ones are included. Sets dated in the future are omitted, because they would always be the newest. A linked set is
  * included unless it is an alias of another set. A remote set is omitted while it is being uploaded or deleted.
  *
+ * @param except Sets to omit.
  * @throws BackupError `fileAccess`
  */
-export async function listContextSets(backupFolder: string, context: string): Promise<string[]> {
-  return await keepExistingSets(await listSetFolders(backupFolder, context));
+export async function listContextSets(
+  backupFolder: string,
+  context: string,
+  except?: ReadonlySet<string>,
+): Promise<string[]> {
+  return await keepExistingSets(
+    (await listSetFolders(backupFolder, context)).filter((set) => except?.has(set) !== true),
+  );
 }
 
 async function listSetFolders(backupFolder: string, context: string): Promise<string[]> {
@@ -39,8 +46,17 @@ async function listSetFolders(backupFolder: string, context: string): Promise<st
 
 /** Omits the remote prefixes that have no manifest, unless they have lost it. */
 async function keepExistingSets(folders: readonly string[]): Promise<string[]> {
+  const [first] = folders;
+  if (first === undefined) return [];
+  const location = locationOf(first);
+  const surveyed = await location.surveySets(
+    dirname(first),
+    folders.map((set) => basename(set)),
+    {},
+  );
   const exists = await inParallel(folders, maxConcurrentRequests, async (set) => {
-    const location = locationOf(set);
+    const presence = surveyed.get(basename(set));
+    if (presence !== undefined && presence !== 'noManifest') return presence !== 'empty';
     return (await location.hasSet(set)) || (await location.hasLostManifest(set));
   });
   return folders.filter((_, index) => exists[index]);
@@ -82,7 +98,10 @@ export async function findNewestSet(backupFolder: string, context: string): Prom
   for (const name of (await listIfReadable(contextFolder))?.files.filter(isSetFolderName) ?? [])
     await assertNotBrokenLink(joinPath(contextFolder, name));
   const remedy = await suggestOtherLocation(backupFolder, basename(contextFolder));
-  throw new BackupError('notABackup', `${backupFolder} has no backup set for context "${context}". ${remedy}`);
+  throw new BackupError(
+    'notABackup',
+    `${backupFolder} has no backup set for context "${context}". ${remedy}${suggestAsOf(backupFolder)}`,
+  );
 }
 
 async function suggestOtherLocation(backupFolder: string, ownFolder: string): Promise<string> {
@@ -100,4 +119,12 @@ async function suggestOtherLocation(backupFolder: string, ownFolder: string): Pr
 async function listIfReadable(folder: string): Promise<FolderListing | undefined> {
   const listing = await listFolderIfExists(folder);
   return listing === undefined || 'problem' in listing ? undefined : listing;
+}
+
+/** Returns the advice for a location without backups, with a leading space, or nothing if it does not apply. */
+export function suggestAsOf(location: string): string {
+  if (traitsOf(location).isOnDisk) return '';
+  return asOfTimeOf(location) === undefined
+    ? ` If the backups were deleted or overwritten in a versioned bucket, read the earlier versions with --as-of <time>.`
+    : ' Choose a time after a backup had finished, and before the backups were deleted.';
 }

@@ -2,8 +2,9 @@ import { stat } from 'node:fs/promises';
 import { basename, posix, relative, sep } from 'node:path';
 import { detectCompressionFormat, readLeadingBytes } from '../../disk/compressionFormat';
 import { readTarEntries, tarBlockBytes } from '../../disk/packed/readTarEntries';
-import type { UnpackedCopy } from '../../disk/packed/unpackedCopy';
+import { createUnpackedCopy, type UnpackedCopy } from '../../disk/packed/unpackedCopy';
 import { BackupError, toBackupError } from '../../errors';
+import { pathExists, readStoredSize } from '../../storage/storedFiles';
 import { traitsOf } from '../../storage/traits';
 import { isInsideFolder } from '../../util/isInsideFolder';
 import {
@@ -23,6 +24,7 @@ import {
   resemblesSet,
   type FolderListing,
 } from '../layout/listFolder';
+import { assertDownloadSpace, downloadArchive, withAddress } from '../location/bucket/downloadArchive';
 import { countFlatFolderArchives } from './flatFolder';
 
 /** Paths of the files in a server's snapshot of a stream, which is a tar file too. */
@@ -32,12 +34,13 @@ const backupFileNames: ReadonlySet<string> = new Set([manifestName, backupJsonNa
 
 /**
  * Returns whether a path is a backup folder that was packed with tar, as opposed to a stream's archive. Reads up to the
- * first entry that distinguishes the two.
+ * first entry that distinguishes the two. An object is recognized by its name instead.
  *
  * @throws BackupError `notABackup` if the path is a tar or encrypted file that is neither; `fileAccess`, `cancelled`
  */
 export async function isPackedBackup(path: string, signal?: AbortSignal): Promise<boolean> {
-  if (!traitsOf(path).isOnDisk || (await stat(path).catch(() => undefined))?.isFile() !== true) return false;
+  if (!traitsOf(path).isOnDisk) return isNamedAsPackedBackup(basename(path)) && (await pathExists(path));
+  if ((await stat(path).catch(() => undefined))?.isFile() !== true) return false;
   const start = await readLeadingBytes(path, tarBlockBytes);
   const format = detectCompressionFormat(start);
   if (format === 'age') assertNamedAsArchive(path);
@@ -60,6 +63,30 @@ export async function isPackedBackup(path: string, signal?: AbortSignal): Promis
   }
   const text = `${path} is a tar file that does not contain a backup. Choose a backup set or a stream's folder.`;
   throw new BackupError('notABackup', text);
+}
+
+function isNamedAsPackedBackup(name: string): boolean {
+  return /\.(tgz|tar|tar\.gz)$/i.test(name) && streamNameOfStandaloneArchive(name) === undefined;
+}
+
+/**
+ * Unpacks a packed backup, after downloading it if necessary. The caller removes the copy.
+ *
+ * @throws BackupError An error of the download or of `createUnpackedCopy`.
+ */
+export async function unpackBackup(path: string, signal?: AbortSignal): Promise<UnpackedCopy> {
+  if (traitsOf(path).isOnDisk) return await createUnpackedCopy(path, signal);
+  const size = (await readStoredSize(path)) ?? 0;
+  // The contents are at least as large as the file.
+  await assertDownloadSpace(2 * size);
+  const download = await downloadArchive({ path, size }, { signal });
+  try {
+    return await createUnpackedCopy(path, signal, download.path);
+  } catch (error) {
+    throw withAddress(toBackupError(error), download.path, path);
+  } finally {
+    await download.remove();
+  }
 }
 
 /** Rejects an encrypted file that may be a packed folder, which would otherwise be reported as a damaged archive. */

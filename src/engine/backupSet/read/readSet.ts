@@ -39,6 +39,7 @@ export async function readSet(
   } catch (error) {
     const problem = toFileProblem(error);
     if (problem.code === 'notABackup') return undefined;
+    if (problem.code === 'archived') throw problem;
     await locationOf(path).assertNotDeleted(path);
     return withUnreadableManifest({ kind: 'set', path, streams: await readDataFolderStreams(path) }, problem);
   }

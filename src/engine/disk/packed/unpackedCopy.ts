@@ -18,15 +18,16 @@ export interface UnpackedCopy {
 /**
  * Unpacks a tar file. The copy is removed after a failure, and at the latest when the process exits.
  *
+ * @param localFile The file to read, if `file` only names it.
  * @throws BackupError An error of {@link unpackTar}.
  */
-export async function createUnpackedCopy(file: string, signal?: AbortSignal): Promise<UnpackedCopy> {
+export async function createUnpackedCopy(file: string, signal?: AbortSignal, localFile = file): Promise<UnpackedCopy> {
   const { path: root, remove } = await createTemporaryFolder('unpacked', `unpack ${file}`);
   try {
     // The extra level keeps the read lock and the catalog of an unpacked set, which are next to it, inside `root`.
     const folder = join(root, 'contents', basename(file));
     await createPrivateFolder(folder);
-    return { file, folder, skipped: await unpackTar(file, folder, signal), remove };
+    return { file, folder, skipped: await unpackTar(localFile, folder, signal), remove };
   } catch (error) {
     await remove();
     throw error;

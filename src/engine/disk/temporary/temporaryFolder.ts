@@ -87,11 +87,6 @@ export async function createTemporaryFile(purpose: TemporaryFolderPurpose, actio
   return { path, remove: () => (removal ??= remove()) };
 }
 
-/** Returns whether a path is inside a temporary folder, which may no longer exist. */
-export function isInTemporaryFolder(purpose: TemporaryFolderPurpose, path: string): boolean {
-  return path.startsWith(temporaryPathPrefixOf(purpose));
-}
-
 function removeOwnFolders(): void {
   for (const path of ownFolders) {
     try {

@@ -3,7 +3,7 @@ import { EventLoopYielder } from '../../util/async/eventLoopYielder';
 import type { BackupStatus, StreamBackupState, StreamStatus } from '../status/backupStatus';
 import { assessLocation, type LocationRecords } from '../status/readStatus';
 
-const worstFirst: readonly StreamBackupState[] = ['damaged', 'reset', 'overdue', 'failed', 'missing', 'ok'];
+const worstFirst: readonly StreamBackupState[] = ['damaged', 'reset', 'overdue', 'failed', 'archived', 'missing', 'ok'];
 
 /**
  * Determines the status of several locations. It includes every problem that `status` reports for a single location, so

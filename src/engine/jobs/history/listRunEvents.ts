@@ -81,7 +81,7 @@ function toSetEvent(catalog: Catalog, set: CatalogSet): SetEvent {
   };
 }
 
-function toUnreadableEvent({ directory, problem, exceedsLimit }: UnreadableSet): SetEvent {
+function toUnreadableEvent({ directory, problem, exceedsLimit, isArchived }: UnreadableSet): SetEvent {
   // Only the folder's name still records the time.
   const time = parseSetFolderTime(basename(directory)) || 0;
   return {
@@ -89,7 +89,7 @@ function toUnreadableEvent({ directory, problem, exceedsLimit }: UnreadableSet):
     id: directory,
     time,
     directory,
-    condition: exceedsLimit ? 'unverified' : 'damaged',
+    condition: isArchived ? 'archived' : exceedsLimit ? 'unverified' : 'damaged',
     problems: [problem],
     affected: { count: 0, examples: [] },
   };

@@ -47,21 +47,31 @@ export async function assertSetNotInUse(
   directory: string,
   operationLocations?: readonly string[],
 ): Promise<Manifest | undefined> {
-  if (!(await locationOf(directory).isChangeableSet(directory)) || isPartialFolderName(basename(directory))) {
-    const text = `${directory} is not a backup set, so it was not changed. Choose the folder that contains ${manifestName}.`;
-    throw new BackupError('notABackup', text);
-  }
-  const operation = await createOperationFinder(operationLocations)(directory);
-  if (operation !== undefined) {
-    const text = `${directory} is needed by an unfinished operation on stream ${operation.stream}. Resolve that operation first.`;
-    throw new BackupError('fileAccess', text);
-  }
+  await assertChangeable(directory);
+  await assertNoOperationNeeds(directory, operationLocations);
   try {
     return await readManifest(directory);
   } catch (thrown) {
     const error = toBackupError(thrown);
     if (error.code === 'notABackup' || error.code === 'fileAccess') throw error;
     return ignoreUnreadable(error);
+  }
+}
+
+/** @throws BackupError `notABackup`; `fileAccess` if the set is being read. */
+export async function assertChangeable(directory: string): Promise<void> {
+  if (!(await locationOf(directory).isChangeableSet(directory)) || isPartialFolderName(basename(directory))) {
+    const text = `${directory} is not a backup set, so it was not changed. Choose the folder that contains ${manifestName}.`;
+    throw new BackupError('notABackup', text);
+  }
+}
+
+/** @throws BackupError `fileAccess` */
+export async function assertNoOperationNeeds(directory: string, operationLocations?: readonly string[]): Promise<void> {
+  const operation = await createOperationFinder(operationLocations)(directory);
+  if (operation !== undefined) {
+    const text = `${directory} is needed by an unfinished operation on stream ${operation.stream}. Resolve that operation first.`;
+    throw new BackupError('fileAccess', text);
   }
 }
 
@@ -113,7 +123,7 @@ export async function assessSetDeletion(
 ): Promise<SetDeletionImpact[]> {
   const sets = new Map<string, SetDeletionImpact>();
   const paths = directories.map(resolvePath);
-  const dependents = new DependentFinder();
+  const dependents = new DependentFinder(reader.sets);
   for (const directory of paths) {
     const manifest = await assertSetNotInUse(directory, folders);
     await dependents.assertNotNeeded(directory, manifest, paths);

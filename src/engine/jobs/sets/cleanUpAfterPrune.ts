@@ -1,4 +1,4 @@
-import { dirname } from 'node:path';
+import { basename, dirname } from 'node:path';
 import { locationOf } from '../../backupSet/location/locationOf';
 import { recordAcceptances } from '../../catalog/acceptResets';
 import type { Catalog } from '../../catalog/catalog';
@@ -9,6 +9,7 @@ import type { Finding } from '../../catalog/judgement/records';
 import { missingReason } from '../../catalog/judgement/streamReplay';
 import { traitsOf } from '../../storage/traits';
 import { inParallel } from '../../util/async/inParallel';
+import { groupBy } from '../../util/groupBy';
 
 const maxConcurrentRequests = 16;
 
@@ -37,7 +38,9 @@ export async function cleanUpAfterPrune(
   const failedSets = new Set([...catalog.input.drillFailures.keys()].map(({ set }) => set));
   await removeDrillFailures([...failedSets], after.input.sets);
   const oldest = after.input.sets.reduce((time, { started }) => Math.min(time, started), Infinity);
-  for (const folder of folders) await Promise.all([trimHistory(folder, context, oldest), verifications.trim(folder)]);
+  const kept = new Set(after.input.sets.map(({ directory }) => directory));
+  for (const folder of folders)
+    await Promise.all([trimHistory(folder, context, oldest), verifications.trim(folder, kept)]);
 }
 
 /**
@@ -57,6 +60,23 @@ async function findVanishedSets({ input }: Catalog, removed: ReadonlySet<string>
   const sets = input.sets
     .map(({ directory }) => directory)
     .filter((set) => !traitsOf(set).hasLocks && !removed.has(set));
-  const exists = await inParallel(sets, maxConcurrentRequests, (set) => locationOf(set).hasSet(set)).catch(() => []);
-  return sets.filter((_, index) => exists[index] === false);
+  const vanished: string[] = [];
+  // Only the comparison of sets without a verdict depends on the sets between them.
+  if (input.sets.every(({ safety, verdict }) => safety !== undefined || verdict?.since !== undefined)) return vanished;
+  for (const [folder, group] of groupBy(sets, dirname)) {
+    const location = locationOf(folder);
+    const findVanished = async () => {
+      const surveyed = await location.surveySets(
+        folder,
+        group.map((set) => basename(set)),
+        {},
+      );
+      await inParallel(group, maxConcurrentRequests, async (set) => {
+        const presence = surveyed.get(basename(set));
+        if (presence === undefined ? !(await location.hasSet(set)) : typeof presence === 'string') vanished.push(set);
+      });
+    };
+    await findVanished().catch(() => undefined);
+  }
+  return vanished;
 }

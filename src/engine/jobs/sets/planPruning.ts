@@ -1,4 +1,5 @@
 import { basename } from 'node:path';
+import type { ScanOptions } from '../../backupSet/location/location';
 import { locationOf } from '../../backupSet/location/locationOf';
 import type { Catalog } from '../../catalog/catalog';
 import { CatalogReader } from '../../catalog/catalogReader';
@@ -8,13 +9,14 @@ import type { RetentionRule } from '../../catalog/retention/retentionSlots';
 import { messageOf } from '../../errors';
 import type { PrunedSet } from '../../results/runResults';
 import { resolvePath } from '../../storage/address';
+import { traitsOf } from '../../storage/traits';
 import { inParallel } from '../../util/async/inParallel';
 import { createOperationFinder, type OperationFinder } from './operationFinder';
 import { listReliedPoints, ReplacementChecker, type ReliedPoint } from './replacementChecker';
 
 const maxConcurrentChecks = 8;
 
-export interface PruneRequest {
+export interface PruneRequest extends Pick<ScanOptions, 'mayBlock'> {
   /**
    * Absolute paths or addresses of the folders to prune. Each is pruned separately, so a copy in another folder does not
    * count toward the backups that the retention rule keeps.
@@ -25,7 +27,8 @@ export interface PruneRequest {
   rule: RetentionRule;
   /**
    * Whether to download and hash the remote restore points that replace the removed ones, instead of comparing their
-   * sizes and ETags with those recorded at upload. Local restore points are always hashed. Default: false.
+   * sizes and ETags with those recorded at upload. Local restore points are always hashed. With this option, all
+   * kept restore points are hashed instead of those that `selectJustifyingPoints` returns. Default: false.
    */
   rehashes?: boolean | undefined;
   /** Absolute paths of the local locations whose unfinished operations may restore from a remote set. Default: none. */
@@ -54,19 +57,19 @@ export interface PrunePlan {
 export async function planPruning(request: PruneRequest, signal?: AbortSignal): Promise<PrunedSet[]> {
   const { reader = new CatalogReader() } = request;
   const catalogs = await readCatalogs({ ...request, reader }, signal);
-  return (await planPruningFromCatalogs(request, catalogs, new ReplacementChecker(reader.verifications, signal))).sets;
+  return (await planPruningFromCatalogs(request, catalogs, new ReplacementChecker(reader.sets, signal))).sets;
 }
 
 /** Reads the catalog of each folder and context of a request, checking the files of every set. */
 export async function readCatalogs(request: PruneRequest, signal?: AbortSignal): Promise<Catalog[]> {
-  const { reader = new CatalogReader(), now } = request;
+  const { reader = new CatalogReader(), now, mayBlock } = request;
   const catalogs: Catalog[] = [];
   for (const folder of new Set(request.folders.map(resolvePath))) {
     // A set reached through a symbolic link belongs to another location, whose prune can delete it. Such a set is never
     // removed here and does not count as a replacement for another set.
     for (const [context, directories] of await reader.findSetsByContext([folder], signal, { skipsLinks: true })) {
       if (request.context !== undefined && context !== request.context) continue;
-      catalogs.push(await reader.readSets(directories, context, { signal, now, checksAllSets: true }));
+      catalogs.push(await reader.readSets(directories, context, { signal, now, mayBlock, checksAllSets: true }));
     }
   }
   return catalogs;
@@ -86,10 +89,10 @@ export async function planPruningFromCatalogs(
     reliedOn = [...reliedOn, ...relied];
     keepNeededSets(catalog, plan.decisions);
     const removed = [...plan.decisions].flatMap(([set, { isKept }]) => (isKept ? [] : [set]));
-    const unreplaced = await checker.findUnreplacedSets(relied, removed, !rehashes);
+    const unreplaced = await checker.findUnreplacedSets(relied, removed, { comparesObjects: !rehashes });
     await inParallel(removed, maxConcurrentChecks, async (set) => {
       const why = unreplaced.get(set);
-      const obstacle = await findRemovalObstacle(set, findOperation);
+      const obstacle = await findRemovalObstacle(set, findOperation, checker);
       if (obstacle !== undefined) plan.decisions.set(set, obstacle);
       else if (why !== undefined) plan.decisions.set(set, { isKept: true, why, isHeldBack: true });
     });
@@ -125,8 +128,11 @@ export function findCatalogSets({ catalogs }: PrunePlan, sets: readonly PrunedSe
 async function findRemovalObstacle(
   { directory }: CatalogSet,
   findOperation: OperationFinder,
+  checker: ReplacementChecker,
 ): Promise<RetentionDecision | undefined> {
-  const obstacle = await locationOf(directory).findRemovalObstacle(directory);
+  // The check of a bucket's set has shown whether another process is working on it.
+  const isSettled = traitsOf(directory).isMetered && checker.isAsWritten(directory);
+  const obstacle = isSettled ? undefined : await locationOf(directory).findRemovalObstacle(directory);
   if (obstacle !== undefined) return { isKept: true, why: obstacle };
   try {
     const operation = await findOperation(directory);

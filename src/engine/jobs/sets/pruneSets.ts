@@ -1,15 +1,18 @@
 import { dirname } from 'node:path';
 import { Catalog } from '../../catalog/catalog';
+import { ignoreUnreadable } from '../../catalog/catalogFolder';
 import { CatalogReader } from '../../catalog/catalogReader';
-import type { RestorePoint } from '../../catalog/restorePoint';
+import { type CatalogSet, type RestorePoint } from '../../catalog/restorePoint';
 import type { PruneBackupsResult, PrunedSet } from '../../results/runResults';
 import { traitsOf } from '../../storage/traits';
 import { throwIfAborted } from '../../util/async/abort';
+import { inParallel } from '../../util/async/inParallel';
 import { groupBy } from '../../util/groupBy';
 import type { OperationContext } from '../run/operationContext';
 import { cleanUpAfterPrune } from './cleanUpAfterPrune';
 import {
   findCatalogSets,
+  planPruning,
   planPruningFromCatalogs,
   readCatalogs,
   type PrunePlan,
@@ -18,11 +21,17 @@ import {
 import { PruneLocks } from './pruneLocks';
 import { rehashRestorePoints } from './rehashRestorePoints';
 import { removePrunedSets, type RemovalOptions } from './removePrunedSets';
-import { findReplacementPoints, ReplacementChecker } from './replacementChecker';
+import { ReplacementChecker, selectJustifyingPoints } from './replacementChecker';
+
+/** Number of the newest kept restore points of each stream that a local prune hashes. */
+const hashedNewestCount = 24;
+const maxConcurrentSets = 8;
 
 export interface PruneSetsRequest extends PruneRequest, RemovalOptions {
   /** Returns whether the user confirmed the removal of a set. Default: true for every set. */
   isConfirmed?: (directory: string) => boolean;
+  /** The result of `planPruning`, if the caller has it. It only selects the folders to lock, so it may be out of date. */
+  preview?: PrunedSet[];
 }
 
 /**
@@ -31,14 +40,14 @@ export interface PruneSetsRequest extends PruneRequest, RemovalOptions {
  * other, across all processes. {@link PruneLocks} describes the exception for a full disk.
  *
  * Prunes of a bucket can overlap. That is safe, because a set is only ever removed in favor of newer restore points,
- * and these are checked again immediately before each removal.
+ * and these are checked again between the removals.
  *
  * @throws BackupError `cancelled` or an error of the storage, before anything is removed
  */
 export async function pruneSets(request: PruneSetsRequest, ctx: OperationContext): Promise<PruneBackupsResult> {
   const locks = new PruneLocks();
   const { reader = new CatalogReader() } = request;
-  const checker = new ReplacementChecker(reader.verifications, ctx.signal);
+  const checker = new ReplacementChecker(reader.sets, ctx.signal);
   try {
     return { sets: await prune({ ...request, reader, checker, locks }, ctx) };
   } finally {
@@ -49,26 +58,24 @@ export async function pruneSets(request: PruneSetsRequest, ctx: OperationContext
 type PruneRun = PruneSetsRequest & { reader: CatalogReader; checker: ReplacementChecker; locks: PruneLocks };
 
 async function prune(request: PruneRun, ctx: OperationContext): Promise<PrunedSet[]> {
-  const preview = await planPruningFromCatalogs(request, await readCatalogs(request, ctx.signal), request.checker);
-  const { isConfirmed = () => true } = request;
-  const candidates = preview.sets.filter(({ action, directory }) => action === 'remove' && isConfirmed(directory));
+  const { isConfirmed = () => true, preview = await planPruning(request, ctx.signal) } = request;
+  const candidates = preview.filter(({ action, directory }) => action === 'remove' && isConfirmed(directory));
   const folders = [...new Set(candidates.map(({ directory }) => dirname(directory)))].sort();
-  if (folders.length === 0) return preview.sets;
+  if (folders.length === 0) return preview;
   for (const folder of folders.filter((each) => traitsOf(each).hasLocks)) {
     const onWait = () => ctx.emit({ kind: 'message', level: 'info', text: `Waiting for another prune of ${folder}.` });
     await request.locks.lockFolder(folder, ctx.signal, onWait);
   }
   const shouldRemove = ({ action, directory }: PrunedSet) =>
     action === 'remove' && isConfirmed(directory) && folders.includes(dirname(directory));
-  // A local folder may have changed while this prune waited for its lock.
-  const catalogs = folders.some((each) => traitsOf(each).hasLocks)
-    ? await readCatalogs(request, ctx.signal)
-    : preview.catalogs;
-  const plan = await planWithVerifiedPoints(request, catalogs, shouldRemove, ctx);
+  // The folders may have changed since the preview, or while this prune waited for a lock.
+  const plan = await planWithVerifiedPoints(request, shouldRemove, ctx);
   throwIfAborted(ctx.signal, 'The prune');
   const sets = await removePrunedSets(request, plan, shouldRemove, ctx.signal);
   const removed = new Set(sets.filter(({ outcome = 'failed' }) => outcome !== 'failed').map((set) => set.directory));
   for (const catalog of plan.catalogs) await cleanUpAfterPrune(catalog, removed, request.reader);
+  for (const set of removed) request.reader.sets.forget(set);
+  await request.reader.sets.updateIndexes(ctx.signal, true);
   return sets;
 }
 
@@ -78,17 +85,31 @@ async function prune(request: PruneRun, ctx: OperationContext): Promise<PrunedSe
  */
 async function planWithVerifiedPoints(
   request: PruneRun,
-  initialCatalogs: Catalog[],
   shouldRemove: (set: PrunedSet) => boolean,
   ctx: OperationContext,
 ): Promise<PrunePlan> {
   const hashed = new Set<RestorePoint>();
-  let catalogs = initialCatalogs;
+  let catalogs = await readCatalogs(request, ctx.signal);
   for (;;) {
     const plan = await planPruningFromCatalogs(request, catalogs, request.checker);
-    const unhashed = findReplacementPoints(plan.reliedOn, findCatalogSets(plan, plan.sets.filter(shouldRemove)))
-      .map(({ point }) => point)
-      .filter((point) => !hashed.has(point) && (request.rehashes === true || !traitsOf(point.set.directory).isMetered));
+    const removed = findCatalogSets(plan, plan.sets.filter(shouldRemove));
+    if (
+      !(await confirmEntries(
+        request.reader,
+        removed,
+        selectJustifyingPoints(plan.reliedOn, removed, catalogs, 1),
+        ctx.signal,
+      ))
+    ) {
+      catalogs = await readCatalogs(request, ctx.signal);
+      continue;
+    }
+    const unhashed = selectJustifyingPoints(
+      plan.reliedOn,
+      removed,
+      catalogs,
+      request.rehashes ? Infinity : hashedNewestCount,
+    ).filter((point) => !hashed.has(point) && (request.rehashes === true || !traitsOf(point.set.directory).isMetered));
     const bySet = groupBy(unhashed, ({ set }) => set.directory);
     for (const directory of bySet.keys()) await request.locks.lockSet(directory);
     const failed = await rehashRestorePoints(bySet, request, ctx);
@@ -98,4 +119,25 @@ async function planWithVerifiedPoints(
       Catalog.build({ ...input, damaged: new Set([...input.damaged, ...failed]) });
     catalogs = await Promise.all(catalogs.map(rebuildWithDamage));
   }
+}
+
+/**
+ * Compares the sets on which a prune rests with their manifests, because the index is only a cache.
+ *
+ * @returns False if the index was wrong, so that the plan must be created again.
+ */
+async function confirmEntries(
+  { sets }: CatalogReader,
+  removed: readonly CatalogSet[],
+  justifying: readonly RestorePoint[],
+  signal: AbortSignal,
+): Promise<boolean> {
+  const { corrections } = sets;
+  const directories = new Set([...removed, ...justifying.map(({ set }) => set)].map(({ directory }) => directory));
+  // An archived manifest cannot be compared. Such a set is not removed.
+  await inParallel([...directories], maxConcurrentSets, async (set) => {
+    throwIfAborted(signal, 'The prune');
+    await sets.confirm(set).catch(ignoreUnreadable);
+  });
+  return corrections === sets.corrections;
 }

@@ -1,11 +1,12 @@
-import { basename } from 'node:path';
+import { basename, dirname } from 'node:path';
+import { manifestName, uploadMarkerName } from '../../backupSet/layout/layout';
 import { readManifest } from '../../backupSet/manifest/manifestFile';
 import { createStreamLookup } from '../../backupSet/manifest/streamLookup';
 import type { RecordedObject } from '../../backupSet/location/bucket/uploadMarker';
 import type { Catalog } from '../../catalog/catalog';
 import { ignoreUnreadable } from '../../catalog/catalogFolder';
 import type { CatalogSet, RestorePoint } from '../../catalog/restorePoint';
-import type { VerificationLog } from '../../catalog/verificationLog';
+import { SetReader } from '../../catalog/setReader';
 import { traitsOf } from '../../storage/traits';
 import { mapYielding } from '../../util/async/eventLoopYielder';
 import { groupBy } from '../../util/groupBy';
@@ -37,7 +38,7 @@ interface DoubtfulPoint extends ReliedPoint {
 
 /**
  * Checks the remote restore points that a prune relies on, without downloading their archives. A bucket has no locks,
- * so a prune repeats the check before each removal.
+ * so a prune repeats the check while it removes sets.
  */
 export class ReplacementChecker {
   private readonly filesByStream = new Map<CatalogSet, Map<string | undefined, string[]>>();
@@ -45,9 +46,14 @@ export class ReplacementChecker {
   private readonly hashed = new Map<string, ReadonlyMap<string, RecordedObject>>();
 
   constructor(
-    private readonly verifications: VerificationLog,
+    private readonly sets: SetReader,
     private readonly signal?: AbortSignal,
   ) {}
+
+  /** Returns whether the last check of a set found it exactly as it was written. */
+  isAsWritten(set: string): boolean {
+    return this.sets.changesOf(set)?.isAsWritten === true;
+  }
 
   addHashedObjects(set: string, objects: ReadonlyMap<string, RecordedObject>): void {
     this.hashed.set(set, new Map([...(this.hashed.get(set) ?? []), ...objects]));
@@ -57,18 +63,21 @@ export class ReplacementChecker {
    * Finds the sets that must be kept, because a remote restore point that replaces them cannot be relied on now.
    *
    * @param comparesObjects Whether to compare sizes and ETags with those that were recorded.
+   * @param checksAgain Whether to list the sets again, instead of relying on the checks of the catalog.
    * @returns The explanation for each such set.
    * @throws BackupError `storageDenied`, `storageUnavailable`, `cancelled`
    */
   async findUnreplacedSets(
     reliedOn: readonly ReliedPoint[],
     removed: readonly CatalogSet[],
-    comparesObjects = true,
+    { comparesObjects = true, checksAgain = false },
   ): Promise<Map<CatalogSet, string>> {
     const remotePoints = findReplacementPoints(
       reliedOn.filter(({ point }) => !traitsOf(point.set.directory).hasLocks),
       removed,
     );
+    const directories = [...new Set(remotePoints.map(({ point }) => point.set.directory))];
+    if (checksAgain) await this.sets.checkAll(directories, { signal: this.signal });
     const doubtful = groupBy(await this.findDoubtfulPoints(remotePoints, comparesObjects), ({ point }) => keyOf(point));
     const unreplaced = new Map<CatalogSet, string>();
     if (doubtful.size === 0) return unreplaced;
@@ -83,17 +92,25 @@ export class ReplacementChecker {
   }
 
   private async findDoubtfulPoints(points: readonly ReliedPoint[], comparesObjects: boolean): Promise<DoubtfulPoint[]> {
+    const folders = [...new Set(points.map(({ point }) => dirname(point.set.directory)))];
+    const verified = await Promise.all(folders.map((folder) => this.sets.verifications.listVerifiedSets(folder)));
+    const isInDoubt = async (set: string) =>
+      !this.isAsWritten(set) ||
+      (verified.some((sets) => sets.has(set)) && (await this.sets.verifications.read(set, 'failures')).length > 0);
     const found = await inParallel(
       [...groupBy(points, ({ point }) => point.set)],
       maxConcurrentSets,
       async ([set, group]) => {
+        if (!(await isInDoubt(set.directory))) return [];
         const files = await this.readFilesByStream(set);
-        const failures = await this.verifications.read(set.directory, 'failures');
+        const failures = await this.sets.verifications.read(set.directory, 'failures');
         const failedFiles = new Set(failures.filter(({ isOutdated }) => !isOutdated).map(({ file }) => file));
         const { condition, stored, ...state } = await readUploadState(set.directory, this.signal);
         const recorded = this.hashed.get(set.directory) ?? state.recorded;
         const findDoubt = ({ stream }: RestorePoint): keyof typeof doubts | undefined => {
           if (condition !== 'listed') return condition;
+          // Thawing an old set for each prune would be unreasonable, and its sizes have been checked.
+          if (stored.get(uploadMarkerName)?.archived || stored.get(manifestName)?.archived) return undefined;
           if (files === undefined) return 'changed';
           const paths = files.get(stream) ?? [];
           if (paths.some((path) => failedFiles.has(path))) return 'damaged';
@@ -145,6 +162,35 @@ export function findReplacementPoints(reliedOn: readonly ReliedPoint[], removed:
     oldestRemoved.set(keyOf(point), Math.min(point.time, oldestRemoved.get(keyOf(point)) ?? Infinity));
   }
   return reliedOn.filter(({ point, time }) => time >= (oldestRemoved.get(keyOf(point)) ?? Infinity));
+}
+
+/**
+ * Selects the restore points on which the removal of some sets rests most: for each stream the newest kept ones, and the
+ * kept one that follows each removed one, with their ancestors. Checking all of them in depth would make each prune as
+ * slow as reading the whole history.
+ *
+ * @param newestCount Number of the newest restore points of each stream.
+ */
+export function selectJustifyingPoints(
+  reliedOn: readonly ReliedPoint[],
+  removed: readonly CatalogSet[],
+  catalogs: readonly Catalog[],
+  newestCount: number,
+): RestorePoint[] {
+  const removedByStream = groupBy(
+    removed.flatMap(({ points }) => points),
+    keyOf,
+  );
+  const selected = new Set<RestorePoint>();
+  for (const [key, group] of groupBy(findReplacementPoints(reliedOn, removed), ({ point }) => keyOf(point))) {
+    const points = group.map(({ point }) => point).sort((a, b) => a.time - b.time);
+    const successors = (removedByStream.get(key) ?? []).flatMap(
+      ({ time }) => points.find((each) => each.time >= time) ?? [],
+    );
+    for (const point of [...points.slice(-newestCount), ...successors]) selected.add(point);
+  }
+  const ancestors = [...selected].flatMap((point) => catalogs.flatMap(({ chains }) => chains.listAncestors(point)));
+  return [...new Set([...selected, ...ancestors])];
 }
 
 function keyOf({ set, stream }: RestorePoint): string {

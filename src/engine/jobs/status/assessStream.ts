@@ -48,6 +48,9 @@ export function assessStream(
     }
     if (failedSet !== undefined && isNewerThanLatest(failedSet.started))
       findings.push(['failed', `Its last backup did not complete: ${failedSet.failures.get(name)?.message}`]);
+    const archived = latest && catalog.findArchivedPoint(latest)?.set.directory;
+    if (archived !== undefined)
+      findings.push(['archived', `Its latest good backup needs files that are archived in ${archived}.`]);
   }
   const state = findings[0]?.[0] ?? (isMissing ? 'missing' : 'ok');
   return { ...status, state, problems: findings.map(([, text]) => text) };

@@ -3,7 +3,7 @@ import type { UnreadableSet } from '../../catalog/readLocation';
 import type { DrillRecord } from '../../results/drillResults';
 
 /** State of a stream's backups. If several apply, the first in this order is reported. */
-export type StreamBackupState = 'damaged' | 'reset' | 'overdue' | 'failed' | 'missing' | 'ok';
+export type StreamBackupState = 'damaged' | 'reset' | 'overdue' | 'failed' | 'archived' | 'missing' | 'ok';
 
 export interface StreamStatus {
   name: string;
@@ -54,6 +54,8 @@ export interface BackupStatus {
   isDiskFull?: true;
   /** Unreadable sets that may hold a stream's newest backup. */
   unreadableSets: UnreadableSet[];
+  /** The sets that must be thawed before the latest backups can be restored. Absent if there are none. */
+  archivedSets?: string[];
   /** The last run of each job of the command-line tool, unless later backups cover its selected streams. */
   jobs: JobRecord[];
   /** The last drill that was not canceled. Absent if there was none. */

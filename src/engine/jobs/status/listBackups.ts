@@ -7,7 +7,7 @@ import type { SafetyReason } from '../../results/recoveryResults';
 import { isStreamSelected } from '../../util/streamSelection';
 
 /** `good` means that the files match the manifest and that no verification or drill has failed. */
-export type BackupCondition = 'good' | 'incomplete' | 'unverified' | 'damaged' | 'future';
+export type BackupCondition = 'good' | 'incomplete' | 'unverified' | 'damaged' | 'future' | 'archived';
 
 export interface ListedSet {
   /** Absolute path of the set. */
@@ -64,7 +64,8 @@ export interface BackupListing {
 }
 
 /**
- * Lists a context's sets in a location, and the restore points of some streams. Reads no archive.
+ * Lists a context's sets in a location, and the restore points of some streams. Reads no archive. It blocks the
+ * thread briefly for each batch of local sets, so the extension does not use it.
  *
  * @param streams Names and patterns.
  * @throws BackupError `cancelled`, `fileAccess`, `storageDenied`, `storageUnavailable`
@@ -75,7 +76,7 @@ export async function listBackups(
   streams: readonly string[] | undefined,
   signal: AbortSignal,
 ): Promise<BackupListing> {
-  const options = { signal, checksAllSets: true };
+  const options = { signal, checksAllSets: true, mayBlock: true };
   const { contextFolder, catalog, unreadableSets } = await readLocation(location, context, options);
   const sets = catalog.input.sets.toSorted((a, b) => a.started - b.started);
   const needed = catalog.chains.findNeededSets(sets);
@@ -99,7 +100,7 @@ export function toListedSet(catalog: Catalog, set: CatalogSet): ListedSet {
   if (failures.size > 0 || mayLackStreams) conditions.add('incomplete');
   const increments = points.filter(({ parent }) => parent !== undefined).length;
   const [missing] = points.flatMap((point) => catalog.chains.findMissingAncestor(point) ?? []);
-  const worstFirst = ['damaged', 'future', 'unverified', 'incomplete'] as const;
+  const worstFirst = ['damaged', 'future', 'archived', 'unverified', 'incomplete'] as const;
   return {
     directory,
     started: new Date(started).toISOString(),
@@ -136,6 +137,7 @@ function toListedPoint(catalog: Catalog, point: RestorePoint, isMissing: boolean
 export function conditionOf(catalog: Catalog, point: RestorePoint): BackupCondition {
   if (catalog.isDamaged(point)) return 'damaged';
   if (catalog.isFuture(point.set)) return 'future';
+  if (catalog.findArchivedPoint(point) !== undefined) return 'archived';
   if (!point.wasVerified) return 'unverified';
   return point.isComplete ? 'good' : 'incomplete';
 }

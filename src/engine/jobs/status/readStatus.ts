@@ -13,6 +13,7 @@ import { BackupError } from '../../errors';
 import type { DrillRecord } from '../../results/drillResults';
 import { joinPath } from '../../storage/address';
 import { mapYielding } from '../../util/async/eventLoopYielder';
+import { countOf } from '../../util/text/countOf';
 import { joinNames } from '../../util/text/joinNames';
 import {
   describeUnmatchedPatterns,
@@ -90,7 +91,13 @@ export async function assessLocation(
   const oldestNeeded = findOldestNeededName(streams, catalog, allJobs.length > 0);
   const unreadableSets = backups.unreadableSets.filter(({ directory }) => basename(directory) >= oldestNeeded);
   const notes: string[] = [];
-  for (const { directory } of backups.unreadableSets.slice(unreadableSets.length))
+  const olderSets = backups.unreadableSets.slice(unreadableSets.length);
+  const archivedCount = olderSets.filter(({ isArchived }) => isArchived).length;
+  if (archivedCount > 0)
+    notes.push(
+      `The manifest is archived for ${countOf(archivedCount, 'older set')}. Prune does not delete such a set.`,
+    );
+  for (const { directory } of olderSets.filter(({ isArchived }) => !isArchived))
     notes.push(`${directory} is unreadable, but every stream has a newer backup. Prune does not delete it.`);
   for (const { directory } of catalog.input.sets.filter((set) => catalog.isFuture(set)))
     notes.push(`${directory} is ignored because its date is in the future. Check the clocks.`);
@@ -108,10 +115,20 @@ export async function assessLocation(
     jobs,
     notes,
     warnings,
+    ...findArchivedSets(catalog, names),
     ...findLatestLoss(catalog, names),
     ...(lastDrill && { lastDrill }),
     ...(lastPassedDrill && { lastPassedDrill }),
   };
+}
+
+function findArchivedSets(catalog: Catalog, streams: readonly string[]): Pick<BackupStatus, 'archivedSets'> {
+  const latest = streams.flatMap((stream) => catalog.histories.get(stream)?.latest ?? []);
+  const needed = catalog.input.archived?.size
+    ? latest.flatMap((point) => [point, ...catalog.chains.listAncestors(point)])
+    : [];
+  const sets = new Set(needed.filter((point) => catalog.input.archived?.has(point)).map(({ set }) => set.directory));
+  return sets.size === 0 ? {} : { archivedSets: [...sets].sort() };
 }
 
 /** Returns the streams that a regular backup has saved or has failed to save, even if its date is in the future. */

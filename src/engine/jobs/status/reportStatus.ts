@@ -1,4 +1,5 @@
 import { basename } from 'node:path';
+import { describeThawing } from '../../catalog/setHealth';
 import { countOf } from '../../util/text/countOf';
 import { formatBytes } from '../../util/text/formatBytes';
 import { formatAge } from '../../util/text/formatDuration';
@@ -23,6 +24,7 @@ export function reportStatus(status: BackupStatus): RunReport {
         ? `${name}: The stream no longer exists. Its last backup is kept.`
         : problems.map((problem) => `${name}: ${problem}`),
     ),
+    ...(status.archivedSets ?? []).map(describeThawing),
     ...unreadableSets.map(({ problem }) => problem),
     ...failedRuns.flatMap(describeFailure),
     ...(status.isDiskFull
@@ -34,14 +36,24 @@ export function reportStatus(status: BackupStatus): RunReport {
   ];
   const describeCount = (count: number, noun: string, condition: string) =>
     count === 0 ? undefined : `${countOf(count, noun)} ${condition}`;
+  const archivedCount = unreadableSets.filter(({ isArchived }) => isArchived).length;
   const oversizedCount = unreadableSets.filter(({ exceedsLimit }) => exceedsLimit).length;
   const candidates: [RunReport['status'], string | undefined][] = [
     ['damaged', describeCount(countIn('damaged'), 'stream', 'with a damaged backup')],
-    ['damaged', describeCount(unreadableSets.length - oversizedCount, 'backup set', 'without a readable manifest')],
+    [
+      'damaged',
+      describeCount(
+        unreadableSets.length - oversizedCount - archivedCount,
+        'backup set',
+        'without a readable manifest',
+      ),
+    ],
     ['reset', describeCount(countIn('reset'), 'stream', 'with an open reset')],
     ['overdue', current.length === 0 ? 'no backup of an existing stream' : undefined],
     ['overdue', describeCount(countIn('overdue'), 'stream', 'overdue')],
     ['incomplete', describeCount(countIn('failed'), 'stream', 'with a failed backup')],
+    ['incomplete', describeCount(countIn('archived'), 'stream', 'with an archived backup')],
+    ['incomplete', describeCount(archivedCount, 'backup set', 'with an archived manifest')],
     ['incomplete', describeCount(oversizedCount, 'backup set', 'with a manifest that exceeds a limit')],
     ['incomplete', describeCount(failedRuns.length, 'backup job', 'failed')],
     ['incomplete', status.isDiskFull && 'full disk'],

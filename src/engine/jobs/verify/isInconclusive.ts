@@ -3,7 +3,13 @@ import { manifestName } from '../../backupSet/layout/layout';
 import { isProcessFailure, type ErrorCode } from '../../errors';
 import type { VerifyProblem } from '../../results/runResults';
 
-const accessFailureCodes: readonly ErrorCode[] = ['storageUnavailable', 'storageDenied', 'keyRequired', 'diskFull'];
+const accessFailureCodes: readonly ErrorCode[] = [
+  'storageUnavailable',
+  'storageDenied',
+  'keyRequired',
+  'diskFull',
+  'archived',
+];
 
 /**
  * Returns whether a problem prevented a check without showing damage: this process or the store failed, a key or

@@ -1,9 +1,9 @@
 import type { SourceStream } from '../../backupSet/read/source';
-import { assertDownloadSpace, downloadArchive } from '../../backupSet/location/bucket/downloadArchive';
+import { assertDownloadSpace, downloadArchive, withAddress } from '../../backupSet/location/bucket/downloadArchive';
 import { toBackupError, type BackupError } from '../../errors';
 import type { TransferProgress } from '../../progress';
 import { makeDownloadSpace } from '../run/source/fetchArchives';
-import { toDownloadProgress, toRemoteArchive, withAddress } from '../run/source/remoteArchive';
+import { toDownloadProgress, toRemoteArchive } from '../run/source/remoteArchive';
 import { storageOf } from '../../storage/storageOf';
 
 type OnProgress = (progress: TransferProgress) => void;

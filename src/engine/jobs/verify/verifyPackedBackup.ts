@@ -1,11 +1,6 @@
 import { posix, relative, sep } from 'node:path';
-import { findUnpackedBackup } from '../../backupSet/read/packedBackup';
-import {
-  createUnpackedCopy,
-  toPackedFileError,
-  toPackedFilePaths,
-  type UnpackedCopy,
-} from '../../disk/packed/unpackedCopy';
+import { findUnpackedBackup, unpackBackup } from '../../backupSet/read/packedBackup';
+import { toPackedFileError, toPackedFilePaths, type UnpackedCopy } from '../../disk/packed/unpackedCopy';
 import { isDamageCode, toBackupError } from '../../errors';
 import { type Emit } from '../../progress';
 import type { VerifyProblem, VerifyResult } from '../../results/runResults';
@@ -23,7 +18,7 @@ export async function verifyPackedBackup(
 ): Promise<VerifyResult> {
   let copy: UnpackedCopy;
   try {
-    copy = await createUnpackedCopy(file, ctx.signal);
+    copy = await unpackBackup(file, ctx.signal);
   } catch (thrown) {
     const error = toBackupError(thrown);
     if (!isDamageCode(error.code)) throw error;

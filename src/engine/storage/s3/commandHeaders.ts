@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import type { S3Client } from '@aws-sdk/client-s3';
 
 /** Adds headers to a command that its input has no fields for. They are signed. */
@@ -32,4 +33,21 @@ export function captureHeaders(command: { middlewareStack: unknown }): () => Rec
 /** Returns the time of a reply by the store's clock, or by this computer's if the reply has none. */
 export function timeOf(headers: Record<string, string | undefined>): number {
   return Date.parse(headers['date'] ?? '') || Date.now();
+}
+
+/**
+ * Sends the checksum that a batch deletion requires as `Content-MD5`. The SDK sends a CRC32 instead, which some services
+ * reject (aws-sdk-js-v3#6819).
+ */
+export function withMd5Checksum<Command extends { middlewareStack: unknown }>(command: Command): Command {
+  (command.middlewareStack as S3Client['middlewareStack']).add(
+    (next) => (args) => {
+      const { headers, body } = args.request as { headers: Record<string, string>; body: string };
+      for (const name of Object.keys(headers)) if (/^x-amz-(sdk-)?checksum-/i.test(name)) delete headers[name];
+      headers['content-md5'] = createHash('md5').update(body).digest('base64');
+      return next(args);
+    },
+    { step: 'finalizeRequest', priority: 'high' },
+  );
+  return command;
 }

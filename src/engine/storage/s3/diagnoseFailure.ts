@@ -125,7 +125,10 @@ function diagnoseReply(error: unknown, status: number, action: S3Action): Diagno
 function diagnoseFeature(text: string, status: number, action: S3Action, reply: string): Diagnosis | undefined {
   if (status === 429 || (status >= 500 && status !== 501)) return undefined;
   if (quotaPattern.test(text)) {
-    return permanent(`the bucket's quota is exceeded (${reply}). Prune backups, or raise the quota.`);
+    return {
+      ...permanent(`the bucket's quota is exceeded (${reply}). Prune backups, or raise the quota.`),
+      isDenied: true,
+    };
   }
   if (action === 'ListBucketVersions' && (status === 501 || status === 405)) {
     return permanent(

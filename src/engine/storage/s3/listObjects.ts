@@ -1,6 +1,6 @@
 import { ListObjectsV2Command } from '@aws-sdk/client-s3';
 import { posix } from 'node:path';
-import type { StorageListing, StoredFile } from '../storage';
+import { type ListOptions, type StorageListing, type StoredFile } from '../storage';
 import { confirmArchived } from './archivedObjects';
 import type { S3Call } from './bucket';
 import { captureHeaders, timeOf } from './commandHeaders';
@@ -15,11 +15,22 @@ export interface Entries {
 interface Query {
   Prefix: string;
   Delimiter?: string;
+  StartAfter?: string;
 }
 
-export async function listFolder(call: S3Call, recursive: boolean): Promise<StorageListing> {
+export async function listFolder(
+  call: S3Call,
+  { recursive = false, after, maxFiles }: ListOptions,
+): Promise<StorageListing> {
   const prefix = folderPrefixOf(call.key);
-  return toListing(prefix, await listAll(call, { Prefix: prefix, ...(!recursive && { Delimiter: '/' }) }));
+  if (!recursive) return toListing(prefix, await listAll(call, { Prefix: prefix, Delimiter: '/' }));
+  const { isCutOff, ...entries } = await listAll(
+    call,
+    { Prefix: prefix, ...(after && { StartAfter: prefix + after }) },
+    maxFiles,
+  );
+  const continuesAfter = isCutOff ? entries.objects.at(-1)?.name.slice(prefix.length) : undefined;
+  return { ...toListing(prefix, entries), ...(continuesAfter !== undefined && { continuesAfter }) };
 }
 
 /** Returns the prefix of the keys in a folder. */
@@ -50,11 +61,24 @@ export async function statObject(call: S3Call): Promise<StoredFile | undefined> 
   return undefined;
 }
 
-/** Returns the entries of all pages, and the time of the first page by the store's clock. */
-export async function listAll(call: S3Call, query: Query): Promise<Entries & { time: number }> {
+/**
+ * Returns the entries of all pages, and the time of the first page by the store's clock.
+ *
+ * @param maxObjects Number of objects after which no further page is requested.
+ */
+export async function listAll(
+  call: S3Call,
+  query: Query,
+  maxObjects = Infinity,
+): Promise<Entries & { time: number; isCutOff: boolean }> {
   const pages: Page<Entries>[] = [];
-  for await (const page of readObjectPages(call, query)) pages.push(page);
+  let count = 0;
+  for await (const page of readObjectPages(call, query)) {
+    pages.push(page);
+    if ((count += page.entries.objects.length) >= maxObjects) break;
+  }
   return {
+    isCutOff: pages.at(-1)?.next !== undefined,
     objects: pages.flatMap(({ entries }) => entries.objects),
     prefixes: pages.flatMap(({ entries }) => entries.prefixes),
     time: pages[0]?.time ?? Date.now(),

@@ -1,14 +1,20 @@
-import { AbortMultipartUploadCommand, DeleteObjectCommand, ListMultipartUploadsCommand } from '@aws-sdk/client-s3';
+import {
+  AbortMultipartUploadCommand,
+  DeleteObjectCommand,
+  DeleteObjectsCommand,
+  ListMultipartUploadsCommand,
+} from '@aws-sdk/client-s3';
 import { BackupError } from '../../errors';
 import { inParallel } from '../../util/async/inParallel';
 import type { FolderRemoval } from '../storage';
 import type { S3Call } from './bucket';
-import { captureHeaders } from './commandHeaders';
+import { captureHeaders, withMd5Checksum } from './commandHeaders';
 import { serviceCodeOf, statusOf } from './diagnoseFailure';
 import { decodeKey, throwMalformed } from './listingPages';
 import { listAll, statObject } from './listObjects';
 
 const maxConcurrentDeletes = 16;
+const maxBatchSize = 1000;
 
 /** Texts for {@link FolderRemoval.remainingParts}. */
 const remainingPartsTexts = {
@@ -43,11 +49,41 @@ export async function removeObject(call: S3Call): Promise<void> {
   throw new BackupError('storageUnavailable', text);
 }
 
-/** Deletes objects one by one, because a batch needs a checksum that some services reject. */
+/** Deletes the objects with these keys, in batches as far as the service allows. */
+export async function removeObjects(call: S3Call, keys: readonly string[]): Promise<void> {
+  // XML cannot hold every character of a key, and a parser may change white space.
+  const batched = keys.length > 1 ? keys.filter((key) => !/[\p{Cc}\p{Cs}\p{Z}\ufffe\uffff]/u.test(key)) : [];
+  const remaining = new Set(keys);
+  for (let at = 0; at < batched.length; at += maxBatchSize)
+    for (const key of await removeBatch(call, batched.slice(at, at + maxBatchSize))) remaining.delete(key);
+  // A single request gives the reason if an object cannot be deleted.
+  await inParallel([...remaining], maxConcurrentDeletes, (key) => removeObject(callFor(call, key)));
+}
+
+/** Returns the keys whose deletion the service has confirmed, or none if it rejects batches. */
+function removeBatch(call: S3Call, keys: readonly string[]): Promise<string[]> {
+  return call.bucket.request(call, 'DeleteObject', async (client, options) => {
+    const command = new DeleteObjectsCommand({
+      Bucket: call.bucket.name,
+      Delete: { Objects: keys.map((Key) => ({ Key })) },
+    });
+    try {
+      const { Deleted = [] } = await client.send(withMd5Checksum(command), options);
+      return Deleted.flatMap(({ Key }) => Key ?? []);
+    } catch (error) {
+      if ([400, 403, 405, 501].includes(statusOf(error) ?? 0)) return [];
+      throw error;
+    }
+  });
+}
+
 export async function removeFolder(call: S3Call): Promise<FolderRemoval> {
   const remainingParts = await abortUploadsIn(call);
   const { objects } = await listAll(call, { Prefix: `${call.key}/` });
-  await inParallel(objects, maxConcurrentDeletes, ({ name }) => removeObject(callFor(call, name)));
+  await removeObjects(
+    call,
+    objects.map(({ name }) => name),
+  );
   return remainingParts === undefined ? {} : { remainingParts };
 }
 

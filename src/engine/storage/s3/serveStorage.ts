@@ -1,13 +1,13 @@
 import { setMaxListeners } from 'node:events';
 import type { MessagePort } from 'node:worker_threads';
 import { BackupError, fromPlainError, isBackupError, messageOf, toPlainError, type PlainError } from '../../errors';
-import { isWithin, parseS3Address, resolvePath } from '../address';
+import { parseS3Address } from '../address';
 import type { S3Settings } from '../s3Settings';
 import type { FromStorageThread, StorageCall, ToStorageThread } from '../storageProtocol';
 import { Bucket, type S3Call } from './bucket';
 import { createMissingError, downloadObject, readObject } from './downloadObject';
 import { listFolder, statObject } from './listObjects';
-import { removeFolder, removeObject } from './removeObjects';
+import { removeFolder, removeObject, removeObjects } from './removeObjects';
 import { uploadFile, writeObject } from './uploadObject';
 import { VersionHistory } from './versionHistory';
 
@@ -15,7 +15,8 @@ const progressIntervalMs = 100;
 /** Maximum number of buckets whose client, credentials and region are kept. */
 const maxCachedBuckets = 32;
 
-const histories = new WeakMap<Bucket, VersionHistory>();
+/** The histories of each bucket, by time. */
+const histories = new WeakMap<Bucket, Map<number, VersionHistory>>();
 
 /** Entry point of the storage thread. */
 export function serveStorage(port: MessagePort): void {
@@ -58,10 +59,11 @@ export function serveStorage(port: MessagePort): void {
     };
     try {
       const { path } = call;
-      const { bucket, key } = parseS3Address(path);
+      const { bucket, key, asOf } = parseS3Address(path);
       const target = { bucket: bucketOf(bucket, settings, path), key, path, signal: abort.signal };
-      const history = historyOf(target);
-      const result = await (history ? runAsOf(history, call, target, onProgress) : run(call, target, onProgress));
+      const result = await (asOf === undefined
+        ? run(call, target, onProgress)
+        : runAsOf(historyOf(target.bucket, asOf), call, target, onProgress));
       if (bytes >= 0) post({ type: 'progress', id, bytes });
       post({ type: 'done', id, result });
     } catch (error) {
@@ -84,18 +86,10 @@ export function serveStorage(port: MessagePort): void {
   });
 }
 
-/** Returns the history to read if the settings specify an earlier time for the path. */
-function historyOf({ bucket, path }: S3Call): VersionHistory | undefined {
-  const { asOf, asOfLocation } = bucket.settings;
-  if (asOf === undefined) return undefined;
-  if (asOfLocation !== undefined && !isWithin(resolvePath(path), resolvePath(asOfLocation))) return undefined;
-  const time = Date.parse(asOf);
-  if (Number.isNaN(time)) {
-    const text = `Could not read ${path} as of "${asOf}": that is not a time. Write it like 2026-01-31T12:00:00Z.`;
-    throw new BackupError('storageUnavailable', text);
-  }
-  const history = histories.get(bucket) ?? new VersionHistory(time, asOfLocation && parseS3Address(asOfLocation).key);
-  histories.set(bucket, history);
+function historyOf(bucket: Bucket, time: number): VersionHistory {
+  const byTime = histories.get(bucket) ?? new Map<number, VersionHistory>();
+  const history = byTime.get(time) ?? new VersionHistory(time);
+  histories.set(bucket, byTime.set(time, history));
   return history;
 }
 
@@ -105,10 +99,10 @@ async function runAsOf(
   target: S3Call,
   onProgress: (bytes: number) => void,
 ): Promise<unknown> {
-  if (call.method === 'list') return await history.list(target, call.recursive);
+  if (call.method === 'list') return await history.list(target, call.query.recursive ?? false);
   if (call.method === 'stat') return await history.stat(target);
   if (call.method !== 'read' && call.method !== 'download') {
-    const text = `Could not change ${call.path}: the location is opened as of ${target.bucket.settings.asOf}, and is therefore read-only. To change it, open it without a time.`;
+    const text = `Could not change ${call.path}: the location is opened as of an earlier time, and is therefore read-only. To change it, open it without a time.`;
     throw new BackupError('storageDenied', text);
   }
   const pinned = await history.pin(target);
@@ -122,19 +116,24 @@ function run(call: StorageCall, target: S3Call, onProgress: (bytes: number) => v
   }
   switch (call.method) {
     case 'list':
-      return listFolder(target, call.recursive);
+      return listFolder(target, call.query);
     case 'stat':
       return statObject(target);
     case 'read':
       return readObject(target, call.maxBytes);
     case 'write':
-      return writeObject(target, call.text);
+      return writeObject(target, call.content);
     case 'upload':
       return uploadFile(target, call.localFile, onProgress);
     case 'download':
       return downloadObject(target, call.localFile, onProgress);
     case 'remove':
       return removeObject(target);
+    case 'removeAll':
+      return removeObjects(
+        target,
+        call.names.map((name) => `${target.key}/${name}`),
+      );
     case 'removeFolder':
       return removeFolder(target);
   }

@@ -13,8 +13,8 @@ import { md5MetadataName, versionOf } from './objectChecksum';
 import { leaseBuffer, standardPartBytes } from './partBuffers';
 import { assertEncrypted, encryptionFieldsOf } from './serverEncryption';
 
-export async function writeObject(call: S3Call, text: string): Promise<void> {
-  await putObject(call, Buffer.from(text));
+export async function writeObject(call: S3Call, content: string | Uint8Array): Promise<void> {
+  await putObject(call, Buffer.from(content));
 }
 
 /** Uploads a file. Starts again once if the service does not know the upload. */

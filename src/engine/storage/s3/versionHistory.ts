@@ -23,6 +23,7 @@ interface View {
   versionsByKey: Map<string, Version>;
   /** The chosen time, or that of the listing if it is earlier. */
   time: number;
+  hasVersionIds: boolean;
 }
 
 /** Time in milliseconds for which a listing is reused. Versions can expire or be thawed. */
@@ -32,14 +33,11 @@ const maxViewAgeMs = 5 * 60_000;
 export class VersionHistory {
   private readonly viewsByPrefix = new Map<string, Promise<View>>();
 
-  /**
-   * @param time Milliseconds since 1970, by the store's clock.
-   * @param locationKey Key of the folder whose versions are listed together, if one is known.
-   */
-  constructor(
-    private readonly time: number,
-    private readonly locationKey: string | undefined,
-  ) {}
+  /** Whether a listing has shown that the bucket keeps versions. */
+  private isVersioned = false;
+
+  /** @param time Milliseconds since 1970, by the store's clock. */
+  constructor(private readonly time: number) {}
 
   async list(call: S3Call, recursive: boolean): Promise<StorageListing> {
     const prefix = folderPrefixOf(call.key);
@@ -79,11 +77,13 @@ export class VersionHistory {
   }
 
   private startView(call: S3Call, prefix: string): Promise<View> {
-    const locationPrefix = this.locationKey === undefined ? prefix : folderPrefixOf(this.locationKey);
-    const root = prefix.startsWith(locationPrefix) ? locationPrefix : prefix;
-    const view = readView(call, root, this.time);
-    const forget = () => void this.viewsByPrefix.delete(root);
-    this.viewsByPrefix.set(root, view);
+    const view = readView(call, prefix, this.time).then(async (found) => {
+      if (!(this.isVersioned ||= found.hasVersionIds)) await assertVersioned(call);
+      this.isVersioned = true;
+      return found;
+    });
+    const forget = () => void this.viewsByPrefix.delete(prefix);
+    this.viewsByPrefix.set(prefix, view);
     view.then(() => setTimeout(forget, maxViewAgeMs).unref(), forget);
     return view;
   }
@@ -94,14 +94,13 @@ function toFile({ name, size, modified, version, archived }: Version): StoredFil
 }
 
 async function readView(call: S3Call, prefix: string, time: number): Promise<View> {
-  const view: View = { versionsByKey: new Map(), time };
+  const view: View = { versionsByKey: new Map(), time, hasVersionIds: false };
   const decidedKeys = new Set<string>();
-  let hasVersionIds = false;
   // A service lists the versions of each key from the newest to the oldest, also across pages.
   for await (const page of readVersionPages(call, prefix)) {
     const { objects, deleteMarkers } = page.entries;
     view.time = Math.min(view.time, page.time);
-    hasVersionIds ||= deleteMarkers.length > 0 || objects.some(({ id }) => id !== 'null');
+    view.hasVersionIds ||= deleteMarkers.length > 0 || objects.some(({ id }) => id !== 'null');
     const findNewest = (versions: Version[]) => {
       const candidates = versions.filter(({ name, modified }) => modified <= time && !decidedKeys.has(name));
       return new Map(candidates.reverse().map((each) => [each.name, each]));
@@ -116,7 +115,6 @@ async function readView(call: S3Call, prefix: string, time: number): Promise<Vie
     }
     for (const key of markers.keys()) decidedKeys.add(key);
   }
-  if (!hasVersionIds) await assertVersioned(call);
   return view;
 }
 

@@ -14,7 +14,7 @@ export function markOf(event: HistoryEvent, point?: StreamPoint): Mark {
       event.outcome
     ];
   const { condition } = point ?? event;
-  if (condition === 'future') return 'unverified';
+  if (condition === 'future' || condition === 'archived') return 'unverified';
   return condition === 'good' && event.safety !== undefined ? 'safety' : condition;
 }
 
@@ -54,6 +54,7 @@ export function describeContents({ contents, safety, condition, directory }: Set
     formatBytes(contents.bytes),
     contents.isEncrypted ? t('encrypted') : undefined,
     traitsOf(directory).isOnDisk ? undefined : t('in a bucket'),
+    condition === 'archived' ? t('archived, and must be thawed before a restore') : undefined,
     condition === 'future' ? t('ignored, because its date is in the future') : undefined,
   );
 }

@@ -63,6 +63,8 @@ function describeOutcome(history: BackupHistory, hasUnreadLocation: boolean, now
   if (mark === 'failed') return [mark, t('The last backup failed {0}.', age)];
   if (mark === 'damaged') return [mark, t('The last backup ran {0} and is damaged.', age)];
   if (mark === 'incomplete') return [mark, t('The last backup ran {0} and is incomplete.', age)];
+  if (lastRun.kind === 'set' && lastRun.condition === 'archived')
+    return [mark, t('The last backup ran {0} and must be thawed before a restore.', age)];
   if (mark === 'unverified') return [mark, t('The last backup ran {0} and was not verified.', age)];
   const namesIn = (state: StreamTimeline['state']) =>
     streams.flatMap((each) => (each.state === state ? each.name : []));

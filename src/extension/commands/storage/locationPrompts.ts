@@ -1,5 +1,5 @@
 import { isBackupError, isCancelled, toBackupError, type LocationTestResult } from '../../../engine';
-import { escapeInvisible } from '../../../engine/helpers';
+import { escapeInvisible, parseMessagePosition, withAsOf } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
 import { signalOf } from '../../services/runs/cancellation';
 import { readSchedules } from '../../services/schedules/scheduleSetting';
@@ -51,6 +51,26 @@ export class LocationPrompts {
       await this.services.locations.remove(url);
   }
 
+  /** Adds a read-only row with the object versions that were current at a time, until the window is closed. */
+  async showAsOf(selection: Selection): Promise<void> {
+    if (readLocations().length === 0) return this.services.notifier.info(t('You have no remote backup locations.'));
+    const { url } = (await chooseRemoteLocation(selection, t('Show which location?'))) ?? {};
+    if (url === undefined) return;
+    let time: number | undefined;
+    await runPromptSteps(t('Show {0} as of a Time', url), () => [
+      {
+        kind: 'text',
+        prompt: t('Choose a time before the backups were deleted or overwritten. The bucket must have versioning.'),
+        placeholder: t('A local time such as 10:00 or 2026-12-23 10:00:30'),
+        validate: (text) =>
+          parsePastTime(text) === undefined ? t('Enter a past time such as 2026-12-23 10:00.') : undefined,
+        apply: (text) => (time = parsePastTime(text)),
+      },
+    ]);
+    if (time === undefined) return;
+    this.services.backupSets.show(await this.services.backupSets.openFolder(withAsOf(url, time)));
+  }
+
   /** Shows the form until the connection test passes or the user cancels. Saves only a location that passed. */
   private async testAndSave(title: string, form: LocationForm): Promise<void> {
     const changeCredentials = t('Change Credentials…');
@@ -97,6 +117,13 @@ export class LocationPrompts {
       notifier.warn(text);
     } else notifier.info(t('Connected to {0} and saved the location.', url));
   }
+}
+
+/** Returns a time that the user typed in milliseconds since 1970, or undefined if it is invalid or in the future. */
+function parsePastTime(text: string): number | undefined {
+  const position = parseMessagePosition(text.trim());
+  const time = position !== undefined && 'time' in position ? Date.parse(position.time) : Infinity;
+  return time <= Date.now() ? time : undefined;
 }
 
 async function confirmProgram(url: string, command: string): Promise<boolean> {

@@ -16,6 +16,7 @@ export function createStorageCommands(
     addBackupLocation: () => locations.add(),
     updateLocationCredentials: (selection) => locations.updateCredentials(selection),
     removeBackupLocation: (selection) => locations.remove(selection),
+    showLocationAsOf: (selection) => locations.showAsOf(selection),
     setUpEncryption: () => setUpEncryption(keys, backupSets, notifier),
     addPrivateKey: async () => {
       if (await promptForPrivateKey(keys)) notifier.info(t("The private key is saved in VS Code's secret storage."));

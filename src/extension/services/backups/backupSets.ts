@@ -12,7 +12,7 @@ import {
   type SetChanges,
   type StreamFile,
 } from '../../../engine';
-import { CoalescingRunner, inParallel, isWithin, traitsOf } from '../../../engine/helpers';
+import { asOfTimeOf, CoalescingRunner, inParallel, isWithin, traitsOf } from '../../../engine/helpers';
 import { Disposables } from '../disposables';
 import { FolderWatch } from '../folderWatch';
 import type { OpenedFolders } from './openedFolders';
@@ -77,6 +77,8 @@ export class BackupSets implements Disposable {
   private readonly recheckRunner = new CoalescingRunner();
   /** Cached contents of intact sets that were inspected. An entry is valid while the set's files are unchanged. */
   private readonly contents = new WeakMap<SetChanges, BackupSource>();
+  /** Addresses of the locations that the user opened as of an earlier time. They count for no status or recovery. */
+  readonly earlierLocations = new Set<string>();
   private listingsByFolder = new Map<string, Promise<ListedBackup[]>>();
 
   constructor(
@@ -221,11 +223,16 @@ export class BackupSets implements Disposable {
   }
 
   /**
-   * Adds a folder to the view permanently. A path inside a set adds the set.
+   * Adds a folder to the view permanently, or a location as of a time until the window is closed. A path inside a set adds
+   * the set.
    *
    * @returns The path that was added.
    */
   async openFolder(path: string): Promise<string> {
+    if (asOfTimeOf(path) !== undefined) {
+      this.earlierLocations.add(path);
+      this.emitter.fire();
+    }
     if (!traitsOf(path).isOnDisk) return path;
     const whole = await inspectSource(path).then(
       (source) => source.packedFile ?? source.path,
@@ -249,7 +256,8 @@ export class BackupSets implements Disposable {
   }
 
   async closeFolder(path: string): Promise<void> {
-    await this.openedFolders.remove(path);
+    if (this.earlierLocations.delete(path)) this.emitter.fire();
+    else await this.openedFolders.remove(path);
   }
 
   /** Updates the path of a folder that the user opened, after it was renamed. */

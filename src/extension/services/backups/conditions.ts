@@ -22,6 +22,10 @@ const verifiedAtBackup: Condition = {
 
 const notVerified: Condition = { state: 'notVerified', reason: t('Not verified since this window opened.') };
 
+const archivedCondition: Condition = {
+  state: 'archived',
+  reason: t("It is in an archive storage class. Thaw its objects in the service's console before you restore it."),
+};
 /** Maximum number of problems in a tooltip. */
 const maxReasons = 3;
 
@@ -39,6 +43,7 @@ export class BackupConditions {
   async readOverallCondition(found: AssessedBackup): Promise<Condition> {
     if (found.kind === 'damaged') {
       const { code, message } = found.problem;
+      if (code === 'archived') return archivedCondition;
       return { state: code === 'limitExceeded' ? 'notVerified' : 'damaged', reason: message };
     }
     if (found.kind !== 'set') return (await this.verifications.find(found.path)) ?? notVerified;
@@ -64,6 +69,7 @@ export class BackupConditions {
 
   /** @param health Health of the stream's set. Undefined without a manifest. */
   private async readStreamCondition(stream: SourceStream, health: SetHealth | undefined): Promise<Condition> {
+    if (stream.problem?.code === 'archived' || health?.archived.has(stream.name)) return archivedCondition;
     if (stream.problem !== undefined) return { state: 'damaged', reason: stream.problem.message };
     const streamLocation = streamLocationOf(stream);
     if (health === undefined) return (await this.verifications.find(streamLocation)) ?? notVerified;
@@ -77,8 +83,12 @@ export class BackupConditions {
   }
 }
 
-function toSetCondition({ damage, unverified, verifiedAt }: SetHealth, { verified, outcomes }: SetSummary): Condition {
+function toSetCondition(
+  { damage, unverified, verifiedAt, archived }: SetHealth,
+  { verified, outcomes }: SetSummary,
+): Condition {
   if (damage.size > 0) return damagedCondition([...damage.values()].flat());
+  if (archived.size > 0) return archivedCondition;
   const [firstUnverified] = unverified;
   if (firstUnverified !== undefined)
     return { state: 'notVerified', reason: `${archiveLocationOf(firstUnverified[0])}: ${firstUnverified[1]}` };

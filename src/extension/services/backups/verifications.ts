@@ -5,7 +5,7 @@ export const maxConcurrentFileChecks = 16;
 
 /** The known condition of a backup, or of one stream's data in it. */
 export interface Condition {
-  state: 'verified' | 'notVerified' | 'damaged';
+  state: 'verified' | 'notVerified' | 'archived' | 'damaged';
   /** A sentence that explains the state or describes the problem. */
   reason: string;
   /** For an entire backup, a problem outside the files of its streams. */

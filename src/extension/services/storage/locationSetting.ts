@@ -1,6 +1,13 @@
 import { ConfigurationTarget, workspace } from 'vscode';
 import { BackupError, type S3Settings } from '../../../engine';
-import { isObject, isServerSideEncryption, isWithin, parseAddress, resolvePath } from '../../../engine/helpers';
+import {
+  isObject,
+  isServerSideEncryption,
+  isWithin,
+  parseAddress,
+  resolvePath,
+  withAsOf,
+} from '../../../engine/helpers';
 import { t } from '../../ui/l10n';
 import { completeWalkthroughStep } from '../../ui/walkthrough';
 import { readUserSetting } from '../settings';
@@ -48,7 +55,7 @@ export function findLocationSettingProblem(): BackupError | undefined {
 
 /** Returns the innermost location that contains a remote path in canonical form. */
 export function findLocation(path: string): RemoteLocation | undefined {
-  const containing = readLocations().filter(({ url }) => isWithin(path, url));
+  const containing = readLocations().filter(({ url }) => isWithin(withAsOf(path, undefined), url));
   return containing.sort((a, b) => b.url.length - a.url.length)[0];
 }
 

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { commands, workspace, type Disposable, type TreeView, type ViewBadge } from 'vscode';
-import { CoalescingRunner, isWithin, traitsOf } from '../../../engine/helpers';
+import { CoalescingRunner, isWithin, traitsOf, withAsOf } from '../../../engine/helpers';
 import { contextKeys, viewIds } from '../../ids';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { ListedBackup } from '../../services/backups/listedBackup';
@@ -104,7 +104,10 @@ async function loadRootRows(sets: BackupSets, contexts?: Contexts): Promise<Row[
   const inputs = { sets, configuredContexts: await readConfiguredContexts(contexts) };
   const folders = sets.folders();
   const problems = sets.findSettingProblems().map((error) => new ErrorRow(undefined, error));
-  const locations = readLocations().map((location) => new LocationRow(inputs, location));
+  const locations = readLocations().flatMap((location) => {
+    const earlier = [...sets.earlierLocations].filter((url) => withAsOf(url, undefined) === location.url);
+    return [location.url, ...earlier].map((url) => new LocationRow(inputs, { ...location, url }));
+  });
   const onlyFolder = folders.length === 1 && locations.length === 0 ? folders[0] : undefined;
   if (onlyFolder !== undefined && !onlyFolder.opened)
     return [...problems, ...(await buildLocationRows(inputs, onlyFolder, await sets.list(onlyFolder.path)))];

@@ -1,5 +1,5 @@
 import { ThemeColor, ThemeIcon, TreeItem, TreeItemCollapsibleState, Uri, workspace } from 'vscode';
-import { traitsOf } from '../../../engine/helpers';
+import { asOfTimeOf, traitsOf } from '../../../engine/helpers';
 import { t } from '../../ui/l10n';
 import { sanitizeLine } from '../../ui/sanitize';
 import type { Row } from '../row';
@@ -42,7 +42,7 @@ export function createTreeItem(owner: Row & { readonly path: string }, row: RowI
 }
 
 function placeFlagsOf(path: string): string[] {
-  if (!traitsOf(path).isOnDisk) return ['remote'];
+  if (!traitsOf(path).isOnDisk) return asOfTimeOf(path) === undefined ? ['remote'] : ['remote', 'earlier'];
   return workspace.getWorkspaceFolder(Uri.file(path)) === undefined ? ['onDisk'] : ['onDisk', 'inside'];
 }
 
@@ -57,6 +57,7 @@ function findLocationPath(row: Row): string | undefined {
 
 export const icons = {
   verified: new ThemeIcon('pass', new ThemeColor('testing.iconPassed')),
+  archived: new ThemeIcon('inbox'),
   notVerified: new ThemeIcon('circle-large-outline'),
   damaged: new ThemeIcon('error', new ThemeColor('list.errorForeground')),
   incomplete: new ThemeIcon('warning', new ThemeColor('list.warningForeground')),
@@ -77,8 +78,14 @@ export const icons = {
 /** Icons of encrypted sets, in the colors of their verification states. */
 export const encryptedIcons = {
   verified: new ThemeIcon('lock', new ThemeColor('testing.iconPassed')),
+  archived: new ThemeIcon('inbox'),
   notVerified: new ThemeIcon('lock'),
 } as const;
 
 /** Display names of the verification states. */
-export const stateNames = { verified: t('verified'), notVerified: t('not verified'), damaged: t('damaged') } as const;
+export const stateNames = {
+  verified: t('verified'),
+  notVerified: t('not verified'),
+  archived: t('archived'),
+  damaged: t('damaged'),
+} as const;

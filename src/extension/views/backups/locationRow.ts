@@ -1,6 +1,8 @@
 import type { MarkdownString, TreeItem } from 'vscode';
-import { parseS3Address } from '../../../engine/helpers';
+import { asOfTimeOf, parseS3Address } from '../../../engine/helpers';
+import { commandId } from '../../ids';
 import type { RemoteLocation } from '../../services/storage/locationSetting';
+import { describeTime } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { buildTooltip } from '../buildTooltip';
 import { ErrorRow, InfoRow } from '../noteRows';
@@ -21,14 +23,14 @@ export class LocationRow extends Row {
   }
 
   override item(): TreeItem {
-    const { bucket, key } = parseS3Address(this.path);
+    const { bucket, key, asOf } = parseS3Address(this.path);
     return createTreeItem(this, {
       id: `location:${this.path}`,
       label: key === '' ? bucket : `${bucket}/${key}`,
-      description: this.service,
+      description: asOf === undefined ? this.service : t('as of {0}, read-only', describeTime(asOf)),
       icon: icons.remote,
       state: t('object storage'),
-      contextValue: 'location',
+      contextValue: asOf === undefined ? 'location' : 'earlierLocation opened',
       open: 'expanded',
     });
   }
@@ -47,12 +49,26 @@ export class LocationRow extends Row {
     const rows = await buildLocationRows(this.inputs, this, backups, this);
     if (error?.code === 'timeout') return [new InfoRow(this, t('Waiting for a reply…'), 'loading~spin'), ...rows];
     if (error !== undefined) return [new ErrorRow(this, error, { path: this.path })];
-    return rows.length > 0 ? rows : [new InfoRow(this, t('No backups in this location'))];
+    if (rows.length > 0) return rows;
+    if (asOfTimeOf(this.path) !== undefined) return [new InfoRow(this, t('No backups at that time'))];
+    return [new InfoRow(this, t('No backups in this location')), new EarlierVersionsRow(this)];
   }
 
   /** Host of the endpoint, which omits any user name or password. */
   private get service(): string {
     const { endpoint = '' } = this.location;
     return endpoint === '' ? t('Amazon S3') : URL.canParse(endpoint) ? new URL(endpoint).host : '';
+  }
+}
+
+/** Offers the earlier versions of a location that has no backups. */
+class EarlierVersionsRow extends InfoRow {
+  constructor(private readonly location: LocationRow) {
+    super(location, t('Deleted from a versioned bucket? Show an earlier time…'), 'history');
+  }
+
+  override item(): TreeItem {
+    const command = { command: commandId('showLocationAsOf'), title: this.text, arguments: [this.location] };
+    return Object.assign(super.item(), { command });
   }
 }

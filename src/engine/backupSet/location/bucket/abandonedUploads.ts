@@ -1,10 +1,11 @@
 import { isCancelled, toBackupError } from '../../../errors';
 import { joinPath } from '../../../storage/address';
-import type { RequestOptions } from '../../../storage/storage';
+import { type FolderRemoval, type RequestOptions } from '../../../storage/storage';
 import { storageOf } from '../../../storage/storageOf';
 import { inParallel } from '../../../util/async/inParallel';
 import { claimNamePrefix, manifestName, uploadMarkerName } from '../../layout/layout';
-import type { Leftover } from '../location';
+import { type FileStates, type Leftover, type SurveyOptions } from '../location';
+import { listPrefixes } from './listPrefixes';
 import { readUploadMarker } from './uploadMarker';
 
 /** Time without any write after which an upload counts as abandoned, in milliseconds. */
@@ -16,15 +17,14 @@ const maxConcurrentRequests = 16;
 /** Removes the prefixes that {@link findAbandonedUploads} returns, and stops at the first failure. Never throws. */
 export async function* removeAbandonedUploads(
   contextFolder: string,
-  signal: AbortSignal,
+  { signal, ...options }: SurveyOptions,
 ): AsyncGenerator<Leftover, void> {
   // If the store is failing, the operation that follows reports that.
-  for (const path of await findAbandonedUploads(contextFolder, { signal }).catch(() => [])) {
+  for (const path of await findAbandonedUploads(contextFolder, { ...options, signal }).catch(() => [])) {
     try {
       // A copy can have resumed the upload while earlier prefixes were being removed.
       if (!(await isAbandonedUpload(path, { signal }))) continue;
-      await removeUpload(path, { signal });
-      yield { path };
+      yield { path, ...(await removeUpload(path, { signal })) };
     } catch (error) {
       // Credentials that cannot delete are a deliberate choice. A prune with other credentials removes the prefix.
       if (toBackupError(error).code !== 'storageDenied' && !isCancelled(error)) yield { path, error };
@@ -40,10 +40,18 @@ export async function* removeAbandonedUploads(
  *
  * @throws BackupError An error of the storage.
  */
-export async function findAbandonedUploads(contextFolder: string, options?: RequestOptions): Promise<string[]> {
-  const { folders } = await storageOf(contextFolder).list(contextFolder, options);
-  const prefixes = folders.filter((name) => !name.startsWith('.')).map((name) => joinPath(contextFolder, name));
-  const verdicts = await inParallel(prefixes, maxConcurrentRequests, (prefix) => isAbandonedUpload(prefix, options));
+export async function findAbandonedUploads(
+  contextFolder: string,
+  { signal, isKnown }: SurveyOptions = {},
+): Promise<string[]> {
+  const { folders } = await storageOf(contextFolder).list(contextFolder, { signal });
+  const candidates = new Set(folders.filter((name) => !name.startsWith('.') && isKnown?.(name) !== true));
+  for await (const { filesByName, time } of listPrefixes(contextFolder, [...candidates], { signal })) {
+    for (const [name, files] of filesByName)
+      if (files.size === 0 || !isIdleWithoutManifest(files, time)) candidates.delete(name);
+  }
+  const prefixes = [...candidates].map((name) => joinPath(contextFolder, name));
+  const verdicts = await inParallel(prefixes, maxConcurrentRequests, (prefix) => isAbandonedUpload(prefix, { signal }));
   return prefixes.filter((_, index) => verdicts[index]);
 }
 
@@ -54,7 +62,11 @@ async function isAbandonedUpload(prefix: string, options?: RequestOptions): Prom
   const marker = await readUploadMarker(prefix);
   if (marker === undefined ? !(await hasOnlyClaims(prefix, options)) : marker.state !== 'incomplete') return false;
   const { files, time } = await storage.list(prefix, { ...options, recursive: true });
-  return files.every(({ name, modified }) => name !== manifestName && time - modified >= abandonedAfterMs);
+  return isIdleWithoutManifest(new Map(files.map((file) => [file.name, file])), time);
+}
+
+function isIdleWithoutManifest(files: FileStates, time: number): boolean {
+  return !files.has(manifestName) && [...files.values()].every(({ modified }) => time - modified >= abandonedAfterMs);
 }
 
 /** Returns whether a prefix has only the claims of copies, which write them before the marker. */
@@ -68,12 +80,15 @@ async function hasOnlyClaims(prefix: string, options?: RequestOptions): Promise<
  *
  * @throws BackupError An error of the storage.
  */
-export async function removeUpload(prefix: string, options?: RequestOptions): Promise<void> {
+async function removeUpload(prefix: string, options?: RequestOptions): Promise<FolderRemoval> {
   const storage = storageOf(prefix);
   const { files } = await storage.list(prefix, { ...options, recursive: true });
-  const names = files.map(({ name }) => name).filter((name) => name !== uploadMarkerName);
-  await inParallel(names, maxConcurrentRequests, (name) => storage.remove(joinPath(prefix, name), options));
-  await storage.removeFolder(prefix, options);
+  await storage.removeAll(
+    prefix,
+    files.map(({ name }) => name).filter((name) => name !== uploadMarkerName),
+    options,
+  );
+  return await storage.removeFolder(prefix, options);
 }
 
 /** Removes what a failed run of this process has uploaded, as far as the store allows. Never throws. */

@@ -3,11 +3,12 @@ import { BackupError } from '../../../errors';
 import { joinPath, resolvePath } from '../../../storage/address';
 import { storageOf } from '../../../storage/storageOf';
 import { mapYielding } from '../../../util/async/eventLoopYielder';
-import { isSetFolderName, listPossibleSets, uploadMarkerName } from '../../layout/layout';
+import { isSetFolderName, listPossibleSets, manifestName, uploadMarkerName } from '../../layout/layout';
 import { isStreamFolder, resemblesSet } from '../../layout/listFolder';
-import { type FileStates, type Location } from '../location';
+import { type FileStates, type Location, type SetPresence, type SurveyOptions } from '../location';
 import { removeAbandonedUploads } from './abandonedUploads';
 import { checkObject } from './checkObject';
+import { listPrefixes } from './listPrefixes';
 import { assertHasManifestObject, hasManifestObject, isBeingUploaded, readUploadState } from './readUploadState';
 import { recordObjectVersions } from './recordObjectVersions';
 import { removeRemoteSet } from './removeRemoteSet';
@@ -20,6 +21,7 @@ import { createRemoteSet } from './writeRemoteSet';
  */
 export const bucketLocation: Location = {
   createSet: createRemoteSet,
+  surveySets,
   hasSet: hasManifestObject,
   isBeingWritten: isBeingUploaded,
   mayBeUnfinishedSet(listing) {
@@ -35,10 +37,15 @@ export const bucketLocation: Location = {
   lockForReading: () => Promise.resolve(() => Promise.resolve()),
   assertNotDeleted: assertHasManifestObject,
   readFileStates,
+  async *scanSets(contextFolder, names, options) {
+    for await (const { filesByName } of listPrefixes(contextFolder, names, options)) yield filesByName;
+  },
   // An object's time is that of its upload, so an object is tested by the ETag in the marker.
-  async createModificationTest(set, files) {
+  async readWriteRecord(set, files) {
     const marker = await readUploadMarker(set);
-    return (path) => files.has(path) && files.get(path)?.version !== marker?.objects.get(path)?.version;
+    const isModified = (path: string) =>
+      files.has(path) && files.get(path)?.version !== marker?.objects.get(path)?.version;
+    return { isModified, isSettled: marker?.state === 'complete' };
   },
   modifiedReason: 'Copied or replaced by another tool, and not verified since.',
   async checkFile(set, file, { signal, onRead }) {
@@ -55,6 +62,24 @@ export const bucketLocation: Location = {
   deleteSet: (set) => removeRemoteSet(resolvePath(set)),
   removeLeftovers: removeAbandonedUploads,
 };
+
+async function surveySets(
+  contextFolder: string,
+  names: readonly string[],
+  { signal, isKnown = () => false }: SurveyOptions,
+): Promise<Map<string, SetPresence>> {
+  // A lifecycle rule removes the oldest sets without updating any index, and some stores keep listing their prefixes.
+  const [oldest] = names.filter(isKnown).sort();
+  const isRequired = (name: string) => name === oldest || !isKnown(name);
+  const found = new Map<string, SetPresence>();
+  for await (const { filesByName } of listPrefixes(contextFolder, names, { signal, isRequired })) {
+    for (const [name, files] of filesByName) {
+      const manifestVersion = files.get(manifestName)?.version;
+      found.set(name, manifestVersion !== undefined ? { manifestVersion } : files.size > 0 ? 'noManifest' : 'empty');
+    }
+  }
+  return found;
+}
 
 async function assertNotUnfinished(folder: string): Promise<void> {
   const set = listPossibleSets(folder).find((path) => isSetFolderName(basename(path)));

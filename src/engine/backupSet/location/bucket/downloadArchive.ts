@@ -71,3 +71,10 @@ async function classifyFailure({ path, sha256 }: RemoteFile, error: BackupError)
   if (sha256 !== undefined && set !== undefined) await assertHasManifestObject(set);
   return error;
 }
+
+/** Replaces the path of a temporary copy in an error with the address of its original. */
+export function withAddress(error: BackupError, copyPath: string, address: string): BackupError {
+  if (!error.message.includes(copyPath)) return error;
+  const message = error.message.replaceAll(copyPath, () => address);
+  return new BackupError(error.code, message, error);
+}

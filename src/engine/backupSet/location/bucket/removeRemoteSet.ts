@@ -1,44 +1,66 @@
 import { BackupError, toBackupError } from '../../../errors';
 import { joinPath } from '../../../storage/address';
 import { storageOf } from '../../../storage/storageOf';
-import { manifestName, uploadMarkerName } from '../../layout/layout';
-import { removeUpload } from './abandonedUploads';
+import { claimNamePrefix, manifestName, uploadMarkerName } from '../../layout/layout';
 import { hasManifestObject } from './readUploadState';
-import { maxMarkerBytes, readUploadMarker, writeUploadMarker } from './uploadMarker';
+import { maxMarkerBytes, parseUploadMarker, writeUploadMarker } from './uploadMarker';
 
 /**
  * Deletes a set from object storage. The marker first announces the deletion, and the manifest is the first object to
  * go. An interrupted deletion therefore leaves either the intact set, or objects that are not listed and that a later
  * run removes. If the manifest is not deleted, the marker is restored.
  *
- * @throws BackupError An error of the storage.
+ * If the store rejects the announcement, as a bucket over its quota does, the set is deleted without it. The remains of an
+ * interruption are then reported as a set that has lost its manifest.
+ *
+ * @throws BackupError `notABackup` if the set has no manifest; an error of the storage.
  */
 export async function removeRemoteSet(set: string): Promise<void> {
   const storage = storageOf(set);
+  const names = (await storage.list(set, { recursive: true })).files.map(({ name }) => name);
+  if (!names.includes(manifestName)) throw new BackupError('notABackup', `${set} has already been deleted.`);
   const markerPath = joinPath(set, uploadMarkerName);
-  const original = await readIfExists(markerPath);
+  const original = names.includes(uploadMarkerName) ? await readIfExists(markerPath) : undefined;
   // A new marker can be taken back only with the permission to delete, so check for that first.
   if (original === undefined) await storage.remove(markerPath);
-  const objects = (await readUploadMarker(set))?.objects ?? new Map();
-  await writeUploadMarker(set, { state: 'incomplete', objects });
+  const objects = (original && (await parseUploadMarker(set, original)))?.objects ?? new Map();
+  const isAnnounced = await writeUploadMarker(set, { state: 'incomplete', objects }).then(() => true, ignoreRejection);
   try {
     await storage.remove(joinPath(set, manifestName));
   } catch (error) {
-    await restoreMarker(set, original).catch(() => undefined);
+    if (isAnnounced) await restoreMarker(set, original).catch(() => undefined);
     throw error;
   }
-  await removeUpload(set).catch((cause: unknown) => {
+  try {
+    await storage.removeAll(
+      set,
+      names.filter((name) => name !== manifestName && name !== uploadMarkerName),
+    );
+    // A copy that was resumed can have left the parts of an upload.
+    const isCopy = names.some((name) => name.startsWith(claimNamePrefix));
+    await (isCopy ? storage.removeFolder(set) : storage.remove(markerPath));
+  } catch (cause) {
     const { code, message } = toBackupError(cause);
-    const text = `${set} is no longer a backup, but some of its objects remain. After 24 hours, a scheduled backup or the command-line tool removes them. ${message}`;
-    throw new BackupError(code, text, { cause });
-  });
+    const remedy = isAnnounced
+      ? 'After 24 hours, a scheduled backup or the command-line tool removes them.'
+      : 'Delete them.';
+    throw new BackupError(code, `${set} is no longer a backup, but some of its objects remain. ${remedy} ${message}`, {
+      cause,
+    });
+  }
+}
+
+/** Returns false if the store has declined a write. Throws any other error. */
+function ignoreRejection(error: unknown): false {
+  if (['storageDenied', 'diskFull'].includes(toBackupError(error).code)) return false;
+  throw error;
 }
 
 /**
  * Restores the marker of a set that still has its manifest. If another process deletes the set concurrently, the marker
  * ends up `incomplete`, because a `complete` one without a manifest would be reported as damage.
  */
-async function restoreMarker(set: string, original: string | undefined): Promise<void> {
+async function restoreMarker(set: string, original: Buffer | undefined): Promise<void> {
   const storage = storageOf(set);
   const path = joinPath(set, uploadMarkerName);
   if (!(await hasManifestObject(set))) return;
@@ -46,11 +68,11 @@ async function restoreMarker(set: string, original: string | undefined): Promise
   if (!(await hasManifestObject(set))) await writeUploadMarker(set, { state: 'incomplete', objects: new Map() });
 }
 
-async function readIfExists(path: string): Promise<string | undefined> {
+async function readIfExists(path: string): Promise<Buffer | undefined> {
   try {
-    return String(await storageOf(path).read(path, maxMarkerBytes));
+    return await storageOf(path).read(path, maxMarkerBytes);
   } catch (error) {
-    if (toBackupError(error).code === 'fileAccess') return undefined;
+    if (['fileAccess', 'archived'].includes(toBackupError(error).code)) return undefined;
     throw error;
   }
 }

@@ -1,7 +1,8 @@
+import { parseJsonObject } from '../../../disk/readJson';
 import type { JsonValue } from '../../../model';
-import { joinPath } from '../../../storage/address';
+import { joinPath, withAsOf } from '../../../storage/address';
 import { isStorageFailure, type RequestOptions, type StoredFile } from '../../../storage/storage';
-import { readStoredJson, storageOf } from '../../../storage/storageOf';
+import { storageOf } from '../../../storage/storageOf';
 import { isCancelled } from '../../../errors';
 import { isObject } from '../../../util/isObject';
 import { stringifyJsonInSlices } from '../../../util/json/jsonInSlices';
@@ -45,11 +46,20 @@ export async function writeUploadMarker(set: string, marker: UploadMarker, optio
  * @throws BackupError `storageDenied`, `storageUnavailable`, `cancelled`
  */
 export async function readUploadMarker(set: string): Promise<UploadMarker | undefined> {
-  const json = await readStoredJson(joinPath(set, uploadMarkerName), maxMarkerBytes).catch((error: unknown) => {
-    if (isStorageFailure(error) || isCancelled(error)) throw error;
+  const bytes = await storageOf(set)
+    .read(joinPath(set, uploadMarkerName), maxMarkerBytes)
+    .catch((error: unknown) => {
+      if (isStorageFailure(error) || isCancelled(error)) throw error;
+      return undefined;
+    });
+  return bytes && (await parseUploadMarker(set, bytes));
+}
+
+/** Parses the contents of a marker like {@link readUploadMarker}. Never throws. */
+export async function parseUploadMarker(set: string, bytes: Buffer): Promise<UploadMarker | undefined> {
+  const json = await parseJsonObject(bytes, uploadMarkerName).catch(() => undefined);
+  if (json?.['kind'] !== markerKind || json['set'] !== withAsOf(set, undefined) || !Array.isArray(json['objects']))
     return undefined;
-  });
-  if (json?.['kind'] !== markerKind || json['set'] !== set || !Array.isArray(json['objects'])) return undefined;
   const state = json['state'] === 'incomplete' ? 'incomplete' : 'complete';
   return { state, objects: new Map(json['objects'].flatMap(toRecordedObject)) };
 }

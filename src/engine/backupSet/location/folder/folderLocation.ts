@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { lstat, readdir, stat } from 'node:fs/promises';
+import { lstat, readdir } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { assertInsideFolder } from '../../../disk/assertInsideFolder';
 import { ignoreDiskFull, systemErrorCodeOf, withFileErrors } from '../../../disk/fileError';
@@ -11,29 +11,22 @@ import { isConvertedText } from '../../../disk/sha256OfText';
 import { BackupError, messageOf } from '../../../errors';
 import { joinPath } from '../../../storage/address';
 import { pathExists } from '../../../storage/storedFiles';
-import { inParallel } from '../../../util/async/inParallel';
 import { isDriveRoot } from '../../../util/isDriveRoot';
-import {
-  formatSetFolderName,
-  isPartialFolderName,
-  isSystemFolderName,
-  manifestName,
-  partialFolderName,
-} from '../../layout/layout';
-import { listFolder } from '../../layout/listFolder';
+import { formatSetFolderName, isPartialFolderName, manifestName, partialFolderName } from '../../layout/layout';
 import { hashMismatchError, sizeMismatchError } from '../../layout/mismatchErrors';
 import type { ManifestFileEntry } from '../../manifest/manifest';
 import { createSet } from '../../write/writeSet';
-import { type CheckFileOptions, type FileStates, type Leftover, type Location } from '../location';
+import { type CheckFileOptions, type Leftover, type Location } from '../location';
+import { readFileStates, scanSets, surveySets } from './fileStates';
 import { acquireReadLock, assertNotReadLocked } from './readLocks';
 
-const maxConcurrentFiles = 16;
 /** Tolerance in milliseconds for comparing modification times. Some file systems have a resolution of two seconds. */
 const timestampToleranceMs = 2000;
 
 /** Sets in a local folder. A set has a temporary name while it is written or deleted, and a lock while it is read. */
 export const folderLocation: Location = {
   createSet,
+  surveySets,
   hasSet: pathExists,
   isBeingWritten: async (folder) => isPartialFolderName(basename(folder)) && !(await isAbandoned(folder)),
   mayBeUnfinishedSet: () => false,
@@ -42,9 +35,10 @@ export const folderLocation: Location = {
   lockForReading: acquireReadLock,
   assertNotDeleted: () => Promise.resolve(),
   readFileStates,
-  createModificationTest(_, files) {
+  scanSets,
+  readWriteRecord(_, files) {
     const backupEndTime = (files.get(manifestName)?.modified ?? 0) + timestampToleranceMs;
-    return Promise.resolve((path) => (files.get(path)?.modified ?? 0) > backupEndTime);
+    return Promise.resolve({ isModified: (path) => (files.get(path)?.modified ?? 0) > backupEndTime, isSettled: true });
   },
   modifiedReason: 'Copied or modified after the backup, and not verified since.',
   checkFile,
@@ -56,29 +50,6 @@ export const folderLocation: Location = {
   deleteSet: deleteFolder,
   removeLeftovers: removePartialFolders,
 };
-
-async function readFileStates(set: string, visit?: (folder: string) => void): Promise<FileStates> {
-  const listPaths = async (folder: string, depth: number): Promise<string[]> => {
-    visit?.(join(set, folder));
-    const { files, folders, linkedFolders } = await listFolder(join(set, folder));
-    const filePaths = files.map((name) => `${folder}${name}`);
-    if (depth === 0) return filePaths;
-    // A set at the root of a drive shares its folder with the catalog and with system folders that cannot be read.
-    const names = [...folders, ...linkedFolders].filter((name) => folder !== '' || !isSystemFolderName(name));
-    return [
-      ...filePaths,
-      ...(await inParallel(names, maxConcurrentFiles, (name) => listPaths(`${folder}${name}/`, depth - 1))).flat(),
-    ];
-  };
-  const paths = await listPaths('', 2);
-  const states = await inParallel(paths, maxConcurrentFiles, async (path) => {
-    const found = await ifExists(stat(join(set, path)));
-    if (found === undefined) return [];
-    const { size, mtimeMs: modified, ctimeMs, ino } = found;
-    return [[path, { size, modified, version: `${ino} ${size} ${modified} ${ctimeMs}` }] as const];
-  });
-  return new Map(states.flat());
-}
 
 async function checkFile(
   set: string,

@@ -1,3 +1,4 @@
+import { withAddress } from '../../../backupSet/location/bucket/downloadArchive';
 import { adaptConsumer } from '../../../config/fields/adaptConsumer';
 import { BackupError, fromPlainError, toBackupError, toPlainError, type PlainError } from '../../../errors';
 import type { StreamInfo, StreamState } from '../../../model';
@@ -39,7 +40,6 @@ import type { WorkerPool } from '../../../transfer/threads/workerPool';
 import { statisticsOfState } from '../../verify/archiveStatistics';
 import { classifyLeftover, isLoadedFromExistingFiles, startsWithArchiveData } from './classifyLeftover';
 import { countOf } from '../../../util/text/countOf';
-import { withAddress } from '../../run/source/remoteArchive';
 
 /** Maximum attempts to create a consumer if it starts at an earlier sequence than expected. */
 const maxConsumerAttempts = 5;

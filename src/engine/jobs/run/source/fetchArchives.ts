@@ -149,7 +149,8 @@ function toCopyRequest({ path, sha256, increment }: NamedArchive): CopyRequest<D
 /** Returns an error that concerns only one archive, and throws any other. */
 function toArchiveProblem(thrown: unknown): BackupError {
   const error = toBackupError(thrown);
-  if (isDamageCode(error.code) || ['fileAccess', 'keyRequired', 'limitExceeded'].includes(error.code)) return error;
+  if (isDamageCode(error.code) || ['fileAccess', 'keyRequired', 'limitExceeded', 'archived'].includes(error.code))
+    return error;
   throw error;
 }
 

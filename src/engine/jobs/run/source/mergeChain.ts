@@ -5,6 +5,7 @@ import { decodeStoredSequences } from '../../../backupSet/read/storedSequences';
 import {
   assertDownloadSpace,
   downloadArchive,
+  withAddress,
   type DownloadedArchive,
 } from '../../../backupSet/location/bucket/downloadArchive';
 import type { VerificationLog } from '../../../catalog/verificationLog';
@@ -18,7 +19,6 @@ import type { MergeTask } from '../../../transfer/threads/incrementTasks';
 import type { WorkerPool } from '../../../transfer/threads/workerPool';
 import { clipRanges } from '../../../util/sequenceRanges';
 import { maxSmallStreamBytes } from '../inFlightLimiter';
-import { withAddress } from './remoteArchive';
 
 interface MergeRun {
   pool: WorkerPool;

@@ -1,4 +1,5 @@
 import type { ConfigurationSource } from '../../../backupSet/configuration/configurationSource';
+import { withAddress } from '../../../backupSet/location/bucket/downloadArchive';
 import { withReadLock } from '../../../backupSet/location/withReadLock';
 import { identifySource, type IdentifiedSource } from '../../../backupSet/manifest/identifySource';
 import { ManifestCache } from '../../../backupSet/manifest/manifestCache';
@@ -12,7 +13,7 @@ import { isBackupError } from '../../../errors';
 import { isWithin } from '../../../storage/address';
 import type { OperationContext } from '../operationContext';
 import { fetchArchives, LocalArchives } from './fetchArchives';
-import { withAddress, type StreamArchive } from './remoteArchive';
+import { type StreamArchive } from './remoteArchive';
 
 /** Returns the handle of a source. Reads nothing yet. A handle is returned as it is. */
 export function openBackup(source: string | OpenedBackup, manifests = new ManifestCache()): OpenedBackup {

@@ -1,6 +1,5 @@
 import type { SourceStream } from '../../../backupSet/read/source';
 import type { RemoteFile } from '../../../backupSet/location/bucket/downloadFile';
-import { BackupError } from '../../../errors';
 import type { TransferProgress } from '../../../progress';
 import { traitsOf } from '../../../storage/traits';
 
@@ -35,11 +34,4 @@ export function toRemoteArchive(stream: StreamArchive): NamedArchive | undefined
 
 export function toDownloadProgress({ stream, size }: NamedArchive, bytes: number): TransferProgress {
   return { stream, phase: 'download', bytes, total: size, archiveBytes: bytes, chunks: 0 };
-}
-
-/** Replaces the path of a temporary copy in an error with the address of its original. */
-export function withAddress(error: BackupError, copyPath: string, address: string): BackupError {
-  if (!error.message.includes(copyPath)) return error;
-  const message = error.message.replaceAll(copyPath, () => address);
-  return new BackupError(error.code, message, error);
 }

@@ -1,0 +1,33 @@
+import { parseAddress, parseMessagePosition, withAsOf } from '../engine/helpers';
+import type { Invocation } from './readArguments';
+import { usageError } from './usageError';
+/**
+ * Directs the source and `--directory` to the object versions that `--as-of` selects. The target of a copy stays current.
+ *
+ * @throws BackupError `invalidOption`
+ */
+export function applyAsOf(invocation: Invocation): Invocation {
+  const { flags, source, directory } = invocation;
+  const time = readTime('as-of', flags['as-of']);
+  if (time === undefined) return invocation;
+  if (time > Date.now())
+    throw usageError(`--as-of is in the future (${new Date(time).toISOString()}). Check its time zone.`);
+  const origin = source ?? directory;
+  if (parseAddress(origin) === undefined)
+    throw usageError(`--as-of needs an s3:// address of a versioned bucket, but ${origin} is a local path.`);
+  const redirect = (path: string) => (parseAddress(path) === undefined ? path : withAsOf(path, time));
+  return { ...invocation, source: source && redirect(source), directory: redirect(directory) };
+}
+
+/**
+ * Parses the value of a flag that specifies a time.
+ *
+ * @returns Milliseconds since 1970, or undefined without a value.
+ * @throws BackupError `invalidOption`
+ */
+export function readTime(flag: string, text: string | undefined): number | undefined {
+  if (text === undefined) return undefined;
+  const position = parseMessagePosition(text.trim());
+  if (position !== undefined && 'time' in position) return Date.parse(position.time);
+  throw usageError(`--${flag} must be a time such as 2026-03-01T10:00:00Z or "2026-03-01 10:00" (local time).`);
+}

@@ -1,0 +1,358 @@
+import { basename, dirname } from 'node:path';
+import { detectSetChanges, noChanges, type SetChanges } from '../backupSet/check/detectSetChanges';
+import { isSetFolderName, manifestName } from '../backupSet/layout/layout';
+import { type FileStates, type ScanOptions } from '../backupSet/location/location';
+import { locationOf } from '../backupSet/location/locationOf';
+import { ManifestCache } from '../backupSet/manifest/manifestCache';
+import { summarizeManifest, type SetSummary } from '../backupSet/manifest/summarizeManifest';
+import { findBackups, type FindBackupsOptions, type FoundBackup } from '../backupSet/read/findBackups';
+import { toBackupError } from '../errors';
+import { joinPath } from '../storage/address';
+import { isStorageFailure } from '../storage/storage';
+import { readStoredFingerprint } from '../storage/storedFiles';
+import { traitsOf } from '../storage/traits';
+import { throwIfAborted } from '../util/async/abort';
+import { EventLoopYielder } from '../util/async/eventLoopYielder';
+import { inParallel } from '../util/async/inParallel';
+import { groupBy } from '../util/groupBy';
+import { ignoreUnreadable } from './catalogFolder';
+import { readCatalogSet } from './readCatalogSet';
+import type { CatalogSet } from './restorePoint';
+import { decodeCatalogSet, encodeCatalogSet, readSetIndex, writeSetIndex, type IndexEntry } from './setIndex';
+
+/** Number of sets that an index must lack before it is written. A folder with fewer sets has no index. */
+const minUnindexedSets = 8;
+/** Number of sets whose files are checked only so that the index has their fingerprints. `list` and `prune` add the rest. */
+const maxChecksForIndex = 32;
+/** Limits of an index, in streams: for one set, and for all sets. The oldest sets beyond that are left out. */
+const maxIndexedStreams = { perSet: 2000, total: 100_000 };
+/** Time between two writes of an index by one reader. A write triggers file watchers, which cause another read. */
+const indexWriteIntervalMs = 5 * 60_000;
+/** Maximum number of sets that are read concurrently if each request has latency. */
+const maxConcurrentRemoteSets = 8;
+
+export type SearchOptions = Omit<FindBackupsOptions, 'summarize' | 'resolveSets'> & {
+  /** Whether each set's catalog entry is built while its manifest is in memory. Default: only for the index. */
+  buildsEntries?: boolean;
+  /** Whether every known set is compared with a listing, whatever that costs. Default: false. */
+  isExhaustive?: boolean;
+};
+
+interface CachedSet extends Omit<IndexEntry, 'encoded'> {
+  encoded?: Buffer;
+  /** Built on first use, because a listing needs only the summary. */
+  set?: Promise<CatalogSet>;
+  /** Whether this process has read the manifest. If not, the entry comes from the index. */
+  isConfirmed: boolean;
+}
+
+interface IndexState {
+  /** The version and fingerprint of each entry in the stored index, by folder name. */
+  stored: Map<string, string>;
+  /** Names of the sets at the last search. */
+  names: readonly string[];
+  writtenAt?: number;
+}
+
+/**
+ * Reads sets in folders and buckets, and caches each manifest's contents until the file changes, and the last check of each
+ * set's files. Starts from the index of a context's folder, and keeps that index current. Reads no archive.
+ */
+export class SetCache {
+  readonly manifests = new ManifestCache();
+  /** Number of times that a set turned out to be deleted or different after it had been reported. */
+  corrections = 0;
+  private readonly sets = new Map<string, CachedSet>();
+  private readonly checks = new Map<string, { changes: SetChanges; startedAt: number; isDistrusted?: true }>();
+  private readonly indexes = new Map<string, Promise<IndexState>>();
+
+  /** Searches a folder like {@link findBackups}. */
+  search(folder: string, options: SearchOptions): AsyncGenerator<FoundBackup, void> {
+    return findBackups(folder, {
+      ...options,
+      resolveSets: (parent, names) => this.resolveSets(parent, names, options),
+      summarize: async ({ path, objects }) =>
+        (await this.load(path, objects?.get(manifestName)?.version, options.buildsEntries)).summary,
+    });
+  }
+
+  /**
+   * Returns the summary of a set. It is the same object until the manifest changes.
+   *
+   * @throws BackupError as `readManifest`
+   */
+  async summaryOf(set: string): Promise<SetSummary> {
+    return (await this.load(set)).summary;
+  }
+
+  /**
+   * Returns the catalog entry of a set. If a request costs, a set is returned as it was last listed.
+   *
+   * @throws BackupError as `readManifest`
+   */
+  async read(set: string): Promise<CatalogSet> {
+    const listed = traitsOf(set).isMetered ? this.sets.get(set) : undefined;
+    try {
+      return await this.buildEntry(set, listed ?? (await this.load(set)));
+    } catch (error) {
+      if (!isStorageFailure(error) && !(await locationOf(set).hasSet(set))) this.correct(set);
+      throw error;
+    }
+  }
+
+  /** Returns the names of the folders that the index or an earlier search knows as sets. */
+  async listKnownSets(contextFolder: string, signal?: AbortSignal): Promise<Set<string>> {
+    await this.openIndex(contextFolder, signal);
+    return new Set([...this.sets.keys()].flatMap((set) => (dirname(set) === contextFolder ? basename(set) : [])));
+  }
+
+  /**
+   * Compares a set's entry with its manifest, unless this process has read that. If they differ, nothing else from the index
+   * is used either.
+   *
+   * @returns Whether the entry was right.
+   * @throws BackupError `archived`, `cancelled`, or a failure of the store.
+   */
+  async confirm(set: string): Promise<boolean> {
+    const cached = this.sets.get(set);
+    if (cached === undefined || cached.isConfirmed) return cached !== undefined;
+    const manifest = await this.manifests.read(set, cached.version).catch((error: unknown) => {
+      if (toBackupError(error).code === 'archived') throw error;
+      return ignoreUnreadable(error);
+    });
+    const isRight =
+      manifest !== undefined && cached.encoded?.equals(encodeCatalogSet(await readCatalogSet(set, manifest)));
+    if (isRight === true) return (cached.isConfirmed = true);
+    this.correct(set);
+    if (manifest !== undefined) for (const [other, { isConfirmed }] of this.sets) if (!isConfirmed) this.forget(other);
+    return false;
+  }
+
+  /**
+   * Checks the files of a set for changes. A set that cannot be read has that problem until the next check.
+   *
+   * @param files The states of its files, if the caller has read them.
+   * @throws BackupError as {@link detectSetChanges}
+   */
+  async check(set: string, visit?: (folder: string) => void, files?: FileStates): Promise<SetChanges> {
+    const startedAt = performance.now();
+    const store = (changes: SetChanges) => {
+      // A check that started later may have finished first.
+      if (startedAt >= (this.checks.get(set)?.startedAt ?? startedAt)) this.checks.set(set, { changes, startedAt });
+      return changes;
+    };
+    try {
+      return store(await this.detectChanges(set, files ?? (await locationOf(set).readFileStates(set, visit))));
+    } catch (error) {
+      ignoreUnreadable(error);
+      if (this.sets.has(set) && !(await locationOf(set).hasSet(set))) this.correct(set);
+      store({ ...noChanges, problems: [{ path: set, problem: toBackupError(error) }] });
+      throw error;
+    }
+  }
+
+  /**
+   * Checks many sets with few requests. The results are available from {@link changesOf}.
+   *
+   * @throws BackupError `cancelled`, or a failure of the store.
+   */
+  async checkAll(sets: readonly string[], options: ScanOptions): Promise<void> {
+    for (const [folder, group] of groupBy(sets, dirname)) {
+      const remaining = new Map(group.map((set) => [basename(set), set]));
+      const checkBatch = (batch: Iterable<[string, FileStates | undefined]>) =>
+        mapSets(folder, [...batch], options.signal, async ([name, files]) => {
+          await this.check(remaining.get(name)!, undefined, files).catch(ignoreUnreadable);
+          remaining.delete(name);
+        });
+      if (group.length > 1)
+        for await (const batch of locationOf(folder).scanSets(folder, [...remaining.keys()], options))
+          await checkBatch(batch);
+      await checkBatch([...remaining.keys()].map((name) => [name, undefined]));
+    }
+  }
+
+  /** Returns the result of the last check, or undefined if the set has not been checked. */
+  changesOf(set: string): SetChanges | undefined {
+    return this.checks.get(set)?.changes;
+  }
+
+  /** Has a damaged set read again in full next time, because a read error or a repair may leave no trace in its listing. */
+  distrust(set: string): void {
+    const cached = this.sets.get(set);
+    if (cached?.isConfirmed === true && cached.encoded === undefined) delete cached.set;
+    const check = this.checks.get(set);
+    if (check !== undefined) check.isDistrusted = true;
+  }
+
+  /**
+   * Writes the indexes of the searched folders if they are wrong or lack many sets. Never throws.
+   *
+   * @param isUrgent Whether to write an index although this reader wrote it recently.
+   */
+  async updateIndexes(signal?: AbortSignal, isUrgent = false): Promise<void> {
+    for (const [folder, opened] of this.indexes) {
+      const index = await opened.catch(() => undefined);
+      if (index === undefined || (!isUrgent && Date.now() - (index.writtenAt ?? 0) < indexWriteIntervalMs)) continue;
+      await this.updateIndex(folder, index, signal).catch(() => undefined);
+    }
+  }
+
+  /** Discards what is known about a set, such as one that was deleted. */
+  forget(set: string): void {
+    this.sets.delete(set);
+    this.checks.delete(set);
+  }
+
+  /** Discards the checks of the selected sets. */
+  forgetChecks(isSelected: (set: string) => boolean): void {
+    for (const set of this.checks.keys()) if (isSelected(set)) this.checks.delete(set);
+  }
+
+  /** Releases the cached data of all sets except these. */
+  keepOnly(sets: ReadonlySet<string>): void {
+    for (const set of [...this.sets.keys(), ...this.checks.keys()]) if (!sets.has(set)) this.forget(set);
+  }
+
+  private correct(set: string): void {
+    this.forget(set);
+    this.corrections += 1;
+  }
+
+  private async resolveSets(
+    folder: string,
+    names: readonly string[],
+    { signal, isExhaustive = false, buildsEntries = false }: SearchOptions,
+  ): Promise<Map<string, SetSummary | 'empty'>> {
+    const hasIndex = names.length >= minUnindexedSets || this.indexes.has(folder);
+    if (hasIndex) (await this.openIndex(folder, signal)).names = names;
+    const isKnown = (name: string) => !isExhaustive && this.sets.has(joinPath(folder, name));
+    const surveyed = await locationOf(folder).surveySets(folder, names, { signal, isKnown });
+    const resolved = new Map<string, SetSummary | 'empty'>();
+    await mapSets(folder, names, signal, async (name) => {
+      const set = joinPath(folder, name);
+      const presence = surveyed.get(name);
+      if (typeof presence === 'string') this.forget(set);
+      if (presence === 'empty') resolved.set(name, presence);
+      const listed =
+        presence === undefined && traitsOf(set).isMetered && isKnown(name) ? this.sets.get(set) : undefined;
+      // The search lists a set that cannot be loaded, and reports why.
+      const loaded = typeof presence === 'object' && this.load(set, presence.manifestVersion, buildsEntries);
+      const cached = loaded ? await loaded.catch(ignoreUnreadable) : listed;
+      if (cached !== undefined) resolved.set(name, cached.summary);
+      else if (typeof presence !== 'string' && !(await locationOf(set).hasSet(set))) this.correct(set);
+    });
+    return resolved;
+  }
+
+  private async load(set: string, listedVersion?: string, buildsEntry = false): Promise<CachedSet> {
+    const version = listedVersion ?? (await readStoredFingerprint(joinPath(set, manifestName)));
+    const known = this.sets.get(set);
+    if (known?.version === version) return known;
+    this.sets.delete(set);
+    const manifest = await this.manifests.read(set, version);
+    const streams = manifest.streams.map(({ name }) => name);
+    // A concurrent call may have loaded the same version.
+    const loaded = this.sets.get(set);
+    const cached =
+      loaded?.version === version
+        ? loaded
+        : { version, summary: summarizeManifest(manifest), streams, isConfirmed: true };
+    this.sets.set(set, cached);
+    if (buildsEntry || (this.indexes.has(dirname(set)) && streams.length <= maxIndexedStreams.perSet))
+      await this.buildEntry(set, cached);
+    return cached;
+  }
+
+  private async buildEntry(set: string, cached: CachedSet): Promise<CatalogSet> {
+    const build = async () => {
+      try {
+        if (cached.encoded !== undefined) return decodeCatalogSet(set, cached.encoded);
+      } catch {
+        delete cached.encoded;
+      }
+      return await readCatalogSet(set, await this.manifests.read(set, cached.version));
+    };
+    cached.set ??= build();
+    return await cached.set.catch((error: unknown) => {
+      this.sets.delete(set);
+      throw error;
+    });
+  }
+
+  private async detectChanges(set: string, files: FileStates): Promise<SetChanges> {
+    const known = this.sets.get(set);
+    const isCurrent = known?.version === files.get(manifestName)?.version;
+    if (known !== undefined && !isCurrent) this.correct(set);
+    const cached = isCurrent ? known : undefined;
+    const previous = this.checks.get(set)?.isDistrusted ? undefined : this.changesOf(set);
+    const written = cached?.stamp === undefined ? undefined : { stamp: cached.stamp, streams: cached.streams };
+    const changes = await detectSetChanges(set, { previous, files, written, manifests: this.manifests });
+    if (cached !== undefined && changes.isAsWritten) cached.stamp = changes.stamp;
+    return changes;
+  }
+
+  private openIndex(folder: string, signal: AbortSignal | undefined): Promise<IndexState> {
+    const open = async (): Promise<IndexState> => {
+      const entries = await readSetIndex(folder, signal);
+      for (const [name, entry] of entries) {
+        const set = joinPath(folder, name);
+        if (isSetFolderName(name) && !this.sets.has(set)) this.sets.set(set, { ...entry, isConfirmed: false });
+      }
+      return { stored: new Map([...entries].map(([name, entry]) => [name, keyOf(entry)])), names: [...entries.keys()] };
+    };
+    const opened = this.indexes.get(folder) ?? open();
+    this.indexes.set(folder, opened);
+    opened.catch(() => this.indexes.delete(folder));
+    return opened;
+  }
+
+  private async updateIndex(folder: string, index: IndexState, signal: AbortSignal | undefined): Promise<void> {
+    const indexable = this.selectIndexable(folder, index.names);
+    // An entry without `encoded` was read from its manifest, so a stored entry for that set is wrong.
+    const isWrong = [...index.stored.keys()].some((name) => indexable.get(name)?.encoded === undefined);
+    const missing = [...indexable].filter(([name, cached]) => index.stored.get(name) !== keyOf(cached));
+    if (!isWrong && missing.length < minUnindexedSets) return;
+    const unchecked = missing.map(([name]) => joinPath(folder, name)).filter((set) => !this.checks.has(set));
+    await this.checkAll(unchecked.slice(0, maxChecksForIndex), { signal });
+    const entries = new Map<string, IndexEntry>();
+    const yielder = new EventLoopYielder();
+    for (const [name, cached] of this.selectIndexable(folder, index.names)) {
+      cached.encoded ??= encodeCatalogSet(await this.buildEntry(joinPath(folder, name), cached));
+      entries.set(name, { ...cached, encoded: cached.encoded });
+      await yielder.yieldIfDue();
+    }
+    index.writtenAt = Date.now();
+    index.stored = new Map([...entries].map(([name, entry]) => [name, keyOf(entry)]));
+    if (signal?.aborted !== true) await writeSetIndex(folder, entries);
+  }
+
+  /** Returns the known sets that fit into the index, newest first. */
+  private selectIndexable(folder: string, names: readonly string[]): Map<string, CachedSet> {
+    const indexable = new Map<string, CachedSet>();
+    let streams = 0;
+    for (const name of names.toSorted().reverse()) {
+      const cached = this.sets.get(joinPath(folder, name));
+      if (cached === undefined || cached.streams.length > maxIndexedStreams.perSet) continue;
+      streams += cached.streams.length;
+      if (streams <= maxIndexedStreams.total) indexable.set(name, cached);
+    }
+    return indexable;
+  }
+}
+
+function keyOf({ version, stamp = '' }: Pick<IndexEntry, 'version' | 'stamp'>): string {
+  return `${version} ${stamp}`;
+}
+
+/** Calls `body` for each item about the sets in a folder: concurrently if requests have latency, and otherwise in turn. */
+export async function mapSets<T, R>(
+  folder: string,
+  items: readonly T[],
+  signal: AbortSignal | undefined,
+  body: (item: T) => Promise<R>,
+): Promise<R[]> {
+  return await inParallel(items, traitsOf(folder).isMetered ? maxConcurrentRemoteSets : 1, (item) => {
+    throwIfAborted(signal, 'The search for backups');
+    return body(item);
+  });
+}
