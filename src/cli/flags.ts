@@ -48,7 +48,10 @@ export const storageFlags = {
 
 /** Flags that every command accepts. */
 export const commonFlags = {
-  context: text('name', 'NATS CLI context (default: $NATS_CONTEXT, then the selected context)'),
+  context: text(
+    'name',
+    'NATS CLI context, or a .json context file (default: $NATS_CONTEXT, then the selected context)',
+  ),
   'no-context': toggle('Use no context, only flags and variables'),
   directory: text('path', 'Backup location: a folder or s3://bucket/prefix (default: jetstream-backups)'),
   name: text('name', "Name of the backups' folder in the location (default: the context's name)"),
@@ -77,7 +80,7 @@ export const flags = {
   full: toggle('Write a standalone, unencrypted set that the NATS CLI can restore'),
   recipient: list('key', 'Encrypt new archives to this age public key'),
   'recipients-file': list('file', 'Encrypt new archives to the public keys in this file'),
-  identity: list('file', 'File with an age private key that decrypts archives'),
+  identity: list('file', 'File or pipe with an age private key that decrypts archives'),
   'metrics-file': text('file', 'Write Prometheus metrics to this file'),
   'dry-run': toggle('Print the plan and change nothing'),
   yes: { ...toggle('Do not prompt; required without a terminal'), short: 'y' },
@@ -104,7 +107,7 @@ export const flags = {
   'keep-weekly': text('weeks', 'Keep one restore point for each of this many weeks'),
   'keep-monthly': text('months', 'Keep one restore point for each of this many months'),
   'keep-deleted': text('age', 'Keep the last backup of a deleted stream this long (default: forever)'),
-  rehash: toggle('In object storage, download and hash the backups that replace the deleted ones'),
+  rehash: toggle('Hash all newer backups that are kept; in object storage, this downloads them'),
   'max-age': text('duration', "Maximum age of each stream's latest backup, such as 26h or 7d"),
   'accept-reset': list('stream', 'Accept the loss of messages in this stream'),
   output: text('file', 'Write the value to this file instead of standard output'),

@@ -61,6 +61,21 @@ describe('the tool under an arbitrary user ID without HOME', () => {
     await run(0, 'backup', '--context=prod');
   });
 
+  it('warns once that a restore has no lock, until XDG_CACHE_HOME is set', async () => {
+    await run(0, 'backup', '--name=prod');
+    const restore = async () => {
+      await withClient(server.url, async (_, jsm) => {
+        for (const name of ['ORDERS', 'KV_CONFIG']) await jsm.streams.delete(name);
+      });
+      return (await run(0, 'restore', '--name=prod', '--yes')).match(/continuing without waiting.*/g) ?? [];
+    };
+    const warnings = await restore();
+    assert.equal(warnings.length, 1);
+    assert.match(warnings[0] ?? '', /no home folder\. To enable the lock, set XDG_CACHE_HOME to a writable folder\./);
+    env['XDG_CACHE_HOME'] = folder('cache');
+    assert.deepEqual(await restore(), []);
+  });
+
   it('rejects a path that starts with ~ instead of creating a folder of that name', async () => {
     assert.match(await run(2, 'backup', '--name=prod', '--directory=~/backups'), /no home folder\. Set HOME/);
     assert.equal(existsSync(folder('~')), false);

@@ -57,7 +57,10 @@ describe('unpacking a tar file', () => {
   });
 
   it('rejects a file that does not fit on the disk before writing it', async () => {
-    await assert.rejects(unpack(buildEntry({ path: 'huge', size: 2 ** 52 })), { code: 'diskFull' });
+    await assert.rejects(unpack(buildEntry({ path: 'huge', size: 2 ** 52 })), {
+      code: 'diskFull',
+      message: /Set (TMPDIR|TEMP) to a folder on another disk, or unpack the file with tar\.$/,
+    });
     assert.deepEqual(readdirSync(temp('out')), []);
   });
 

@@ -9,6 +9,7 @@ import { withFileErrors } from '../fileError';
 import { readFreeDiskBytes } from '../freeSpace';
 import { privateFileMode, privateFolderMode } from '../privateFile';
 import { ifExists } from '../readJson';
+import { temporaryFolderVariable } from '../temporaryPath';
 import { readTarEntries } from './readTarEntries';
 
 /** Maximum number of files and folders, which is above the number that a manifest can list. */
@@ -78,6 +79,6 @@ async function assertFreeSpace(file: string, folder: string, bytes: number): Pro
   if (free >= bytes + minFreeBytes) return;
   const text =
     `Not enough disk space to unpack ${file}: its next file needs ${formatBytes(bytes)}, but the temporary folder has ` +
-    `only ${formatBytes(free)} free. Unpack it on another disk with tar, and choose the backup's folder.`;
+    `only ${formatBytes(free)} free. Set ${temporaryFolderVariable} to a folder on another disk, or unpack the file with tar.`;
   throw new BackupError('diskFull', text);
 }

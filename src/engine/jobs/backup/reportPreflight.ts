@@ -1,5 +1,5 @@
-import { tmpdir } from 'node:os';
 import { readFreeDiskBytes } from '../../disk/freeSpace';
+import { temporaryFolderVariable, temporaryRoot } from '../../disk/temporaryPath';
 import { messageOf } from '../../errors';
 import type { StreamInfo } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
@@ -20,10 +20,11 @@ export async function reportPreflight(
 ): Promise<void> {
   emit({ kind: 'message', level: 'info', text: `nats-server ${api.rules.version}: ${api.rules.snapshotRestrictions}` });
   const sizes = streams.map(({ state }) => state.bytes).sort((a, b) => b - a);
+  const { isOnDisk } = traitsOf(backupFolder);
   // For object storage, only the archives in progress are on disk.
-  const [folder, sizesOnDisk, subject] = !traitsOf(backupFolder).isOnDisk
-    ? [tmpdir(), sizes.slice(0, parallel), 'the streams that are kept in a temporary folder until their upload']
-    : [backupFolder, sizes, 'the streams'];
+  const [folder, sizesOnDisk, subject] = isOnDisk
+    ? [backupFolder, sizes, 'the streams']
+    : [temporaryRoot(), sizes.slice(0, parallel), 'the streams that are kept in a temporary folder until their upload'];
   const bytes = sizesOnDisk.reduce((sum, size) => sum + size, 0);
   const free = await readFreeDiskBytes(folder).catch((error: unknown) => {
     emit({ kind: 'message', level: 'warning', text: `Could not determine free disk space: ${messageOf(error)}` });
@@ -36,6 +37,7 @@ export async function reportPreflight(
     text:
       `The backup may not fit: ${subject} contain ${formatBytes(bytes)}, and ${folder} has ` +
       `${formatBytes(free)} free. Archives are compressed, so they may still fit. ` +
-      'A stream that does not fit is reported and left out of the backup.',
+      'A stream that does not fit is reported and left out of the backup.' +
+      (isOnDisk ? '' : ` To use another disk, set ${temporaryFolderVariable}.`),
   });
 }

@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
-import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { hasLockWaiter, acquireLock } from '../../disk/lock';
-import { isCancelled, messageOf } from '../../errors';
+import { findHomeFolder } from '../../disk/userFolders';
+import { isCancelled, toBackupError } from '../../errors';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import type { ServerFacts } from '../../nats/connection/serverConnection';
 import { throwIfAborted } from '../../util/async/abort';
@@ -14,6 +14,11 @@ import type { OperationContext } from './operationContext';
  * directly from one of its streams to the next.
  */
 const waiterCheckIntervalMs = 500;
+
+const cacheAdvice = 'To enable the lock, set XDG_CACHE_HOME to a writable folder.';
+
+/** Lock folders whose failure this process has reported. Without this record, a restore would warn for each stream. */
+const reportedFolders = new Set<string | undefined>();
 
 /** An acquired machine-wide lock on a server. */
 interface HeldLock {
@@ -107,6 +112,8 @@ export class ServerLock {
   }
 
   private async acquireMachineLock(description: string, onWait: () => void): Promise<HeldLock> {
+    if (this.folder === undefined)
+      return this.continueUnlocked(description, `this user has no home folder. ${cacheAdvice}`);
     const info = this.readServerFacts();
     const { settings } = this.api.connection;
     // Servers do not report a user's account, so all accounts share one lock.
@@ -127,10 +134,20 @@ export class ServerLock {
       return { release: releaseLock, shouldRelease: shouldReleaseLock };
     } catch (error) {
       if (isCancelled(error)) throw error;
-      const text = `${description} is continuing without waiting for other operations on this computer: ${messageOf(error)}`;
-      this.ctx.emit({ kind: 'message', level: 'warning', text });
-      return { release: () => Promise.resolve(), shouldRelease: () => Promise.resolve(true) };
+      const { code, message } = toBackupError(error);
+      const isFolderUnusable = code === 'fileAccess' || code === 'diskFull';
+      return this.continueUnlocked(description, isFolderUnusable ? `${message} ${cacheAdvice}` : message);
     }
+  }
+
+  /** Returns a lock that excludes no other run, and warns unless this process has already done so. */
+  private continueUnlocked(description: string, reason: string): HeldLock {
+    if (!reportedFolders.has(this.folder)) {
+      reportedFolders.add(this.folder);
+      const text = `${description} is continuing without waiting for other operations on this computer: ${reason}`;
+      this.ctx.emit({ kind: 'message', level: 'warning', text });
+    }
+    return { release: () => Promise.resolve(), shouldRelease: () => Promise.resolve(true) };
   }
 
   /** Returns the current server or, while the connection is being reestablished, the one at the start of the run. */
@@ -143,7 +160,12 @@ export class ServerLock {
   }
 }
 
-/** Returns the lock folder, which is shared by all VS Code windows and by the command-line tool. */
-function serverLockFolder(): string {
-  return join(process.env['XDG_CACHE_HOME'] || join(homedir(), '.cache'), 'jetstream-backup', 'turns');
+/**
+ * Returns the lock folder, or undefined if the user has no cache. All VS Code windows and the command-line tool share it,
+ * including those of earlier releases, so it differs from `findCacheFolder` on Windows.
+ */
+function serverLockFolder(): string | undefined {
+  const home = findHomeFolder();
+  const cache = process.env['XDG_CACHE_HOME'] || (home && join(home, '.cache'));
+  return cache && join(cache, 'jetstream-backup', 'turns');
 }

@@ -1,0 +1,29 @@
+import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { ServerLock } from '../../../../src/engine/jobs/run/serverLock';
+import type { JetStreamApi } from '../../../../src/engine/nats/api/jetstreamApi';
+import { useTempDir } from '../../../support/disk/tempDir';
+import { finishRun } from '../../../support/engine/engineRun';
+
+const api = {
+  requiresExclusiveRestore: true,
+  connection: { info: { serverId: 'ID', serverName: 'n1' }, settings: { apiPrefix: '$JS.API' } },
+} as unknown as JetStreamApi;
+
+describe('the server lock without a usable cache folder', () => {
+  const temp = useTempDir();
+
+  it('runs the work of every operation, and warns only in the first', async () => {
+    writeFileSync(temp('file'), '');
+    const run = () =>
+      finishRun((ctx) =>
+        new ServerLock(api, ctx, temp('file', 'turns')).runExclusive('A run', assert.fail, () =>
+          Promise.resolve('done'),
+        ),
+      );
+    const first = await run();
+    const second = await run();
+    assert.deepEqual([first.result, first.messages.length, second.result, second.messages], ['done', 1, 'done', []]);
+    assert.match(first.messages[0] ?? '', /\. To enable the lock, set XDG_CACHE_HOME to a writable folder\.$/);
+  });
+});
