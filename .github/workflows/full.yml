@@ -26,6 +26,10 @@ jobs:
         with:
           path: ~/.cache/jetstream-backup-dev
           key: tools-${{ runner.os }}-${{ hashFiles('scripts/versions.json') }}
+      # MinIO, its client and Garage come only from conda-forge.
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
       # The scripts install Wine only as root.
       - name: Install Wine
         run: |

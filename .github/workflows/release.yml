@@ -35,6 +35,10 @@ jobs:
             echo "::error::$version is published already. Raise the version in package.json."
             exit 1
           fi
+      # MinIO, its client and Garage come only from conda-forge.
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
       # The scripts install Wine only as root.
       - name: Install Wine
         run: |
