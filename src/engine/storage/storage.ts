@@ -36,7 +36,7 @@ export interface RequestOptions {
 
 export interface ListOptions extends RequestOptions {
   recursive?: boolean;
-  /** With `recursive`, a store may omit the files up to this name. */
+  /** With `recursive`, a store may omit the files up to this name, and the files in folders up to this name. */
   after?: string;
   /** With `recursive`, a store may end the listing after the request that reaches this number of files. */
   maxFiles?: number;

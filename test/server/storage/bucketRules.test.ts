@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { writeFileSync } from 'node:fs';
+import { readdirSync, writeFileSync } from 'node:fs';
+import { basename, dirname } from 'node:path';
 import {
   CreateMultipartUploadCommand,
   DeleteObjectCommand,
@@ -13,6 +15,7 @@ import {
 import type { S3Settings } from '../../../src/engine/storage/s3Settings';
 import { storageOf } from '../../../src/engine/storage/storageOf';
 import { useTempDir } from '../../support/disk/tempDir';
+import { withNatsServer } from '../../support/servers/natsServer';
 import { errorReply, useFaultyProxy } from '../../support/storage/faultyProxy';
 import { startGarage } from '../../support/storage/garage';
 import { readManualLifecycle, readManualPolicy } from '../../support/storage/manualExamples';
@@ -20,7 +23,7 @@ import { minioKmsKey, startMinio } from '../../support/storage/minio';
 import { useObjectStore, type S3Server } from '../../support/storage/s3Server';
 import { createPlainClient, type ObjectStore } from '../../support/storage/storeProcess';
 import { useS3Tool } from '../../support/storage/useS3Tool';
-import { createSampleStreams } from '../../support/streams/sampleStreams';
+import { createSampleStreams, readStream } from '../../support/streams/sampleStreams';
 
 const storage = () => storageOf('s3://any');
 const large = randomBytes(17 * 1024 * 1024);
@@ -32,6 +35,7 @@ const quotaError = {
 /** Gives each test a new bucket with the location `nats`, and runs the tests that apply to every server. */
 function useBucket(s3: S3Server<ObjectStore & { createBucket(): Promise<string> }>) {
   const local = useTempDir();
+  const proxy = useFaultyProxy(s3);
   const bucket = {
     name: '',
     root: '',
@@ -61,6 +65,20 @@ function useBucket(s3: S3Server<ObjectStore & { createBucket(): Promise<string> 
       ['nats/set-2/a'],
     );
   });
+
+  it('removes many files with one request, or one by one if the service rejects batches', async () => {
+    s3.useSettings({ endpoint: proxy().endpoint });
+    for (const [fault, methods] of [
+      [undefined, ['POST']],
+      [errorReply(501, 'NotImplemented'), ['POST', 'DELETE', 'DELETE']],
+    ] as const) {
+      const names = ['<a&b>', '"c\''];
+      for (const name of names) await s3.put(`${bucket.root}/${name}`, name);
+      proxy().inject(({ query }) => (query.has('delete') ? fault : undefined));
+      await storage().removeAll(bucket.root, names);
+      assert.deepEqual([proxy().requests.map(({ method }) => method), await s3.keys(bucket.root)], [methods, []]);
+    }
+  });
   return bucket;
 }
 
@@ -79,6 +97,17 @@ describe('a bucket on MinIO', () => {
     const policy = JSON.stringify(readManualPolicy(bucket.name)).replace(',"s3:ListBucketMultipartUploads"', '');
     s3.useSettings({ credentials: await s3.store.createUser(JSON.parse(policy) as object) });
     assert.match((await storage().removeFolder(bucket.root)).remainingParts ?? '', /s3:ListBucketMultipartUploads/);
+  });
+
+  it('fails to remove a batch in which one key is denied, and names that key', async () => {
+    const names = ['a', 'held', 'z'];
+    for (const name of names) await s3.put(`${bucket.root}/${name}`, name);
+    const policy = readManualPolicy(bucket.name);
+    policy.Statement.push({ Effect: 'Deny', Action: 's3:DeleteObject', Resource: `arn:aws:s3:::*/nats/held` });
+    s3.useSettings({ credentials: await s3.store.createUser(policy) });
+    const expected = { code: 'storageDenied', message: /nats\/held at .*s3:DeleteObject/ };
+    await assert.rejects(storage().removeAll(bucket.root, names), expected);
+    assert.deepEqual(await s3.keys(bucket.root), ['held']);
   });
 
   const encryptions: [S3Settings, string][] = [
@@ -150,12 +179,90 @@ describe('a bucket on Garage', () => {
   });
 });
 
-describe("the tool with the manual's policy on MinIO", () => {
+/** Tests the tool with a bucket that `fill` puts over its quota. */
+function itWorksOverQuota(
+  tool: ReturnType<typeof useS3Tool>,
+  create: () => Promise<string>,
+  fill: (bucket: string) => Promise<void>,
+): void {
+  it('names the quota that fails a backup, and prunes the bucket completely', async () => {
+    const bucket = await create();
+    const location = `s3://${bucket}/nats`;
+    for (let run = 0; run < 3; run++) await tool.succeed(location, ['backup']);
+    const newest = (await tool.intactSets(location))[2] ?? assert.fail();
+    await fill(bucket);
+    const { code, out } = await tool.run(location, ['backup'], { isLogged: true });
+    assert.equal(code, 1, out);
+    assert.match(out, /the bucket's quota is exceeded/);
+    assert.doesNotMatch(out, /permission|endpoint/);
+    await tool.succeed(location, ['prune', '--keep-last', '1', '--yes']);
+    const others = (await tool.s3.keys(location)).filter((key) => !`${location}/${key}`.startsWith(`${newest}/`));
+    assert.deepEqual(
+      [others.filter((key) => !key.includes('/.catalog/')), await tool.intactSets(location)],
+      [[], [newest]],
+    );
+  });
+}
+
+describe('the tool on Garage', () => {
+  const s3 = useObjectStore(startGarage);
+  const tool = useS3Tool(s3);
+  before(() => createSampleStreams(tool.url()));
+  itWorksOverQuota(
+    tool,
+    () => s3.store.createBucket(),
+    (bucket) => s3.store.setQuota(bucket, { bytes: 1 }),
+  );
+});
+
+describe('the tool on MinIO', () => {
   const s3 = useObjectStore(startMinio);
   const tool = useS3Tool(s3);
   before(() => createSampleStreams(tool.url()));
+  itWorksOverQuota(
+    tool,
+    () => s3.store.createBucket({ isVersioned: true }),
+    (bucket) => s3.store.setQuota(bucket, 1),
+  );
 
-  it('backs up with SSE-KMS and prunes, but cannot erase a version', async () => {
+  it('logs that the parts of a killed upload may remain after a cleanup', async () => {
+    const location = await s3.newLocation();
+    await tool.run(location, ['backup'], {
+      hook: ({ key }, child) => (key.endsWith('/manifest.json') ? (child.kill('SIGKILL'), 'reset') : undefined),
+    });
+    const { code, log } = await tool.run(location, ['backup'], { dateShiftMs: 25 * 3_600_000, isLogged: true });
+    assert.equal(code, 0, log);
+    assert.match(log, /Removed the objects of .* left behind\. The parts of an upload .* may remain/);
+  });
+
+  it('verifies and restores a packed backup, and leaves no temporary files', async () => {
+    const location = await s3.newLocation();
+    const { directory } = await tool.succeed<{ directory: string }>(tool.folder('unpacked'), ['backup']);
+    const packed = execFileSync('tar', ['czf', '-', '-C', dirname(directory), basename(directory)]);
+    await s3.put(`${location}/whole.tgz`, packed);
+    await s3.put(`${location}/cut.tgz`, packed.subarray(0, packed.length / 2));
+    await withNatsServer({ version: tool.version }, async ({ url }) => {
+      for (const [command, name, status] of [
+        ['verify', 'cut', 'damaged'],
+        ['restore', 'cut', 'failed'],
+        ['verify', 'whole', 'ok'],
+        ['restore', 'whole', 'ok'],
+      ] as const) {
+        const args = [command, `${location}/${name}.tgz`, ...(command === 'restore' ? ['--yes'] : [])];
+        const { out, home } = await tool.run(location, args, { url, isLogged: name === 'cut' });
+        assert.equal((JSON.parse(out) as { status: string }).status, status, out);
+        if (name === 'cut') assert.ok(out.includes(`${location}/cut.tgz is truncated`), out);
+        // A restore keeps the folder of its lock in .cache.
+        assert.deepEqual(
+          readdirSync(home).filter((each) => each !== '.cache'),
+          [],
+        );
+      }
+      assert.deepEqual(await readStream(url, 'ORDERS'), await readStream(tool.url(), 'ORDERS'));
+    });
+  });
+
+  it("backs up with SSE-KMS and prunes under the manual's policy, but cannot erase a version", async () => {
     const Bucket = await s3.store.createBucket({ isVersioned: true });
     const location = `s3://${Bucket}/nats`;
     const credentials = await s3.store.createUser(readManualPolicy(Bucket));

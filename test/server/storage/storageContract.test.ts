@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { listPrefixes } from '../../../src/engine/backupSet/location/bucket/listPrefixes';
 import { sha256Of } from '../../../src/engine/disk/privateFile';
 import { testLocation } from '../../../src/engine/jobs/sets/testLocation';
 import { isRemote, joinPath } from '../../../src/engine/storage/address';
@@ -156,6 +157,47 @@ function itBehavesAsStorage(newLocation: () => Promise<string>): void {
     assert.deepEqual((await namesIn(root, true)).files, paths);
     await storage().removeFolder(root);
     assert.deepEqual((await namesIn(root, true)).files, []);
+  });
+
+  it('removes only the named files, whatever their names, and accepts missing ones', async () => {
+    const names = [...awkwardNames, 'a&amp;b', '&#65;', 'data/x/y'];
+    await writeAll([...names, 'a&b', 'A', 'data/x/z'].map((name) => `set/${name}`));
+    for (const removed of [[], [...names, 'missing'], names]) await storage().removeAll(at('set'), removed);
+    assert.deepEqual((await namesIn(root, true)).files, ['set/A', 'set/a&b', 'set/data/x/z']);
+  });
+
+  it('continues a limited listing after any name, and removes more than 1,000 named files', async () => {
+    const names = Array.from({ length: 1100 }, (_, index) => `n+%&${index}/file`).sort();
+    await writeAll(names);
+    const listAfter = async (after: string) => {
+      const { files, continuesAfter } = await storage().list(root, { recursive: true, after, maxFiles: 10 });
+      return { names: files.map(({ name }) => name), continuesAfter };
+    };
+    // A folder is always listed completely.
+    const expect = (from: number, to?: number) =>
+      isRemote(root)
+        ? { names: names.slice(from, to), continuesAfter: to && names[to - 1] }
+        : { names, continuesAfter: undefined };
+    assert.deepEqual(await listAfter(''), expect(0, 1000));
+    assert.deepEqual(await listAfter(names[999]!), expect(1000));
+    assert.deepEqual(await listAfter(`${names[49]}~`), expect(50, 1050));
+    assert.deepEqual(await listAfter('z'), expect(1100));
+    await storage().removeAll(root, names.slice(1));
+    assert.deepEqual((await namesIn(root, true)).files, names.slice(0, 1));
+  });
+
+  it('reports all files of each prefix that a scan covers, even if its name starts another name', async () => {
+    const names = Array.from({ length: 180 }, (_, index) => [`s${100 + index}`, `s${100 + index}-1`]).flat();
+    const files = ['a', 'data/b', 'z'];
+    await writeAll(names.flatMap((name) => files.map((file) => `${name}/${file}`)));
+    for (const requested of [names, ['s100'], ['s101'], ['s101-1', 's101', 's102']]) {
+      const reported = new Set<string>();
+      for await (const { filesByName } of listPrefixes(root, requested, {})) {
+        for (const [name, found] of filesByName) assert.deepEqual([...found.keys()], files, name);
+        for (const name of filesByName.keys()) reported.add(name);
+      }
+      assert.ok(reported.size >= Math.max(1, requested.length - 4), `${reported.size} prefixes`);
+    }
   });
 
   it('passes the connection test, which leaves no file behind', async () => {

@@ -18,6 +18,10 @@ export interface ToolRun {
   code: number | null;
   /** The JSON output. */
   out: string;
+  /** Standard error. Empty without `isLogged`. */
+  log: string;
+  /** The home, working and temporary folder of the run. */
+  home: string;
   requests: readonly ProxiedRequest[];
 }
 
@@ -28,6 +32,8 @@ export interface ToolOptions {
   credentials?: S3Credentials;
   /** URL of another NATS server. */
   url?: string;
+  /** Whether to run without `--quiet`. By default, any log line fails the test. */
+  isLogged?: boolean;
 }
 
 /**
@@ -43,7 +49,7 @@ export function useS3Tool(s3: S3Server = useS3Server()) {
 
   /** Runs a command on the backups named `prod` in a location. */
   async function run(location: string, args: string[], options: ToolOptions = {}): Promise<ToolRun> {
-    const { hook, dateShiftMs = 0, credentials, url = nats.url } = options;
+    const { hook, dateShiftMs = 0, credentials, url = nats.url, isLogged = false } = options;
     const proxy = Object.assign(await startFaultyProxy(s3.endpoint), { dateShiftMs });
     const home = mkdtempSync(folder('home-'));
     const env = {
@@ -55,13 +61,14 @@ export function useS3Tool(s3: S3Server = useS3Server()) {
       // Starting the tool dominates these tests. Node.js 20 ignores this variable.
       NODE_COMPILE_CACHE: folder('compile-cache'),
     };
-    const line = [toolFile, ...args, '--directory', location, '--name', 'prod', '--json', '--quiet'];
+    const line = [toolFile, ...args, '--directory', location, '--name', 'prod', '--json'];
+    if (!isLogged) line.push('--quiet');
     const child = spawn(process.execPath, line, { cwd: home, env });
     proxy.inject((request) => hook?.(request, child));
     const [out, log] = await Promise.all([text(child.stdout), text(child.stderr), once(child, 'close')]);
     await proxy.stop();
-    assert.equal(log, '');
-    return { code: child.exitCode, out, requests: proxy.requests };
+    if (!isLogged) assert.equal(log, '');
+    return { code: child.exitCode, out, log, home, requests: proxy.requests };
   }
 
   /** Runs a command that must succeed, and returns its result. */

@@ -47,7 +47,8 @@ export function withMd5Checksum<Command extends { middlewareStack: unknown }>(co
       headers['content-md5'] = createHash('md5').update(body).digest('base64');
       return next(args);
     },
-    { step: 'finalizeRequest', priority: 'high' },
+    // After the SDK has added its checksum, and before the request is signed.
+    { step: 'build', priority: 'low' },
   );
   return command;
 }

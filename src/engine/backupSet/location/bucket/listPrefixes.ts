@@ -35,12 +35,13 @@ export async function* listPrefixes(
   for (let at = 0; at < starts.length && wastedPages < maxWastedPages; at++) {
     const start = starts[at]!;
     if (!isRequired(start.slice(0, -1))) continue;
-    // The name itself is the last key before the prefix that every service accepts as a marker.
-    const options = { signal, recursive: true, after: start.slice(0, -1), maxFiles: pageSize };
+    const after = markerBefore(start.slice(0, -1));
+    const options = { signal, recursive: true, after, maxFiles: pageSize };
     const { files, time, continuesAfter } = await storageOf(folder).list(folder, options);
-    const isWhole = (each: string) =>
-      continuesAfter === undefined || (each < continuesAfter && !continuesAfter.startsWith(each));
-    const whole = starts.slice(at).filter(isWhole);
+    // SeaweedFS orders folders by their names, so `a/` precedes `a-1/`. A prefix must be in the page by both orders.
+    const isWhole = (each: string, name = each.slice(0, -1)) =>
+      name > after && (continuesAfter === undefined || (each < continuesAfter && name < continuesAfter.split('/')[0]!));
+    const whole = starts.slice(at).filter((each) => isWhole(each));
     const filesByName = new Map(whole.map((each) => [each.slice(0, -1), new Map<string, StoredFile>()]));
     for (const file of files) {
       const slash = file.name.indexOf('/');
@@ -48,6 +49,13 @@ export async function* listPrefixes(
     }
     yield { filesByName, time };
     wastedPages = whole.length === 0 ? wastedPages + 1 : 0;
-    at += Math.max(0, whole.length - 1);
+    at = Math.max(at, starts.indexOf(whole.at(-1) ?? start));
   }
+}
+
+/** Returns a key shortly before an ASCII name. With the name itself as the marker, SeaweedFS skips the folder of that name. */
+function markerBefore(name: string): string {
+  const previous = String.fromCharCode(name.charCodeAt(name.length - 1) - 1);
+  // Services treat a slash or a control character in a marker specially.
+  return name.slice(0, -1) + (previous === '/' || previous < ' ' ? '' : `${previous}~`);
 }
