@@ -40,7 +40,7 @@ export { readConfigurations } from './backupSet/sources/readConfigurations';
 export { acceptResets } from './catalog/acceptResets';
 export type { Catalog } from './catalog/catalog';
 export { CatalogReader, readCatalog } from './catalog/catalogReader';
-export { readLocation } from './catalog/readLocation';
+export { hasNoSoundSet, readLocation } from './catalog/readLocation';
 export type { Deployment } from './catalog/judgement/deployment';
 export { judgeLiveStream } from './catalog/liveState';
 export { findOpenResets, latestBackupOf, listBackupsBeforeResets, restorableBackupOf } from './catalog/recoveryBackups';
@@ -52,7 +52,7 @@ export {
   type RestoreAlternative,
 } from './catalog/selectDefaultRestorePoints';
 export type { Gap } from './catalog/gapLog';
-export { assessSet, type SetHealth } from './catalog/setHealth';
+export { assessSet, describeThawing, type SetHealth } from './catalog/setHealth';
 export { readSetDrills, type SetDrills } from './catalog/readSetDrills';
 export { describeChange } from './config/fields/describeField';
 export { diffConfigurations } from './config/fields/differences';

@@ -1,6 +1,7 @@
 import { basename } from 'node:path';
 import {
   BackupError,
+  describeThawing,
   listBackups,
   suggestAsOf,
   type BackupListing,
@@ -8,7 +9,7 @@ import {
   type ListedSet,
   type OperationContext,
 } from '../../engine';
-import { countOf, formatBytes, groupDigits } from '../../engine/helpers';
+import { countOf, formatBytes, groupDigits, joinPath } from '../../engine/helpers';
 import { formatTable } from '../formatTable';
 import type { Outcome } from '../output';
 import type { Invocation } from '../readArguments';
@@ -24,12 +25,12 @@ export async function runList(invocation: Invocation, ctx: OperationContext): Pr
   if (restorePoints === undefined) {
     const size = formatBytes(sets.reduce((sum, { bytes }) => sum + bytes, 0));
     const summary = `${countOf(setCount, 'backup set')} (${size}) in ${contextFolder}`;
-    return { status: 'ok', details: formatSets(result), summary, result };
+    return { status: 'ok', details: [...formatSets(result), ...listAdvice(result)], summary, result };
   }
   if (restorePoints.length === 0)
     throw new BackupError('notABackup', `${contextFolder} has no backup of ${streams?.join(' or ')}. Check the name.`);
   const heading = ['STREAM', 'SET', 'MESSAGES', 'SEQUENCES', 'CONSUMERS', 'STATE', 'NOTES'];
-  const details = formatTable([heading, ...restorePoints.map(toRestorePointRow)]);
+  const details = [...formatTable([heading, ...restorePoints.map(toRestorePointRow)]), ...listAdvice(result)];
   const summary = `${countOf(restorePoints.length, 'restore point')} in ${contextFolder}`;
   return { status: 'ok', details, summary, result };
 }
@@ -38,6 +39,12 @@ export async function runList(invocation: Invocation, ctx: OperationContext): Pr
 export async function noBackupsError(location: string, name: string): Promise<BackupError> {
   const hint = (await describeBackupNames(location)) || ' Check --directory, or create a backup.';
   return new BackupError('notABackup', `${location} has no backup set of "${name}".${hint}${suggestAsOf(location)}`);
+}
+
+function listAdvice({ sets, unreadableSets, contextFolder }: BackupListing): string[] {
+  if (sets.some(({ condition }) => condition === 'archived') || unreadableSets.some(({ isArchived }) => isArchived))
+    return [`An archived set cannot be read yet. ${describeThawing(joinPath(contextFolder, '<set>'))}`];
+  return sets.length === 0 ? [suggestAsOf(contextFolder).trim()].filter(Boolean) : [];
 }
 
 function formatSets({ sets, unreadableSets }: BackupListing): string[] {

@@ -1,3 +1,5 @@
+import { dirname } from 'node:path';
+import { selectParentFolders } from '../backupSet/read/ancestorFinder';
 import type { StreamReset, VerifiedBackup } from '../results/recoveryResults';
 import { mapYielding } from '../util/async/eventLoopYielder';
 import { Chains } from './chains';
@@ -27,6 +29,8 @@ interface CatalogInput {
   damaged: ReadonlySet<RestorePoint>;
   /** Restore points that are known to be in an archive storage class. They are intact, but must be thawed first. */
   archived?: ReadonlySet<RestorePoint>;
+  /** Directories of the sets that are omitted, because their manifest is in an archive storage class. */
+  archivedManifests?: readonly string[];
   /** Restore points that failed a drill because of the backup, each with the problem. */
   drillFailures: ReadonlyMap<RestorePoint, string>;
   /** IDs of the recipients whose backups have been decrypted. */
@@ -81,6 +85,7 @@ export class Catalog {
       log: mergeHistoryLogs(inputs.map(({ log }) => log)),
       damaged: new Set(inputs.flatMap(({ damaged }) => [...damaged])),
       archived: new Set(inputs.flatMap(({ archived = [] }) => [...archived])),
+      archivedManifests: inputs.flatMap(({ archivedManifests = [] }) => archivedManifests),
       drillFailures: new Map(inputs.flatMap(({ drillFailures }) => [...drillFailures])),
       decrypted: new Set(inputs.flatMap(({ decrypted }) => [...decrypted])),
     });
@@ -126,7 +131,7 @@ export class Catalog {
   isDamaged(point: RestorePoint): boolean {
     return (
       !this.isIntact(point) ||
-      this.chains.findMissingAncestor(point) !== undefined ||
+      this.findMissingAncestor(point) !== undefined ||
       this.findDamagedAncestor(point) !== undefined
     );
   }
@@ -136,10 +141,27 @@ export class Catalog {
     return this.chains.listAncestors(point).find((each) => !this.isIntact(each));
   }
 
-  /** Returns the restore point, or the newest one that it needs, that must be thawed before it can be restored. */
-  findArchivedPoint(point: RestorePoint): RestorePoint | undefined {
+  /** Returns the parent at which an increment's chain breaks, unless an archived manifest hides that parent. */
+  findMissingAncestor(point: RestorePoint): RestorePoint['parent'] {
+    return this.findHiddenAncestor(point) === undefined ? this.chains.findMissingAncestor(point) : undefined;
+  }
+
+  /** Returns the directories of the sets that must be thawed before a restore point can be restored, newest first. */
+  listArchivedSets(point: RestorePoint): string[] {
     const { archived } = this.input;
-    return archived?.size ? [point, ...this.chains.listAncestors(point)].find((each) => archived.has(each)) : undefined;
+    const known = archived?.size
+      ? [point, ...this.chains.listAncestors(point)].filter((each) => archived.has(each))
+      : [];
+    return [...known.map(({ set }) => set.directory), this.findHiddenAncestor(point) ?? []].flat();
+  }
+
+  /** Returns the directory of a set that an increment needs and whose manifest is archived. */
+  findHiddenAncestor(point: RestorePoint): string | undefined {
+    const { archivedManifests = [] } = this.input;
+    const parent = archivedManifests.length === 0 ? undefined : this.chains.findMissingAncestor(point);
+    if (parent === undefined) return undefined;
+    const folder = dirname(point.set.directory);
+    return selectParentFolders(archivedManifests, parent).find((set) => dirname(set) === folder);
   }
 
   private isIntact(point: RestorePoint): boolean {

@@ -122,7 +122,8 @@ export class CatalogReader {
       this.listVerifiedSets(sets),
     ]);
     const health = { damaged: new Set<RestorePoint>(), archived: new Set<RestorePoint>() };
-    const input = { context, sets, log, drillFailures, decrypted, now, ...health };
+    const archivedManifests = [...this.sets.archivedManifests];
+    const input = { context, sets, log, drillFailures, decrypted, now, archivedManifests, ...health };
     const unchecked = new Set(sets);
     const requested = sets.filter(({ directory }) => checksAllSets || alsoChecks?.has(directory));
     // Checking a set can reveal damage, which makes the catalog refer to an older set that must be checked in turn.

@@ -48,6 +48,11 @@ export async function readLocation(
   return { contextFolder, catalog, unreadableSets: unreadableSets.flat() };
 }
 
+/** Returns whether a location has no set that is readable or merely archived. */
+export function hasNoSoundSet({ catalog, unreadableSets }: ContextBackups): boolean {
+  return catalog.input.sets.length === 0 && !unreadableSets.some(({ isArchived }) => isArchived);
+}
+
 async function describeIfUnreadable(directory: string): Promise<UnreadableSet[]> {
   const error = await readManifest(directory).then(() => undefined, toBackupError);
   if (error === undefined) return [];

@@ -303,7 +303,7 @@ function noRestorePointError(catalog: Catalog, stream: string, before = Infinity
   const reset = resets.map(({ reason }) => `Stream ${stream} was reset: ${reason}. `).at(-1) ?? '';
   const withData = points.findLast(({ sample }) => sample !== undefined);
   if (withData !== undefined) {
-    const missing = catalog.chains.findMissingAncestor(withData);
+    const missing = catalog.findMissingAncestor(withData);
     if (missing !== undefined) return createMissingParentError(stream, missing, dirname(withData.set.directory));
     const text = `${reset}Every backup of stream ${stream} ${catalog.input.drillFailures.has(withData) ? 'failed a drill or is damaged' : 'is damaged or incomplete'}. To use what is left, specify the source ${withData.set.directory}`;
     return new BackupError('archiveDamaged', text);

@@ -62,6 +62,8 @@ export class SetCache {
   readonly manifests = new ManifestCache();
   /** Number of times that a set turned out to be deleted or different after it had been reported. */
   corrections = 0;
+  /** The sets that could not be loaded, because their manifest is in an archive storage class. */
+  readonly archivedManifests = new Set<string>();
   private readonly sets = new Map<string, CachedSet>();
   private readonly checks = new Map<string, { changes: SetChanges; startedAt: number; isDistrusted?: true }>();
   private readonly indexes = new Map<string, Promise<IndexState>>();
@@ -201,6 +203,7 @@ export class SetCache {
   forget(set: string): void {
     this.sets.delete(set);
     this.checks.delete(set);
+    this.archivedManifests.delete(set);
   }
 
   /** Discards the checks of the selected sets. */
@@ -223,6 +226,8 @@ export class SetCache {
     names: readonly string[],
     { signal, isExhaustive = false, buildsEntries = false }: SearchOptions,
   ): Promise<Map<string, SetSummary | 'empty'>> {
+    for (const set of this.archivedManifests)
+      if (dirname(set) === folder && !names.includes(basename(set))) this.forget(set);
     const hasIndex = names.length >= minUnindexedSets || this.indexes.has(folder);
     if (hasIndex) (await this.openIndex(folder, signal)).names = names;
     const isKnown = (name: string) => !isExhaustive && this.sets.has(joinPath(folder, name));
@@ -249,7 +254,12 @@ export class SetCache {
     const known = this.sets.get(set);
     if (known?.version === version) return known;
     this.sets.delete(set);
-    const manifest = await this.manifests.read(set, version);
+    const manifest = await this.manifests.read(set, version).catch((error: unknown) => {
+      if (toBackupError(error).code === 'archived') this.archivedManifests.add(set);
+      else this.archivedManifests.delete(set);
+      throw error;
+    });
+    this.archivedManifests.delete(set);
     const streams = manifest.streams.map(({ name }) => name);
     // A concurrent call may have loaded the same version.
     const loaded = this.sets.get(set);

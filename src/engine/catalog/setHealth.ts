@@ -46,8 +46,5 @@ export function assessSet(set: string, changes: SetChanges, verifications: reado
 
 /** Returns the sentences that explain how to make an archived set readable. */
 export function describeThawing(set: string): string {
-  return (
-    `Thaw every object below ${set}/ in the service's console or with "aws s3api restore-object". ` +
-    'That can take hours. Change the lifecycle rule so that it leaves the latest backups readable.'
-  );
+  return `Thaw every object below ${set}/ in the service's console or with "aws s3api restore-object". That can take hours.`;
 }

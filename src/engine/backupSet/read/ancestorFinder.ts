@@ -55,6 +55,8 @@ export class AncestorFinder {
   private folders: Promise<string[]> | undefined;
   private readonly candidates = new Map<string, string[]>();
   private readonly points = new Map<string, Promise<Map<string, ChainPoint>>>();
+  /** The error of each set whose manifest is in an archive storage class. */
+  private readonly archived = new Map<string, BackupError>();
 
   /** @param set A set in the folder. If it is a symbolic link, the folder of its target is searched too. */
   constructor(
@@ -71,13 +73,16 @@ export class AncestorFinder {
   /**
    * Returns the archives that a restore point needs, starting with the base. Does not check their files.
    *
-   * @throws BackupError `archiveMismatch` if one is missing; a failure of the store.
+   * @throws BackupError `archiveMismatch` if one is missing; `archived` if its manifest must be thawed; a failure of the store.
    */
   async findAncestors({ name, increment }: ManifestStream): Promise<ChainLink[]> {
     const ancestors: ChainLink[] = [];
     for (let parent = increment?.parent; parent !== undefined;) {
       const point = ancestors.length < maxAncestors ? await this.findPoint(name, parent) : undefined;
-      if (point === undefined) throw createMissingParentError(name, parent, this.contextFolder);
+      if (point === undefined) {
+        const [archived] = (this.candidates.get(parent.started) ?? []).flatMap((set) => this.archived.get(set) ?? []);
+        throw archived ?? createMissingParentError(name, parent, this.contextFolder);
+      }
       ancestors.unshift(point.link);
       parent = point.entry.increment?.parent;
     }
@@ -110,8 +115,10 @@ export class AncestorFinder {
 
   private readPoints(set: string): Promise<Map<string, ChainPoint>> {
     const read = async () => {
-      const manifest = await this.manifests.read(set).catch((error: unknown) => void toFileProblem(error));
-      return manifest === undefined ? new Map<string, ChainPoint>() : listChainPoints(set, manifest);
+      const manifest = await this.manifests.read(set).catch(toFileProblem);
+      if (!(manifest instanceof BackupError)) return listChainPoints(set, manifest);
+      if (manifest.code === 'archived') this.archived.set(set, manifest);
+      return new Map<string, ChainPoint>();
     };
     const points = this.points.get(set) ?? read();
     this.points.set(set, points);

@@ -16,6 +16,7 @@ const minSafetyAgeMs = 30 * dayMs;
 export type KeepReason =
   | 'newestPartial'
   | SlotReason
+  | 'lastReady'
   | 'beforeReset'
   | 'afterReset'
   | 'beforeKeyChange'
@@ -40,6 +41,7 @@ const explanations: Readonly<Record<KeepReason, (streams: string, rule: Retentio
   daily: (streams) => `The last backup of ${streams} on its day.`,
   weekly: (streams) => `The last backup of ${streams} in its week.`,
   monthly: (streams) => `The last backup of ${streams} in its month.`,
+  lastReady: (streams) => `The newest backup of ${streams} that can be restored without a thaw.`,
   beforePartialLoss: (streams) => `The last good backup of ${streams} before a loss of messages in the last 30 days.`,
   deleted: (streams) => `The last backup of ${streams} before a deletion.`,
   afterReset: (streams) => `The backup of ${streams} that revealed a reset that is still open.`,
@@ -140,14 +142,15 @@ function retainStream(
   const wasDeleted = isDeleted(history);
   for (const group of groupCompetingPoints(history)) {
     const slots = new RetentionSlots(wasDeleted ? {} : rule);
+    const readySlots = new RetentionSlots({});
     for (const point of group.toReversed()) {
-      const reason = catalog.isGood(point)
-        ? slots.assignSlot(point)
-        : slots.isCovered(point)
-          ? undefined
-          : 'unverified';
+      // An archived manifest can hide damage to the rest of a chain.
+      const isGood = catalog.isGood(point) && catalog.findHiddenAncestor(point) === undefined;
+      const reason = isGood ? slots.assignSlot(point) : slots.isCovered(point) ? undefined : 'unverified';
       const isPartial = point.sample === undefined || point.consumers === undefined || !point.isComplete;
       keep(point, reason !== 'newest' ? reason : wasDeleted ? 'deleted' : isPartial ? 'newestPartial' : 'newest');
+      const isReady = isGood && catalog.listArchivedSets(point).length === 0;
+      if (isReady && readySlots.assignSlot(point) !== undefined) keepToo(point, 'lastReady');
     }
   }
   for (const point of history.points)

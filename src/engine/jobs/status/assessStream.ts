@@ -1,3 +1,5 @@
+import { basename } from 'node:path';
+import { formatSetFolderName } from '../../backupSet/layout/layout';
 import { formatScope } from '../../catalog/backupScope';
 import type { Catalog } from '../../catalog/catalog';
 import type { JobRecord } from '../../catalog/jobs/jobLog';
@@ -12,12 +14,14 @@ import type { StreamBackupState, StreamStatus } from './backupStatus';
  *
  * @param maxAgeMs Maximum age of the latest good restore point. Default: any age.
  * @param jobWithLostSet The job whose last backup of the stream is missing or unreadable, if any.
+ * @param archivedManifests Directories of the location's sets whose manifest is archived, newest first.
  */
 export function assessStream(
   catalog: Catalog,
   name: string,
   maxAgeMs = Infinity,
   jobWithLostSet?: JobRecord,
+  archivedManifests: readonly string[] = [],
 ): StreamStatus {
   const { points = [], resets = [], latest: latestWithData, missingSince } = catalog.histories.get(name) ?? {};
   const regularPoints = points.filter(({ set }) => set.safety === undefined);
@@ -38,17 +42,25 @@ export function assessStream(
   const damaged = regularPoints.findLast((point) => isNewerThanLatest(point.time) && catalog.isDamaged(point));
   if (damaged !== undefined) findings.push(['damaged', describeDamage(catalog, damaged)]);
   for (const reset of resets) findings.push(['reset', describeReset(reset)]);
-  if (jobWithLostSet !== undefined) findings.push(['overdue', describeLostSet(jobWithLostSet)]);
+  // Only the job's record shows which streams a set with an archived manifest has.
+  const savedAt = jobWithLostSet?.lastSet?.started;
+  const hiddenSet =
+    savedAt === undefined
+      ? undefined
+      : archivedManifests.findLast((set) => basename(set) >= formatSetFolderName(new Date(savedAt)));
+  if (jobWithLostSet !== undefined && hiddenSet === undefined)
+    findings.push(['overdue', describeLostSet(jobWithLostSet)]);
   const isMissing = regularPoints.length > 0 && resets.length === 0 && missingSince !== undefined;
   if (!isMissing) {
-    if (latest === undefined) {
+    const latestTime = hiddenSet === undefined ? latest?.time : savedAt;
+    if (latestTime === undefined) {
       if (resets.length === 0) findings.push(['overdue', 'It has no good backup.']);
-    } else if (catalog.input.now - latest.time > maxAgeMs) {
-      findings.push(['overdue', `Its latest good backup is ${formatAge(catalog.input.now - latest.time)} old.`]);
+    } else if (catalog.input.now - latestTime > maxAgeMs) {
+      findings.push(['overdue', `Its latest good backup is ${formatAge(catalog.input.now - latestTime)} old.`]);
     }
     if (failedSet !== undefined && isNewerThanLatest(failedSet.started))
       findings.push(['failed', `Its last backup did not complete: ${failedSet.failures.get(name)?.message}`]);
-    const archived = latest && catalog.findArchivedPoint(latest)?.set.directory;
+    const archived = hiddenSet ?? (latest && catalog.listArchivedSets(latest)[0]);
     if (archived !== undefined)
       findings.push(['archived', `Its latest good backup needs files that are archived in ${archived}.`]);
   }

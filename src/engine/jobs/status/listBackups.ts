@@ -99,7 +99,7 @@ export function toListedSet(catalog: Catalog, set: CatalogSet): ListedSet {
   const conditions = new Set(points.map((point) => conditionOf(catalog, point)));
   if (failures.size > 0 || mayLackStreams) conditions.add('incomplete');
   const increments = points.filter(({ parent }) => parent !== undefined).length;
-  const [missing] = points.flatMap((point) => catalog.chains.findMissingAncestor(point) ?? []);
+  const [missing] = points.flatMap((point) => catalog.findMissingAncestor(point) ?? []);
   const worstFirst = ['damaged', 'future', 'archived', 'unverified', 'incomplete'] as const;
   return {
     directory,
@@ -137,7 +137,7 @@ function toListedPoint(catalog: Catalog, point: RestorePoint, isMissing: boolean
 export function conditionOf(catalog: Catalog, point: RestorePoint): BackupCondition {
   if (catalog.isDamaged(point)) return 'damaged';
   if (catalog.isFuture(point.set)) return 'future';
-  if (catalog.findArchivedPoint(point) !== undefined) return 'archived';
+  if (catalog.listArchivedSets(point).length > 0) return 'archived';
   if (!point.wasVerified) return 'unverified';
   return point.isComplete ? 'good' : 'incomplete';
 }

@@ -86,16 +86,17 @@ export async function assessLocation(
   const { context, maxAgeMs } = request;
   const lost = findLostBackups(catalog, allJobs);
   const names = selectStreams([...listBackedUpStreams(catalog), ...lost.keys()], request).sort();
-  const streams = await mapYielding(names, (name) => assessStream(catalog, name, maxAgeMs, lost.get(name)));
+  const archived = backups.unreadableSets.flatMap(({ directory, isArchived }) => (isArchived ? directory : []));
+  const streams = await mapYielding(names, (name) => assessStream(catalog, name, maxAgeMs, lost.get(name), archived));
   const { jobs, failedRuns } = findOpenJobs(catalog, allJobs, scheduledFailure, request);
   const oldestNeeded = findOldestNeededName(streams, catalog, allJobs.length > 0);
   const unreadableSets = backups.unreadableSets.filter(({ directory }) => basename(directory) >= oldestNeeded);
   const notes: string[] = [];
   const olderSets = backups.unreadableSets.slice(unreadableSets.length);
-  const archivedCount = olderSets.filter(({ isArchived }) => isArchived).length;
-  if (archivedCount > 0)
+  const olderArchived = olderSets.filter(({ isArchived }) => isArchived);
+  if (olderArchived[0] !== undefined)
     notes.push(
-      `The manifest is archived for ${countOf(archivedCount, 'older set')}. Prune does not delete such a set.`,
+      `The manifest is archived for ${countOf(olderArchived.length, 'older set')}. Prune does not delete such a set. ${olderArchived[0].problem}`,
     );
   for (const { directory } of olderSets.filter(({ isArchived }) => !isArchived))
     notes.push(`${directory} is unreadable, but every stream has a newer backup. Prune does not delete it.`);
@@ -124,10 +125,7 @@ export async function assessLocation(
 
 function findArchivedSets(catalog: Catalog, streams: readonly string[]): Pick<BackupStatus, 'archivedSets'> {
   const latest = streams.flatMap((stream) => catalog.histories.get(stream)?.latest ?? []);
-  const needed = catalog.input.archived?.size
-    ? latest.flatMap((point) => [point, ...catalog.chains.listAncestors(point)])
-    : [];
-  const sets = new Set(needed.filter((point) => catalog.input.archived?.has(point)).map(({ set }) => set.directory));
+  const sets = new Set(latest.flatMap((point) => catalog.listArchivedSets(point)));
   return sets.size === 0 ? {} : { archivedSets: [...sets].sort() };
 }
 

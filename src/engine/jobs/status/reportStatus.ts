@@ -12,7 +12,8 @@ const maxNamedSets = 10;
 
 /** Builds the report for a status check. A location without a backup of an existing stream is never `ok`. */
 export function reportStatus(status: BackupStatus): RunReport {
-  const { directory, streams, failedRuns, unreadableSets, notes, lastDrill } = status;
+  const { directory, streams, failedRuns, unreadableSets, notes, lastDrill, archivedSets = [] } = status;
+  const archivedCount = unreadableSets.filter(({ isArchived }) => isArchived).length;
   const countIn = (state: StreamBackupState) => streams.filter((stream) => stream.state === state).length;
   const current = streams.filter(({ state }) => state !== 'missing');
   const details = [
@@ -24,8 +25,11 @@ export function reportStatus(status: BackupStatus): RunReport {
         ? `${name}: The stream no longer exists. Its last backup is kept.`
         : problems.map((problem) => `${name}: ${problem}`),
     ),
-    ...(status.archivedSets ?? []).map(describeThawing),
+    ...archivedSets.filter((set) => !unreadableSets.some(({ directory }) => directory === set)).map(describeThawing),
     ...unreadableSets.map(({ problem }) => problem),
+    ...(archivedSets.length + archivedCount > 0
+      ? ['Change the lifecycle rule so that it leaves the latest backups readable.']
+      : []),
     ...failedRuns.flatMap(describeFailure),
     ...(status.isDiskFull
       ? ['The disk is full, so backups fail and may not be recorded. Free some space, for example with prune.']
@@ -36,7 +40,6 @@ export function reportStatus(status: BackupStatus): RunReport {
   ];
   const describeCount = (count: number, noun: string, condition: string) =>
     count === 0 ? undefined : `${countOf(count, noun)} ${condition}`;
-  const archivedCount = unreadableSets.filter(({ isArchived }) => isArchived).length;
   const oversizedCount = unreadableSets.filter(({ exceedsLimit }) => exceedsLimit).length;
   const candidates: [RunReport['status'], string | undefined][] = [
     ['damaged', describeCount(countIn('damaged'), 'stream', 'with a damaged backup')],
@@ -49,7 +52,7 @@ export function reportStatus(status: BackupStatus): RunReport {
       ),
     ],
     ['reset', describeCount(countIn('reset'), 'stream', 'with an open reset')],
-    ['overdue', current.length === 0 ? 'no backup of an existing stream' : undefined],
+    ['overdue', current.length + archivedCount === 0 ? 'no backup of an existing stream' : undefined],
     ['overdue', describeCount(countIn('overdue'), 'stream', 'overdue')],
     ['incomplete', describeCount(countIn('failed'), 'stream', 'with a failed backup')],
     ['incomplete', describeCount(countIn('archived'), 'stream', 'with an archived backup')],

@@ -90,7 +90,7 @@ function findObstacle(
 ): string | undefined {
   const { chainDepth = 0, recipientsId } = point.set;
   if (!catalog.isGood(point)) return describeDamage(point.set);
-  if (catalog.findArchivedPoint(point) !== undefined) return 'An earlier backup is in an archive storage class.';
+  if (catalog.listArchivedSets(point).length > 0) return 'An earlier backup is in an archive storage class.';
   if (!point.isComplete) return 'The previous backup is incomplete.';
   if (recipientsId !== (encryption && recipientsIdOf({ format: 'age', recipients: [...encryption.recipients] })))
     return 'Encryption was turned on or off, or its keys have changed.';
