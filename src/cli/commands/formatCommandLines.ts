@@ -11,6 +11,7 @@ const maxLines = 5;
 
 /** The options that a suggested restore keeps, because it would otherwise write something else or fail. */
 const repeatedRestoreFlags = [
+  'as-of',
   'rename-to',
   'until',
   'subject',

@@ -1,9 +1,9 @@
+import type { Catalog, OpenedBackup } from '../../engine';
 import {
   BackupError,
-  Catalog,
   CatalogReader,
   createRejectedStream,
-  OpenedBackup,
+  hasNoSoundSet,
   planRestore,
   planRestoreFromSources,
   readLocation,
@@ -55,7 +55,8 @@ export async function planSelectedStreams(
     const reasons =
       [...errors.map(({ message }) => message), ...gaps, ...notes].join(' ') ||
       'No stream matches the selected names and patterns.';
-    throw new BackupError(errors[0]?.code ?? 'streamNotFound', `There is nothing to restore. ${reasons}`);
+    const advice = hasNoSoundSet(backups) ? suggestAsOf(directory) : '';
+    throw new BackupError(errors[0]?.code ?? 'streamNotFound', `There is nothing to restore. ${reasons}${advice}`);
   }
   if (request.renameTo !== undefined && points.size > 1)
     throw usageError('--rename-to needs exactly one stream. Select it with --stream.');

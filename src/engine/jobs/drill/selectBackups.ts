@@ -1,15 +1,17 @@
 import { contextFolderName } from '../../backupSet/layout/names';
 import type { Manifest } from '../../backupSet/manifest/manifest';
+import { suggestAsOf } from '../../backupSet/read/listContextSets';
 import { backupSetFolderOf, type SourceStream } from '../../backupSet/read/source';
 import { CatalogReader } from '../../catalog/catalogReader';
-import { readLocation } from '../../catalog/readLocation';
+import { hasNoSoundSet, readLocation } from '../../catalog/readLocation';
 import { selectDefaultRestorePoints } from '../../catalog/selectDefaultRestorePoints';
 import { BackupError, toPlainError } from '../../errors';
 import type { StreamDrillResult } from '../../results/drillResults';
 import { joinPath } from '../../storage/address';
 import { groupBy } from '../../util/groupBy';
 import { describeUnmatchedPatterns, isStreamSelected, type StreamSelection } from '../../util/streamSelection';
-import { openBackup, OpenedBackup } from '../run/source/openBackup';
+import type { OpenedBackup } from '../run/source/openBackup';
+import { openBackup } from '../run/source/openBackup';
 import type { DrillRequest } from './drillRequest';
 import { createStreamResult } from './streamResult';
 
@@ -66,7 +68,10 @@ async function selectLatest(
   signal: AbortSignal,
 ): Promise<BackupSelection> {
   const reader = new CatalogReader();
-  const found = selectDefaultRestorePoints(await readLocation(location, context, { signal }, reader), selection);
+  const stored = await readLocation(location, context, { signal }, reader);
+  const found = selectDefaultRestorePoints(stored, selection);
+  const advice = hasNoSoundSet(stored) ? suggestAsOf(location).trim() : '';
+  if (advice !== '') found.notes.push(advice);
   const backups: SelectedBackup[] = [];
   const unavailable = [...found.unavailable].map(([name, error]) => createUnavailableResult(name, error));
   for (const [directory, points] of groupBy([...found.points], ([, point]) => point.directory)) {
