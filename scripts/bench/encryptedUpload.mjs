@@ -27,7 +27,7 @@ import { startBenchServers } from './target.mjs';
  */
 
 /** Loads a compiled module of test/support. */
-const loadTestSupport = (/** @type {string} */ path) =>
+export const loadTestSupport = (/** @type {string} */ path) =>
   createRequire(import.meta.url)(join(root, 'out', 'test', 'support', path));
 
 /**
@@ -98,7 +98,7 @@ export async function benchEncryptedUpload(workload, version, runs) {
  * @param {string} endpoint
  * @param {{ accessKeyId: string, secretAccessKey: string }} keys
  */
-function buildEnvironment(home, endpoint, { accessKeyId, secretAccessKey }) {
+export function buildEnvironment(home, endpoint, { accessKeyId, secretAccessKey }) {
   return {
     HOME: home,
     TMPDIR: home,

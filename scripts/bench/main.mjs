@@ -11,6 +11,7 @@ import { benchEncryptedUpload } from './encryptedUpload.mjs';
 import { createNatsCliImplementation, createToolImplementation } from './implementations.mjs';
 import { benchInVscode } from './inVscode.mjs';
 import { startRelay } from './link.mjs';
+import { benchLongHistory } from './longHistory.mjs';
 import { parseBenchOptions } from './options.mjs';
 import { readCpuSeconds } from './processor.mjs';
 import { createStreams } from './streams.mjs';
@@ -25,6 +26,7 @@ try {
   for (const workload of options.workloads) {
     for (const version of options.servers) {
       if (workload.uploads) measurements.push(...(await benchEncryptedUpload(workload, version, options.runs)));
+      else if (workload.history) measurements.push(...(await benchLongHistory(workload, version, options.runs)));
       else await benchWorkload(workload, version, options);
     }
     // Print after each workload, so that an interrupted benchmark still shows its results so far.

@@ -8,6 +8,7 @@
  * @property {number} processor CPU time of the implementation in seconds.
  * @property {number} serverProcessor CPU time of the servers in seconds.
  * @property {number | undefined} memory Peak memory in bytes above the idle level.
+ * @property {number | undefined} [requests] Number of requests to object storage, if they were counted.
  * @property {number} bytes Total size of all streams.
  */
 
@@ -23,8 +24,9 @@ const header = [
   'ours MB over idle',
   'cpu s ours+server',
   'nats+server',
+  'requests',
 ];
-const columnWidths = [10, 9, 9, 14, 9, 14, 13, 11, 19, 19, 14];
+const columnWidths = [12, 9, 9, 14, 9, 14, 13, 11, 19, 19, 14, 10];
 
 /**
  * Prints one row per operation, with the median, minimum and maximum time of both implementations.
@@ -78,6 +80,7 @@ function summarizeRuns(runs) {
     processor: computeMedianAndRange(runs.map(({ processor }) => processor)).median,
     serverProcessor: computeMedianAndRange(runs.map(({ serverProcessor }) => serverProcessor)).median,
     memory: computeMedianAndRange(runs.flatMap(({ memory }) => memory ?? [])).max,
+    requests: computeMedianAndRange(runs.flatMap(({ requests }) => requests ?? [])).max,
   };
 }
 
@@ -94,6 +97,7 @@ function formatCells({ operation, server, bytes, ours, nats, ratio }) {
     formatNumber(operation === 'start' ? NaN : bytes / 1e6 / ours.seconds.median, 0),
     formatNumber(ours.memory / 1e6, 0),
     ...[ours, nats].map(({ processor, serverProcessor }) => formatNumberPair(processor, '+', serverProcessor)),
+    formatNumber(ours.requests, 0),
   ];
 }
 

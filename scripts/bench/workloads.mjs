@@ -12,6 +12,7 @@
  * @property {boolean} [onlyByName] Whether the workload runs only if `--only` names it.
  * @property {number} [growth] If set, time increments. Before each, the streams grow by this fraction of their size.
  * @property {boolean} [uploads] Whether to time only an encrypted backup to object storage.
+ * @property {'folder' | 'bucket'} [history] If set, time the commands on a location of this kind with 1,000 sets.
  * @property {boolean} [filters] Whether to also time a restore that drops the last tenth of the messages.
  */
 
@@ -113,6 +114,30 @@ export const workloads = [
     cluster: false,
     inQuick: false,
     uploads: true,
+    onlyByName: true,
+  },
+  {
+    id: 'history',
+    title: '1,000 sets of 20 streams in a folder',
+    streams: 20,
+    messages: 20,
+    messageSize: 256,
+    roundTripMs: 0,
+    cluster: false,
+    inQuick: false,
+    history: 'folder',
+    onlyByName: true,
+  },
+  {
+    id: 'history-s3',
+    title: '1,000 sets of 5 streams in a versioned bucket',
+    streams: 5,
+    messages: 20,
+    messageSize: 256,
+    roundTripMs: 0,
+    cluster: false,
+    inQuick: false,
+    history: 'bucket',
     onlyByName: true,
   },
   {
