@@ -184,7 +184,7 @@ export {
 } from './jobs/sets/assessSetDeletion';
 export { deleteSet } from './jobs/sets/assessSetDeletion';
 export { resolveRenameTarget, findSetNameProblem } from './jobs/sets/findSetNameProblem';
-export { planPruning, type PruneRequest } from './jobs/sets/planPruning';
+export { createPrunePlan, planPruning, type PruneRequest } from './jobs/sets/planPruning';
 export { pruneSets } from './jobs/sets/pruneSets';
 export { removeLeftovers } from './jobs/sets/removeLeftovers';
 export type { BackupStatus } from './jobs/status/backupStatus';

@@ -503,7 +503,7 @@ export interface PruneBackupsOptions extends Cancellable {
    * is removed for this reason names the streams in `lastBackupOf`. Default: indefinitely.
    */
   keepDeletedDays?: number;
-  /** Whether to download and hash the kept archives of a remote location, instead of comparing ETags. Default: false. */
+  /** Whether to hash all kept archives, instead of recent ones in a folder and none in a bucket. Default: false. */
   rehash?: boolean;
   /** Whether to report which sets would be removed and kept, without removing any. Default: false. */
   dryRun?: boolean;

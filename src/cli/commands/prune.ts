@@ -2,9 +2,9 @@ import {
   assessPrune,
   CatalogReader,
   contextFolderName,
+  createPrunePlan,
   describePruneExtent,
   describePrunePlan,
-  planPruning,
   pruneSets,
   removeLeftovers,
   reportPrunePlan,
@@ -41,7 +41,8 @@ export async function runPrune(invocation: Invocation, ctx: OperationContext): P
     reader: new CatalogReader(),
     mayBlock: true,
   };
-  const sets = await planPruning(request, ctx.signal);
+  const preview = await createPrunePlan(request, ctx.signal);
+  const { sets } = preview;
   if (sets.length === 0) throw await noBackupsError(directory, context);
   const approved = new Set(sets.filter(({ action }) => action === 'remove').map((set) => set.directory));
   if (flags['dry-run']) return { ...reportPrunePlan(sets), result: { sets } };
@@ -53,7 +54,7 @@ export async function runPrune(invocation: Invocation, ctx: OperationContext): P
   await approvePlan(invocation, { lines: describePrunePlan(sets), question }, ctx.signal);
   await removeLeftovers(folder, ctx, request.reader.sets);
   const isConfirmed = (set: string) => approved.has(set);
-  const result = await pruneSets({ ...request, isConfirmed, preview: sets }, ctx);
+  const result = await pruneSets({ ...request, isConfirmed, preview }, ctx);
   return { ...assessPrune(result, approved), result };
 }
 

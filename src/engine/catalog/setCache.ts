@@ -253,7 +253,7 @@ export class SetCache {
     const version = listedVersion ?? (await readStoredFingerprint(joinPath(set, manifestName)));
     const known = this.sets.get(set);
     if (known?.version === version) return known;
-    this.sets.delete(set);
+    if (known !== undefined) this.forget(set);
     const manifest = await this.manifests.read(set, version).catch((error: unknown) => {
       if (toBackupError(error).code === 'archived') this.archivedManifests.add(set);
       else this.archivedManifests.delete(set);
@@ -318,10 +318,13 @@ export class SetCache {
 
   private async updateIndex(folder: string, index: IndexState, signal: AbortSignal | undefined): Promise<void> {
     const indexable = this.selectIndexable(folder, index.names);
-    // An entry without `encoded` was read from its manifest, so a stored entry for that set is wrong.
-    const isWrong = [...index.stored.keys()].some((name) => indexable.get(name)?.encoded === undefined);
+    const deleted = [...index.stored.keys()].filter((name) => !indexable.has(name));
     const missing = [...indexable].filter(([name, cached]) => index.stored.get(name) !== keyOf(cached));
-    if (!isWrong && missing.length < minUnindexedSets) return;
+    // An entry without `encoded` was read from its manifest, so a stored entry for that set is wrong.
+    const isWrong = [...indexable].some(([name, { encoded }]) => encoded === undefined && index.stored.has(name));
+    // A bucket may go on listing the prefix of a deleted set, whose entry would then cost requests.
+    const isCostly = deleted.length > 0 && traitsOf(folder).isMetered;
+    if (!isWrong && !isCostly && Math.max(missing.length, deleted.length) < minUnindexedSets) return;
     const unchecked = missing.map(([name]) => joinPath(folder, name)).filter((set) => !this.checks.has(set));
     await this.checkAll(unchecked.slice(0, maxChecksForIndex), { signal });
     const entries = new Map<string, IndexEntry>();

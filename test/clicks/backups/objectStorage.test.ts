@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
+import { setTimeout as delay } from 'node:timers/promises';
 import { generateKey } from '../../../src/engine';
 import { useCleanUp } from '../../support/disk/cleanUp';
 import { useTempDir } from '../../support/disk/tempDir';
@@ -9,8 +10,10 @@ import { eventually } from '../../support/eventually';
 import { startNatsServer } from '../../support/servers/natsServer';
 import { startRelay } from '../../support/servers/network/relay';
 import { natsServerVersions } from '../../support/servers/tools';
+import { useArchiveMock } from '../../support/storage/archiveMock';
 import { startFaultyProxy } from '../../support/storage/faultyProxy';
-import { useS3Server } from '../../support/storage/s3Server';
+import { startMinio } from '../../support/storage/minio';
+import { useObjectStore, useS3Server, type S3Server } from '../../support/storage/s3Server';
 import { createSampleStreams, readStream } from '../../support/streams/sampleStreams';
 import { writeContextFiles } from '../../support/vscode/contextFiles';
 import { openWithContexts } from '../../support/vscode/openWithContexts';
@@ -19,6 +22,20 @@ import type { VscodePage } from '../../support/vscode/vscodePage';
 async function answer(vscode: VscodePage, prompt: RegExp, text: string): Promise<void> {
   await vscode.waitForInputPrompt(prompt);
   await vscode.typeInput(text);
+}
+
+async function addLocation(
+  vscode: VscodePage,
+  url: string,
+  { endpoint, credentials }: Pick<S3Server, 'endpoint' | 'credentials'>,
+) {
+  await vscode.runCommand('JetStream: Add Backup Location…');
+  await answer(vscode, /Address of the bucket/, url);
+  await answer(vscode, /URL of the S3-compatible service/, endpoint);
+  await vscode.pickQuickPick('Access keys');
+  await answer(vscode, /Access key ID/, credentials.accessKeyId);
+  await answer(vscode, /Secret access key/, credentials.secretAccessKey);
+  await vscode.waitForNotification(/Connected to s3:/);
 }
 
 describe('an encrypted backup in a bucket', () => {
@@ -109,13 +126,7 @@ describe('a new location with a slow listing', () => {
     const isTested = () => proxy.requests.some(({ method }) => method === 'DELETE');
     proxy.inject(({ key }) => (key === '' && isTested() ? listing : undefined));
     const vscode = cleanUp(await openWithContexts(temp(), {}), (each) => each.close());
-    await vscode.runCommand('JetStream: Add Backup Location…');
-    await answer(vscode, /Address of the bucket/, await s3.newLocation());
-    await answer(vscode, /URL of the S3-compatible service/, proxy.endpoint);
-    await vscode.pickQuickPick('Access keys');
-    await answer(vscode, /Access key ID/, s3.credentials.accessKeyId);
-    await answer(vscode, /Secret access key/, s3.credentials.secretAccessKey);
-    await vscode.waitForNotification(/Connected to s3:/);
+    await addLocation(vscode, await s3.newLocation(), { endpoint: proxy.endpoint, credentials: s3.credentials });
     await vscode.view('Backups').waitFor();
 
     await vscode.page.keyboard.press('F1');
@@ -126,5 +137,66 @@ describe('a new location with a slow listing', () => {
     await vscode.page.keyboard.type('Schedule Backups');
     await vscode.screenshot('location-selected');
     assert.equal(await vscode.page.locator('.quick-input-box input').inputValue(), '>Schedule Backups');
+  });
+});
+
+describe('a versioned bucket @full', () => {
+  const cleanUp = useCleanUp();
+  const s3 = useObjectStore(startMinio);
+  const mock = useArchiveMock(s3);
+  const tool = useTool();
+
+  /** Backs up the sample streams to a new bucket, and opens VS Code with an empty server. */
+  async function startScenario() {
+    const start = async () =>
+      cleanUp(await startNatsServer({ version: natsServerVersions.at(-1) ?? '' }), (each) => each.stop());
+    const original = await start();
+    const replacement = await start();
+    await createSampleStreams(original.url);
+    const url = await s3.newLocation(await s3.store.createBucket({ isVersioned: true }));
+    writeContextFiles(tool.folder(), { shop: { url: original.url } });
+    Object.assign(tool.env, s3.env);
+    await tool.run(0, 'backup', '--context', 'shop', '--directory', url, '--s3-endpoint', s3.endpoint);
+    const vscode = await openWithContexts(tool.folder('new-computer'), { shop: { url: replacement.url } });
+    cleanUp(vscode, (each) => each.close());
+    await vscode.openContainer('JetStream');
+    await vscode.widenSideBar(560);
+    return { original, replacement, url, vscode };
+  }
+
+  it('is restored as it was before everything was deleted', async () => {
+    const { original, replacement, url, vscode } = await startScenario();
+    // The prompt takes whole seconds.
+    const time = new Date(Math.ceil(Date.now() / 1000) * 1000);
+    await delay(time.getTime() + 50 - Date.now());
+    for (const key of await s3.keys(url)) await s3.delete(`${url}/${key}`);
+    await addLocation(vscode, url, s3);
+    const offer = await vscode.treeRow('Backups', /Show an earlier time/);
+    await vscode.screenshot('as-of-offer');
+    await offer.click();
+    await vscode.waitForInputPrompt(/Choose a time before/);
+    await vscode.screenshot('as-of-prompt');
+    await vscode.typeInput(time.toISOString());
+
+    await vscode.treeRow('Backups', /as of .*, read-only/);
+    const entries = await vscode.readMenuEntries('Backups', / streams · /);
+    assert.deepEqual(
+      entries.filter((entry) => /Delete|Rename|Prune/.test(entry)),
+      [],
+    );
+    await vscode.clickRowButton('Backups', / streams · /, 'Restore Streams…');
+    await vscode.review.button('Restore').waitFor();
+    await vscode.screenshot('as-of-review');
+    await vscode.review.press('Restore');
+    await vscode.waitForNotification(/Restored .* into shop/);
+    assert.deepEqual(await readStream(replacement.url, 'ORDERS'), await readStream(original.url, 'ORDERS'));
+    assert.deepEqual(await s3.keys(url), []);
+  });
+
+  it('shows a set in an archive storage class as archived, and says how to thaw it', async () => {
+    const { url, vscode } = await startScenario();
+    mock.archive(/\.s2$/);
+    await addLocation(vscode, url, { endpoint: mock.proxy.endpoint, credentials: s3.credentials });
+    assert.match(await vscode.readRowTooltip('Backups', / streams · .*archived/, 'archived-set'), /restore-object/);
   });
 });

@@ -32,7 +32,6 @@ describe('1,000 sets of five streams in a versioned MinIO bucket', function () {
     const { code, out, requests } = await tool.run(location, args);
     assert.equal(code, 0, out.slice(0, 2000));
     const count = countRequestsWithTls(requests);
-    console.log('COUNT', args.join(' '), count, requests.length);
     assert.ok(count <= limit, `${args.join(' ')} sent ${count} requests`);
     return (JSON.parse(out) as { result: Result }).result;
   }

@@ -74,8 +74,9 @@ export class RetentionSlots {
     let reason: SlotReason | undefined;
     for (const name of Object.keys(periods) as Period[]) {
       const used = usedSlots.periods[name];
+      if (used.size >= (this.rule[name] ?? 0)) continue;
       const period = periods[name](started);
-      if (used.has(period) || used.size >= (this.rule[name] ?? 0)) continue;
+      if (used.has(period)) continue;
       used.add(period);
       reason = name;
     }

@@ -1,4 +1,5 @@
 import { basename } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import type { ScanOptions } from '../../backupSet/location/location';
 import { locationOf } from '../../backupSet/location/locationOf';
 import type { Catalog } from '../../catalog/catalog';
@@ -15,6 +16,8 @@ import { createOperationFinder, type OperationFinder } from './operationFinder';
 import { listReliedPoints, ReplacementChecker, type ReliedPoint } from './replacementChecker';
 
 const maxConcurrentChecks = 8;
+/** A plan that has waited longer than this, for the user or for a lock, is created again. */
+const maxCurrentPlanAgeMs = 1000;
 
 export interface PruneRequest extends Pick<ScanOptions, 'mayBlock'> {
   /**
@@ -46,6 +49,8 @@ export interface PrunePlan {
   catalogs: Catalog[];
   /** The restore points that the plan keeps and assumes to be intact, without having hashed their files. */
   reliedOn: ReliedPoint[];
+  /** Value of `performance.now()` when the plan was complete. */
+  createdAt: number;
 }
 
 /**
@@ -55,24 +60,47 @@ export interface PrunePlan {
  * @throws BackupError `cancelled`, `storageDenied`, `storageUnavailable`
  */
 export async function planPruning(request: PruneRequest, signal?: AbortSignal): Promise<PrunedSet[]> {
+  return (await createPrunePlan(request, signal)).sets;
+}
+
+/** Like {@link planPruning}, but returns the whole plan, which `pruneSets` can reuse. */
+export async function createPrunePlan(request: PruneRequest, signal?: AbortSignal): Promise<PrunePlan> {
   const { reader = new CatalogReader() } = request;
   const catalogs = await readCatalogs({ ...request, reader }, signal);
-  return (await planPruningFromCatalogs(request, catalogs, new ReplacementChecker(reader.sets, signal))).sets;
+  return await planPruningFromCatalogs(request, catalogs, new ReplacementChecker(reader.sets, signal));
+}
+
+/** Returns whether a plan has just been created, and no set has been added, changed or removed since. */
+export async function isPlanCurrent(plan: PrunePlan, request: PruneRequest, signal: AbortSignal): Promise<boolean> {
+  if (performance.now() - plan.createdAt > maxCurrentPlanAgeMs) return false;
+  const { reader = new CatalogReader() } = request;
+  const planned = plan.catalogs.flatMap(({ input }) => input.sets.map(({ directory }) => directory));
+  const found = (await findSets(request, reader, signal)).flatMap(([, directories]) => [...directories]);
+  // The reader discards the check of a set whose manifest has changed.
+  return isDeepStrictEqual(found.sort(), planned.sort()) && found.every((set) => reader.sets.changesOf(set));
 }
 
 /** Reads the catalog of each folder and context of a request, checking the files of every set. */
-export async function readCatalogs(request: PruneRequest, signal?: AbortSignal): Promise<Catalog[]> {
+async function readCatalogs(request: PruneRequest, signal?: AbortSignal): Promise<Catalog[]> {
   const { reader = new CatalogReader(), now, mayBlock } = request;
   const catalogs: Catalog[] = [];
-  for (const folder of new Set(request.folders.map(resolvePath))) {
-    // A set reached through a symbolic link belongs to another location, whose prune can delete it. Such a set is never
-    // removed here and does not count as a replacement for another set.
-    for (const [context, directories] of await reader.findSetsByContext([folder], signal, { skipsLinks: true })) {
-      if (request.context !== undefined && context !== request.context) continue;
-      catalogs.push(await reader.readSets(directories, context, { signal, now, mayBlock, checksAllSets: true }));
-    }
-  }
+  for (const [context, directories] of await findSets(request, reader, signal))
+    catalogs.push(await reader.readSets(directories, context, { signal, now, mayBlock, checksAllSets: true }));
   return catalogs;
+}
+
+/** Returns the directories of the sets for each folder and context of a request. */
+async function findSets(
+  { folders, context }: PruneRequest,
+  reader: CatalogReader,
+  signal: AbortSignal | undefined,
+): Promise<[context: string, directories: Set<string>][]> {
+  const found: [string, Set<string>][] = [];
+  // A set reached through a symbolic link belongs to another location, whose prune can delete it. Such a set is never
+  // removed here and does not count as a replacement for another set.
+  for (const folder of new Set(folders.map(resolvePath)))
+    found.push(...(await reader.findSetsByContext([folder], signal, { skipsLinks: true })));
+  return found.filter(([name]) => context === undefined || name === context);
 }
 
 export async function planPruningFromCatalogs(
@@ -103,7 +131,7 @@ export async function planPruningFromCatalogs(
       if (sets.get(set.directory)?.action !== 'keep') sets.set(set.directory, toPrunedSet(set, decision));
     }
   }
-  return { sets: [...sets.values()], catalogs, reliedOn };
+  return { sets: [...sets.values()], catalogs, reliedOn, createdAt: performance.now() };
 }
 
 /** Keeps the ancestors of every restore point in a kept set, so that all remaining restore points can be restored. */

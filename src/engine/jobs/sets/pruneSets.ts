@@ -11,10 +11,10 @@ import { groupBy } from '../../util/groupBy';
 import type { OperationContext } from '../run/operationContext';
 import { cleanUpAfterPrune } from './cleanUpAfterPrune';
 import {
+  createPrunePlan,
   findCatalogSets,
-  planPruning,
+  isPlanCurrent,
   planPruningFromCatalogs,
-  readCatalogs,
   type PrunePlan,
   type PruneRequest,
 } from './planPruning';
@@ -30,8 +30,8 @@ const maxConcurrentSets = 8;
 export interface PruneSetsRequest extends PruneRequest, RemovalOptions {
   /** Returns whether the user confirmed the removal of a set. Default: true for every set. */
   isConfirmed?: (directory: string) => boolean;
-  /** The result of `planPruning`, if the caller has it. It only selects the folders to lock, so it may be out of date. */
-  preview?: PrunedSet[];
+  /** A plan from the same reader, if the caller has one. It may be out of date. */
+  preview?: PrunePlan;
 }
 
 /**
@@ -58,10 +58,10 @@ export async function pruneSets(request: PruneSetsRequest, ctx: OperationContext
 type PruneRun = PruneSetsRequest & { reader: CatalogReader; checker: ReplacementChecker; locks: PruneLocks };
 
 async function prune(request: PruneRun, ctx: OperationContext): Promise<PrunedSet[]> {
-  const { isConfirmed = () => true, preview = await planPruning(request, ctx.signal) } = request;
-  const candidates = preview.filter(({ action, directory }) => action === 'remove' && isConfirmed(directory));
+  const { isConfirmed = () => true, preview = await createPrunePlan(request, ctx.signal) } = request;
+  const candidates = preview.sets.filter(({ action, directory }) => action === 'remove' && isConfirmed(directory));
   const folders = [...new Set(candidates.map(({ directory }) => dirname(directory)))].sort();
-  if (folders.length === 0) return preview;
+  if (folders.length === 0) return preview.sets;
   for (const folder of folders.filter((each) => traitsOf(each).hasLocks)) {
     const onWait = () => ctx.emit({ kind: 'message', level: 'info', text: `Waiting for another prune of ${folder}.` });
     await request.locks.lockFolder(folder, ctx.signal, onWait);
@@ -69,7 +69,9 @@ async function prune(request: PruneRun, ctx: OperationContext): Promise<PrunedSe
   const shouldRemove = ({ action, directory }: PrunedSet) =>
     action === 'remove' && isConfirmed(directory) && folders.includes(dirname(directory));
   // The folders may have changed since the preview, or while this prune waited for a lock.
-  const plan = await planWithVerifiedPoints(request, shouldRemove, ctx);
+  const isCurrent = await isPlanCurrent(preview, request, ctx.signal);
+  const current = isCurrent ? preview : await createPrunePlan(request, ctx.signal);
+  const plan = await planWithVerifiedPoints(current, request, shouldRemove, ctx);
   throwIfAborted(ctx.signal, 'The prune');
   const sets = await removePrunedSets(request, plan, shouldRemove, ctx.signal);
   const removed = new Set(sets.filter(({ outcome = 'failed' }) => outcome !== 'failed').map((set) => set.directory));
@@ -80,44 +82,34 @@ async function prune(request: PruneRun, ctx: OperationContext): Promise<PrunedSe
 }
 
 /**
- * Plans the prune and hashes the kept restore points that supersede the removed ones, repeating until all are intact.
- * The sets of the hashed restore points stay read-locked.
+ * Hashes the kept restore points that supersede the removed ones, and plans again until all are intact. The sets of the
+ * hashed restore points stay read-locked.
  */
 async function planWithVerifiedPoints(
+  first: PrunePlan,
   request: PruneRun,
   shouldRemove: (set: PrunedSet) => boolean,
   ctx: OperationContext,
 ): Promise<PrunePlan> {
+  const { rehashes = false, reader, checker, locks } = request;
   const hashed = new Set<RestorePoint>();
-  let catalogs = await readCatalogs(request, ctx.signal);
-  for (;;) {
-    const plan = await planPruningFromCatalogs(request, catalogs, request.checker);
+  for (let plan = first; ;) {
     const removed = findCatalogSets(plan, plan.sets.filter(shouldRemove));
-    if (
-      !(await confirmEntries(
-        request.reader,
-        removed,
-        selectJustifyingPoints(plan.reliedOn, removed, catalogs, 1),
-        ctx.signal,
-      ))
-    ) {
-      catalogs = await readCatalogs(request, ctx.signal);
+    if (!(await confirmEntries(reader, removed, selectJustifyingPoints(plan, removed, 1), ctx.signal))) {
+      plan = await createPrunePlan(request, ctx.signal);
       continue;
     }
-    const unhashed = selectJustifyingPoints(
-      plan.reliedOn,
-      removed,
-      catalogs,
-      request.rehashes ? Infinity : hashedNewestCount,
-    ).filter((point) => !hashed.has(point) && (request.rehashes === true || !traitsOf(point.set.directory).isMetered));
+    const unhashed = selectJustifyingPoints(plan, removed, rehashes ? Infinity : hashedNewestCount).filter(
+      (point) => !hashed.has(point) && (rehashes || !traitsOf(point.set.directory).isMetered),
+    );
     const bySet = groupBy(unhashed, ({ set }) => set.directory);
-    for (const directory of bySet.keys()) await request.locks.lockSet(directory);
+    for (const directory of bySet.keys()) await locks.lockSet(directory);
     const failed = await rehashRestorePoints(bySet, request, ctx);
     if (failed.length === 0) return plan;
     for (const point of unhashed) hashed.add(point);
     const rebuildWithDamage = ({ input }: Catalog) =>
       Catalog.build({ ...input, damaged: new Set([...input.damaged, ...failed]) });
-    catalogs = await Promise.all(catalogs.map(rebuildWithDamage));
+    plan = await planPruningFromCatalogs(request, await Promise.all(plan.catalogs.map(rebuildWithDamage)), checker);
   }
 }
 

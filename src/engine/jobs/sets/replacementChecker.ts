@@ -172,9 +172,8 @@ export function findReplacementPoints(reliedOn: readonly ReliedPoint[], removed:
  * @param newestCount Number of the newest restore points of each stream.
  */
 export function selectJustifyingPoints(
-  reliedOn: readonly ReliedPoint[],
+  { reliedOn, catalogs }: { reliedOn: readonly ReliedPoint[]; catalogs: readonly Catalog[] },
   removed: readonly CatalogSet[],
-  catalogs: readonly Catalog[],
   newestCount: number,
 ): RestorePoint[] {
   const removedByStream = groupBy(
