@@ -49,6 +49,7 @@ export {
   AmbiguousRestoreError,
   listLossAlternatives,
   selectDefaultRestorePoints,
+  selectSetsBefore,
   type RestoreAlternative,
 } from './catalog/selectDefaultRestorePoints';
 export type { Gap } from './catalog/gapLog';

@@ -8,6 +8,7 @@ import {
   planRestoreFromSources,
   readLocation,
   selectDefaultRestorePoints,
+  selectSetsBefore,
   suggestAsOf,
   type OperationContext,
 } from '../../engine';
@@ -36,7 +37,7 @@ export async function planSelectedStreams(
   const name = await resolveBackupName(invocation);
   const reader = new CatalogReader();
   // The sets that `--before` selects are not the ones that the catalog checks by default.
-  const selectsChecked = (catalog: Catalog) => (before === undefined ? [] : catalog.findLastGoodSetsBefore(before));
+  const selectsChecked = (catalog: Catalog) => (before === undefined ? [] : selectSetsBefore(catalog, before));
   const backups = await readLocation(directory, name, { signal: ctx.signal, selectsChecked }, reader);
   if (backups.catalog.input.sets.length + backups.unreadableSets.length === 0) {
     const advice = 'Specify the location with --directory, and the name of the backups with --name.';

@@ -12,7 +12,7 @@ import {
 import { countOf, isStreamSelected } from '../../engine/helpers';
 import { approvePlan } from '../approvePlan';
 import { readVersion } from '../installation';
-import { findSafetyLocation } from '../locations';
+import { findBackupLocation, findSafetyLocation } from '../locations';
 import { type Outcome } from '../output';
 import type { Invocation } from '../readArguments';
 import { resolveWritableSettings } from '../resolveConnection';
@@ -64,9 +64,10 @@ export async function runResolve(invocation: Invocation, ctx: OperationContext):
   const question = `${resolution === 'finish' ? 'Finish' : 'Roll back'} ${countText}?`;
   await approvePlan(invocation, { lines, question, destroyed }, ctx.signal);
 
+  const otherLocations = [findBackupLocation(invocation)];
   const results = [];
   for (const plan of plans) {
-    const result = await resolveOperation({ ...request, confirmed: destroyed }, plan, ctx);
+    const result = await resolveOperation({ ...request, otherLocations, confirmed: destroyed }, plan, ctx);
     results.push({ stream: plan.operation.stream, ...result });
   }
   const reports = results.map((result) => assessResolution(settings.context, result));

@@ -242,13 +242,6 @@ export class Catalog {
     return backups;
   }
 
-  /** Returns the sets with each stream's last good restore point before a time, in milliseconds since 1970. */
-  findLastGoodSetsBefore(time: number): CatalogSet[] {
-    const isCandidate = (point: RestorePoint) =>
-      point.time < time && point.set.safety === undefined && this.isGood(point);
-    return [...this.histories.values()].flatMap(({ points }) => points.findLast(isCandidate)?.set ?? []);
-  }
-
   /** Returns the sets that {@link selectRecoveryBackups} and {@link findLastAccountBackup} refer to. */
   findReferencedSets(): Set<CatalogSet> {
     const sets = new Set([this.findLastAccountBackup('messages'), this.findLastAccountBackup('configuration')]);

@@ -15,7 +15,7 @@ import type { HistoryLog } from './judgement/records';
 import type { CatalogSet, RestorePoint } from './restorePoint';
 import { mapSets } from './setCache';
 import { assessSet } from './setHealth';
-import { SetReader } from './setReader';
+import { SetReader, type VerifiedSets } from './setReader';
 
 /** Maximum number of readings of a location whose sets keep changing. */
 const maxAttempts = 5;
@@ -103,7 +103,7 @@ export class CatalogReader {
       const { corrections } = this.sets;
       const catalog = await this.buildCatalog([...(await find(attempt > 1))], context, options);
       if (corrections !== this.sets.corrections && attempt < maxAttempts) continue;
-      await this.sets.updateIndexes(options.signal);
+      await this.sets.indexes.updateAll(options.signal);
       return catalog;
     }
   }
@@ -119,7 +119,7 @@ export class CatalogReader {
       readHistoryLogs(sets, context),
       readDecryptionLogs(sets),
       readDrillFailures(sets),
-      this.listVerifiedSets(sets),
+      this.sets.listVerifiedSets(sets.map(({ directory }) => directory)),
     ]);
     const health = { damaged: new Set<RestorePoint>(), archived: new Set<RestorePoint>() };
     const archivedManifests = [...this.sets.archivedManifests];
@@ -133,28 +133,22 @@ export class CatalogReader {
       const relied = new Set([...catalog.findReferencedSets(), ...(selectsChecked?.(catalog) ?? [])]);
       // A wrong entry for the newest set could keep the catalog from relying on it.
       for (const { directory } of new Set([...relied, ...catalog.regularSets.slice(0, 1)]))
-        await this.sets.confirm(directory).catch(ignoreUnreadable);
+        await this.sets.confirm(directory);
       const used = [...requested, ...relied];
       const due = [...used, ...catalog.chains.findNeededSets(used).keys()].filter((set) => unchecked.delete(set));
       await this.sets.checkAll(
         due.map(({ directory }) => directory),
         options,
       );
-      await inParallel(due, maxConcurrentRecords, (set) => this.assess(set, verifiedSets.has(set.directory), health));
+      await inParallel(due, maxConcurrentRecords, (set) => this.assess(set, verifiedSets, health));
       if (health.damaged.size === previousDamagedCount) return catalog;
     }
-  }
-
-  private async listVerifiedSets(sets: readonly CatalogSet[]): Promise<Set<string>> {
-    const folders = new Set(sets.map(({ directory }) => dirname(directory)));
-    const found = await Promise.all([...folders].map((folder) => this.verifications.listVerifiedSets(folder)));
-    return new Set(found.flatMap((each) => [...each]));
   }
 
   /** Adds the damaged and the archived restore points of a set that has just been checked. */
   private async assess(
     { directory, points, chainDepth }: CatalogSet,
-    hasVerifications: boolean,
+    verifiedSets: VerifiedSets,
     health: Record<'damaged' | 'archived', Set<RestorePoint>>,
   ): Promise<void> {
     const changes = this.sets.changesOf(directory) ?? noChanges;
@@ -164,9 +158,9 @@ export class CatalogReader {
       return;
     }
     const needsSuccesses = chainDepth !== undefined && changes.unverified.size > 0;
-    const verifications = hasVerifications
-      ? await this.verifications.read(directory, needsSuccesses ? 'all' : 'failures')
-      : [];
+    const verifications = await (needsSuccesses && verifiedSets.has(directory)
+      ? this.verifications.read(directory)
+      : this.sets.readFailures(directory, verifiedSets));
     const { damage, unverified, archived } = assessSet(directory, changes, verifications);
     const modified = needsSuccesses ? [...unverified.keys()] : [];
     const streamOf = (path: string) => changes.streamOf(`${dataFolder}/${basename(dirname(path))}`);

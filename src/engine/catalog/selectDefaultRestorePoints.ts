@@ -11,7 +11,7 @@ import type { Catalog } from './catalog';
 import { isDeleted, selectReset, type Reset, type StreamHistory } from './judgement/streamHistory';
 import { selectLatestPoint } from './judgement/streamReplay';
 import type { ContextBackups } from './readLocation';
-import { isDataRestorePoint, toVerifiedBackup, type DataRestorePoint } from './restorePoint';
+import { isDataRestorePoint, toVerifiedBackup, type CatalogSet, type DataRestorePoint } from './restorePoint';
 
 /**
  * Another way to restore, which the caller can show as a command. `before` is a time (RFC 3339, UTC), and `replace`
@@ -114,6 +114,11 @@ export function findLatestLoss(catalog: Catalog, streams: readonly string[]): La
 export function listLossAlternatives({ lossTime: before, usedSinceLoss: replace }: LatestLoss): RestoreAlternative[] {
   if (before === undefined) return [];
   return replace === undefined ? [{ before }] : [{ before }, { before, replace }];
+}
+
+/** Returns the sets from which a restore takes the streams as they were before a time, in milliseconds since 1970. */
+export function selectSetsBefore(catalog: Catalog, before: number): CatalogSet[] {
+  return [...catalog.histories.values()].flatMap((history) => selectPoint(catalog, history, before)?.set ?? []);
 }
 
 function selectPoint(catalog: Catalog, history: StreamHistory, before = Infinity): DataRestorePoint | undefined {

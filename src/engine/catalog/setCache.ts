@@ -1,6 +1,6 @@
 import { basename, dirname } from 'node:path';
 import { detectSetChanges, noChanges, type SetChanges } from '../backupSet/check/detectSetChanges';
-import { isSetFolderName, manifestName } from '../backupSet/layout/layout';
+import { manifestName } from '../backupSet/layout/layout';
 import { type FileStates, type ScanOptions } from '../backupSet/location/location';
 import { locationOf } from '../backupSet/location/locationOf';
 import { ManifestCache } from '../backupSet/manifest/manifestCache';
@@ -12,22 +12,16 @@ import { isStorageFailure } from '../storage/storage';
 import { readStoredFingerprint } from '../storage/storedFiles';
 import { traitsOf } from '../storage/traits';
 import { throwIfAborted } from '../util/async/abort';
-import { EventLoopYielder } from '../util/async/eventLoopYielder';
 import { inParallel } from '../util/async/inParallel';
 import { groupBy } from '../util/groupBy';
 import { ignoreUnreadable } from './catalogFolder';
+import { IndexKeeper, type CachedSet } from './indexKeeper';
 import { readCatalogSet } from './readCatalogSet';
 import type { CatalogSet } from './restorePoint';
-import { decodeCatalogSet, encodeCatalogSet, readSetIndex, writeSetIndex, type IndexEntry } from './setIndex';
+import { decodeCatalogSet, encodeCatalogSet } from './setIndex';
 
-/** Number of sets that an index must lack before it is written. A folder with fewer sets has no index. */
-const minUnindexedSets = 8;
 /** Number of sets whose files are checked only so that the index has their fingerprints. `list` and `prune` add the rest. */
 const maxChecksForIndex = 32;
-/** Limits of an index, in streams: for one set, and for all sets. The oldest sets beyond that are left out. */
-const maxIndexedStreams = { perSet: 2000, total: 100_000 };
-/** Time between two writes of an index by one reader. A write triggers file watchers, which cause another read. */
-const indexWriteIntervalMs = 5 * 60_000;
 /** Maximum number of sets that are read concurrently if each request has latency. */
 const maxConcurrentRemoteSets = 8;
 
@@ -37,22 +31,6 @@ export type SearchOptions = Omit<FindBackupsOptions, 'summarize' | 'resolveSets'
   /** Whether every known set is compared with a listing, whatever that costs. Default: false. */
   isExhaustive?: boolean;
 };
-
-interface CachedSet extends Omit<IndexEntry, 'encoded'> {
-  encoded?: Buffer;
-  /** Built on first use, because a listing needs only the summary. */
-  set?: Promise<CatalogSet>;
-  /** Whether this process has read the manifest. If not, the entry comes from the index. */
-  isConfirmed: boolean;
-}
-
-interface IndexState {
-  /** The version and fingerprint of each entry in the stored index, by folder name. */
-  stored: Map<string, string>;
-  /** Names of the sets at the last search. */
-  names: readonly string[];
-  writtenAt?: number;
-}
 
 /**
  * Reads sets in folders and buckets, and caches each manifest's contents until the file changes, and the last check of each
@@ -66,7 +44,11 @@ export class SetCache {
   readonly archivedManifests = new Set<string>();
   private readonly sets = new Map<string, CachedSet>();
   private readonly checks = new Map<string, { changes: SetChanges; startedAt: number; isDistrusted?: true }>();
-  private readonly indexes = new Map<string, Promise<IndexState>>();
+  readonly indexes = new IndexKeeper(this.sets, {
+    checkSome: (sets, signal) =>
+      this.checkAll(sets.filter((set) => !this.checks.has(set)).slice(0, maxChecksForIndex), { signal }),
+    buildEntry: (set, cached) => this.buildEntry(set, cached),
+  });
 
   /** Searches a folder like {@link findBackups}. */
   search(folder: string, options: SearchOptions): AsyncGenerator<FoundBackup, void> {
@@ -104,7 +86,7 @@ export class SetCache {
 
   /** Returns the names of the folders that the index or an earlier search knows as sets. */
   async listKnownSets(contextFolder: string, signal?: AbortSignal): Promise<Set<string>> {
-    await this.openIndex(contextFolder, signal);
+    await this.indexes.open(contextFolder, signal);
     return new Set([...this.sets.keys()].flatMap((set) => (dirname(set) === contextFolder ? basename(set) : [])));
   }
 
@@ -112,16 +94,13 @@ export class SetCache {
    * Compares a set's entry with its manifest, unless this process has read that. If they differ, nothing else from the index
    * is used either.
    *
-   * @returns Whether the entry was right.
-   * @throws BackupError `archived`, `cancelled`, or a failure of the store.
+   * @returns Whether the entry was right. It is discarded too if the manifest cannot be read.
+   * @throws BackupError `cancelled`, or a failure of the store.
    */
   async confirm(set: string): Promise<boolean> {
     const cached = this.sets.get(set);
     if (cached === undefined || cached.isConfirmed) return cached !== undefined;
-    const manifest = await this.manifests.read(set, cached.version).catch((error: unknown) => {
-      if (toBackupError(error).code === 'archived') throw error;
-      return ignoreUnreadable(error);
-    });
+    const manifest = await this.manifests.read(set, cached.version).catch(ignoreUnreadable);
     const isRight =
       manifest !== undefined && cached.encoded?.equals(encodeCatalogSet(await readCatalogSet(set, manifest)));
     if (isRight === true) return (cached.isConfirmed = true);
@@ -156,9 +135,10 @@ export class SetCache {
   /**
    * Checks many sets with few requests. The results are available from {@link changesOf}.
    *
+   * @param skipsCostly Whether to leave out the sets that would have to be read separately.
    * @throws BackupError `cancelled`, or a failure of the store.
    */
-  async checkAll(sets: readonly string[], options: ScanOptions): Promise<void> {
+  async checkAll(sets: readonly string[], options: ScanOptions, skipsCostly = false): Promise<void> {
     for (const [folder, group] of groupBy(sets, dirname)) {
       const remaining = new Map(group.map((set) => [basename(set), set]));
       const checkBatch = (batch: Iterable<[string, FileStates | undefined]>) =>
@@ -166,10 +146,10 @@ export class SetCache {
           await this.check(remaining.get(name)!, undefined, files).catch(ignoreUnreadable);
           remaining.delete(name);
         });
-      if (group.length > 1)
+      if (group.length > 1 || skipsCostly)
         for await (const batch of locationOf(folder).scanSets(folder, [...remaining.keys()], options))
           await checkBatch(batch);
-      await checkBatch([...remaining.keys()].map((name) => [name, undefined]));
+      if (!skipsCostly) await checkBatch([...remaining.keys()].map((name) => [name, undefined]));
     }
   }
 
@@ -186,17 +166,14 @@ export class SetCache {
     if (check !== undefined) check.isDistrusted = true;
   }
 
-  /**
-   * Writes the indexes of the searched folders if they are wrong or lack many sets. Never throws.
-   *
-   * @param isUrgent Whether to write an index although this reader wrote it recently.
-   */
-  async updateIndexes(signal?: AbortSignal, isUrgent = false): Promise<void> {
-    for (const [folder, opened] of this.indexes) {
-      const index = await opened.catch(() => undefined);
-      if (index === undefined || (!isUrgent && Date.now() - (index.writtenAt ?? 0) < indexWriteIntervalMs)) continue;
-      await this.updateIndex(folder, index, signal).catch(() => undefined);
-    }
+  /** Returns whether this version of a set's verification record is known to have no failures. */
+  protected isCleanRecord(set: string, version: string | undefined): boolean {
+    return version !== undefined && this.sets.get(set)?.cleanRecord === version;
+  }
+
+  protected noteCleanRecord(set: string, version: string | undefined): void {
+    const cached = this.sets.get(set);
+    if (cached !== undefined) cached.cleanRecord = version;
   }
 
   /** Discards what is known about a set, such as one that was deleted. */
@@ -228,25 +205,25 @@ export class SetCache {
   ): Promise<Map<string, SetSummary | 'empty'>> {
     for (const set of this.archivedManifests)
       if (dirname(set) === folder && !names.includes(basename(set))) this.forget(set);
-    const hasIndex = names.length >= minUnindexedSets || this.indexes.has(folder);
-    if (hasIndex) (await this.openIndex(folder, signal)).names = names;
+    await this.indexes.track(folder, names, signal);
     const isKnown = (name: string) => !isExhaustive && this.sets.has(joinPath(folder, name));
     const surveyed = await locationOf(folder).surveySets(folder, names, { signal, isKnown });
-    const resolved = new Map<string, SetSummary | 'empty'>();
-    await mapSets(folder, names, signal, async (name) => {
+    const resolve = async (name: string): Promise<SetSummary | 'empty' | undefined> => {
       const set = joinPath(folder, name);
       const presence = surveyed.get(name);
-      if (typeof presence === 'string') this.forget(set);
-      if (presence === 'empty') resolved.set(name, presence);
-      const listed =
-        presence === undefined && traitsOf(set).isMetered && isKnown(name) ? this.sets.get(set) : undefined;
+      if (typeof presence === 'string') {
+        this.forget(set);
+        return presence === 'empty' ? presence : undefined;
+      }
+      if (presence === undefined && traitsOf(set).isMetered && isKnown(name)) return this.sets.get(set)?.summary;
       // The search lists a set that cannot be loaded, and reports why.
-      const loaded = typeof presence === 'object' && this.load(set, presence.manifestVersion, buildsEntries);
-      const cached = loaded ? await loaded.catch(ignoreUnreadable) : listed;
-      if (cached !== undefined) resolved.set(name, cached.summary);
-      else if (typeof presence !== 'string' && !(await locationOf(set).hasSet(set))) this.correct(set);
-    });
-    return resolved;
+      const cached =
+        presence && (await this.load(set, presence.manifestVersion, buildsEntries).catch(ignoreUnreadable));
+      if (cached === undefined && !(await locationOf(set).hasSet(set))) this.correct(set);
+      return cached?.summary;
+    };
+    const resolved = await mapSets(folder, names, signal, resolve);
+    return new Map(resolved.flatMap((each, index) => (each === undefined ? [] : [[names[index]!, each] as const])));
   }
 
   private async load(set: string, listedVersion?: string, buildsEntry = false): Promise<CachedSet> {
@@ -268,8 +245,7 @@ export class SetCache {
         ? loaded
         : { version, summary: summarizeManifest(manifest), streams, isConfirmed: true };
     this.sets.set(set, cached);
-    if (buildsEntry || (this.indexes.has(dirname(set)) && streams.length <= maxIndexedStreams.perSet))
-      await this.buildEntry(set, cached);
+    if (buildsEntry || this.indexes.covers(dirname(set), streams.length)) await this.buildEntry(set, cached);
     return cached;
   }
 
@@ -293,6 +269,8 @@ export class SetCache {
     const known = this.sets.get(set);
     const isCurrent = known?.version === files.get(manifestName)?.version;
     if (known !== undefined && !isCurrent) this.correct(set);
+    // Results must not depend on whether the index still has a set whose manifest has been archived.
+    if (isCurrent && files.get(manifestName)?.archived) await this.confirm(set);
     const cached = isCurrent ? known : undefined;
     const previous = this.checks.get(set)?.isDistrusted ? undefined : this.changesOf(set);
     const written = cached?.stamp === undefined ? undefined : { stamp: cached.stamp, streams: cached.streams };
@@ -300,61 +278,6 @@ export class SetCache {
     if (cached !== undefined && changes.isAsWritten) cached.stamp = changes.stamp;
     return changes;
   }
-
-  private openIndex(folder: string, signal: AbortSignal | undefined): Promise<IndexState> {
-    const open = async (): Promise<IndexState> => {
-      const entries = await readSetIndex(folder, signal);
-      for (const [name, entry] of entries) {
-        const set = joinPath(folder, name);
-        if (isSetFolderName(name) && !this.sets.has(set)) this.sets.set(set, { ...entry, isConfirmed: false });
-      }
-      return { stored: new Map([...entries].map(([name, entry]) => [name, keyOf(entry)])), names: [...entries.keys()] };
-    };
-    const opened = this.indexes.get(folder) ?? open();
-    this.indexes.set(folder, opened);
-    opened.catch(() => this.indexes.delete(folder));
-    return opened;
-  }
-
-  private async updateIndex(folder: string, index: IndexState, signal: AbortSignal | undefined): Promise<void> {
-    const indexable = this.selectIndexable(folder, index.names);
-    const deleted = [...index.stored.keys()].filter((name) => !indexable.has(name));
-    const missing = [...indexable].filter(([name, cached]) => index.stored.get(name) !== keyOf(cached));
-    // An entry without `encoded` was read from its manifest, so a stored entry for that set is wrong.
-    const isWrong = [...indexable].some(([name, { encoded }]) => encoded === undefined && index.stored.has(name));
-    // A bucket may go on listing the prefix of a deleted set, whose entry would then cost requests.
-    const isCostly = deleted.length > 0 && traitsOf(folder).isMetered;
-    if (!isWrong && !isCostly && Math.max(missing.length, deleted.length) < minUnindexedSets) return;
-    const unchecked = missing.map(([name]) => joinPath(folder, name)).filter((set) => !this.checks.has(set));
-    await this.checkAll(unchecked.slice(0, maxChecksForIndex), { signal });
-    const entries = new Map<string, IndexEntry>();
-    const yielder = new EventLoopYielder();
-    for (const [name, cached] of this.selectIndexable(folder, index.names)) {
-      cached.encoded ??= encodeCatalogSet(await this.buildEntry(joinPath(folder, name), cached));
-      entries.set(name, { ...cached, encoded: cached.encoded });
-      await yielder.yieldIfDue();
-    }
-    index.writtenAt = Date.now();
-    index.stored = new Map([...entries].map(([name, entry]) => [name, keyOf(entry)]));
-    if (signal?.aborted !== true) await writeSetIndex(folder, entries);
-  }
-
-  /** Returns the known sets that fit into the index, newest first. */
-  private selectIndexable(folder: string, names: readonly string[]): Map<string, CachedSet> {
-    const indexable = new Map<string, CachedSet>();
-    let streams = 0;
-    for (const name of names.toSorted().reverse()) {
-      const cached = this.sets.get(joinPath(folder, name));
-      if (cached === undefined || cached.streams.length > maxIndexedStreams.perSet) continue;
-      streams += cached.streams.length;
-      if (streams <= maxIndexedStreams.total) indexable.set(name, cached);
-    }
-    return indexable;
-  }
-}
-
-function keyOf({ version, stamp = '' }: Pick<IndexEntry, 'version' | 'stamp'>): string {
-  return `${version} ${stamp}`;
 }
 
 /** Calls `body` for each item about the sets in a folder: concurrently if requests have latency, and otherwise in turn. */

@@ -30,6 +30,8 @@ export interface IndexEntry {
   streams: string[];
   /** Fingerprint of the set's files as they were written. Absent if they have never been found in that state. */
   stamp?: string | undefined;
+  /** A version of the set's verification record that has no failures. */
+  cleanRecord?: string | undefined;
   /** The result of {@link encodeCatalogSet}. */
   encoded: Buffer;
 }
@@ -47,9 +49,14 @@ export async function readSetIndex(contextFolder: string, signal?: AbortSignal):
     if (!content.subarray(0, heading.length).equals(heading)) return entries;
     const yielder = new EventLoopYielder();
     let at = heading.length;
-    const readLine = () => content.subarray(at, (at = content.indexOf('\n', at) + 1 || content.length) - 1);
+    const readLine = () => {
+      const start = at;
+      at = content.indexOf('\n', start) + 1 || content.length;
+      return content.subarray(start, at - 1);
+    };
     while (at < content.length) {
-      const { name, ...entry } = parseOwnJson(readLine().toString()) as Omit<IndexEntry, 'encoded'> & { name: string };
+      const line: unknown = parseReplyJson(readLine().toString());
+      const { name, ...entry } = line as Omit<IndexEntry, 'encoded'> & { name: string };
       entries.set(name, { ...entry, encoded: readLine() });
       await yielder.yieldIfDue();
     }
@@ -65,8 +72,8 @@ export async function writeSetIndex(contextFolder: string, entries: ReadonlyMap<
   try {
     if (await belongsToOtherUser(contextFolder)) return;
     const newline = Buffer.from('\n');
-    const lines = await mapYielding(entries, ([name, { version, summary, streams, stamp, encoded }]) => [
-      Buffer.from(`${stringifyJson({ name, version, summary, streams, stamp })}\n`),
+    const lines = await mapYielding(entries, ([name, { version, summary, streams, stamp, cleanRecord, encoded }]) => [
+      Buffer.from(`${stringifyJson({ name, version, summary, streams, stamp, cleanRecord })}\n`),
       encoded,
       newline,
     ]);
@@ -98,7 +105,8 @@ export function encodeCatalogSet(set: CatalogSet): Buffer {
 
 /** @throws Error if the text was not written by {@link encodeCatalogSet}. */
 export function decodeCatalogSet(directory: string, encoded: Buffer): CatalogSet {
-  const { failures, points, ...fields } = parseOwnJson(encoded.toString()) as EncodedSet;
+  const json: unknown = parseReplyJson(encoded.toString());
+  const { failures, points, ...fields } = json as EncodedSet;
   const set: CatalogSet = { ...fields, directory, failures: new Map(failures), points: points as RestorePoint[] };
   for (const point of set.points) {
     point.set = set;
@@ -106,9 +114,4 @@ export function decodeCatalogSet(directory: string, encoded: Buffer): CatalogSet
     if (point.verdict !== undefined) point.verdict.survivedSince ??= Infinity;
   }
   return set;
-}
-
-/** Parses a line that this product wrote and that a checksum has protected, without the checks for users' files. */
-function parseOwnJson(text: string): unknown {
-  return parseReplyJson(text);
 }

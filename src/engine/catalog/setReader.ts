@@ -6,12 +6,13 @@ import { type SetSummary } from '../backupSet/manifest/summarizeManifest';
 import { AncestorFinder } from '../backupSet/read/ancestorFinder';
 import { type FoundBackup } from '../backupSet/read/findBackups';
 import { toFileProblem } from '../storage/storedFiles';
+import { traitsOf } from '../storage/traits';
 import { inParallel } from '../util/async/inParallel';
 import type { Gap } from './gapLog';
 import { readSetDrills, type SetDrills } from './readSetDrills';
 import { SetCache, type SearchOptions } from './setCache';
 import { assessSet, type SetHealth } from './setHealth';
-import { VerificationLog } from './verificationLog';
+import { VerificationLog, type Verification } from './verificationLog';
 
 const maxConcurrentSets = 8;
 
@@ -20,11 +21,14 @@ export type AssessedBackup =
   | Exclude<FoundBackup, { kind: 'set' }>
   | (Extract<FoundBackup, { kind: 'set' }> & { health: SetHealth; gaps: Gap[]; drills?: SetDrills });
 
+/** The version of each set's verification record, by path. */
+export type VerifiedSets = ReadonlyMap<string, string | undefined>;
+
 /** Adds the health of sets to a {@link SetCache}, from their last checks and the stored verification results. */
 export class SetReader extends SetCache {
   readonly verifications = new VerificationLog();
   private readonly healthBySet = new Map<string, { changes: SetChanges; health: Promise<SetHealth> }>();
-  private readonly verifiedByFolder = new Map<string, Promise<ReadonlySet<string>>>();
+  private readonly verifiedByFolder = new Map<string, Promise<VerifiedSets>>();
   private readonly gapsByFolder = new Map<string, Promise<Gap[]>>();
 
   /**
@@ -36,6 +40,10 @@ export class SetReader extends SetCache {
     const found: FoundBackup[] = [];
     for await (const each of this.search(folder, options)) found.push(each);
     const sets = found.filter((each) => each.kind === 'set');
+    // Nothing watches a bucket, and a listing of many small sets is cheap.
+    const unchecked = sets.map(({ path }) => path).filter((set) => traitsOf(set).isMetered && !this.changesOf(set));
+    await this.checkAll(unchecked, { signal: options.signal }, true);
+    await this.indexes.updateAll(options.signal);
     const drillsBySet = await readSetDrills(sets);
     const healthBySet = await this.assessChains(sets);
     return await inParallel(found, 1, async (each): Promise<AssessedBackup> => {
@@ -69,6 +77,25 @@ export class SetReader extends SetCache {
       }
     }
     return { ...own, damage };
+  }
+
+  /** Lists the verification records in the folders of some sets. @throws BackupError A failure of the store. */
+  async listVerifiedSets(sets: readonly string[]): Promise<VerifiedSets> {
+    const folders = [...new Set(sets.map((set) => dirname(set)))];
+    const found = await Promise.all(folders.map((folder) => this.verifications.listVerifiedSets(folder)));
+    return new Map(found.flatMap((each) => [...each]));
+  }
+
+  /**
+   * Returns the failed verifications of a set. A record without failures is read only once.
+   *
+   * @throws BackupError A failure of the store.
+   */
+  async readFailures(set: string, verified: VerifiedSets): Promise<Verification[]> {
+    if (!verified.has(set) || this.isCleanRecord(set, verified.get(set))) return [];
+    const failures = await this.verifications.read(set, 'failures');
+    if (failures.length === 0) this.noteCleanRecord(set, verified.get(set));
+    return failures;
   }
 
   /** Returns the findings of verifications that make intact archives of a set incomplete. */

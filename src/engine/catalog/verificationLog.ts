@@ -67,15 +67,16 @@ export class VerificationLog {
   }
 
   /**
-   * Returns the sets in a context's folder that have results, so that the others cost no request.
+   * Returns the sets in a context's folder that have results, so that the others cost no request. Each has the version of
+   * its record, or undefined if its latest results have not been stored.
    *
    * @throws BackupError `storageDenied`, `storageUnavailable`
    */
-  async listVerifiedSets(contextFolder: string): Promise<Set<string>> {
+  async listVerifiedSets(contextFolder: string): Promise<Map<string, string | undefined>> {
     const { files } = await listCatalogFolder(contextFolder, folderName);
-    return new Set([
-      ...files.map(({ name }) => joinPath(contextFolder, basename(name, '.json'))),
-      ...this.unsaved.keys(),
+    return new Map([
+      ...files.map(({ name, version }) => [joinPath(contextFolder, basename(name, '.json')), version] as const),
+      ...[...this.unsaved.keys()].map((set) => [set, undefined] as const),
     ]);
   }
 

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
+import { basename } from 'node:path';
 import type { BackupListing } from '../../../src/engine/jobs/status/listBackups';
 import type { PruneBackupsResult } from '../../../src/engine/results/runResults';
+import { inParallel } from '../../../src/engine/util/async/inParallel';
 import { withClient } from '../../support/streams/sampleStreams';
 import { countRequestsWithTls, writeLongHistory } from '../../support/storage/longHistory';
 import { startMinio } from '../../support/storage/minio';
@@ -23,6 +25,11 @@ describe('1,000 sets of five streams in a versioned MinIO bucket', function () {
     const { directory } = await tool.succeed<{ directory: string }>(tool.folder('template'), ['backup']);
     location = await s3.newLocation(await s3.store.createBucket({ isVersioned: true }));
     sets = await writeLongHistory(directory, `${location}/prod`, 1000, (path, content) => s3.put(path, content));
+    // A job may verify each backup.
+    await tool.succeed(location, ['verify', sets[0]!]);
+    const recordOf = (set: string) => `${location}/prod/.catalog/verifications/${basename(set)}.json`;
+    const record = await s3.get(recordOf(sets[0]!));
+    await inParallel(sets.slice(1), 16, (set) => s3.put(recordOf(set), record));
     // The first reading builds the index.
     await tool.succeed(location, ['list']);
   });

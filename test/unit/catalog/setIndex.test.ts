@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { basename, join, relative, sep } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { checkStatus, pruneSets } from '../../../src/engine';
 import { decodeCatalogSet, encodeCatalogSet, readSetIndex, writeSetIndex } from '../../../src/engine/catalog/setIndex';
+import { VerificationLog } from '../../../src/engine/catalog/verificationLog';
 import { listBackups } from '../../../src/engine/jobs/status/listBackups';
 import { neverAborted } from '../../../src/engine/util/async/abort';
 import { useTempDir } from '../../support/disk/tempDir';
@@ -114,6 +115,19 @@ describe('the index of sets', () => {
     for (const set of [sets[2]!, sets[9]!]) rmSync(archiveOf(set));
     const damaged = (await list()).filter(({ condition }) => condition !== 'good').map(({ directory }) => directory);
     assert.deepEqual(damaged, [sets[2], sets[9]]);
+    assert.equal((await status()).status, 'damaged');
+  });
+
+  it('does not hide a failed verification behind an earlier one that passed', async () => {
+    await writeHistory();
+    const record = (set: string, problem?: string) =>
+      new VerificationLog().record(set, [
+        { file: relative(set, archiveOf(set)).replaceAll(sep, '/'), ...(problem && { problem }) },
+      ]);
+    for (const set of sets) await record(set);
+    await list();
+    assert.ok([...(await readSetIndex(temp('test'))).values()].every(({ cleanRecord }) => cleanRecord));
+    await record(sets[9]!, 'The hash differs.');
     assert.equal((await status()).status, 'damaged');
   });
 

@@ -74,6 +74,7 @@ export class DependentFinder {
   private async readSiblings(folder: string, excluded: ReadonlySet<string>): Promise<Map<string, Sibling>> {
     const { folders, linkedFolders } = await listFolder(folder);
     const others = [...folders, ...linkedFolders]
+      .filter((name) => name !== catalogFolderName)
       .map((name) => joinPath(folder, name))
       .filter((other) => !excluded.has(other));
     const known = traitsOf(folder).isMetered ? await this.sets.listKnownSets(folder) : new Set<string>();
@@ -84,7 +85,7 @@ export class DependentFinder {
     const surveyed = await locationOf(folder).surveySets(folder, unknown, {});
     const read = async (other: string): Promise<Sibling> => {
       const name = basename(other);
-      if (surveyed.get(name) === 'empty' || name === catalogFolderName) return new Map();
+      if (surveyed.get(name) === 'empty') return new Map();
       return this.increments.get(other) ?? (await this.readIncrements(other, known.has(name)));
     };
     return new Map(await inParallel(others, maxConcurrentSets, async (other) => [other, await read(other)] as const));

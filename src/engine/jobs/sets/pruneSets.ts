@@ -1,6 +1,5 @@
 import { dirname } from 'node:path';
 import { Catalog } from '../../catalog/catalog';
-import { ignoreUnreadable } from '../../catalog/catalogFolder';
 import { CatalogReader } from '../../catalog/catalogReader';
 import { type CatalogSet, type RestorePoint } from '../../catalog/restorePoint';
 import type { PruneBackupsResult, PrunedSet } from '../../results/runResults';
@@ -77,7 +76,7 @@ async function prune(request: PruneRun, ctx: OperationContext): Promise<PrunedSe
   const removed = new Set(sets.filter(({ outcome = 'failed' }) => outcome !== 'failed').map((set) => set.directory));
   for (const catalog of plan.catalogs) await cleanUpAfterPrune(catalog, removed, request.reader);
   for (const set of removed) request.reader.sets.forget(set);
-  await request.reader.sets.updateIndexes(ctx.signal, true);
+  await request.reader.sets.indexes.updateAll(ctx.signal, true);
   return sets;
 }
 
@@ -96,6 +95,8 @@ async function planWithVerifiedPoints(
   for (let plan = first; ;) {
     const removed = findCatalogSets(plan, plan.sets.filter(shouldRemove));
     if (!(await confirmEntries(reader, removed, selectJustifyingPoints(plan, removed, 1), ctx.signal))) {
+      // The new plan does not know which files could not be read.
+      hashed.clear();
       plan = await createPrunePlan(request, ctx.signal);
       continue;
     }
@@ -126,10 +127,9 @@ async function confirmEntries(
 ): Promise<boolean> {
   const { corrections } = sets;
   const directories = new Set([...removed, ...justifying.map(({ set }) => set)].map(({ directory }) => directory));
-  // An archived manifest cannot be compared. Such a set is not removed.
   await inParallel([...directories], maxConcurrentSets, async (set) => {
     throwIfAborted(signal, 'The prune');
-    await sets.confirm(set).catch(ignoreUnreadable);
+    await sets.confirm(set);
   });
   return corrections === sets.corrections;
 }

@@ -1,5 +1,5 @@
-import { basename, dirname } from 'node:path';
-import { manifestName, uploadMarkerName } from '../../backupSet/layout/layout';
+import { basename } from 'node:path';
+import { uploadMarkerName } from '../../backupSet/layout/layout';
 import { readManifest } from '../../backupSet/manifest/manifestFile';
 import { createStreamLookup } from '../../backupSet/manifest/streamLookup';
 import type { RecordedObject } from '../../backupSet/location/bucket/uploadMarker';
@@ -21,6 +21,7 @@ const doubts = {
   busy: 'is being uploaded or deleted. Prune again in ten minutes.',
   damaged: 'has failed a verification. Prune again.',
   changed: 'has changed since it was uploaded. Verify that backup, or prune with --rehash.',
+  archived: 'cannot be checked, because the record of its upload is in an archive storage class. Thaw that backup.',
   unrecorded: 'has no record of its upload. Verify that backup, or prune with --rehash.',
 };
 
@@ -92,30 +93,25 @@ export class ReplacementChecker {
   }
 
   private async findDoubtfulPoints(points: readonly ReliedPoint[], comparesObjects: boolean): Promise<DoubtfulPoint[]> {
-    const folders = [...new Set(points.map(({ point }) => dirname(point.set.directory)))];
-    const verified = await Promise.all(folders.map((folder) => this.sets.verifications.listVerifiedSets(folder)));
-    const isInDoubt = async (set: string) =>
-      !this.isAsWritten(set) ||
-      (verified.some((sets) => sets.has(set)) && (await this.sets.verifications.read(set, 'failures')).length > 0);
+    const verified = await this.sets.listVerifiedSets(points.map(({ point }) => point.set.directory));
     const found = await inParallel(
       [...groupBy(points, ({ point }) => point.set)],
       maxConcurrentSets,
       async ([set, group]) => {
-        if (!(await isInDoubt(set.directory))) return [];
+        const failures = await this.sets.readFailures(set.directory, verified);
+        if (failures.length === 0 && this.isAsWritten(set.directory)) return [];
         const files = await this.readFilesByStream(set);
-        const failures = await this.sets.verifications.read(set.directory, 'failures');
         const failedFiles = new Set(failures.filter(({ isOutdated }) => !isOutdated).map(({ file }) => file));
         const { condition, stored, ...state } = await readUploadState(set.directory, this.signal);
         const recorded = this.hashed.get(set.directory) ?? state.recorded;
         const findDoubt = ({ stream }: RestorePoint): keyof typeof doubts | undefined => {
           if (condition !== 'listed') return condition;
-          // Thawing an old set for each prune would be unreasonable, and its sizes have been checked.
-          if (stored.get(uploadMarkerName)?.archived || stored.get(manifestName)?.archived) return undefined;
           if (files === undefined) return 'changed';
           const paths = files.get(stream) ?? [];
           if (paths.some((path) => failedFiles.has(path))) return 'damaged';
           if (!comparesObjects) return undefined;
-          if (paths.some((path) => !recorded.has(path))) return 'unrecorded';
+          if (paths.some((path) => !recorded.has(path)))
+            return stored.get(uploadMarkerName)?.archived ? 'archived' : 'unrecorded';
           return paths.every((path) => isSameObject(stored.get(path), recorded.get(path))) ? undefined : 'changed';
         };
         return await mapYielding(group, (relied) => {

@@ -68,9 +68,8 @@ export class Operations implements Disposable {
   async resolve({ context }: WritePermit, plan: ResolutionPlan, confirmed: string[]): Promise<ResolutionResult> {
     const title = t('Resolving the operation on stream {0} in {1}', plan.operation.stream, context);
     try {
-      // As in the command-line tool, the change is recorded only in the safety folder.
       return await this.transfers.run(context, { title }, (target, ctx) =>
-        resolveOperation({ ...target, otherLocations: [], confirmed }, plan, ctx),
+        resolveOperation({ ...target, confirmed }, plan, ctx),
       );
     } finally {
       this.requests.request({ context, hasChangedMessages: true });

@@ -20,7 +20,7 @@ import {
   type RestoreRequest,
   type RestoreResult,
 } from '../../../engine';
-import { groupBy, resolveUserPath, traitsOf } from '../../../engine/helpers';
+import { asOfTimeOf, groupBy, isWithin, resolveUserPath, traitsOf, withAsOf } from '../../../engine/helpers';
 import { completeWalkthroughStep } from '../../ui/walkthrough';
 import { t } from '../../ui/l10n';
 import type { WritePermit } from '../contexts/contextGuard';
@@ -142,9 +142,14 @@ export class Transfers {
     const undoFolder = await this.undoFolders.findOrDefault(permit.context, [originalRequest.source]);
     const count = plan.streams.filter(({ action }) => action !== 'skip' && action !== 'refused').length;
     const title = t('Restoring {0} into {1}', countOf(count, 'stream'), context);
-    return await this.runRestore(permit, { title, token }, (target, ctx) =>
-      restore({ ...originalRequest, ...target, undoFolder }, plan, ctx),
-    );
+    const { source } = originalRequest;
+    // A bucket that is read as of a time may have been attacked, so nothing is written to it.
+    const isWritable = (location: string) =>
+      asOfTimeOf(source) === undefined || !isWithin(withAsOf(source, undefined), location);
+    return await this.runRestore(permit, { title, token }, (target, ctx) => {
+      const otherLocations = target.otherLocations?.filter(isWritable) ?? [];
+      return restore({ ...originalRequest, ...target, undoFolder, otherLocations }, plan, ctx);
+    });
   }
 
   /** Runs an operation in a context, with this window's settings for restores and safety backups. */

@@ -1,6 +1,8 @@
+import { joinPath } from '../../../storage/address';
 import { type RequestOptions, type StoredFile } from '../../../storage/storage';
 import { storageOf } from '../../../storage/storageOf';
 import type { FileStates } from '../location';
+import { hasManifestObject } from './readUploadState';
 
 /** Number of objects in a full page of a listing. */
 const pageSize = 1000;
@@ -47,6 +49,9 @@ export async function* listPrefixes(
       const slash = file.name.indexOf('/');
       if (slash > 0) filesByName.get(file.name.slice(0, slash))?.set(file.name.slice(slash + 1), file);
     }
+    // A store that orders or skips keys in another way must not make sets disappear.
+    const [empty] = [...filesByName].find(([, found]) => found.size === 0) ?? [];
+    if (empty !== undefined && (await hasManifestObject(joinPath(folder, empty)))) return;
     yield { filesByName, time };
     wastedPages = whole.length === 0 ? wastedPages + 1 : 0;
     at = Math.max(at, starts.indexOf(whole.at(-1) ?? start));
