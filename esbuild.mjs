@@ -4,9 +4,9 @@
 import { build, context, transform } from 'esbuild';
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { basename } from 'node:path';
-import { assertLazyLoading, findActivationOutputs, findReachableOutputs } from './scripts/bundleGraph.mjs';
-import { packChunks } from './scripts/packChunks.mjs';
-import { formatThirdPartyNotices } from './scripts/thirdPartyNotices.mjs';
+import { assertLazyLoading, findActivationOutputs, findReachableOutputs } from './scripts/bundle/bundleGraph.mjs';
+import { packChunks } from './scripts/bundle/packChunks.mjs';
+import { formatThirdPartyNotices } from './scripts/bundle/thirdPartyNotices.mjs';
 
 const flags = new Set(process.argv.slice(2));
 const production = flags.has('--production');

@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { messageOf } from './tools/say.mjs';
-import { namesInZip } from './tools/unzip.mjs';
+import { namesInZip } from './tools/sources/unzip.mjs';
 
 const maxVsixBytes = 1_500_000;
 

@@ -3,4 +3,4 @@
 // select versions.
 import { launch } from './launch.mjs';
 
-await launch('testRun/model.mjs');
+await launch('longRuns/model.mjs');

@@ -3,4 +3,4 @@
 // server.
 import { launch } from './launch.mjs';
 
-await launch('testRun/mutate.mjs');
+await launch('longRuns/mutate.mjs');

@@ -2,4 +2,4 @@
 // ones, leaf nodes and clusters. --grep TEXT runs only the setups whose name contains the text.
 import { launch } from './launch.mjs';
 
-await launch('testRun/prove.mjs');
+await launch('longRuns/prove.mjs');

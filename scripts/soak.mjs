@@ -2,4 +2,4 @@
 // with its seed, and --seed N --only repeats that scenario.
 import { launch } from './launch.mjs';
 
-await launch('testRun/soak.mjs');
+await launch('longRuns/soak.mjs');

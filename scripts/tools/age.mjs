@@ -2,9 +2,9 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import versions from '../versions.json' with { type: 'json' };
 import { executableName, getAnyVersion } from './anyVersion.mjs';
-import { condaForgeSources } from './condaForge.mjs';
-import { extractDebianProgram } from './debian.mjs';
-import { download, readProgramFromArchive } from './download.mjs';
+import { condaForgeSources } from './sources/condaForge.mjs';
+import { extractDebianProgram } from './sources/debian.mjs';
+import { download, readProgramFromArchive } from './sources/download.mjs';
 
 /** Returns the paths of `age` and `age-keygen`. Throws `UnavailableError`. */
 export const getAgePrograms = () => Promise.all([getAgeProgram('age'), getAgeProgram('age-keygen')]);

@@ -5,8 +5,8 @@ import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { alone } from './alone.mjs';
 import { cacheFolder, fillCacheFolder } from './cache.mjs';
-import { extractDebianProgram } from './debian.mjs';
-import { downloadProgram } from './download.mjs';
+import { extractDebianProgram } from './sources/debian.mjs';
+import { downloadProgram } from './sources/download.mjs';
 import { findOnPath } from './onPath.mjs';
 import { runProgram, runProgramOrThrow } from './runProgram.mjs';
 import { messageOf, logStatus, runTimed } from './say.mjs';
@@ -16,7 +16,7 @@ import { messageOf, logStatus, runTimed } from './say.mjs';
  * @property {string} name Name of the program and of its cache folder.
  * @property {string} version
  * @property {string} variable Environment variable that can override the path.
- * @property {import('./download.mjs').Release} release
+ * @property {import('./sources/download.mjs').Release} release
  * @property {string} goPackage
  * @property {string} [debianPackage]
  */

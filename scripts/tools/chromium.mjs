@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { chromium } from 'playwright-core';
-import { installDebianPackages } from './debian.mjs';
-import { isHostReachable } from './download.mjs';
+import { installDebianPackages } from './sources/debian.mjs';
+import { isHostReachable } from './sources/download.mjs';
 import { findOnPath } from './onPath.mjs';
 import { runProgram } from './runProgram.mjs';
 import { runTimed } from './say.mjs';

@@ -1,6 +1,6 @@
 // Programs for the full tier, whose version does not matter. Debian packages are only unpacked, so no service starts.
 import { getAnyVersion } from './anyVersion.mjs';
-import { extractDebianProgram } from './debian.mjs';
+import { extractDebianProgram } from './sources/debian.mjs';
 
 /** Returns the path of the SOCKS5 proxy. Throws `UnavailableError`. */
 export const getMicrosocks = () => getDebianProgram('microsocks', 'microsocks', ['microsocks']);

@@ -21,7 +21,7 @@ const architectureNames = new Map([
 /**
  * Returns the release of nats-server: a `.zip` for Windows, otherwise a `.tar.gz`.
  * @param {string} version
- * @returns {import('./download.mjs').Release}
+ * @returns {import('./sources/download.mjs').Release}
  */
 export function natsServerRelease(version, target = hostDefaults) {
   const format = target.platform === 'win32' ? 'zip' : 'tar.gz';
@@ -32,7 +32,7 @@ export function natsServerRelease(version, target = hostDefaults) {
 /**
  * Returns the release of the NATS CLI: a `.zip` for every system.
  * @param {string} version
- * @returns {import('./download.mjs').Release}
+ * @returns {import('./sources/download.mjs').Release}
  */
 export function natsCliRelease(version, target = hostDefaults) {
   const folder = `${target.origin}/nats-io/natscli/releases/download/v${version}`;

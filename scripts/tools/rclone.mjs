@@ -2,8 +2,8 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import versions from '../versions.json' with { type: 'json' };
 import { executableName, getAnyVersion } from './anyVersion.mjs';
-import { condaForgeSources } from './condaForge.mjs';
-import { downloadProgram } from './download.mjs';
+import { condaForgeSources } from './sources/condaForge.mjs';
+import { downloadProgram } from './sources/download.mjs';
 
 /**
  * Returns the path of rclone, which the benchmark compares uploads with. Sources, in order: the RCLONE variable, PATH,

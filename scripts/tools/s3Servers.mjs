@@ -2,7 +2,7 @@
 // because the tests depend on the behavior of the pinned versions, and `mc` is often the Midnight Commander.
 import versions from '../versions.json' with { type: 'json' };
 import { getAnyVersion } from './anyVersion.mjs';
-import { condaForgeSources } from './condaForge.mjs';
+import { condaForgeSources } from './sources/condaForge.mjs';
 
 /** Returns the path of the MinIO server. Throws `UnavailableError`. */
 export const getMinio = () => getPinned('minio', 'MINIO', 'minio-server', versions.minio);

@@ -3,8 +3,8 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import versions from '../versions.json' with { type: 'json' };
 import { executableName, getAnyVersion } from './anyVersion.mjs';
-import { condaForgeSources } from './condaForge.mjs';
-import { download, readProgramFromArchive } from './download.mjs';
+import { condaForgeSources } from './sources/condaForge.mjs';
+import { download, readProgramFromArchive } from './sources/download.mjs';
 
 /**
  * Returns the path of `weed`, the S3 server for the tests. Sources, in order: the WEED variable, PATH, the cache,

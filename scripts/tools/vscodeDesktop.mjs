@@ -4,7 +4,7 @@ import { downloadAndUnzipVSCode } from '@vscode/test-electron';
 import versions from '../versions.json' with { type: 'json' };
 import { root } from '../launch.mjs';
 import { cacheFolder } from './cache.mjs';
-import { isHostReachable } from './download.mjs';
+import { isHostReachable } from './sources/download.mjs';
 import { messageOf, logStatus, runTimed } from './say.mjs';
 
 const logTopic = `VS Code ${versions.vscode}`;

@@ -52,7 +52,7 @@ export {
   selectSetsBefore,
   type RestoreAlternative,
 } from './catalog/selectDefaultRestorePoints';
-export type { Gap } from './catalog/gapLog';
+export type { Gap } from './catalog/logs/gapLog';
 export { assessSet, describeThawing, type SetHealth } from './catalog/setHealth';
 export { readSetDrills, type SetDrills } from './catalog/readSetDrills';
 export { describeChange } from './config/fields/describeField';

@@ -3,7 +3,7 @@ import type { JsonObject } from '../model';
 import type { MessageRange } from '../results/recoveryResults';
 import { groupBy } from '../util/groupBy';
 import type { Catalog } from './catalog';
-import { appendToHistory } from './historyLog';
+import { appendToHistory } from './logs/historyLog';
 import type { ResetAcceptance } from './judgement/records';
 import type { Reset } from './judgement/streamHistory';
 import { encodeSample } from './streamSample';

@@ -3,7 +3,7 @@ import { selectParentFolders } from '../backupSet/read/ancestorFinder';
 import type { StreamReset, VerifiedBackup } from '../results/recoveryResults';
 import { mapYielding } from '../util/async/eventLoopYielder';
 import { Chains } from './chains';
-import { mergeHistoryLogs } from './historyLog';
+import { mergeHistoryLogs } from './logs/historyLog';
 import type { HistoryLog } from './judgement/records';
 import {
   isDataRestorePoint,

@@ -5,7 +5,7 @@ import { listContextSets } from '../backupSet/read/listContextSets';
 import { toBackupError } from '../errors';
 import { joinPath } from '../storage/address';
 import type { Catalog } from './catalog';
-import { folderExists, ignoreUnreadable } from './catalogFolder';
+import { folderExists, ignoreUnreadable } from './logs/catalogFolder';
 import { CatalogReader, type CatalogOptions } from './catalogReader';
 import { mapSets } from './setCache';
 import { describeThawing } from './setHealth';

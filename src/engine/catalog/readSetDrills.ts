@@ -2,7 +2,7 @@ import { basename, dirname } from 'node:path';
 import type { SetSummary } from '../backupSet/manifest/summarizeManifest';
 import type { DrillRecord } from '../results/drillResults';
 import { groupBy } from '../util/groupBy';
-import { readDrillRecords, readProblemsBySet } from './drillLog';
+import { readDrillRecords, readProblemsBySet } from './logs/drillLog';
 
 /** The recorded drill outcomes of one set. */
 export interface SetDrills {

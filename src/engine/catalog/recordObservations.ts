@@ -1,7 +1,7 @@
 import { contextFolderName } from '../backupSet/layout/names';
 import type { StreamInfo } from '../model';
 import { joinPath } from '../storage/address';
-import { appendToHistory } from './historyLog';
+import { appendToHistory } from './logs/historyLog';
 import type { StreamObservation } from './judgement/records';
 import { encodeLiveSample } from './streamSample';
 

@@ -14,7 +14,7 @@ import { traitsOf } from '../storage/traits';
 import { throwIfAborted } from '../util/async/abort';
 import { inParallel } from '../util/async/inParallel';
 import { groupBy } from '../util/groupBy';
-import { ignoreUnreadable } from './catalogFolder';
+import { ignoreUnreadable } from './logs/catalogFolder';
 import { IndexKeeper, type CachedSet } from './indexKeeper';
 import { readCatalogSet } from './readCatalogSet';
 import type { CatalogSet } from './restorePoint';

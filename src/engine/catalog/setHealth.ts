@@ -1,6 +1,6 @@
 import type { SetChanges } from '../backupSet/check/detectSetChanges';
 import { joinPath } from '../storage/address';
-import type { Verification } from './verificationLog';
+import type { Verification } from './logs/verificationLog';
 
 /** Health of a set's files, derived from their sizes and times and from stored verification results. */
 export interface SetHealth {

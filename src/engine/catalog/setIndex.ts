@@ -8,7 +8,7 @@ import { pathExists } from '../storage/storedFiles';
 import { traitsOf } from '../storage/traits';
 import { EventLoopYielder, mapYielding } from '../util/async/eventLoopYielder';
 import { parseReplyJson, stringifyJson } from '../util/json/losslessJson';
-import { catalogPath, createCatalogFolder } from './catalogFolder';
+import { catalogPath, createCatalogFolder } from './logs/catalogFolder';
 import { type CatalogSet, type RestorePoint } from './restorePoint';
 
 /**

@@ -8,11 +8,11 @@ import { type FoundBackup } from '../backupSet/read/findBackups';
 import { toFileProblem } from '../storage/storedFiles';
 import { traitsOf } from '../storage/traits';
 import { inParallel } from '../util/async/inParallel';
-import type { Gap } from './gapLog';
+import type { Gap } from './logs/gapLog';
 import { readSetDrills, type SetDrills } from './readSetDrills';
 import { SetCache, type SearchOptions } from './setCache';
 import { assessSet, type SetHealth } from './setHealth';
-import { VerificationLog, type Verification } from './verificationLog';
+import { VerificationLog, type Verification } from './logs/verificationLog';
 
 const maxConcurrentSets = 8;
 

@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
-import { open } from 'node:fs/promises';
+import { lstat, open, readdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { foldCase } from '../util/text/foldCase';
 import { withFileErrors } from './fileError';
 import { exclusiveCreateFlags, flush, privateFileMode } from './privateFile';
 import { ifExists } from './readJson';
@@ -42,4 +43,18 @@ async function writeAndFlush(path: string, content: string | Uint8Array, mode: n
   } finally {
     await file.close();
   }
+}
+
+/**
+ * Returns whether another entry of `folder` prevents renaming the existing entry `from` to `to`. On a case-insensitive
+ * volume, `to` may be `from` itself in another spelling. Inodes cannot show that, because some drivers give each spelling
+ * its own.
+ *
+ * @throws The file system error.
+ */
+export async function isRenameTargetTaken(folder: string, from: string, to: string): Promise<boolean> {
+  if ((await ifExists(lstat(join(folder, to)))) === undefined) return false;
+  const folded = foldCase(to);
+  if (from === to || foldCase(from) !== folded) return true;
+  return (await readdir(folder)).filter((name) => foldCase(name) === folded).length > 1;
 }

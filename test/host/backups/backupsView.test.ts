@@ -16,7 +16,7 @@ import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { TreeItemCollapsibleState, workspace } from 'vscode';
 import { readManifest } from '../../../src/engine/backupSet/manifest/manifestFile';
-import { GapLog } from '../../../src/engine/catalog/gapLog';
+import { GapLog } from '../../../src/engine/catalog/logs/gapLog';
 import { BackupSets } from '../../../src/extension/services/backups/backupSets';
 import { OpenedFolders } from '../../../src/extension/services/backups/openedFolders';
 import { RefreshRequests } from '../../../src/extension/services/refreshRequests';

@@ -12,7 +12,7 @@ import {
   toPlainError,
 } from '../../../src/engine';
 import { readUploadMarker, writeUploadMarker } from '../../../src/engine/backupSet/location/bucket/uploadMarker';
-import { VerificationLog } from '../../../src/engine/catalog/verificationLog';
+import { VerificationLog } from '../../../src/engine/catalog/logs/verificationLog';
 import { serializeRecord } from '../../../src/engine/jobs/operations/record/operationRecord';
 import { recordFileName } from '../../../src/engine/jobs/operations/record/recordedOperation';
 import { useTempDir } from '../../support/disk/tempDir';

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { basename } from 'node:path';
+import { rmSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import { flipBit } from '../../support/disk/flipBit';
 import { useToolSite, type ToolSite } from '../../support/history/toolSite';
 
@@ -110,6 +111,19 @@ describe('a restore without a source', () => {
     const output = await site.run(0, 'restore', '--before', time, '--yes');
     assert.match(output, /ORDERS is restored from an older backup.* later than the requested time/);
     assert.match(output, /PAYMENTS is left out, because it has no backup from before/);
+    assert.deepEqual(await site.countMessages(), { ORDERS: 10 });
+  });
+
+  it('checks the set that --before selects, although a later one has only the configuration', async () => {
+    await site.create('ORDERS');
+    await publishAndBackUp(10);
+    const damaged = await publishAndBackUp(5);
+    await site.backUp('--no-data');
+    const time = new Date().toISOString();
+    await publishAndBackUp(5);
+    rmSync(join(damaged, 'data', 'ORDERS'), { recursive: true });
+    await site.wipe();
+    await site.startTool('restore', '--before', time, '--yes').ended;
     assert.deepEqual(await site.countMessages(), { ORDERS: 10 });
   });
 

@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { AckPolicy } from 'nats';
 import { inspectSource } from '../../../src/engine/backupSet/read/inspectSource';
 import { readCatalog } from '../../../src/engine/catalog/catalogReader';
-import { updateDrillFailures } from '../../../src/engine/catalog/drillLog';
+import { updateDrillFailures } from '../../../src/engine/catalog/logs/drillLog';
 import { formatDrillReport } from '../../../src/engine/jobs/report/formatDrillReport';
 import { assessDrill } from '../../../src/engine/jobs/report/assessDrill';
 import { checkStatus } from '../../../src/engine/jobs/status/checkStatus';

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSy
 import { basename, join } from 'node:path';
 import { BackupMessageReader, exportTgz, extractToStore, verifyBackup } from '../../../src/engine';
 import type { Manifest } from '../../../src/engine/backupSet/manifest/manifest';
-import { VerificationLog } from '../../../src/engine/catalog/verificationLog';
+import { VerificationLog } from '../../../src/engine/catalog/logs/verificationLog';
 import { sha256Of } from '../../../src/engine/disk/privateFile';
 import { useTempDir } from '../../support/disk/tempDir';
 import { useAgeCommand } from '../../support/encryption/ageCommand';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { inspectMirror, promoteMirror } from '../../../src/engine';
-import { readDecryptions } from '../../../src/engine/catalog/decryptionLog';
+import { readDecryptions } from '../../../src/engine/catalog/logs/decryptionLog';
 import { useTempDir } from '../../support/disk/tempDir';
 import { setKeys, testKey, useKeys } from '../../support/encryption/testKeys';
 import { finishRun, plainSettings } from '../../support/engine/engineRun';

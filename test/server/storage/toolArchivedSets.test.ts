@@ -69,6 +69,19 @@ describe('the command-line tool with sets in an archive storage class', () => {
         assert.deepEqual(await s3.keys(replaced), []);
       });
 
+      it('gives the same results if the index has the archived sets', async () => {
+        const sets: string[] = [];
+        for (let count = 0; count < 8; count++) sets.push((await backUp()).set);
+        await tool.succeed(location, ['list']);
+        assert.ok((await s3.keys(location)).includes('prod/.catalog/index.gz'));
+        for (const set of [sets[0]!, sets[7]!]) mock.archive(objectsOf(set));
+        const restoreIndex = await tool.snapshot(location);
+        await assertAsksToThaw(['status'], 3);
+        await restoreIndex();
+        await tool.succeed(location, prune);
+        assert.deepEqual((await tool.intactSets(location)).slice(-2), sets.slice(-2));
+      });
+
       it('keeps the last ready set while newer ones are archived', async () => {
         const sets = [(await backUp()).set, (await backUp()).set, (await backUp()).set];
         mock.archive(objectsOf(sets[2]!));

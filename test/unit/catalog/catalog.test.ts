@@ -7,7 +7,7 @@ import { recordObservations } from '../../../src/engine/catalog/recordObservatio
 import { judgeLiveStream } from '../../../src/engine/catalog/liveState';
 import type { ArchiveSummary } from '../../../src/engine/model';
 import { encodeArchiveSample, encodeSample } from '../../../src/engine/catalog/streamSample';
-import { VerificationLog } from '../../../src/engine/catalog/verificationLog';
+import { VerificationLog } from '../../../src/engine/catalog/logs/verificationLog';
 import { useTempDir } from '../../support/disk/tempDir';
 import { readRestorePoints } from '../../support/engine/catalogRun';
 import {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { acceptResets } from '../../../src/engine/catalog/acceptResets';
 import { readCatalog } from '../../../src/engine/catalog/catalogReader';
-import { recordDecryption } from '../../../src/engine/catalog/decryptionLog';
+import { recordDecryption } from '../../../src/engine/catalog/logs/decryptionLog';
 import { recordObservations } from '../../../src/engine/catalog/recordObservations';
 import { encodeSample } from '../../../src/engine/catalog/streamSample';
 import { flipBit } from '../../support/disk/flipBit';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { cpSync, renameSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { updateDrillFailures } from '../../../src/engine/catalog/drillLog';
+import { updateDrillFailures } from '../../../src/engine/catalog/logs/drillLog';
 import type { RetentionRule } from '../../../src/engine/catalog/retention/retentionSlots';
 import { planPruning } from '../../../src/engine/jobs/sets/planPruning';
 import { useTempDir } from '../../support/disk/tempDir';

@@ -4,7 +4,7 @@ import { basename, join, relative, sep } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { checkStatus, pruneSets } from '../../../src/engine';
 import { decodeCatalogSet, encodeCatalogSet, readSetIndex, writeSetIndex } from '../../../src/engine/catalog/setIndex';
-import { VerificationLog } from '../../../src/engine/catalog/verificationLog';
+import { VerificationLog } from '../../../src/engine/catalog/logs/verificationLog';
 import { listBackups } from '../../../src/engine/jobs/status/listBackups';
 import { neverAborted } from '../../../src/engine/util/async/abort';
 import { useTempDir } from '../../support/disk/tempDir';

@@ -5,7 +5,7 @@ import { mock } from 'node:test';
 import timers from 'node:timers/promises';
 import { withReadLock } from '../../../src/engine/backupSet/location/withReadLock';
 import { moveIntoPlace } from '../../../src/engine/backupSet/write/moveIntoPlace';
-import { VerificationLog } from '../../../src/engine/catalog/verificationLog';
+import { VerificationLog } from '../../../src/engine/catalog/logs/verificationLog';
 import { acquireLock } from '../../../src/engine/disk/lock';
 import { replaceFile } from '../../../src/engine/disk/replaceFile';
 import { deleteSet } from '../../../src/engine/jobs/sets/assessSetDeletion';

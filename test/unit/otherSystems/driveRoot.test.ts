@@ -6,7 +6,7 @@ import { detectSetChanges } from '../../../src/engine/backupSet/check/detectSetC
 import { withReadLock } from '../../../src/engine/backupSet/location/withReadLock';
 import { identifySource } from '../../../src/engine/backupSet/manifest/identifySource';
 import { readConfigurations } from '../../../src/engine/backupSet/sources/readConfigurations';
-import { VerificationLog } from '../../../src/engine/catalog/verificationLog';
+import { VerificationLog } from '../../../src/engine/catalog/logs/verificationLog';
 import { assertInsideFolder } from '../../../src/engine/disk/assertInsideFolder';
 import { deleteSet } from '../../../src/engine/jobs/sets/assessSetDeletion';
 import { copySet } from '../../../src/engine/jobs/sets/copy/copySet';

@@ -5,9 +5,9 @@ import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { crc32, deflateRawSync, gzipSync } from 'node:zlib';
 import { Header } from 'tar';
-import type * as Download from '../../../scripts/tools/download.mjs';
+import type * as Download from '../../../scripts/tools/sources/download.mjs';
 import type * as Releases from '../../../scripts/tools/natsReleases.mjs';
-import type * as Unzip from '../../../scripts/tools/unzip.mjs';
+import type * as Unzip from '../../../scripts/tools/sources/unzip.mjs';
 import { scriptModule } from '../../support/scriptModule';
 import { skipUnderWine } from '../../support/skipUnderWine';
 
@@ -68,7 +68,7 @@ describe('downloadProgram', () => {
     platform: NodeJS.Platform = 'linux',
     arch: NodeJS.Architecture = 'x64',
   ) {
-    const { downloadProgram } = await scriptModule<typeof Download>('tools/download.mjs');
+    const { downloadProgram } = await scriptModule<typeof Download>('tools/sources/download.mjs');
     const { natsCliRelease, natsServerRelease } = await scriptModule<typeof Releases>('tools/natsReleases.mjs');
     const releaseOf = fileName.startsWith('nats-server') ? natsServerRelease : natsCliRelease;
     return await downloadProgram(releaseOf('1.2.3', { origin, platform, arch }), fileName);
@@ -102,14 +102,14 @@ describe('downloadProgram', () => {
 
 describe('zip reader', () => {
   it('rejects a file whose content does not match its checksum', async () => {
-    const { fileInZip } = await scriptModule<typeof Unzip>('tools/unzip.mjs');
+    const { fileInZip } = await scriptModule<typeof Unzip>('tools/sources/unzip.mjs');
     const zip = buildZip({ program });
     zip.writeUInt32LE(crc32('something else'), zip.lastIndexOf('PK\x01\x02') + 16);
     assert.throws(() => fileInZip(zip, () => true), /program .* damaged/);
   });
 
   it('lists every file in an archive and omits directories', async () => {
-    const { namesInZip } = await scriptModule<typeof Unzip>('tools/unzip.mjs');
+    const { namesInZip } = await scriptModule<typeof Unzip>('tools/sources/unzip.mjs');
     assert.deepEqual(namesInZip(buildZip({ 'a/': Buffer.alloc(0), 'a/b': program, c: program })), ['a/b', 'c']);
   });
 });

@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { isRenameTargetTaken } from '../../disk/replaceFile';
 import { listConfigurationFileNames } from '../layout/listFolder';
 import {
   assignConsumerFileNameParts,
@@ -10,7 +11,6 @@ import {
 } from '../layout/names';
 import { renameWithRetry } from '../../disk/retryWhileFileBusy';
 import { withFileErrors } from '../../disk/fileError';
-import { isRenameTargetTaken } from '../../disk/isRenameTargetTaken';
 import { readConfigurationFile } from './readConfigurationFile';
 
 /**

@@ -7,7 +7,7 @@ import { localStorage } from '../../storage/localStorage';
 import { traitsOf } from '../../storage/traits';
 import { stringifyJson } from '../../util/json/losslessJson';
 import { decodeScope, scopeFileNameOf, type BackupScope } from '../backupScope';
-import { catalogPath, listCatalogFolder, readCatalogFile, writeCatalogFile } from '../catalogFolder';
+import { catalogPath, listCatalogFolder, readCatalogFile, writeCatalogFile } from '../logs/catalogFolder';
 import {
   diskFullSummary,
   listDiskFullMarkers,

@@ -7,7 +7,13 @@ import type { JsonObject } from '../../model';
 import { numberOf, objectOf, textOf } from '../../nats/api/replies';
 import { storageOf } from '../../storage/storageOf';
 import { decodeScope, scopeFileNameOf, type BackupScope } from '../backupScope';
-import { catalogPath, listCatalogFolder, readCatalogFile, runsFolderName, writeCatalogFile } from '../catalogFolder';
+import {
+  catalogPath,
+  listCatalogFolder,
+  readCatalogFile,
+  runsFolderName,
+  writeCatalogFile,
+} from '../logs/catalogFolder';
 
 export interface KilledRun {
   /** Path of the run's marker. */

@@ -6,7 +6,13 @@ import { numberOf, objectOf } from '../../nats/api/replies';
 import { joinPath } from '../../storage/address';
 import { traitsOf } from '../../storage/traits';
 import { decodeScope, type BackupScope } from '../backupScope';
-import { catalogPath, listCatalogFolder, readCatalogFile, runsFolderName, writeCatalogFile } from '../catalogFolder';
+import {
+  catalogPath,
+  listCatalogFolder,
+  readCatalogFile,
+  runsFolderName,
+  writeCatalogFile,
+} from '../logs/catalogFolder';
 import { findKilledRemoteRuns, markRemoteRun, type KilledRun } from './remoteRunMarker';
 
 const runFileName = 'job.json';

@@ -1,5 +1,5 @@
 import type { Catalog } from '../../catalog/catalog';
-import { appendToHistory } from '../../catalog/historyLog';
+import { appendToHistory } from '../../catalog/logs/historyLog';
 import { needsSequences } from '../../catalog/judgement/compareStates';
 import { deferJudgement, judgeRun, type Judgement } from '../../catalog/judgement/judgeRun';
 import type { Finding } from '../../catalog/judgement/records';

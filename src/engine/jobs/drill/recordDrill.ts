@@ -1,6 +1,6 @@
 import { basename, dirname } from 'node:path';
 import { contextFolderName } from '../../backupSet/layout/names';
-import { appendDrillRecord, updateDrillFailures } from '../../catalog/drillLog';
+import { appendDrillRecord, updateDrillFailures } from '../../catalog/logs/drillLog';
 import { messageOf } from '../../errors';
 import type { DrillResult } from '../../results/drillResults';
 import { joinPath } from '../../storage/address';

@@ -1,7 +1,7 @@
 import { dirname } from 'node:path';
 import { contextFolderName } from '../../backupSet/layout/names';
 import { CatalogReader, type CatalogOptions } from '../../catalog/catalogReader';
-import { readDrillRecords } from '../../catalog/drillLog';
+import { readDrillRecords } from '../../catalog/logs/drillLog';
 import { listJobFailures, readJobs } from '../../catalog/jobs/jobLog';
 import { readLocation } from '../../catalog/readLocation';
 import { isCancelled, toPlainError } from '../../errors';

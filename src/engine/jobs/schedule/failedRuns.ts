@@ -1,5 +1,5 @@
 import { contextFolderName } from '../../backupSet/layout/names';
-import { catalogPath, listCatalogFolder, readCatalogFile, writeCatalogFile } from '../../catalog/catalogFolder';
+import { catalogPath, listCatalogFolder, readCatalogFile, writeCatalogFile } from '../../catalog/logs/catalogFolder';
 import {
   diskFullSummary,
   listDiskFullMarkers,

@@ -6,7 +6,7 @@ import { readManifest } from '../../backupSet/manifest/manifestFile';
 import { summarizeManifest, type SetSummary } from '../../backupSet/manifest/summarizeManifest';
 import type { Catalog } from '../../catalog/catalog';
 import { CatalogReader } from '../../catalog/catalogReader';
-import { ignoreUnreadable } from '../../catalog/catalogFolder';
+import { ignoreUnreadable } from '../../catalog/logs/catalogFolder';
 import { findPointsBeforeKeyChange } from '../../catalog/retention/keyChanges';
 import { BackupError, toBackupError } from '../../errors';
 import { resolvePath } from '../../storage/address';

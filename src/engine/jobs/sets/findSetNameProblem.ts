@@ -11,7 +11,7 @@ import {
 } from '../../backupSet/layout/layout';
 import { isPlainName } from '../../backupSet/layout/names';
 import { skippedFolderNames } from '../../backupSet/read/findBackups';
-import { isRenameTargetTaken } from '../../disk/isRenameTargetTaken';
+import { isRenameTargetTaken } from '../../disk/replaceFile';
 import { BackupError } from '../../errors';
 import { traitsOf } from '../../storage/traits';
 import { assertSetNotInUse } from './assessSetDeletion';

@@ -1,6 +1,6 @@
 import { basename } from 'node:path';
 import { locationOf } from '../../backupSet/location/locationOf';
-import { catalogPath, createCatalogFolder } from '../../catalog/catalogFolder';
+import { catalogPath, createCatalogFolder } from '../../catalog/logs/catalogFolder';
 import { ignoreDiskFull } from '../../disk/fileError';
 import { acquireLock, tryAcquireLock } from '../../disk/lock';
 

@@ -6,7 +6,7 @@ import { createStreamLookup } from '../../backupSet/manifest/streamLookup';
 import type { Manifest, ManifestFileEntry } from '../../backupSet/manifest/manifest';
 import { readManifest } from '../../backupSet/manifest/manifestFile';
 import { isSameObject, readUploadState } from '../../backupSet/location/bucket/readUploadState';
-import { ignoreUnreadable } from '../../catalog/catalogFolder';
+import { ignoreUnreadable } from '../../catalog/logs/catalogFolder';
 import type { CatalogReader } from '../../catalog/catalogReader';
 import type { RestorePoint } from '../../catalog/restorePoint';
 import { isDamageCode, toBackupError, type PlainError } from '../../errors';

@@ -4,7 +4,7 @@ import { readManifest } from '../../backupSet/manifest/manifestFile';
 import { createStreamLookup } from '../../backupSet/manifest/streamLookup';
 import type { RecordedObject } from '../../backupSet/location/bucket/uploadMarker';
 import type { Catalog } from '../../catalog/catalog';
-import { ignoreUnreadable } from '../../catalog/catalogFolder';
+import { ignoreUnreadable } from '../../catalog/logs/catalogFolder';
 import type { CatalogSet, RestorePoint } from '../../catalog/restorePoint';
 import { SetReader } from '../../catalog/setReader';
 import { traitsOf } from '../../storage/traits';

@@ -4,7 +4,7 @@ import { contextFolderName } from '../../backupSet/layout/names';
 import { acceptResets } from '../../catalog/acceptResets';
 import type { Catalog } from '../../catalog/catalog';
 import { readCatalog } from '../../catalog/catalogReader';
-import { readDrillRecords } from '../../catalog/drillLog';
+import { readDrillRecords } from '../../catalog/logs/drillLog';
 import { readJobs, type JobRecord } from '../../catalog/jobs/jobLog';
 import { readLocation, type ContextBackups } from '../../catalog/readLocation';
 import type { CatalogSet } from '../../catalog/restorePoint';

@@ -1,6 +1,6 @@
 import { dirname } from 'node:path';
 import type { ChainLink, SourceStream } from '../../backupSet/read/source';
-import type { VerificationLog } from '../../catalog/verificationLog';
+import type { VerificationLog } from '../../catalog/logs/verificationLog';
 import { isCancelled, toBackupError, type BackupError } from '../../errors';
 import { groupBy } from '../../util/groupBy';
 import { pathInSetOf, recordLinkFailure } from '../run/source/mergeChain';

@@ -1,7 +1,7 @@
 import { dirname, posix, relative, sep } from 'node:path';
 import { readManifest } from '../../backupSet/manifest/manifestFile';
 import { backupSetFolderOf, type BackupSource, type SourceStream } from '../../backupSet/read/source';
-import type { FileVerificationResult, VerificationLog } from '../../catalog/verificationLog';
+import type { FileVerificationResult, VerificationLog } from '../../catalog/logs/verificationLog';
 import { isDiskFull } from '../../disk/fileError';
 import { isDamageCode, type BackupError } from '../../errors';
 import type { ArchiveSummary } from '../../model';
@@ -9,7 +9,7 @@ import type { Emit } from '../../progress';
 import { describeOmittedBlock } from '../run/describeOmittedBlock';
 import { buildNotRestorableField } from '../run/notRestorable';
 import type { VerifyProblem, VerifyResult } from '../../results/runResults';
-import { recordDecryption } from '../../catalog/decryptionLog';
+import { recordDecryption } from '../../catalog/logs/decryptionLog';
 import { encryptedSuffix } from '../../backupSet/layout/layout';
 
 /**

@@ -20,7 +20,7 @@ import { verifyArchives } from './verifyArchives';
 import { verifyPackedBackup } from './verifyPackedBackup';
 import type { VerifyRequest } from './verifyRequest';
 import { countOf } from '../../util/text/countOf';
-import { VerificationLog } from '../../catalog/verificationLog';
+import { VerificationLog } from '../../catalog/logs/verificationLog';
 import { recordDecryptedStreams, recordVerification } from './recordVerification';
 import { joinPath, resolvePath } from '../../storage/address';
 import { findDamage } from './isInconclusive';

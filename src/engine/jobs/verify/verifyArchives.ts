@@ -1,6 +1,6 @@
 import { backupJsonName, encryptedSuffix, manifestName } from '../../backupSet/layout/layout';
 import { backupSetFolderOf, type BackupSource, type SourceStream } from '../../backupSet/read/source';
-import { VerificationLog } from '../../catalog/verificationLog';
+import { VerificationLog } from '../../catalog/logs/verificationLog';
 import { BackupError, isCancelled, toBackupError } from '../../errors';
 import type { ArchiveSummary } from '../../model';
 import type { TransferProgress } from '../../progress';

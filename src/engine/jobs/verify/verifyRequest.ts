@@ -1,4 +1,4 @@
-import type { VerificationLog } from '../../catalog/verificationLog';
+import type { VerificationLog } from '../../catalog/logs/verificationLog';
 
 export interface VerifyRequest {
   /** Absolute path of a set, a stream's folder, an account backup from the NATS CLI, or a standalone archive. */

@@ -1,7 +1,7 @@
 import { truncateSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { contextFolderName } from '../../../../src/engine';
-import { appendDrillRecord, updateDrillFailures } from '../../../../src/engine/catalog/drillLog';
+import { appendDrillRecord, updateDrillFailures } from '../../../../src/engine/catalog/logs/drillLog';
 import { recordJobRun } from '../../../../src/engine/catalog/jobs/jobLog';
 import { readManifest } from '../../../../src/engine/backupSet/manifest/manifestFile';
 import { joinPath } from '../../../../src/engine/storage/address';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, readdirSync, rmSync, utimesSync } from 'node:fs';
 import { join } from 'node:path';
 import { withReadLock } from '../../../../src/engine/backupSet/location/withReadLock';
-import { catalogPath, createCatalogFolder } from '../../../../src/engine/catalog/catalogFolder';
+import { catalogPath, createCatalogFolder } from '../../../../src/engine/catalog/logs/catalogFolder';
 import { acquireLock } from '../../../../src/engine/disk/lock';
 import { fileError } from '../../../../src/engine/disk/fileError';
 import { ScheduledBackup } from '../../../../src/engine/jobs/schedule/scheduledBackup';

@@ -5,7 +5,7 @@ import { readListedStreams } from '../../../backupSet/read/readSet';
 import type { SourceStream } from '../../../backupSet/read/source';
 import { decodeStoredSequences } from '../../../backupSet/read/storedSequences';
 import type { Catalog } from '../../../catalog/catalog';
-import { recipientsIdOf } from '../../../catalog/decryptionLog';
+import { recipientsIdOf } from '../../../catalog/logs/decryptionLog';
 import type { CatalogSet, RestorePoint } from '../../../catalog/restorePoint';
 import { messageOf } from '../../../errors';
 import type { StoredSequences } from '../../../model';

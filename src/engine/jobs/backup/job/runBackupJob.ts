@@ -1,6 +1,6 @@
 import { contextFolderName } from '../../../backupSet/layout/names';
 import type { BackupScope } from '../../../catalog/backupScope';
-import { folderExists } from '../../../catalog/catalogFolder';
+import { folderExists } from '../../../catalog/logs/catalogFolder';
 import { recordJobRun, type JobRecord, type JobRun } from '../../../catalog/jobs/jobLog';
 import { markRunInProgress } from '../../../catalog/jobs/runMarkers';
 import { messageOf, toPlainError, type PlainError } from '../../../errors';

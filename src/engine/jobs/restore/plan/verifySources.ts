@@ -23,7 +23,7 @@ import {
   type RewrittenUpload,
 } from './restorePlan';
 import { rewriteArchive, type RewrittenArchive } from '../rewrite/rewriteArchive';
-import { VerificationLog } from '../../../catalog/verificationLog';
+import { VerificationLog } from '../../../catalog/logs/verificationLog';
 import { recordDamage, recordDecryptedStreams, recordGap } from '../../verify/recordVerification';
 
 /** A source stream with its verification result, or the error that prevents restoring it. */

@@ -6,7 +6,7 @@ import {
   type DownloadedArchive,
 } from '../../../backupSet/location/bucket/downloadArchive';
 import type { RemoteFile } from '../../../backupSet/location/bucket/downloadFile';
-import { VerificationLog } from '../../../catalog/verificationLog';
+import { VerificationLog } from '../../../catalog/logs/verificationLog';
 import { readFileIdentity } from '../../../disk/archiveFile';
 import { CopyHolder, removeIdleCopies, type CopyRequest } from '../../../disk/temporary/copyHolder';
 import { readKeys } from '../../../encryption/keyRequests';

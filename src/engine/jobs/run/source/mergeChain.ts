@@ -8,7 +8,7 @@ import {
   withAddress,
   type DownloadedArchive,
 } from '../../../backupSet/location/bucket/downloadArchive';
-import type { VerificationLog } from '../../../catalog/verificationLog';
+import type { VerificationLog } from '../../../catalog/logs/verificationLog';
 import { withoutNullFields } from '../../../config/fields/withoutNullFields';
 import { createTemporaryFile } from '../../../disk/temporary/temporaryFolder';
 import { BackupError, fromPlainError, isDamageCode, toBackupError } from '../../../errors';

@@ -1,7 +1,7 @@
 import { dirname } from 'node:path';
 import type { Manifest } from '../../../backupSet/manifest/manifest';
-import { GapLog } from '../../../catalog/gapLog';
-import { copyHistory } from '../../../catalog/historyLog';
+import { GapLog } from '../../../catalog/logs/gapLog';
+import { copyHistory } from '../../../catalog/logs/historyLog';
 import { toBackupError } from '../../../errors';
 
 /**

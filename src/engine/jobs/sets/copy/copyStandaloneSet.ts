@@ -5,7 +5,7 @@ import { locationOf } from '../../../backupSet/location/locationOf';
 import { withReadLock } from '../../../backupSet/location/withReadLock';
 import { manifestVersionOf, type Manifest } from '../../../backupSet/manifest/manifest';
 import { readManifest } from '../../../backupSet/manifest/manifestFile';
-import { ignoreUnreadable } from '../../../catalog/catalogFolder';
+import { ignoreUnreadable } from '../../../catalog/logs/catalogFolder';
 import { BackupError } from '../../../errors';
 import type { CopyBackupResult } from '../../../results/runResults';
 import { joinPath, resolvePath } from '../../../storage/address';

@@ -4,7 +4,7 @@ import { readManifest } from '../../../backupSet/manifest/manifestFile';
 import { AncestorFinder, listChainPoints } from '../../../backupSet/read/ancestorFinder';
 import { toFileProblem } from '../../../storage/storedFiles';
 import { assessSet } from '../../../catalog/setHealth';
-import { VerificationLog } from '../../../catalog/verificationLog';
+import { VerificationLog } from '../../../catalog/logs/verificationLog';
 import { BackupError } from '../../../errors';
 
 /**

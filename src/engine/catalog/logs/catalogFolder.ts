@@ -1,15 +1,15 @@
 import { rmdir, stat } from 'node:fs/promises';
-import { catalogFolderName } from '../backupSet/layout/layout';
-import { createPrivateFolder } from '../disk/privateFile';
-import { ifExists } from '../disk/readJson';
-import { replaceFile } from '../disk/replaceFile';
-import { toBackupError } from '../errors';
-import type { JsonObject } from '../model';
-import { joinPath } from '../storage/address';
-import { isStorageFailure, type StorageListing } from '../storage/storage';
-import { readStoredJson, storageOf } from '../storage/storageOf';
-import { traitsOf } from '../storage/traits';
-import { stringifyJson } from '../util/json/losslessJson';
+import { catalogFolderName } from '../../backupSet/layout/layout';
+import { createPrivateFolder } from '../../disk/privateFile';
+import { ifExists } from '../../disk/readJson';
+import { replaceFile } from '../../disk/replaceFile';
+import { toBackupError } from '../../errors';
+import type { JsonObject } from '../../model';
+import { joinPath } from '../../storage/address';
+import { isStorageFailure, type StorageListing } from '../../storage/storage';
+import { readStoredJson, storageOf } from '../../storage/storageOf';
+import { traitsOf } from '../../storage/traits';
+import { stringifyJson } from '../../util/json/losslessJson';
 
 /** Name of the catalog's folder for the markers of runs in progress. */
 export const runsFolderName = 'running';

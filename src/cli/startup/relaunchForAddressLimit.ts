@@ -1,8 +1,8 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
-import { BackupError } from '../engine';
-import { descriptorOf } from '../engine/helpers';
+import { BackupError } from '../../engine';
+import { descriptorOf } from '../../engine/helpers';
 
 /**
  * Option that makes WebAssembly check bounds in code. Without it, each thread reserves about 10 GB of address space as a

@@ -1,13 +1,13 @@
 /** Records restore drills next to the sets: the recent drills of a context, and the restore points that failed one. */
 import { dirname } from 'node:path';
-import type { JsonValue } from '../model';
-import { listOf, numberOf, objectOf, textOf } from '../nats/api/replies';
-import type { DrillRecord } from '../results/drillResults';
-import { storageOf } from '../storage/storageOf';
-import { groupBy } from '../util/groupBy';
-import { contextFolderName } from '../backupSet/layout/names';
+import type { JsonValue } from '../../model';
+import { listOf, numberOf, objectOf, textOf } from '../../nats/api/replies';
+import type { DrillRecord } from '../../results/drillResults';
+import { storageOf } from '../../storage/storageOf';
+import { groupBy } from '../../util/groupBy';
+import { contextFolderName } from '../../backupSet/layout/names';
 import { catalogPath, listCatalogFolder, readCatalogFile, writeCatalogFile } from './catalogFolder';
-import type { CatalogSet, RestorePoint } from './restorePoint';
+import type { CatalogSet, RestorePoint } from '../restorePoint';
 
 const recordsFolderName = 'drills';
 const failuresFolderName = 'failed-drills';

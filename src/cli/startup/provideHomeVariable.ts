@@ -1,4 +1,4 @@
-import { findHomeFolder, missingHomeFolder } from '../engine/helpers';
+import { findHomeFolder, missingHomeFolder } from '../../engine/helpers';
 
 /**
  * Sets `HOME` for a user who has no home folder. The AWS SDK looks up that folder for every client, even if the keys are

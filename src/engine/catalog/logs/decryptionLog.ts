@@ -4,8 +4,8 @@
  */
 import { createHash } from 'node:crypto';
 import { dirname } from 'node:path';
-import type { SetEncryption } from '../backupSet/manifest/manifest';
-import { storageOf } from '../storage/storageOf';
+import type { SetEncryption } from '../../backupSet/manifest/manifest';
+import { storageOf } from '../../storage/storageOf';
 import { catalogPath, listCatalogFolder, writeCatalogFile } from './catalogFolder';
 
 const folderName = 'decryptions';

@@ -1,10 +1,10 @@
 import { chmodSync, copyFileSync, existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { alone } from './alone.mjs';
-import { findOnPath } from './onPath.mjs';
-import { runProgram, runProgramOrThrow } from './runProgram.mjs';
-import { logStatus, messageOf, runTimed } from './say.mjs';
+import { alone } from '../alone.mjs';
+import { findOnPath } from '../onPath.mjs';
+import { runProgram, runProgramOrThrow } from '../runProgram.mjs';
+import { logStatus, messageOf, runTimed } from '../say.mjs';
 
 /**
  * Installs packages on the system if a program is missing and this process is root. A failure is only logged.

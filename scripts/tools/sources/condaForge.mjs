@@ -1,8 +1,8 @@
 import { copyFileSync, existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { executableName } from './anyVersion.mjs';
-import { findOnPath } from './onPath.mjs';
-import { runProgramOrThrow } from './runProgram.mjs';
+import { executableName } from '../anyVersion.mjs';
+import { findOnPath } from '../onPath.mjs';
+import { runProgramOrThrow } from '../runProgram.mjs';
 
 /**
  * Returns conda-forge as a source of a self-contained program, or no source if micromamba is not on PATH.
@@ -10,7 +10,7 @@ import { runProgramOrThrow } from './runProgram.mjs';
  * @param {string} version
  * @param {string} program
  * @param {string} [platform] A conda platform, such as `win-64`. Default: that of this machine.
- * @returns {import('./anyVersion.mjs').Source[]}
+ * @returns {import('../anyVersion.mjs').Source[]}
  */
 export function condaForgeSources(name, version, program, platform) {
   const [micromamba] = findOnPath('micromamba');

@@ -5,7 +5,7 @@ import { root } from '../launch.mjs';
 import { getNatsServer, natsServerVariable } from '../tools/nats.mjs';
 import { messageOf } from '../tools/say.mjs';
 import versions from '../versions.json' with { type: 'json' };
-import { build } from './build.mjs';
+import { build } from '../testRun/build.mjs';
 
 /**
  * @typedef {{ archives: number, whole: number, longest: number, faults: string[] }} CampaignResult

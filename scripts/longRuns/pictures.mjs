@@ -4,7 +4,7 @@ import { root } from '../launch.mjs';
 import { getNatsServer, natsServerVariable } from '../tools/nats.mjs';
 import { messageOf, runTimed } from '../tools/say.mjs';
 import versions from '../versions.json' with { type: 'json' };
-import { build } from './build.mjs';
+import { build } from '../testRun/build.mjs';
 import { startBrowser } from '../vscode/browser.mjs';
 
 const folder = join(root, 'docs', 'pictures');

@@ -4,7 +4,7 @@ import { root } from '../launch.mjs';
 import { getNatsCli, getNatsServer, natsServerVariable } from '../tools/nats.mjs';
 import { messageOf } from '../tools/say.mjs';
 import versions from '../versions.json' with { type: 'json' };
-import { build } from './build.mjs';
+import { build } from '../testRun/build.mjs';
 
 try {
   for (const version of versions.natsServer) process.env[natsServerVariable(version)] = await getNatsServer(version);
