@@ -1,8 +1,12 @@
 import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { writeFileSync } from 'node:fs';
 import { basename } from 'node:path';
+import { generateKey, type BackupResult } from '../../../src/engine';
 import type { BackupListing } from '../../../src/engine/jobs/status/listBackups';
 import type { PruneBackupsResult } from '../../../src/engine/results/runResults';
 import { inParallel } from '../../../src/engine/util/async/inParallel';
+import { runtime } from '../../support/engine/engineRun';
 import { withClient } from '../../support/streams/sampleStreams';
 import { countRequestsWithTls, writeLongHistory } from '../../support/storage/longHistory';
 import { startMinio } from '../../support/storage/minio';
@@ -78,5 +82,39 @@ describe('1,000 sets of five streams in a versioned MinIO bucket', function () {
   it('spends no requests on the prefixes of pruned sets', async () => {
     assert.equal((await runEveryReader()).sets.length, 508);
     await runWithin(100, ['backup']);
+  });
+});
+
+describe('a restore of an encrypted chain from a bucket', () => {
+  const { s3, folder, url, run, succeed } = useS3Tool();
+
+  it('reads each manifest once', async () => {
+    const location = await s3.newLocation();
+    const { recipient, fileText } = await generateKey(runtime.threads);
+    writeFileSync(folder('key.txt'), fileText);
+    await withClient(url(), (_, jsm) => jsm.streams.add({ name: 'A' }));
+    const sets: string[] = [];
+    for (const count of [100, 1, 1]) {
+      await withClient(url(), async (nc) => {
+        for (let index = 0; index < count; index++) await nc.jetstream().publish('A', randomBytes(100));
+      });
+      const backup = ['backup', '--incremental', '--recipient', recipient];
+      const { directory = '', streams } = await succeed<BackupResult>(location, backup);
+      assert.equal(streams[0]?.increment?.messages, sets.length === 0 ? undefined : 1);
+      sets.push(basename(directory));
+    }
+    for (const source of [[sets[2]!], []]) {
+      await withClient(url(), (_, jsm) => jsm.streams.delete('A'));
+      const { code, out, requests } = await run(location, [
+        'restore',
+        ...source,
+        '--identity',
+        folder('key.txt'),
+        '--yes',
+      ]);
+      assert.equal(code, 0, out);
+      const reads = requests.filter(({ method, key }) => method === 'GET' && key.endsWith('/manifest.json'));
+      assert.deepEqual(reads.map(({ key }) => key.split('/').at(-2)).sort(), sets);
+    }
   });
 });

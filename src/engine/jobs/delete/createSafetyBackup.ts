@@ -1,6 +1,4 @@
-import { identifySource } from '../../backupSet/manifest/identifySource';
 import { isPartial } from '../../backupSet/manifest/isPartial';
-import { readManifest } from '../../backupSet/manifest/manifestFile';
 import { removeSet } from '../../backupSet/write/removeSet';
 import type { StreamObservation } from '../../catalog/judgement/records';
 import { recordObservations } from '../../catalog/recordObservations';
@@ -11,6 +9,7 @@ import { isRetryableSnapshotError } from '../backup/snapshotErrors';
 import type { RestoreRequest } from '../restore/plan/restorePlan';
 import { deploymentOf, type KnownServer } from '../run/knownServer';
 import type { OperationContext } from '../run/operationContext';
+import { openBackup, type OpenedBackup } from '../run/source/openBackup';
 import { assertKeyAvailable } from './assertKeyAvailable';
 import { DamagedStreamError } from './deletionErrors';
 import { unusableSafetyBackupError } from './rollback';
@@ -33,7 +32,7 @@ export interface SafetyBackupRequest extends ServerTarget, Pick<RestoreRequest, 
  */
 export async function recordStreamChanges(
   request: Omit<SafetyBackupRequest, 'server'>,
-  { server, source }: { server: KnownServer; source?: string },
+  { server, source, backups = [] }: { server: KnownServer; source?: string; backups?: readonly OpenedBackup[] },
   observations: StreamObservation[],
 ): Promise<void> {
   const { safetyFolder, otherLocations = [], settings } = request;
@@ -41,15 +40,10 @@ export async function recordStreamChanges(
   const target = deploymentOf(server);
   const targeted = observations.map((observation) => ({ ...observation, target }));
   // The user may restore through another context than the one that takes the backups.
-  const sourceContext = source === undefined ? undefined : await findBackedUpContext(source).catch(() => undefined);
+  const opened = source === undefined ? undefined : openBackup(backups.find(({ path }) => path === source) ?? source);
+  const sourceContext = await opened?.findBackedUpContext().catch(() => undefined);
   for (const context of new Set([settings.context, sourceContext ?? settings.context]))
     await recordObservations([safetyFolder, ...otherLocations], context, targeted);
-}
-
-/** Returns the context of the set that is or contains a source. The temporary set of a copy belongs to no history. */
-async function findBackedUpContext(source: string): Promise<string | undefined> {
-  const { set } = await identifySource(source);
-  return set !== undefined && (await readManifest(set.path)).safety !== 'copy' ? set.context : undefined;
 }
 
 /**

@@ -47,6 +47,12 @@ export class OpenedBackup {
     return identifySource(this.path, this.manifests);
   }
 
+  /** Returns the context of the set that is or contains the source. The temporary set of a copy belongs to no history. */
+  async findBackedUpContext(): Promise<string | undefined> {
+    const { set } = await this.identify();
+    return set !== undefined && (await this.manifests.read(set.path)).safety !== 'copy' ? set.context : undefined;
+  }
+
   /**
    * Returns the manifest and the streams of the source.
    *
