@@ -1,4 +1,4 @@
-import { parseAddress, parseMessagePosition, withAsOf } from '../engine/helpers';
+import { asOfTimeOf, parseAddress, parseMessagePosition, withAsOf } from '../engine/helpers';
 import type { Invocation } from './readArguments';
 import { usageError } from './usageError';
 /**
@@ -15,19 +15,21 @@ export function applyAsOf(invocation: Invocation): Invocation {
   const origin = source ?? directory;
   if (parseAddress(origin) === undefined)
     throw usageError(`--as-of needs an s3:// address of a versioned bucket, but ${origin} is a local path.`);
+  const conflicting = [origin, directory].find((path) => (asOfTimeOf(path) ?? time) !== time);
+  if (conflicting !== undefined) throw usageError(`--as-of differs from the time in ${conflicting}. Omit one of them.`);
   const redirect = (path: string) => (parseAddress(path) === undefined ? path : withAsOf(path, time));
   return { ...invocation, source: source && redirect(source), directory: redirect(directory) };
 }
 
 /**
- * Parses the value of a flag that specifies a time.
+ * Parses the value of a flag that specifies a time. Also accepts the form in addresses and set names, `2026-03-01T10-00-00Z`.
  *
  * @returns Milliseconds since 1970, or undefined without a value.
  * @throws BackupError `invalidOption`
  */
 export function readTime(flag: string, text: string | undefined): number | undefined {
   if (text === undefined) return undefined;
-  const position = parseMessagePosition(text.trim());
+  const position = parseMessagePosition(text.trim().replace(/T(\d\d)-(\d\d)-([\d.]+Z)$/, 'T$1:$2:$3'));
   if (position !== undefined && 'time' in position) return Date.parse(position.time);
   throw usageError(`--${flag} must be a time such as 2026-03-01T10:00:00Z or "2026-03-01 10:00" (local time).`);
 }

@@ -34,15 +34,20 @@ export async function resolveBackupName(invocation: Invocation): Promise<string>
   );
 }
 
-/** Returns a sentence that lists the names of the backups in a location, or an empty string if it has none. */
-export async function describeBackupNames(location: string): Promise<string> {
+/**
+ * Returns a sentence that lists the names of the backups in a location, or an empty string if it has none.
+ *
+ * @param requested A name to omit, because the caller found no backups under it.
+ */
+export async function describeBackupNames(location: string, requested?: string): Promise<string> {
   const sets = await new CatalogReader().findSetsByContext([location]).catch(() => new Map<string, Set<string>>());
   const names = [...sets.keys()];
   const owner = names.find((name) => contextFolderName(name) === basename(location));
   const hasOwnSets = owner !== undefined && [...(sets.get(owner) ?? [])].some((set) => dirname(set) === location);
   if (hasOwnSets)
     return ` ${location} is the folder of one context. Pass its parent: --directory ${dirname(location)} --name ${owner}`;
-  return names.length === 0 ? '' : ` ${location} has backups of: ${names.sort().join(', ')}.`;
+  const others = names.filter((name) => name !== requested);
+  return others.length === 0 ? '' : ` ${location} has backups of: ${others.sort().join(', ')}.`;
 }
 
 /**

@@ -9,7 +9,7 @@ import {
   type ListedSet,
   type OperationContext,
 } from '../../engine';
-import { countOf, formatBytes, groupDigits, joinPath } from '../../engine/helpers';
+import { asOfTimeOf, countOf, formatBytes, groupDigits, joinPath } from '../../engine/helpers';
 import { formatTable } from '../formatTable';
 import type { Outcome } from '../output';
 import type { Invocation } from '../readArguments';
@@ -37,7 +37,8 @@ export async function runList(invocation: Invocation, ctx: OperationContext): Pr
 
 /** Creates the error for a location that has no set under a name. It lists the names that do have sets. */
 export async function noBackupsError(location: string, name: string): Promise<BackupError> {
-  const hint = (await describeBackupNames(location)) || ' Check --directory, or create a backup.';
+  const advice = asOfTimeOf(location) === undefined ? ' Check --directory, or create a backup.' : '';
+  const hint = (await describeBackupNames(location, name)) || advice;
   return new BackupError('notABackup', `${location} has no backup set of "${name}".${hint}${suggestAsOf(location)}`);
 }
 

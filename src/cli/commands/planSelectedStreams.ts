@@ -43,7 +43,7 @@ export async function planSelectedStreams(
     const advice = 'Specify the location with --directory, and the name of the backups with --name.';
     throw new BackupError(
       'notABackup',
-      `${directory} has no backups of ${name}. ${advice}${await describeBackupNames(directory)}${suggestAsOf(directory)}`,
+      `${directory} has no backups of ${name}. ${advice}${await describeBackupNames(directory, name)}${suggestAsOf(directory)}`,
     );
   }
   const { points, notes, omissions, alternatives, gaps, unavailable } = selectDefaultRestorePoints(backups, {

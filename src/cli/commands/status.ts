@@ -20,7 +20,7 @@ export async function runStatus(invocation: Invocation, ctx: OperationContext): 
   const outcome = await checkStatus(request, ctx.signal);
   for (const text of 'result' in outcome ? outcome.result.warnings : []) printLog(invocation, 'warning', text);
   const isEmpty = 'result' in outcome && outcome.result.streams.length === 0;
-  const names = isEmpty ? (await describeBackupNames(location)).trim() : '';
+  const names = isEmpty ? (await describeBackupNames(location, request.context)).trim() : '';
   const alternatives = 'result' in outcome ? listLossAlternatives(outcome.result) : [];
   const details = [...outcome.details, ...(await describeAlternatives(invocation, alternatives))];
   if (names !== '') details.push(names);

@@ -7,6 +7,7 @@ import { joinPath } from '../storage/address';
 import type { Catalog } from './catalog';
 import { folderExists, ignoreUnreadable } from './logs/catalogFolder';
 import { CatalogReader, type CatalogOptions } from './catalogReader';
+import type { CatalogSet } from './restorePoint';
 import { mapSets } from './setCache';
 import { describeThawing } from './setHealth';
 
@@ -48,9 +49,10 @@ export async function readLocation(
   return { contextFolder, catalog, unreadableSets: unreadableSets.flat() };
 }
 
-/** Returns whether a location has no set that is readable or merely archived. */
+/** Returns whether a location has no set that is merely archived, or that is readable and not damaged in every stream. */
 export function hasNoSoundSet({ catalog, unreadableSets }: ContextBackups): boolean {
-  return catalog.input.sets.length === 0 && !unreadableSets.some(({ isArchived }) => isArchived);
+  const isLost = ({ points }: CatalogSet) => points.length > 0 && points.every((point) => catalog.isDamaged(point));
+  return catalog.input.sets.every(isLost) && !unreadableSets.some(({ isArchived }) => isArchived);
 }
 
 async function describeIfUnreadable(directory: string): Promise<UnreadableSet[]> {

@@ -65,6 +65,17 @@ export function asOfTimeOf(path: string): number | undefined {
   return isRemote(path) ? parseS3Address(path).asOf : undefined;
 }
 
+/**
+ * Checks that a path that will be written does not name an earlier time.
+ *
+ * @throws BackupError `invalidOption`
+ */
+export function assertNotAsOf(path: string, option = 'directory'): void {
+  if (asOfTimeOf(path) === undefined) return;
+  const text = `${path} is read-only, because its address has a time. To write to the location, omit the ~ and the time after the bucket's name.`;
+  throw new BackupError('invalidOption', text, { option });
+}
+
 /** Returns the folder that contains a path. A bucket is its own parent, like the root of a file system. */
 export function parentOf(path: string): string {
   return isRemote(path) && parseS3Address(path).key === '' ? path : dirname(path);

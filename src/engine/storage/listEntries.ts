@@ -26,7 +26,7 @@ export async function listEntries(path: string, signal?: AbortSignal): Promise<F
   if (!isRemote(path)) return await withFileErrors('list the folder', path, () => listLocalEntries(path));
   const { files, folders } = await storageOf(path).list(path, { signal });
   if (files.length + folders.length > 0) return toFolderEntries(files, folders);
-  const text = `Could not list the folder (${path}): it does not exist. Check the address; it may have been deleted.`;
+  const text = `The backup or folder ${path} does not exist. Check the address; it may have been deleted.`;
   throw new BackupError('fileAccess', text, { cause: Object.assign(new Error(text), { code: 'ENOENT' }) });
 }
 

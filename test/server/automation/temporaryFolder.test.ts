@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { mkdirSync, readdirSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import type { BackupResult } from '../../../src/engine/results/runResults';
 import { asRootSync } from '../../support/disk/asRoot';
 import { canMount, withFullDisk } from '../../support/disk/fullDisk';
@@ -68,6 +68,9 @@ describe('an unusable temporary folder', () => {
     execFileSync('tar', ['-cf', folder('packed.tar'), '-C', folder('local'), 'prod']);
     env['TMPDIR'] = folder('missing');
     assert.match((await run(1, 'verify', 'packed.tar')).log, /Could not unpack .*does not exist\. Set TMPDIR/);
+    const object = `${await s3.newLocation()}/packed.tar`;
+    await s3.put(object, readFileSync(folder('packed.tar')));
+    assert.match((await run(1, 'verify', object)).log, /: the temporary folder .*missing does not exist\. Set TMPDIR/);
   });
 
   it('is reported with TMPDIR if it is read-only', async function () {

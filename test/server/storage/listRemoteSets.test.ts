@@ -179,7 +179,7 @@ describe('listing and inspecting sets in object storage', () => {
     await assert.rejects(inspectSource(location), expected);
     for (const read of [inspectSource, readConfigurations, verify]) {
       await assert.rejects(read(`${location}/stream_ORDERS.tgz`), expected);
-      await assert.rejects(read(`${location}/other`), { code: 'fileAccess', message: /\/other\): it does not exist/ });
+      await assert.rejects(read(`${location}/other`), { code: 'fileAccess', message: /\/other does not exist/ });
     }
   });
 });

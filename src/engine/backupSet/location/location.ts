@@ -122,9 +122,9 @@ export interface Location {
    * Prepares a verification of a whole set.
    *
    * @returns The function to call if every file matches the manifest. It keeps the files from counting as modified, unless
-   * they were replaced during the verification, and never throws.
+   * they were replaced during the verification. It never throws, and returns the error if it could not record that.
    */
-  startVerification(set: string, manifest: Manifest): Promise<() => Promise<void>>;
+  startVerification(set: string, manifest: Manifest): Promise<() => Promise<unknown>>;
 
   /** Returns a sentence that explains why a prune must leave a set alone, if there is a reason. */
   findRemovalObstacle(set: string): Promise<string | undefined>;

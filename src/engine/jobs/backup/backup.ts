@@ -9,6 +9,7 @@ import { BackupError, isCancelled, messageOf, toBackupError, type ErrorCode } fr
 import { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { type Emit } from '../../progress';
 import type { BackupResult } from '../../results/runResults';
+import { assertNotAsOf } from '../../storage/address';
 import { checkStreamNames } from '../../util/existingName';
 import { abandonIfHungAfterAbort, throwIfAborted, raceWithAbort } from '../../util/async/abort';
 import type { OperationContext } from '../run/operationContext';
@@ -43,6 +44,7 @@ import { selectMatchingStreams } from './selectMatchingStreams';
  */
 export async function backup(options: BackupRequest, ctx: OperationContext): Promise<BackupResult> {
   checkStreamNames(options.streams);
+  assertNotAsOf(options.backupFolder);
   const request = { ...options, encryption: await chooseEncryption(options, ctx), catalogReader: new CatalogReader() };
   const firstTask = request.incremental === true ? 'readStream' : 'backup';
   const result = request.data

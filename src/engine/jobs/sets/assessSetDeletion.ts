@@ -9,7 +9,7 @@ import { CatalogReader } from '../../catalog/catalogReader';
 import { ignoreUnreadable } from '../../catalog/logs/catalogFolder';
 import { findPointsBeforeKeyChange } from '../../catalog/retention/keyChanges';
 import { BackupError, toBackupError } from '../../errors';
-import { resolvePath } from '../../storage/address';
+import { assertNotAsOf, resolvePath } from '../../storage/address';
 import { DependentFinder } from './dependentFinder';
 import { createOperationFinder } from './operationFinder';
 
@@ -58,8 +58,9 @@ export async function assertSetNotInUse(
   }
 }
 
-/** @throws BackupError `notABackup`; `fileAccess` if the set is being read. */
+/** @throws BackupError `invalidOption`, `notABackup`; `fileAccess` if the set is being read. */
 export async function assertChangeable(directory: string): Promise<void> {
+  assertNotAsOf(directory);
   if (!(await locationOf(directory).isChangeableSet(directory)) || isPartialFolderName(basename(directory))) {
     const text = `${directory} is not a backup set, so it was not changed. Choose the folder that contains ${manifestName}.`;
     throw new BackupError('notABackup', text);

@@ -9,7 +9,7 @@ import { applyRetention, type RetentionDecision } from '../../catalog/retention/
 import type { RetentionRule } from '../../catalog/retention/retentionSlots';
 import { messageOf } from '../../errors';
 import type { PrunedSet } from '../../results/runResults';
-import { resolvePath } from '../../storage/address';
+import { assertNotAsOf, resolvePath } from '../../storage/address';
 import { traitsOf } from '../../storage/traits';
 import { inParallel } from '../../util/async/inParallel';
 import { createOperationFinder, type OperationFinder } from './operationFinder';
@@ -65,6 +65,7 @@ export async function planPruning(request: PruneRequest, signal?: AbortSignal): 
 
 /** Like {@link planPruning}, but returns the whole plan, which `pruneSets` can reuse. */
 export async function createPrunePlan(request: PruneRequest, signal?: AbortSignal): Promise<PrunePlan> {
+  for (const folder of request.folders) assertNotAsOf(folder);
   const { reader = new CatalogReader() } = request;
   const catalogs = await readCatalogs({ ...request, reader }, signal);
   return await planPruningFromCatalogs(request, catalogs, new ReplacementChecker(reader.sets, signal));

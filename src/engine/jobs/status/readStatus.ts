@@ -1,17 +1,18 @@
 import { basename } from 'node:path';
 import { formatSetFolderName } from '../../backupSet/layout/layout';
 import { contextFolderName } from '../../backupSet/layout/names';
+import { suggestAsOf } from '../../backupSet/read/listContextSets';
 import { acceptResets } from '../../catalog/acceptResets';
 import type { Catalog } from '../../catalog/catalog';
 import { readCatalog } from '../../catalog/catalogReader';
 import { readDrillRecords } from '../../catalog/logs/drillLog';
 import { readJobs, type JobRecord } from '../../catalog/jobs/jobLog';
-import { readLocation, type ContextBackups } from '../../catalog/readLocation';
+import { hasNoSoundSet, readLocation, type ContextBackups } from '../../catalog/readLocation';
 import type { CatalogSet } from '../../catalog/restorePoint';
 import { applyRetention, type KeepReason } from '../../catalog/retention/applyRetention';
 import { BackupError } from '../../errors';
 import type { DrillRecord } from '../../results/drillResults';
-import { joinPath } from '../../storage/address';
+import { asOfTimeOf, assertNotAsOf, joinPath } from '../../storage/address';
 import { mapYielding } from '../../util/async/eventLoopYielder';
 import { countOf } from '../../util/text/countOf';
 import { joinNames } from '../../util/text/joinNames';
@@ -74,7 +75,14 @@ export async function readStatus(request: StatusRequest, signal?: AbortSignal): 
   const drills = await readDrillRecords(backups.contextFolder, context);
   const status = await assessLocation({ ...backups, jobs, scheduledFailure, drills }, request);
   const heldSets = await findHeldSets(backups.catalog, request);
+  if (hasNoSoundSet(backups)) notes.push(...adviseOnEarlierVersions(location));
   return { ...status, notes: [...notes, ...status.notes], ...(heldSets.length > 0 && { heldSets }) };
+}
+
+function adviseOnEarlierVersions(location: string): string[] {
+  const advice = suggestAsOf(location).trim();
+  if (advice === '') return [];
+  return [asOfTimeOf(location) === undefined ? `${advice} Pass that flag to list, verify or restore.` : advice];
 }
 
 /** Determines the status from the records of a location, without reading any file. */
@@ -175,6 +183,7 @@ async function acceptRequestedResets(
   signal: AbortSignal | undefined,
 ): Promise<string[]> {
   if (patterns === undefined) return [];
+  assertNotAsOf(location);
   const catalog = await readCatalog(location, context, { signal });
   const open = [...catalog.histories].filter(([, { resets }]) => resets.length > 0).map(([name]) => name);
   const unmatched = patterns.find((pattern) => !open.some((name) => isStreamSelected(name, { streams: [pattern] })));

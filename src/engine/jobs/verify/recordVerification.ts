@@ -3,9 +3,10 @@ import { readManifest } from '../../backupSet/manifest/manifestFile';
 import { backupSetFolderOf, type BackupSource, type SourceStream } from '../../backupSet/read/source';
 import type { FileVerificationResult, VerificationLog } from '../../catalog/logs/verificationLog';
 import { isDiskFull } from '../../disk/fileError';
-import { isDamageCode, type BackupError } from '../../errors';
+import { isDamageCode, messageOf, type BackupError } from '../../errors';
 import type { ArchiveSummary } from '../../model';
 import type { Emit } from '../../progress';
+import { isReadOnlyFailure } from '../../storage/storage';
 import { describeOmittedBlock } from '../run/describeOmittedBlock';
 import { buildNotRestorableField } from '../run/notRestorable';
 import type { VerifyProblem, VerifyResult } from '../../results/runResults';
@@ -114,6 +115,15 @@ export function warnIfDiskFull(error: unknown, emit: Emit): void {
   const text =
     'The disk is full, so this finding was not recorded for status, restore and prune. ' +
     'Free some space, then verify the backup again.';
+  emit({ kind: 'message', level: 'warning', text });
+}
+
+/** Warns if the record of an intact set's upload could not be written. A read-only location needs no warning. */
+export function warnIfUploadNotRecorded(error: unknown, emit: Emit): void {
+  if (error === undefined || isReadOnlyFailure(error)) return;
+  const text =
+    `The backup is intact, but the record of its upload was not written. ${messageOf(error)} ` +
+    'Until a verification writes that record, prune relies on this backup only with --rehash.';
   emit({ kind: 'message', level: 'warning', text });
 }
 

@@ -21,7 +21,7 @@ import { verifyPackedBackup } from './verifyPackedBackup';
 import type { VerifyRequest } from './verifyRequest';
 import { countOf } from '../../util/text/countOf';
 import { VerificationLog } from '../../catalog/logs/verificationLog';
-import { recordDecryptedStreams, recordVerification } from './recordVerification';
+import { recordDecryptedStreams, recordVerification, warnIfUploadNotRecorded } from './recordVerification';
 import { joinPath, resolvePath } from '../../storage/address';
 import { findDamage } from './isInconclusive';
 import { isStorageFailure } from '../../storage/storage';
@@ -91,7 +91,7 @@ async function verify(request: VerifyRequest, ctx: OperationContext): Promise<Ve
     notBackedUp,
     ...(gaps.length > 0 && { gaps }),
   };
-  if (isIntact) await recordIntact?.();
+  if (isIntact) warnIfUploadNotRecorded(await recordIntact?.(), ctx.emit);
   const isDecrypted = (archive?: VerifiedArchive) => archive?.problems.length === 0 && archive.notDecrypted !== true;
   await recordDecryptedStreams(source.streams.filter((_, index) => isDecrypted(archives[index])));
   const { verifications = new VerificationLog() } = request;

@@ -1,6 +1,6 @@
 import { BackupError, isBackupError, messageOf } from '../../errors';
 import { escapeInvisible } from '../../util/text/escapeInvisible';
-import { isStorageFailure } from '../storage';
+import { isStorageFailure, quotaCause } from '../storage';
 import { StallError } from './httpTransport';
 
 /** The verb for each request in an error message, by the name of the permission that it needs. */
@@ -126,7 +126,7 @@ function diagnoseFeature(text: string, status: number, action: S3Action, reply: 
   if (status === 429 || (status >= 500 && status !== 501)) return undefined;
   if (quotaPattern.test(text)) {
     return {
-      ...permanent(`the bucket's quota is exceeded (${reply}). Prune backups, or raise the quota.`),
+      ...permanent(`${quotaCause} (${reply}). Prune backups, or raise the quota.`),
       isDenied: true,
     };
   }

@@ -1,7 +1,9 @@
+import { existsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { readFileIdentity, type FileIdentity } from '../../../disk/archiveFile';
 import { readFreeDiskBytes } from '../../../disk/freeSpace';
 import { createTemporaryFile, type TemporaryEntry } from '../../../disk/temporary/temporaryFolder';
+import { temporaryFolderVariable } from '../../../disk/temporaryPath';
 import { BackupError, toBackupError } from '../../../errors';
 import type { ArchiveSummary, JsonObject, StreamConfig } from '../../../model';
 import { parentOf } from '../../../storage/address';
@@ -65,8 +67,12 @@ export async function assertDownloadSpace(bytes: number): Promise<void> {
 /** Keeps `fileAccess`, which a verification reports as damage, only for an object that is missing from its backup. */
 async function classifyFailure({ path, sha256 }: RemoteFile, error: BackupError): Promise<BackupError> {
   if (error.code !== 'fileAccess') return error;
-  if ((await storageOf(path).stat(path)) !== undefined)
-    return new BackupError('storageUnavailable', error.message, { cause: error });
+  if ((await storageOf(path).stat(path)) !== undefined) {
+    const text = existsSync(tmpdir())
+      ? error.message
+      : `Could not download ${path}: the temporary folder ${tmpdir()} does not exist. Set ${temporaryFolderVariable} to an existing, writable folder.`;
+    return new BackupError('storageUnavailable', text, { cause: error });
+  }
   const set = listPossibleSets(parentOf(path)).slice(1).at(-1);
   if (sha256 !== undefined && set !== undefined) await assertHasManifestObject(set);
   return error;

@@ -8,8 +8,9 @@ import type { Manifest } from '../../manifest/manifest';
  * throws, because the credentials may be read-only.
  *
  * @param states The states from before the files were read. An object that was replaced since then stays unverified.
+ * @returns The error if the record could not be written.
  */
-export async function recordObjectVersions(set: string, { files }: Manifest, states: FileStates): Promise<void> {
+export async function recordObjectVersions(set: string, { files }: Manifest, states: FileStates): Promise<unknown> {
   const objects = new Map(
     files.flatMap(({ path }) => {
       const state = states.get(path);
@@ -19,11 +20,12 @@ export async function recordObjectVersions(set: string, { files }: Manifest, sta
   try {
     const { condition, recorded } = await readUploadState(set);
     if (condition !== 'listed' || [...objects].every(([path, state]) => isSameObject(state, recorded.get(path))))
-      return;
+      return undefined;
     await writeUploadMarker(set, { state: 'complete', objects });
     // After a concurrent deletion, a complete marker would make the prefix look like a damaged set.
     if (!(await hasManifestObject(set))) await writeUploadMarker(set, { state: 'incomplete', objects });
-  } catch {
-    // Without the record, the archives are only shown as unverified.
+    return undefined;
+  } catch (error) {
+    return error;
   }
 }

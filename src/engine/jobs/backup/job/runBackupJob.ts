@@ -7,7 +7,7 @@ import { messageOf, toPlainError, type PlainError } from '../../../errors';
 import type { ConnectionSettings } from '../../../model';
 import { redact } from '../../../redact';
 import type { BackupResult, StreamBackupResult } from '../../../results/runResults';
-import { joinPath } from '../../../storage/address';
+import { assertNotAsOf, joinPath } from '../../../storage/address';
 import { raceWithAbort } from '../../../util/async/abort';
 import { describeUnmatchedPatterns, hasPatternsOrExclusions } from '../../../util/streamSelection';
 import { settledWithin } from '../../../util/async/withTimeout';
@@ -50,7 +50,10 @@ export async function runBackupJob(request: BackupJobRequest, ctx: OperationCont
   const contextFolder = joinPath(request.backupFolder, contextFolderName(context));
   let marked: Promise<(() => Promise<void>) | undefined> | undefined;
   let outcome: BackupJobOutcome;
+  let isReadOnly = true;
   try {
+    assertNotAsOf(request.backupFolder);
+    isReadOnly = false;
     const settings = await request.resolveSettings();
     // If the location is not writable, the backup reports that.
     marked = removeLeftovers(contextFolder, ctx)
@@ -84,7 +87,7 @@ export async function runBackupJob(request: BackupJobRequest, ctx: OperationCont
     job = await recordJobRun(contextFolder, context, { scope, lastRun, lastSet, deleted }, warn);
     await removeMarker?.();
   };
-  await waitUnlessCanceled(record(), ctx.signal, canceledRecordTimeoutMs);
+  if (!isReadOnly) await waitUnlessCanceled(record(), ctx.signal, canceledRecordTimeoutMs);
   if (metricsFile === undefined) return outcome;
   const written = writeJobMetrics(metricsFile, context, job).catch((error: unknown) => {
     if (!ctx.signal.aborted) outcome = addMetricsFailure(outcome, error);

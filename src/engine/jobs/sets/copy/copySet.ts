@@ -18,7 +18,7 @@ import { hashFile } from '../../../disk/hashFile';
 import { ifExists } from '../../../disk/readJson';
 import { BackupError, toBackupError } from '../../../errors';
 import type { CopyBackupResult } from '../../../results/runResults';
-import { joinPath } from '../../../storage/address';
+import { assertNotAsOf, joinPath } from '../../../storage/address';
 import { storageOf } from '../../../storage/storageOf';
 import { traitsOf } from '../../../storage/traits';
 import type { CopiedFile } from '../../../transfer/threads/transferTasks';
@@ -83,6 +83,7 @@ async function copyWithAncestors(request: CopySetRequest, ctx: OperationContext)
  * @throws BackupError `notABackup`, `invalidOption`, or an error of `readManifest`.
  */
 export async function readCopySource({ source, target }: CopySetRequest): Promise<Manifest> {
+  assertNotAsOf(target, 'target');
   await assertOutsideSets(target, 'target');
   await assertHasManifest(source);
   return await readManifest(source);
