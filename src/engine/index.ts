@@ -222,3 +222,6 @@ export type { AssessedBackup, SetReader } from './catalog/setReader';
 export type { PlanRequest } from './jobs/restore/plan/planRestore';
 
 export { suggestAsOf } from './backupSet/read/listContextSets';
+export { assessSalvage } from './jobs/report/assessSalvage';
+export type { SalvageRequest } from './jobs/salvage/salvageRequest';
+export type { SalvagedStream, SalvageFindings, SalvageResult } from './results/salvageResults';

@@ -20,5 +20,6 @@ export { cleanUpRestore } from '../jobs/recovery/cleanUpRestore';
 export { planRestore } from '../jobs/restore/plan/planRestore';
 export { planRestoreFromSources } from '../jobs/restore/plan/planRestoreFromSources';
 export { restore } from '../jobs/restore/restore';
+export { salvageStore } from '../jobs/salvage/salvageStore';
 export { copySet } from '../jobs/sets/copy/copySet';
 export { copyStandaloneSet } from '../jobs/sets/copy/copyStandaloneSet';

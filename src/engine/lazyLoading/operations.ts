@@ -47,4 +47,5 @@ export const removePeer = lazy(loadChanging, 'removePeer');
 export const resolveOperation = lazy(loadChanging, 'resolveOperation');
 export const restore = lazy(loadChanging, 'restore');
 export const rollBackToPoint = lazy(loadChanging, 'rollBackToPoint');
+export const salvageStore = lazy(loadChanging, 'salvageStore');
 export const scaleReplicas = lazy(loadChanging, 'scaleReplicas');

@@ -122,7 +122,7 @@ export interface StreamExtent extends HeldMessages {
 }
 
 /** The operation before which a safety backup was taken. */
-export type SafetyReason = 'replace' | 'delete' | 'purge' | 'deleteMessage' | 'deleteConsumer' | 'copy';
+export type SafetyReason = 'replace' | 'delete' | 'purge' | 'deleteMessage' | 'deleteConsumer' | 'copy' | 'salvage';
 
 /**
  * The backup to use for recovering a stream: the latest good backup or, if the stream has lost messages and the user

@@ -10,7 +10,7 @@ const storeFolderName = 'jetstream';
 /** Subfolder of an account that contains one folder per stream. */
 export const streamsFolder = 'streams';
 /** Subfolder of the system account that contains the Raft state of a cluster. */
-const clusterFolder = '_js_';
+export const clusterFolder = '_js_';
 
 /** The data directory of a standalone server. */
 export interface ServerStore {

@@ -63,6 +63,8 @@ export async function runTransfer(
         return await transferReadStream(task, thread.connections, progress, signal);
       case 'merge':
         return await transferMerge(task, progress, signal, thread.workerFile);
+      case 'salvage':
+        return await (await import('./transferSalvage.js')).transferSalvage(task, progress, signal);
       case 'verify':
         return await transferVerify(task, progress, signal, { workerFile: thread.workerFile });
       case 'restore':

@@ -56,6 +56,12 @@ export class SequenceSet {
     return chunk !== undefined && chunkHas(chunk, low & 0xffff);
   }
 
+  addAll(other: SequenceSet): void {
+    for (const [key, chunk] of other.chunks)
+      for (const member of membersOf(chunk))
+        this.add(Math.floor(key / chunkSpan), (key % chunkSpan) * chunkSpan + member);
+  }
+
   /** Removes every member of `other` from this set, and returns the number of members removed. */
   deleteAll(other: SequenceSet): number {
     let deleted = 0;

@@ -51,6 +51,12 @@ export class BlockIndex {
     return last < begin || BigInt(this.deleted.countRange(begin, last)) === last - begin + 1n;
   }
 
+  /** Adds the deleted sequences to another set, and releases them. */
+  moveDeletedTo(other: SequenceSet): void {
+    other.addAll(this.deleted);
+    this.releaseDeletedSet();
+  }
+
   /** Releases the set of deleted sequences after the block has been read. */
   releaseDeletedSet(): void {
     this.deleted = new SequenceSet();

@@ -12,7 +12,7 @@ import { isUint64Greater, readUint32, uint64FromHalves } from '../bytes/uint64';
 export const hasHeadersBit = 0x8000_0000;
 /** Flags in the upper half of a sequence: erased or skipped, and tombstone (server 2.10 and later). */
 export const erasedBit = 0x8000_0000;
-const tombstoneBit = 0x4000_0000;
+export const tombstoneBit = 0x4000_0000;
 
 export const recordHeaderSize = 22;
 export const hashSize = 8;

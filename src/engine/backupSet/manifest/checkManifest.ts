@@ -1,5 +1,6 @@
 import { BackupError, type ErrorCode } from '../../errors';
 import type { ArchiveFormat, ConsumerPosition, ConsumerSnapshot, JsonObject } from '../../model';
+import type { SalvageFindings } from '../../results/salvageResults';
 import {
   manifestKind,
   newestManifestVersion,
@@ -79,6 +80,7 @@ function parseManifestStream(stream: JsonMember): ManifestStream {
   const folder = outcome === 'backedUp' ? stream.get('folder').fileName() : undefined;
   const name = stream.get('name');
   const increment = stream.find('increment');
+  const salvage = stream.find('salvage');
   return {
     // A stream that was not backed up may have been requested by an invalid name. That name is never used for a
     // restore.
@@ -111,7 +113,23 @@ function parseManifestStream(stream: JsonMember): ManifestStream {
       'rolledBackConsumers',
       stream.find('rolledBackConsumers')?.list((each) => each.text()),
     ),
+    ...optionalProperty('salvage', salvage && parseSalvageFindings(salvage)),
     missingConsumers: stream.get('missingConsumers').list(parseConsumerSnapshot),
+  };
+}
+
+function parseSalvageFindings(findings: JsonMember): SalvageFindings {
+  return {
+    lostSequences: findings
+      .get('lostSequences')
+      .list((range) => ({ first: String(range.get('first').sequence()), last: String(range.get('last').sequence()) })),
+    damagedFiles: findings
+      .get('damagedFiles')
+      .list((each) => ({ file: each.get('file').text(), problem: each.get('problem').text() })),
+    mayHaveDeletedMessages: findings.get('mayHaveDeletedMessages').oneOf([true, false]),
+    // A later release may add a value.
+    configurationFrom: findings.get('configurationFrom').text() as SalvageFindings['configurationFrom'],
+    problems: findings.get('problems').list((each) => each.text()),
   };
 }
 

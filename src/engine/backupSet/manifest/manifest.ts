@@ -1,5 +1,6 @@
 import type { ErrorCode } from '../../errors';
 import type { ArchiveFormat, ConsumerSnapshot, JsonObject } from '../../model';
+import type { SalvageFindings } from '../../results/salvageResults';
 import { archiveFileNameOf, backupJsonName, dataFolder, incrementJsonName } from '../layout/layout';
 import type { SafetyReason } from '../../results/recoveryResults';
 import type { ComparedArchive } from '../../results/runResults';
@@ -78,6 +79,8 @@ export interface ManifestStream extends Partial<ComparedArchive> {
   verdict?: JsonObject;
   /** Reason why no server can restore the archive without modification, even though the archive is intact. */
   notRestorable?: string;
+  /** What was lost or uncertain. Present only in a set that was salvaged from a server's store. */
+  salvage?: SalvageFindings;
   /** Consumers that were saved at their ack floor, because a temporary consumer read the stream. */
   rolledBackConsumers?: string[];
   /** Consumers that the server left out of the snapshot (nats-server#7829). */

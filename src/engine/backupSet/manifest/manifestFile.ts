@@ -38,9 +38,16 @@ export async function readManifest(folder: string): Promise<Manifest> {
 }
 
 function serializeManifestStream(stream: ManifestStream): JsonObject {
-  const { missingConsumers, error, increment, ...rest } = stream;
+  const { missingConsumers, error, increment, salvage, ...rest } = stream;
   return {
     ...rest,
+    ...(salvage && {
+      salvage: {
+        ...salvage,
+        lostSequences: salvage.lostSequences.map((range) => ({ ...range })),
+        damagedFiles: salvage.damagedFiles.map((file) => ({ ...file })),
+      },
+    }),
     ...(increment && { increment: { ...increment, parent: { ...increment.parent } } }),
     ...(error === undefined ? {} : { error: { ...error } }),
     missingConsumers: missingConsumers.map(({ name, config, position }) => {

@@ -22,6 +22,7 @@ import type { DrillTask, DrillTaskResult } from './drillTask';
 import type { MergeTask, MergeTaskResult, ReadStreamTask, ReadStreamTaskResult } from './incrementTasks';
 import type { KeyResultsByKind, KeyTask } from './keyTasks';
 import type { RewriteTask, RewriteTaskResult } from './rewriteTask';
+import type { SalvageTask, SalvageTaskResult } from './salvageTask';
 
 /** A task that writes one stream's snapshot to a folder. */
 export interface BackupTask extends SnapshotRequest {
@@ -277,6 +278,7 @@ export type TransferTask =
   | OmitReadersTask
   | ReadStreamTask
   | MergeTask
+  | SalvageTask
   | VerifyTask
   | RestoreTask
   | RewriteTask
@@ -300,6 +302,7 @@ interface ResultsByKind extends BucketResultsByKind, KeyResultsByKind {
   readStream: ReadStreamTaskResult;
   restore: RestoreTaskResult;
   rewrite: RewriteTaskResult;
+  salvage: SalvageTaskResult;
   tail: SnapshotRewriteResult;
   omitReaders: SnapshotRewriteResult;
   unverifiedSnapshot: undefined;

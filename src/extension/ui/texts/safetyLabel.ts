@@ -8,6 +8,7 @@ const labelsByReason: Readonly<Record<SafetyReason, string>> = {
   deleteMessage: t('safety backup before deleting a message'),
   deleteConsumer: t('safety backup before deleting a consumer'),
   copy: t('safety backup for a copy'),
+  salvage: t('salvaged from a store directory'),
 };
 
 /** Returns the label of a safety backup, or an empty string for an ordinary one. */

@@ -1,0 +1,86 @@
+import { loadWasm } from '../bytes/wasm';
+import { crc32c, maskCrc } from '../s2/crc32c';
+import { hashSize } from '../v1/messageBlock';
+
+/** `cmp`, and the number of the S2 algorithm. The uncompressed size and an S2 stream follow. */
+const magic = Buffer.from('cmp\x01', 'latin1');
+const streamIdentifier = Buffer.from('\xff\x06\x00\x00S2sTwO', 'latin1');
+/** Uncompressed size of every chunk but the last, and its encoding at the start of a compressed chunk. */
+const chunkBytes = 1024 * 1024;
+const chunkLengthPrefix = Buffer.of(0x80, 0x80, 0x40);
+const compressedChunk = 0;
+const storedChunk = 1;
+/** A chunk starts with its type, a length of three bytes and a CRC. */
+const chunkHeaderSize = 8;
+/** Number of chunks with a wrong CRC after which the search for the next chunk ends, so that it takes linear time. */
+const maxFailedChunks = 256;
+
+/** Largest block that is read, before and after decompression. Servers write up to 8 MiB, and one message of 32 MiB. */
+export const maxBlockBytes = 64 * 1024 * 1024;
+
+export function isCompressedBlock(file: Buffer): boolean {
+  return file.subarray(0, magic.length).equals(magic);
+}
+
+/**
+ * Decompresses a message block. A damaged chunk is decoded as far as possible, because the checksums of the records show
+ * which of its bytes are right. Never throws.
+ */
+export function decompressBlock(file: Buffer): Buffer {
+  // The checksum of the last record is not compressed.
+  const stream = file.subarray(0, Math.max(0, file.length - hashSize));
+  const identifierAt = stream.subarray(0, 32).indexOf(streamIdentifier);
+  const parts: Uint8Array[] = [];
+  let size = 0;
+  let failures = 0;
+  const decodeIfIntact = (at: number): Buffer | undefined => {
+    if (failures >= maxFailedChunks || !mayBeChunk(stream, at)) return undefined;
+    const plain = decodeChunk(stream.subarray(at, endOf(stream, at)));
+    if (maskCrc(crc32c(plain, 0, plain.length)) === stream.readUint32LE(at + 4)) return Buffer.from(plain);
+    failures += 1;
+    return undefined;
+  };
+  let damagedFrom = identifierAt < 0 ? 0 : identifierAt + streamIdentifier.length;
+  for (let at = damagedFrom; at <= stream.length && size < maxBlockBytes;) {
+    const plain = decodeIfIntact(at);
+    if (plain === undefined && at < stream.length) {
+      at += 1;
+      continue;
+    }
+    if (at > damagedFrom) parts.push(Buffer.from(decodeChunk(stream.subarray(damagedFrom, at))));
+    if (plain === undefined) break;
+    parts.push(plain);
+    size += plain.length + (at > damagedFrom ? chunkBytes : 0);
+    damagedFrom = at = endOf(stream, at);
+  }
+  return Buffer.concat([...parts, file.subarray(stream.length)]);
+}
+
+function endOf(stream: Buffer, at: number): number {
+  return at + 4 + stream.readUintLE(at + 1, 3);
+}
+
+/** Returns whether a full chunk, or the last one, may start at an offset. */
+function mayBeChunk(stream: Buffer, at: number): boolean {
+  const type = stream[at];
+  if ((type !== compressedChunk && type !== storedChunk) || at + chunkHeaderSize > stream.length) return false;
+  const end = endOf(stream, at);
+  const body = at + chunkHeaderSize;
+  if (end > stream.length || end <= body || end - body > 2 * chunkBytes) return false;
+  if (end === stream.length) return true;
+  if (type === storedChunk) return end - body === chunkBytes;
+  return stream.subarray(body, body + chunkLengthPrefix.length).equals(chunkLengthPrefix);
+}
+
+/** Returns as much of a chunk's content as can be decoded. The result is valid until the next call. */
+function decodeChunk(chunk: Buffer): Uint8Array {
+  const body = chunk.subarray(chunkHeaderSize, chunkHeaderSize + 2 * chunkBytes);
+  if (chunk[0] === storedChunk) return body.subarray(0, chunkBytes);
+  // The declared length is not needed, and may be damaged. Its last byte has no continuation bit.
+  const elementsAt = Math.min(body.findIndex((byte) => byte < 0x80) + 1, chunkLengthPrefix.length);
+  const wasm = loadWasm();
+  const from = wasm.addressOf(body, elementsAt, body.length);
+  const target = wasm.decodeBufferAddress;
+  const fault = wasm.call.decode(from, from + body.length - elementsAt, target, chunkBytes);
+  return wasm.memory.subarray(target, target + (fault === 0 ? chunkBytes : Math.min(wasm.results[0]!, chunkBytes)));
+}

@@ -1,0 +1,163 @@
+import { stat } from 'node:fs/promises';
+import { relative, sep } from 'node:path';
+import { withFileErrors } from '../../disk/fileError';
+import { createUnpackedCopy, toPackedFilePaths, type UnpackedCopy } from '../../disk/packed/unpackedCopy';
+import { BackupError, toBackupError, toPlainError, type ErrorCode } from '../../errors';
+import { toStreamState } from '../../nats/api/replies';
+import type { TransferProgress } from '../../progress';
+import type { SalvagedStream, SalvageResult } from '../../results/salvageResults';
+import type { SalvageTaskResult } from '../../transfer/threads/salvageTask';
+import { withWorkers } from '../../transfer/threads/workerPool';
+import { reportProgress, type OperationContext } from '../run/operationContext';
+import { RunMeter } from '../run/runMeter';
+import { findSubstitutes, readGivenConfigurations } from './findSubstitutes';
+import type { SalvageRequest } from './salvageRequest';
+import { SalvageSet } from './salvageSet';
+import { selectStoredStreams, type StoredStream } from './selectStoredStreams';
+
+/** Errors after which no other stream can be written either. */
+const fatalErrorCodes: ReadonlySet<ErrorCode> = new Set([
+  'cancelled',
+  'diskFull',
+  'storageDenied',
+  'storageUnavailable',
+]);
+
+/**
+ * Turns the store directory of a stopped server into a backup set, and continues after damage. Needs no server, and does
+ * not change the source. A stream that fails is reported in the result and does not stop the others.
+ *
+ * @throws BackupError if the source has no single stopped store or the selection is invalid; `cancelled`, `diskFull`, or
+ * an error of the storage. No set is left then.
+ */
+export async function salvageStore(request: SalvageRequest, ctx: OperationContext): Promise<SalvageResult> {
+  const { source } = request;
+  const isFolder = (await withFileErrors('read the store', source, () => stat(source))).isDirectory();
+  if (isFolder) return await salvageFolder(source, request, ctx);
+  const copy = await createUnpackedCopy(source, ctx.signal);
+  try {
+    return nameTarFile(await salvageFolder(copy.folder, request, ctx, listSkippedEntries(copy)), copy);
+  } catch (error) {
+    const { code, message, option } = toBackupError(error);
+    throw new BackupError(code, toPackedFilePaths(copy, message), { cause: error, ...(option && { option }) });
+  } finally {
+    await copy.remove();
+  }
+}
+
+async function salvageFolder(
+  root: string,
+  request: SalvageRequest,
+  ctx: OperationContext,
+  knownProblems: readonly string[] = [],
+): Promise<SalvageResult> {
+  const startedAt = new Date();
+  const { signal } = ctx;
+  const given = await readGivenConfigurations(request, signal);
+  const {
+    accounts,
+    selected,
+    problems: unsearched,
+  } = await selectStoredStreams(root, request, [...given.keys()], signal);
+  const problems = [...knownProblems, ...unsearched];
+  const unconfigured = selected.flatMap(({ stream, hasConfiguration }) => (hasConfiguration ? [] : stream));
+  const substitutes = await findSubstitutes(unconfigured, given, request, signal);
+  const names = selected.map(({ stream }) => stream);
+  const set = request.dryRun === true ? undefined : await SalvageSet.create(request, names, startedAt, ctx);
+  const meter = new RunMeter(
+    'backup',
+    names.map((name) => [name, 0]),
+  );
+  const streams: SalvagedStream[] = [];
+  try {
+    await withWorkers(ctx, 'salvage', async (pool) => {
+      for (const source of selected) {
+        const { stream } = source;
+        try {
+          const folder = await set?.createStreamFolder(stream);
+          const task = { stream, source, folder, substitute: substitutes.get(stream), encryption: set?.encryption };
+          const onProgress = (progress: TransferProgress) => reportProgress(ctx, meter.report(progress));
+          const salvaged = await pool.run({ kind: 'salvage', ...task }, onProgress, signal);
+          await set?.add(salvaged);
+          streams.push(toSalvagedStream(source, salvaged));
+        } catch (error) {
+          if (fatalErrorCodes.has(toBackupError(error).code)) throw error;
+          await set?.addFailure(stream, toPlainError(error));
+          streams.push(toFailedStream(source, error));
+        }
+        reportProgress(ctx, meter.end(stream));
+      }
+    });
+    const directory = await set?.finishOrDiscard(problems);
+    const seconds = (Date.now() - startedAt.getTime()) / 1000;
+    return {
+      source: request.source,
+      accounts,
+      ...(directory !== undefined && { directory }),
+      streams,
+      problems,
+      seconds,
+    };
+  } catch (error) {
+    await set?.discard();
+    throw error;
+  }
+}
+
+function toSalvagedStream(
+  { stream, account }: StoredStream,
+  { state, consumers, findings, archive }: SalvageTaskResult,
+): SalvagedStream {
+  const { messages, bytes, firstSeq, lastSeq } = toStreamState(state);
+  return {
+    name: stream,
+    ...(account !== undefined && { account }),
+    outcome: archive === undefined ? 'inspected' : 'salvaged',
+    messages,
+    bytes,
+    firstSeq: String(firstSeq),
+    lastSeq: String(lastSeq),
+    consumers: consumers.length,
+    ...findings,
+  };
+}
+
+function toFailedStream({ stream, account }: StoredStream, error: unknown): SalvagedStream {
+  return {
+    name: stream,
+    ...(account !== undefined && { account }),
+    outcome: 'failed',
+    messages: 0,
+    bytes: 0,
+    firstSeq: '0',
+    lastSeq: '0',
+    consumers: 0,
+    lostSequences: [],
+    damagedFiles: [],
+    mayHaveDeletedMessages: false,
+    configurationFrom: 'store',
+    problems: [],
+    error: toPlainError(error),
+  };
+}
+
+/** Describes the links that may stand for a stream or a part of one. */
+function listSkippedEntries({ file, folder, skipped }: UnpackedCopy): string[] {
+  return skipped
+    .map(({ path }) => relative(folder, path))
+    .filter((path) => path.split(sep).some((name) => ['jetstream', 'streams', 'msgs', 'obs'].includes(name)))
+    .map(
+      (path) =>
+        `${path} in ${file} is a link or a special file, so its data is missing. Pack the store again with tar -h.`,
+    );
+}
+
+/** Makes the texts of a result name the tar file instead of its temporary copy. */
+function nameTarFile(result: SalvageResult, copy: UnpackedCopy): SalvageResult {
+  const rename = (text: string) => toPackedFilePaths(copy, text);
+  const streams = result.streams.map(({ error, ...stream }) => ({
+    ...stream,
+    ...(error && { error: { ...error, message: rename(error.message) } }),
+  }));
+  return { ...result, streams, problems: result.problems.map(rename) };
+}

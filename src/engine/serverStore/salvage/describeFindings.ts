@@ -1,0 +1,60 @@
+import type { SequenceBounds } from '../../archive/messages/messageSource';
+import type { SalvageFindings } from '../../results/salvageResults';
+import { countOf } from '../../util/text/countOf';
+import { joinNames } from '../../util/text/joinNames';
+
+const maxDamagedFiles = 100;
+/** Number of files or ranges that the sentences name. */
+const maxNamed = 10;
+
+const configurationTexts: Record<SalvageFindings['configurationFrom'], string | undefined> = {
+  store: undefined,
+  file: 'The stored configuration is unreadable, so the one from the specified file is used.',
+  backup: 'The stored configuration is unreadable, so the one from the latest backup is used.',
+  unverified: 'The stored configuration may be damaged. Check it before you restore the stream.',
+  derived:
+    'The stored configuration is unreadable. The substitute has only the subjects of the stored messages, and no limits. Check it before you restore the stream.',
+};
+
+/** Everything that reading a stream has shown. */
+export interface SalvageFacts extends Pick<SalvageFindings, 'configurationFrom'> {
+  lost: readonly SequenceBounds[];
+  /** Set if messages after the last known sequence may be lost. */
+  lostAfter: bigint | undefined;
+  damage: ReadonlyMap<string, string>;
+  /** Why deleted messages may have returned, as a clause. */
+  revivalReason: string | undefined;
+  liftedLimits: readonly string[];
+  consumerProblems: readonly string[];
+}
+
+export function describeFindings(facts: SalvageFacts): SalvageFindings {
+  const { lost, lostAfter, damage, revivalReason, configurationFrom, liftedLimits, consumerProblems } = facts;
+  const damagedFiles = [...damage].slice(0, maxDamagedFiles).map(([file, problem]) => ({ file, problem }));
+  const problems = [
+    lost.length > 0 && describeLoss(lost),
+    lostAfter !== undefined && `Any messages after sequence ${lostAfter} are lost.`,
+    ...damagedFiles.slice(0, maxNamed).map(({ file, problem }) => `${file} ${problem}.`),
+    damage.size > maxNamed && `Further damaged files: ${damage.size - maxNamed}.`,
+    revivalReason !== undefined && `Deleted messages may have returned, because ${revivalReason}.`,
+    configurationTexts[configurationFrom],
+    liftedLimits.length > 0 && `It no longer has ${joinNames(liftedLimits)}, which would remove salvaged messages.`,
+    ...consumerProblems,
+  ];
+  return {
+    lostSequences: lost.map(({ firstSeq, lastSeq }) => ({ first: String(firstSeq), last: String(lastSeq) })),
+    damagedFiles,
+    mayHaveDeletedMessages: revivalReason !== undefined,
+    configurationFrom,
+    problems: problems.filter((text) => typeof text === 'string'),
+  };
+}
+
+function describeLoss(lost: readonly SequenceBounds[]): string {
+  const count = Number(lost.reduce((sum, { firstSeq, lastSeq }) => sum + lastSeq - firstSeq + 1n, 0n));
+  const named = lost
+    .slice(0, maxNamed)
+    .map(({ firstSeq, lastSeq }) => (firstSeq === lastSeq ? `${firstSeq}` : `${firstSeq}–${lastSeq}`));
+  const others = lost.length > maxNamed ? [countOf(lost.length - maxNamed, 'other range')] : [];
+  return `Lost ${countOf(count, 'sequence')}: ${joinNames([...named, ...others])}.`;
+}

@@ -1,0 +1,83 @@
+import type { SequenceBounds } from '../../archive/messages/messageSource';
+import type { StoreIndexes } from './readIndexes';
+import type { BlockSurvey } from './surveyBlocks';
+
+/** Number of ranges that are reported separately. The last one is extended over any others. */
+const maxRanges = 1000;
+
+/**
+ * Returns the sequences that may have had a message, but have neither a record nor a known deletion.
+ *
+ * @param lastSeq The last sequence that the stream is known to have used.
+ * @param expires Whether the stream has a maximum age, so that its first blocks can be removed without any write.
+ */
+export function findLostSequences(
+  survey: BlockSurvey,
+  indexes: StoreIndexes,
+  lastSeq: bigint,
+  expires: boolean,
+): SequenceBounds[] {
+  const { kept, deleted, gaps, damagedAfter, numbers } = survey;
+  const indexed = [...indexes.ranges.values()].sort(byFirstSeq);
+  const [firstNumber = Infinity] = numbers;
+  // If messages arrived after an index was written, limits may have removed any block that it lists.
+  const isComparable = survey.last.seq <= indexes.lastSeq;
+  const expected = [...indexes.ranges].flatMap(([number, range]) =>
+    isComparable && !(expires && number < firstNumber) ? [range] : [],
+  );
+  const tail = { firstSeq: (damagedAfter ?? survey.last.seq) + 1n, lastSeq };
+  // An index knows which of the sequences up to its last one existed. On 2.9, a block can lack its own.
+  const knownUpTo =
+    indexes.whole?.lastSeq ?? ([...numbers].every((each) => indexes.ranges.has(each)) ? indexes.lastSeq : 0n);
+  const possible = [...indexed, { firstSeq: knownUpTo + 1n, lastSeq }];
+  const candidates = intersect(merge([...gaps, ...expected, tail]), merge(possible));
+
+  const lost: SequenceBounds[] = [];
+  const search = (first: bigint, last: bigint): void => {
+    const known = BigInt(kept.countRange(first, last) + deleted.countRange(first, last));
+    if (known > last - first) return;
+    const previous = lost.at(-1);
+    if (previous !== undefined && (lost.length >= maxRanges || (known === 0n && previous.lastSeq + 1n === first))) {
+      previous.lastSeq = last;
+    } else if (known === 0n) {
+      lost.push({ firstSeq: first, lastSeq: last });
+    } else {
+      const middle = (first + last) / 2n;
+      search(first, middle);
+      search(middle + 1n, last);
+    }
+  };
+  for (const range of candidates) search(range.firstSeq, range.lastSeq);
+  return lost;
+}
+
+function byFirstSeq(a: SequenceBounds, b: SequenceBounds): number {
+  return Number(a.firstSeq - b.firstSeq);
+}
+
+/** Returns sorted ranges that neither overlap nor are empty. */
+function merge(ranges: readonly SequenceBounds[]): SequenceBounds[] {
+  const merged: SequenceBounds[] = [];
+  for (const { firstSeq, lastSeq } of ranges.toSorted(byFirstSeq)) {
+    const previous = merged.at(-1);
+    if (lastSeq < firstSeq || lastSeq === 0n) continue;
+    if (previous === undefined || firstSeq > previous.lastSeq + 1n) merged.push({ firstSeq: firstSeq || 1n, lastSeq });
+    else if (lastSeq > previous.lastSeq) previous.lastSeq = lastSeq;
+  }
+  return merged;
+}
+
+/** Returns the common parts of two results of {@link merge}. */
+function intersect(some: readonly SequenceBounds[], others: readonly SequenceBounds[]): SequenceBounds[] {
+  const common: SequenceBounds[] = [];
+  for (let i = 0, j = 0; i < some.length && j < others.length;) {
+    const one = some[i]!;
+    const other = others[j]!;
+    const firstSeq = one.firstSeq > other.firstSeq ? one.firstSeq : other.firstSeq;
+    const lastSeq = one.lastSeq < other.lastSeq ? one.lastSeq : other.lastSeq;
+    if (firstSeq <= lastSeq) common.push({ firstSeq, lastSeq });
+    if (lastSeq === one.lastSeq) i += 1;
+    else j += 1;
+  }
+  return common;
+}

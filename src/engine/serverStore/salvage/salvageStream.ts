@@ -1,0 +1,148 @@
+import type { ArchivedConsumer } from '../../archive/bytes/consumerState';
+import { highestSequence } from '../../archive/bytes/limits';
+import type { MessageSource } from '../../archive/messages/messageSource';
+import type { StreamContent } from '../../archive/write/streamContent';
+import type { StreamConfig } from '../../model';
+import type { SalvageFindings } from '../../results/salvageResults';
+import { applyLimits, limitsOf, removeAcknowledged, type StreamLimits } from './applyRetention';
+import { describeFindings } from './describeFindings';
+import { findLostSequences } from './findLostSequences';
+import { readStoredConfiguration, type StoredConfiguration } from './identifyStream';
+import { readBlocks, type StoredBlock } from './readBlocks';
+import { readConsumers } from './readConsumers';
+import { readIndexes, type StoreIndexes } from './readIndexes';
+import { StreamFiles, type StreamAccess } from './streamFiles';
+import { deriveConfiguration, liftExceededLimits } from './substituteConfiguration';
+import { surveyBlocks, type BlockSurvey } from './surveyBlocks';
+
+/** A configuration for a stream whose own is unreadable. */
+export interface SubstituteConfiguration {
+  config: StreamConfig;
+  from: 'file' | 'backup';
+}
+
+export interface SalvageOptions {
+  substitute: SubstituteConfiguration | undefined;
+  /** Called with the size of each block that has been read. Blocks are read several times. */
+  onRead: (bytes: number) => void;
+  signal: AbortSignal;
+}
+
+export interface SalvagedContent {
+  content: StreamContent & { messages: MessageSource };
+  /** Number of messages. A pass that yields another number has read other bytes than the first one. */
+  count: number;
+  findings: SalvageFindings;
+}
+
+/**
+ * Finds out what a stream's folder still holds. The messages are read again on each pass over them.
+ *
+ * @throws BackupError `keyRequired`, `fileAccess`, `limitExceeded`, `cancelled`
+ */
+export async function salvageStream(access: StreamAccess, options: SalvageOptions): Promise<SalvagedContent> {
+  const files = new StreamFiles(access);
+  async function* blocks(): AsyncGenerator<StoredBlock, void> {
+    for await (const block of readBlocks(files, options.signal)) {
+      options.onRead(block.size);
+      yield block;
+    }
+  }
+  const stored = await readStoredConfiguration(files);
+  const ownConfig = stored?.matchesChecksum === true ? stored.config : undefined;
+  const limits = limitsOf(ownConfig);
+  const indexes = await readIndexes(files, limits.max_msgs_per_subject);
+  const { consumers, problems: consumerProblems } = await readConsumers(files);
+  const survey = await surveyBlocks(blocks(), indexes, files);
+  const { kept } = survey;
+  const messages: MessageSource = async function* () {
+    for await (const block of blocks()) yield block.messages.filter(({ seqHigh, seqLow }) => kept.has(seqHigh, seqLow));
+  };
+
+  const lastSeq = findLastSequence(survey, indexes, consumers);
+  const lost = findLostSequences(survey, indexes, lastSeq, limits.max_age < Infinity);
+  await noteMissingBlocks(files, survey, indexes, lost);
+  const revivalReason = kept.size === 0 ? undefined : await explainRevival(files, survey, indexes);
+  if (revivalReason !== undefined && ownConfig?.retention === 'workqueue' && indexes.whole === undefined)
+    await removeAcknowledged(messages, kept, consumers);
+  if (revivalReason !== undefined || exceedsLimits(indexes, limits)) await applyLimits(messages, kept, limits);
+
+  const { config, ...origin } = await chooseConfiguration(access.stream, stored, options.substitute, messages);
+  const isEndKnown = survey.damagedAfter === undefined || survey.areIndexesCurrent;
+  const lostAfter = isEndKnown ? undefined : lastSeq;
+  return {
+    content: {
+      config,
+      created: stored?.created,
+      messages,
+      last: { seq: lastSeq, nanoseconds: survey.last.nanoseconds },
+      consumers,
+    },
+    count: kept.size,
+    findings: describeFindings({ lost, lostAfter, damage: files.damage, revivalReason, consumerProblems, ...origin }),
+  };
+}
+
+/** Returns the highest sequence that is known to have been used, so that the restored stream uses none of them again. */
+function findLastSequence(
+  { last, areIndexesCurrent, damagedAfter }: BlockSurvey,
+  indexes: StoreIndexes,
+  consumers: readonly ArchivedConsumer[],
+): bigint {
+  // A consumer that has delivered nothing can start beyond the end. A position has no checksum, so an index overrules it.
+  const isEndIndexed = indexes.whole !== undefined && areIndexesCurrent && damagedAfter === undefined;
+  const positions = consumers.flatMap(({ state: { delivered } }) =>
+    delivered.consumer > 0n && delivered.stream <= highestSequence && !isEndIndexed ? delivered.stream : [],
+  );
+  return [indexes.lastSeq, ...positions].reduce((highest, seq) => (seq > highest ? seq : highest), last.seq);
+}
+
+/** Notes the blocks that an index lists with lost messages, but that have no file or too short a one. */
+async function noteMissingBlocks(
+  files: StreamFiles,
+  { numbers }: BlockSurvey,
+  { ranges }: StoreIndexes,
+  lost: readonly { firstSeq: bigint; lastSeq: bigint }[],
+): Promise<void> {
+  const { folder } = await files.listBlocks();
+  for (const [number, { firstSeq, lastSeq }] of ranges) {
+    if (firstSeq <= lastSeq && lost.some((range) => range.firstSeq <= lastSeq && range.lastSeq >= firstSeq))
+      files.noteDamage(
+        `${folder}/${number}.blk`,
+        numbers.has(number) ? 'lacks messages that the index lists' : 'is missing',
+      );
+  }
+}
+
+/** Returns the reason why deletions may be unknown, as a clause, or undefined if the indexes have all of them. */
+async function explainRevival(
+  files: StreamFiles,
+  survey: BlockSurvey,
+  { whole }: StoreIndexes,
+): Promise<string | undefined> {
+  const { names } = await files.listBlocks();
+  // Server 2.9 records a deletion only in an index, up to seconds later. It writes `N.fss` files when it stops.
+  const hasStopped = whole !== undefined || names.includes(`${[...survey.numbers].at(-1)}.fss`);
+  if (survey.areIndexesCurrent && hasStopped) return undefined;
+  return 'the store has no current index, as after a crash';
+}
+
+/** Returns whether the index was written before the stream's limits were lowered. */
+function exceedsLimits({ whole }: StoreIndexes, limits: StreamLimits): boolean {
+  if (whole === undefined) return false;
+  return whole.messages > limits.max_msgs || whole.bytes > limits.max_bytes || whole.messagesAboveSubjectLimit > 0;
+}
+
+async function chooseConfiguration(
+  name: string,
+  stored: StoredConfiguration | undefined,
+  substitute: SubstituteConfiguration | undefined,
+  messages: MessageSource,
+): Promise<{ config: StreamConfig; configurationFrom: SalvageFindings['configurationFrom']; liftedLimits: string[] }> {
+  if (stored?.matchesChecksum === true) return { config: stored.config, configurationFrom: 'store', liftedLimits: [] };
+  const other = substitute?.config ?? stored?.config;
+  if (other === undefined)
+    return { config: await deriveConfiguration(name, messages), configurationFrom: 'derived', liftedLimits: [] };
+  const { config, lifted } = await liftExceededLimits({ ...other, name, storage: 'file' }, messages);
+  return { config, configurationFrom: substitute?.from ?? 'unverified', liftedLimits: lifted };
+}
