@@ -11,6 +11,8 @@ export interface CommandSpec {
   /** Whether the command never reads or writes object storage, and therefore rejects its flags. */
   isLocal?: true;
   flags: readonly FlagName[];
+  /** Help of the flags that have another meaning in this command. */
+  flagHelp?: Partial<Record<FlagName, string>>;
   examples: readonly string[];
 }
 
@@ -212,6 +214,23 @@ export const commandTable = {
     connects: true,
     flags: ['system-context'],
     examples: ['assess --context prod --system-context prod-sys --directory /mnt/backups'],
+  },
+  salvage: {
+    arguments: ['<source>'],
+    summary: "Turn a server's store directory into a backup set",
+    description:
+      "Reads the store directory of a stopped server, one stream's folder, or a tar file of either, and saves every intact message in <directory>/<name>/<UTC time>. Continues after damage, and then exits with 3. Needs no server, and never changes the source. Copy the directory before you start a server on it.",
+    flags: [...selection, 'account', 'dry-run', 'store-key-file', 'config', ...recipients],
+    flagHelp: {
+      name: "Name of the backups' folder in the location (default: the context's name, or salvaged)",
+      'dry-run': 'List the accounts, streams and damage, and write nothing',
+      config: 'Stream configuration file, or a folder of them, for streams whose own is unreadable',
+    },
+    examples: [
+      'salvage /mnt/volume --dry-run',
+      'salvage /mnt/volume --context prod --directory /mnt/backups',
+      'salvage store.tgz --account APP --store-key-file jetstream.key',
+    ],
   },
 } satisfies Record<string, CommandSpec>;
 

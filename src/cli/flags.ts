@@ -117,6 +117,8 @@ export const flags = {
   'server-binary': text('file', 'nats-server to use (default: from PATH or the cache)'),
   'allow-download': toggle('Download the official nats-server release without a prompt, if needed'),
   report: text('file', 'Write a Markdown report to this file'),
+  account: text('name', 'Account to salvage; required if the store has several'),
+  'store-key-file': text('file', "File or pipe with the server's JetStream key, for an encrypted store"),
   'system-context': text('name', 'Context of the system account, which shows all servers'),
 } satisfies Record<string, Flag>;
 

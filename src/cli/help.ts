@@ -50,7 +50,14 @@ export function formatOverview(): string {
 function formatCommandHelp(name: CommandName): string {
   const spec: CommandSpec = commandTable[name];
   const formatFlags = (title: string, names: readonly string[]) =>
-    names.length === 0 ? [] : [formatTable(title, (names as FlagName[]).map(toFlagRow))];
+    names.length === 0
+      ? []
+      : [
+          formatTable(
+            title,
+            (names as FlagName[]).map((each) => toFlagRow(each, spec)),
+          ),
+        ];
   return joinSections([
     `Usage: ${toolName} ${formatSyntax(name, spec)} [options]`,
     wrap(spec.description, maxLineLength).join('\n'),
@@ -62,8 +69,9 @@ function formatCommandHelp(name: CommandName): string {
   ]);
 }
 
-function toFlagRow(name: FlagName): Row {
-  const { short, value, help }: Flag = flags[name];
+function toFlagRow(name: FlagName, { flagHelp }: CommandSpec): Row {
+  const { short, value }: Flag = flags[name];
+  const help = flagHelp?.[name] ?? flags[name].help;
   return [`${short === undefined ? '' : `-${short}, `}--${name}${value === undefined ? '' : ` <${value}>`}`, help];
 }
 

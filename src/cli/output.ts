@@ -8,7 +8,7 @@ export type Outcome = RunReport &
   ({ result: object; error?: never } | { error: PlainError; result?: never }) & {
     /** True if the command has written its result to standard output, to which nothing may be added. */
     isPrinted?: true;
-    /** Lines that follow the summary of an error, such as the commands to run instead. */
+    /** Lines that follow the summary, such as the commands to run next or instead. */
     nextSteps?: string[];
   };
 
@@ -41,7 +41,7 @@ export function printOutcome(outcome: Outcome, asJson: boolean): void {
   // On a terminal, the log and the result appear together.
   const isLogVisible = process.stdout.isTTY && process.stderr.isTTY;
   const details = outcome.details.filter((line) => !isLogVisible || !loggedProblems.has(line));
-  printLines(process.stdout, [...details, outcome.summary]);
+  printLines(process.stdout, [...details, outcome.summary, ...(outcome.nextSteps ?? [])]);
 }
 
 /** Creates a listener that prints the messages and progress of a run to standard error. */

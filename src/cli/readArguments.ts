@@ -15,7 +15,7 @@ import { readInteger, usageError } from './usageError';
 
 export const defaultDirectory = 'jetstream-backups';
 
-const commandsThatWriteTheLocation: readonly CommandName[] = ['backup', 'export'];
+const commandsThatWriteTheLocation: readonly CommandName[] = ['backup', 'export', 'salvage'];
 
 /** A parsed command line. Paths are absolute, or addresses in object storage. */
 export interface Invocation {

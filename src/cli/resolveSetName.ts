@@ -13,7 +13,7 @@ import { resolveBackupName } from './resolveConnection';
  */
 export async function resolveSetName(invocation: Invocation): Promise<Invocation> {
   const { command, source, directory } = invocation;
-  if (command === 'export' || source === undefined || existsSync(source)) return invocation;
+  if (command === 'export' || command === 'salvage' || source === undefined || existsSync(source)) return invocation;
   if (dirname(source) !== process.cwd()) return invocation;
   const name = basename(source);
   const findSet = async () => joinPath(directory, contextFolderName(await resolveBackupName(invocation)), name);

@@ -20,6 +20,7 @@ import { runGet } from './commands/get';
 import { runList } from './commands/list';
 import { runPrune } from './commands/prune';
 import { runRestore } from './commands/restore';
+import { runSalvage } from './commands/salvage';
 import { runStatus } from './commands/status';
 import { runVerify } from './commands/verify';
 import { createKeyring } from './createKeyring';
@@ -50,6 +51,7 @@ const runners: Record<CommandName, CommandRunner> = {
   drift: runDrift,
   apply: runApply,
   assess: runAssess,
+  salvage: runSalvage,
 };
 
 /** Runs a command, prints its outcome and returns the exit code. */

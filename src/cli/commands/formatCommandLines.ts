@@ -83,6 +83,17 @@ export async function describeAlternatives(
   });
 }
 
+/** Returns a sentence and the command line that restores the set of a salvage. */
+export async function describeSalvagedRestore(invocation: Invocation, set: string): Promise<string[]> {
+  const { flags } = invocation;
+  // With `--name`, the salvage used no context, so the selected one may belong to another server.
+  const isUnrelated = flags.name !== undefined && flags.context === undefined;
+  const context = isUnrelated ? undefined : await findContextArgument(invocation);
+  const identity = recipients.some((name) => flags[name] !== undefined) ? ['--identity', '<KEY FILE>'] : [];
+  const words = ['restore', set, ...identity, ...formatFlag('allow-programs', flags['allow-programs'])];
+  return ['To restore it, run:', `  ${formatToolCommand(words, invocation, context)}`];
+}
+
 /** Replaces the path that a shell gave to `<(…)`, which no other command can read. */
 function replaceDescriptor(word: string): string {
   return (descriptorOf(word) ?? 0) > 0 ? '<KEY FILE>' : word;

@@ -1,18 +1,21 @@
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { commandTable, type CommandName } from '../../../src/cli/commandTable';
 import { useContainerUser } from '../../support/cli/useContainerUser';
 import { testKey } from '../../support/encryption/testKeys';
+import { useStoreSite } from '../../support/salvage/storeSite';
 import { startNatsServer, type NatsServer } from '../../support/servers/natsServer';
 import { useReleaseServer } from '../../support/servers/releaseServer';
 import { natsServerVersions } from '../../support/servers/tools';
 import { useS3Server } from '../../support/storage/s3Server';
-import { readStream, withClient } from '../../support/streams/sampleStreams';
+import { createSampleStreams, readStream, withClient } from '../../support/streams/sampleStreams';
 
 const version = natsServerVersions.at(-1) ?? '';
 
 describe('the tool under an arbitrary user ID without HOME', () => {
   const { folder, env, run, runWithInput, serverBinary } = useContainerUser(version);
+  const { writeStore } = useStoreSite(version);
   let server: NatsServer;
   beforeEach(async () => {
     server = await startNatsServer({ version });
@@ -29,6 +32,8 @@ describe('the tool under an arbitrary user ID without HOME', () => {
     const original = await readStream(server.url, 'ORDERS');
     await run(0, 'backup', '--name=prod', '--recipient', testKey.recipient);
     const set = readdirSync(folder('jetstream-backups', 'prod')).find((name) => name.endsWith('Z')) ?? '';
+    const store = await writeStore(createSampleStreams);
+    execFileSync('tar', ['-cf', folder('store.tar'), '-C', store, '.']);
     const argumentsOf: Record<CommandName, string[]> = {
       list: [],
       verify: [],
@@ -43,6 +48,7 @@ describe('the tool under an arbitrary user ID without HOME', () => {
       restore: ['--stream=ORDERS', '--existing=replace', '--confirm=ORDERS', '--yes'],
       backup: [],
       prune: ['--keep-last=1', '--yes'],
+      salvage: ['store.tar'],
     };
     for (const [command, args] of Object.entries(argumentsOf)) {
       const flags: readonly string[] = commandTable[command as CommandName].flags;

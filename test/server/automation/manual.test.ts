@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
-import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import { commandTable } from '../../../src/cli/commandTable';
 import { runOrThrow } from '../../support/cli/installTool';
 import { useCleanUp } from '../../support/disk/cleanUp';
 import { useTempDir } from '../../support/disk/tempDir';
+import { useStoreSite } from '../../support/salvage/storeSite';
 import { startNatsServer } from '../../support/servers/natsServer';
 import { createOperatorSetup } from '../../support/servers/operator';
 import { natsServerPath, natsServerVersions, repositoryRoot } from '../../support/servers/tools';
@@ -14,6 +15,7 @@ import { writeContextFiles } from '../../support/vscode/contextFiles';
 describe('the manual of the command-line tool', () => {
   const folder = useTempDir();
   const cleanUp = useCleanUp();
+  const { writeStore } = useStoreSite(natsServerVersions.at(-1) ?? '');
   const startServer = async () =>
     cleanUp(await startNatsServer({ version: natsServerVersions.at(-1) ?? '' }), (server) => server.stop());
 
@@ -38,6 +40,7 @@ describe('the manual of the command-line tool', () => {
     });
     writeContextFiles(folder(), { prod: { url: prod.url }, 'new-cluster': { url: target.url } });
     writeFileSync(folder('backup.creds'), createOperatorSetup().createUser('backup').creds);
+    cpSync(await writeStore(createSampleStreams), folder('mnt', 'volume'), { recursive: true });
     mkdirSync(folder('bin'));
     symlinkSync(join(repositoryRoot, 'dist', 'cli.js'), folder('bin', 'jetstream-backup'));
     symlinkSync(natsServerPath(prod.version), folder('bin', 'nats-server'));

@@ -1,0 +1,31 @@
+import assert from 'node:assert/strict';
+import { cpSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { withNatsServer } from '../servers/natsServer';
+import { createSampleStreams } from '../streams/sampleStreams';
+import { streamFolderOf } from './storeSite';
+
+/** Flips one bit in the body of a message of ORDERS, in a store with the sample streams. */
+export function damageOrder(store: string, sequence: number): void {
+  const path = join(streamFolderOf(store, 'ORDERS'), 'msgs', '1.blk');
+  const block = readFileSync(path);
+  const offset = block.indexOf(`order ${sequence} `);
+  assert.ok(offset > 0, `${path} has no order ${sequence}`);
+  block.writeUInt8(block.readUInt8(offset) ^ 1, offset);
+  writeFileSync(path, block);
+}
+
+/** Adds an account with a copy of ORDERS to a store with the sample streams. */
+export function addAccount(store: string, account: string): void {
+  cpSync(streamFolderOf(store, 'ORDERS'), streamFolderOf(store, 'ORDERS', account), { recursive: true });
+}
+
+/** Lets a server with this JetStream key write the sample streams to a `store_dir`. */
+export async function writeEncryptedStore(version: string, storeDirectory: string, key: string): Promise<void> {
+  const config = `jetstream { store_dir: ${JSON.stringify(storeDirectory)}, key: ${JSON.stringify(key)} }`;
+  // The usual JetStream block would replace this one.
+  await withNatsServer({ version, config, jetstream: false }, async (server) => {
+    await createSampleStreams(server.url);
+    await server.end();
+  });
+}
