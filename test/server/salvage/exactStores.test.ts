@@ -1,19 +1,27 @@
 import assert from 'node:assert/strict';
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { assessSalvage } from '../../../src/engine';
+import { eventually } from '../../support/eventually';
 import { SeededRandom } from '../../support/mutation/seededRandom';
-import { readStreams, useStoreSite } from '../../support/salvage/storeSite';
+import { readStreams, streamFolderOf, useStoreSite } from '../../support/salvage/storeSite';
 import { runWorkload, workloadStreams } from '../../support/salvage/workload';
+import { startCluster } from '../../support/servers/cluster';
 import { withNatsServer } from '../../support/servers/natsServer';
 import { natsServerVersions } from '../../support/servers/tools';
-import type { RestorableStreamState } from '../../support/streams/sampleStreams';
+import { readStream, withClient, type RestorableStreamState } from '../../support/streams/sampleStreams';
 
 for (const version of natsServerVersions) {
   describe(`salvaging a store of nats-server ${version}`, () => {
     const { newFolder, writeStore, salvage, restoreAll } = useStoreSite(version);
     const seed = Number(process.env['JETSTREAM_TEST_SEED'] ?? 1);
     const compression = version.startsWith('2.9.') ? {} : { compression: 's2' };
+    // Server 2.9.10 miscounts pending messages after deletes: it reports 22 for an unused consumer of 40 messages.
+    const comparable = (streams: Record<string, RestorableStreamState>) =>
+      Object.values(streams).map(({ consumers, ...stream }) => ({
+        ...stream,
+        consumers: consumers.map((each) => (version.startsWith('2.9.') ? { ...each, pending: 0 } : each)),
+      }));
     const kinds = [
       { title: 'plain', cipher: undefined, extra: {} },
       { title: 'ChaCha-encrypted', cipher: 'chacha', extra: {} },
@@ -23,12 +31,12 @@ for (const version of natsServerVersions) {
     for (const { title, cipher, extra } of kinds) {
       it(`restores a ${title} store exactly after a clean stop`, async () => {
         let original: Record<string, RestorableStreamState> = {};
-        const config = cipher === undefined ? '' : `jetstream { key: "s3cr3t store key", cipher: ${cipher} }`;
+        const encryption = cipher === undefined ? undefined : { key: 's3cr3t store key', cipher };
         const fill = async (url: string) => {
           await runWorkload(url, new SeededRandom(seed), extra);
           original = await readStreams(url, workloadStreams);
         };
-        const store = await writeStore(fill, { config });
+        const store = await writeStore(fill, { encryption });
         const storeKeyFile = join(newFolder(), 'key');
         if (cipher !== undefined) {
           assert.match(assessSalvage(await salvage(store)).details.join(), /is encrypted.*storeKeyFile/);
@@ -41,9 +49,33 @@ for (const version of natsServerVersions) {
         const result = await salvage(store, cipher === undefined ? {} : { storeKeyFile });
         const { status, details } = assessSalvage(result);
         assert.deepEqual({ status, details }, { status: 'ok', details: [] });
-        assert.deepEqual(await restoreAll(result), original);
+        assert.deepEqual(comparable(await restoreAll(result)), comparable(original));
       });
     }
+
+    it('reads one replica of a killed cluster, without its Raft logs', async () => {
+      const cluster = await startCluster({ version });
+      try {
+        await withClient(cluster.url, async (nc, jsm) => {
+          await jsm.streams.add({ name: 'ORDERS', num_replicas: 3 });
+          for (let count = 0; count < 20; count++) await nc.jetstream().publish('ORDERS', `order ${count}`);
+        });
+        const { messages } = await readStream(cluster.url, 'ORDERS');
+        const store = cluster.servers[1]!.storeDirectory;
+        const block = join(streamFolderOf(store, 'ORDERS'), 'msgs', '1.blk');
+        await eventually(() => assert.ok(readFileSync(block).includes('order 19')));
+        for (const server of cluster.servers) server.signal('SIGKILL');
+        await eventually(() => assert.throws(() => process.kill(cluster.servers[1]!.pid, 0)));
+        const result = await salvage(store);
+        assert.deepEqual(
+          result.streams.map(({ name }) => name),
+          ['ORDERS'],
+        );
+        assert.deepEqual((await restoreAll(result, { overrides: { replicas: 1 } }))['ORDERS']?.messages, messages);
+      } finally {
+        await cluster.stop();
+      }
+    });
 
     it('has the messages of the restarted server after a kill, and reports the doubt', async () => {
       let original: Record<string, RestorableStreamState> = {};

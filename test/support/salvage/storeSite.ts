@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
-import { salvageStore, type SalvageRequest, type SalvageResult } from '../../../src/engine';
+import { salvageStore, type RestoreRequest, type SalvageRequest, type SalvageResult } from '../../../src/engine';
 import { useSuiteTempDir } from '../disk/tempDir';
 import { finishRun, plainSettings, restoreRequest, runRestore } from '../engine/engineRun';
 import { eventually } from '../eventually';
@@ -36,10 +36,13 @@ export function useStoreSite(version: string) {
   }
 
   /** Restores a salvaged set into a new server, and returns the streams by name. */
-  async function restoreAll({ directory, streams }: SalvageResult): Promise<Record<string, RestorableStreamState>> {
+  async function restoreAll(
+    { directory, streams }: SalvageResult,
+    extra: Partial<RestoreRequest> = {},
+  ): Promise<Record<string, RestorableStreamState>> {
     assert.ok(directory, JSON.stringify(streams));
     return await withNatsServer({ version }, async ({ url }) => {
-      const { result } = await runRestore(restoreRequest(plainSettings(url), directory));
+      const { result } = await runRestore(restoreRequest(plainSettings(url), directory, extra));
       for (const { name, outcome, error } of result.streams)
         assert.equal(outcome, 'restored', `${name}: ${error?.message}`);
       return await readStreams(

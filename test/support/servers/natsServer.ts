@@ -19,6 +19,8 @@ export interface NatsServerOptions {
   maxFileStore?: number;
   /** JetStream domain. Default: none. */
   domain?: string;
+  /** Encryption at rest. Default: none. */
+  encryption?: { key: string; cipher: string } | undefined;
   /** Data directory that outlives the server. Default: a temporary directory that is deleted on stop. */
   storeDirectory?: string;
   /** Client port, for restarting at an earlier server's address. Default: a free port. */
@@ -97,7 +99,9 @@ async function startOnPort(options: NatsServerOptions, clientPort: number): Prom
   const configFile = join(folder, 'server.conf');
   const domain = options.domain === undefined ? '' : `, domain: ${options.domain}`;
   const fileStoreLimit = options.maxFileStore === undefined ? '' : `, max_file_store: ${options.maxFileStore}`;
-  const jetstreamBlock = `jetstream { store_dir: ${JSON.stringify(storeDirectory)}${domain}${fileStoreLimit} }`;
+  const { key, cipher } = options.encryption ?? {};
+  const encryption = key === undefined ? '' : `, key: ${JSON.stringify(key)}, cipher: ${cipher}`;
+  const jetstreamBlock = `jetstream { store_dir: ${JSON.stringify(storeDirectory)}${domain}${fileStoreLimit}${encryption} }`;
   const jetstream = options.jetstream === false ? '' : jetstreamBlock;
   // Put the JetStream block last so that it takes precedence. Without store_dir, all servers would share one directory.
   writeFileSync(configFile, `${options.config ?? ''}\n${jetstream}\n`);

@@ -95,7 +95,7 @@ export async function readStream(url: string, stream: string): Promise<Restorabl
   return await withClient(url, async (_, jsm) => {
     const { state } = await jsm.streams.info(stream);
     const messages: MessageContents[] = [];
-    for (let seq = state.first_seq; seq <= state.last_seq; seq += 1) {
+    for (let seq = Math.max(1, state.first_seq); seq <= state.last_seq; seq += 1) {
       const found = await jsm.streams.getMessage(stream, { seq }).catch(undefinedIfDeleted);
       if (found === undefined) continue;
       const { subject, timestamp, data, header } = found;

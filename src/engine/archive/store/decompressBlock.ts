@@ -12,6 +12,8 @@ const compressedChunk = 0;
 const storedChunk = 1;
 /** A chunk starts with its type, a length of three bytes and a CRC. */
 const chunkHeaderSize = 8;
+/** The decoder's result for valid elements that do not fill the output, as in the last chunk. */
+const shorterThanDeclared = 3;
 /** Number of chunks with a wrong CRC after which the search for the next chunk ends, so that it takes linear time. */
 const maxFailedChunks = 256;
 
@@ -35,8 +37,9 @@ export function decompressBlock(file: Buffer): Buffer {
   let failures = 0;
   const decodeIfIntact = (at: number): Buffer | undefined => {
     if (failures >= maxFailedChunks || !mayBeChunk(stream, at)) return undefined;
-    const plain = decodeChunk(stream.subarray(at, endOf(stream, at)));
-    if (maskCrc(crc32c(plain, 0, plain.length)) === stream.readUint32LE(at + 4)) return Buffer.from(plain);
+    const { plain, isComplete } = decodeChunk(stream.subarray(at, endOf(stream, at)));
+    if (isComplete && maskCrc(crc32c(plain, 0, plain.length)) === stream.readUint32LE(at + 4))
+      return Buffer.from(plain);
     failures += 1;
     return undefined;
   };
@@ -47,7 +50,7 @@ export function decompressBlock(file: Buffer): Buffer {
       at += 1;
       continue;
     }
-    if (at > damagedFrom) parts.push(Buffer.from(decodeChunk(stream.subarray(damagedFrom, at))));
+    if (at > damagedFrom) parts.push(Buffer.from(decodeChunk(stream.subarray(damagedFrom, at)).plain));
     if (plain === undefined) break;
     parts.push(plain);
     size += plain.length + (at > damagedFrom ? chunkBytes : 0);
@@ -72,15 +75,19 @@ function mayBeChunk(stream: Buffer, at: number): boolean {
   return stream.subarray(body, body + chunkLengthPrefix.length).equals(chunkLengthPrefix);
 }
 
-/** Returns as much of a chunk's content as can be decoded. The result is valid until the next call. */
-function decodeChunk(chunk: Buffer): Uint8Array {
+/** Returns as much of a chunk's content as can be decoded, and whether that used all its bytes. Valid until the next call. */
+function decodeChunk(chunk: Buffer): { plain: Uint8Array; isComplete: boolean } {
   const body = chunk.subarray(chunkHeaderSize, chunkHeaderSize + 2 * chunkBytes);
-  if (chunk[0] === storedChunk) return body.subarray(0, chunkBytes);
+  if (chunk[0] === storedChunk) return { plain: body.subarray(0, chunkBytes), isComplete: body.length <= chunkBytes };
   // The declared length is not needed, and may be damaged. Its last byte has no continuation bit.
   const elementsAt = Math.min(body.findIndex((byte) => byte < 0x80) + 1, chunkLengthPrefix.length);
   const wasm = loadWasm();
   const from = wasm.addressOf(body, elementsAt, body.length);
   const target = wasm.decodeBufferAddress;
   const fault = wasm.call.decode(from, from + body.length - elementsAt, target, chunkBytes);
-  return wasm.memory.subarray(target, target + (fault === 0 ? chunkBytes : Math.min(wasm.results[0]!, chunkBytes)));
+  const size = fault === 0 ? chunkBytes : Math.min(wasm.results[0]!, chunkBytes);
+  return {
+    plain: wasm.memory.subarray(target, target + size),
+    isComplete: fault === 0 || fault === shorterThanDeclared,
+  };
 }

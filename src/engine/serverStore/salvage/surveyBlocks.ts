@@ -42,6 +42,7 @@ export async function surveyBlocks(
     areIndexesCurrent: true,
   };
   let lastMessageSeq = 0n;
+  let isLastUnchanged = true;
   for await (const block of blocks) {
     const { number, messages, deletions, damage, lastChecksum } = block;
     survey.numbers.add(number);
@@ -66,10 +67,13 @@ export async function surveyBlocks(
     lastMessageSeq = messages.at(-1)?.seq ?? lastMessageSeq;
     noteBlockDamage(block, files);
 
+    // Only the last block decides, because erasing a message changes an earlier one without updating its index.
     const checksum = checksums.get(number);
-    const isUnchanged = lastChecksum.length === 0 || (checksum !== undefined && lastChecksum.equals(checksum));
-    survey.areIndexesCurrent &&= isUnchanged || (whole !== undefined && number < whole.lastBlock);
+    if (lastChecksum.length > 0) isLastUnchanged = checksum !== undefined && lastChecksum.equals(checksum);
+    else isLastUnchanged ||= whole !== undefined && number <= whole.lastBlock;
+    survey.areIndexesCurrent &&= whole !== undefined || checksum !== undefined || messages.length === 0;
   }
+  survey.areIndexesCurrent &&= isLastUnchanged;
   survey.kept.deleteAll(deleted);
   return survey;
 }
