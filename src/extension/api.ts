@@ -49,9 +49,11 @@ import type {
   WithStringRevisions,
 } from './api/bucketTypes';
 import type { DrillResult, RunDrillOptions } from './api/drillTypes';
+import type { SalvageResult, SalvageStoreOptions } from './api/salvageTypes';
 import type { Cancellable, Writing } from './api/sharedOptions';
 
 export type * from './api/drillTypes';
+export type * from './api/salvageTypes';
 export type {
   AcceptResetResult,
   FoundReset,
@@ -890,6 +892,11 @@ export interface JetStreamVerbs {
    * existing data is never replaced.
    */
   extractToStore(options: ExtractToStoreOptions): Promise<ExtractToStoreResult>;
+  /**
+   * Salvages a store and resolves with the outcome and the findings of each stream. A canceled salvage rejects with
+   * `cancelled`, and leaves no set.
+   */
+  salvageStore(options: SalvageStoreOptions): Promise<SalvageResult>;
   /** Saves a new context as a file that the NATS CLI can also read. */
   addContext(options: ContextOptions): Promise<void>;
   /** Changes the given fields of a context and leaves the others unchanged. */

@@ -146,6 +146,7 @@ const apiCommandEffects: Readonly<Record<ApiCommandName, CommandEffect>> = {
   restoreStream: 'destroys',
   rollBackStream: 'destroys',
   runDrill: 'local',
+  salvageStore: 'local',
   scaleReplicas: 'destroys',
   scheduleBackups: 'reads',
   selectContext: 'local',

@@ -86,6 +86,7 @@ import { createRemoveContextCommand } from './contexts/removeContext';
 import { createRestoreConfigurationCommand } from './plan/restoreConfiguration';
 import { createRestorePrompts } from './restore/createRestorePrompts';
 import { createRestoreStreamCommand } from './restore/restoreStream';
+import { createSalvageStoreCommand } from './salvage/salvageStore';
 import { createAddContextCommand, createEditContextCommand } from './contexts/saveContext';
 import { createScheduleBackupsCommand } from './schedules/scheduleBackups';
 import { createSelectContextCommand } from './contexts/selectContext';
@@ -245,6 +246,7 @@ export function createCommands(services: CommandServices): {
     renameBackup: createRenameBackupCommand(services.setManager, backupSets),
     verifyBackup: createVerifyBackupCommand(services.verifier, services.backupSets, services.keys, notifier),
     runDrill: createRunDrillCommand(services),
+    salvageStore: createSalvageStoreCommand(services, backupPrompts),
     cancel: createCancelCommand(runner),
     openBackupFolder: createOpenBackupFolderCommand(services.backupSets),
     refresh: createRefreshCommand(requests),

@@ -8,6 +8,7 @@ import {
   findOperations,
   planRestore,
   restore,
+  salvageStore,
   toPlainError,
   type AccountBackup,
   type BackupRequest,
@@ -19,6 +20,8 @@ import {
   type RestorePlan,
   type RestoreRequest,
   type RestoreResult,
+  type SalvageRequest,
+  type SalvageResult,
 } from '../../../engine';
 import { asOfTimeOf, groupBy, isWithin, resolveUserPath, traitsOf, withAsOf } from '../../../engine/helpers';
 import { completeWalkthroughStep } from '../../ui/walkthrough';
@@ -41,6 +44,8 @@ type RestoreTarget = Pick<
   CopyStreamsRequest,
   'settings' | 'parallel' | 'askServer' | 'toolVersion' | 'safetyFolder' | 'otherLocations'
 >;
+
+export type SalvageOptions = Omit<SalvageRequest, 'toolVersion'>;
 
 interface RunOptions {
   /** Title of the progress. */
@@ -104,6 +109,20 @@ export class Transfers {
     const result = await this.runner.run(title, (ctx) => backupAccounts(requests, ctx), token);
     this.notifyBackupFinished(result);
     return { ...result, accounts: [...(result.accounts ?? []), ...unresolved] };
+  }
+
+  /**
+   * Salvages the store of a stopped server and refreshes the views.
+   *
+   * @throws BackupError if the salvage cannot start, or is canceled.
+   */
+  async salvage(options: SalvageOptions, token?: CancellationToken): Promise<SalvageResult> {
+    const request = { ...options, toolVersion: this.toolVersion };
+    const name = workspace.asRelativePath(options.source);
+    const title = options.dryRun === true ? t('Inspecting {0}', name) : t('Salvaging {0}', name);
+    const result = await this.runner.run(title, (ctx) => salvageStore(request, ctx), token);
+    if (result.directory !== undefined) this.requests.request();
+    return result;
   }
 
   /**

@@ -1,0 +1,28 @@
+import type { Cancellable } from './sharedOptions';
+
+export type { SalvagedStream, SalvageFindings, SalvageResult } from '../../engine';
+
+/**
+ * Options of `jetstream.salvageStore`, which turns the store directory of a stopped server into a backup set, and continues
+ * after damage. It needs no server and never changes the source. Paths are absolute or relative to the first workspace folder.
+ */
+export interface SalvageStoreOptions extends Cancellable {
+  /** Local path of a folder with a server's store at any depth, of one stream's folder, or of a tar file of either. */
+  source: string;
+  /** The backup folder or location in which the set is created. Default: the setting `jetstream.backupFolder`. */
+  directory?: string;
+  /** Name of the backups that the set is added to. Default: the name of the selected context, or `salvaged`. */
+  name?: string;
+  /** Names of the streams to salvage, in which `*` matches any text. Default: all. */
+  streams?: string | string[];
+  /** Names of the streams to omit, in which `*` matches any text. Default: none. */
+  exclude?: string | string[];
+  /** The account to salvage. Required if the store has several, except in a dry run. */
+  account?: string;
+  /** Path of a file with the server's JetStream key. Required if the store is encrypted. */
+  storeKeyFile?: string;
+  /** Path of a stream's configuration file, or of a folder of them, for the streams whose own is unreadable. */
+  config?: string;
+  /** Whether to only report the streams and their damage. Default: false. */
+  dryRun?: boolean;
+}
