@@ -10,6 +10,7 @@ const operationNames = [
   'planRestore',
   'pruneSets',
   'removeFromStreams',
+  'restore',
   'runBackupJob',
   'verifyBackup',
 ] as const;

@@ -8,6 +8,7 @@ import {
   type ListedRestorePoint,
   type ListedSet,
   type OperationContext,
+  type SafetyReason,
 } from '../../engine';
 import { asOfTimeOf, countOf, formatBytes, groupDigits, joinPath } from '../../engine/helpers';
 import { formatTable } from '../formatTable';
@@ -73,7 +74,7 @@ function toSetRow(set: ListedSet): string[] {
     set.isNeeded && 'needed by increments',
     set.missingAncestor && `needs the missing set ${set.missingAncestor}`,
     isEncrypted && 'encrypted',
-    safety && `safety backup (${safety})`,
+    safety && describeSafety(safety),
     selection,
   ]
     .filter(Boolean)
@@ -88,7 +89,7 @@ function toRestorePointRow(point: ListedRestorePoint): string[] {
     point.isBeforeReset && 'last before a reset',
     point.isIncrement === true && 'increment',
     contents === undefined && 'configuration only',
-    safety !== undefined && `safety backup (${safety})`,
+    safety !== undefined && describeSafety(safety),
   ];
   return [
     stream,
@@ -99,4 +100,8 @@ function toRestorePointRow(point: ListedRestorePoint): string[] {
     condition,
     notes.filter((note) => note !== false).join(', '),
   ];
+}
+
+function describeSafety(safety: SafetyReason): string {
+  return safety === 'salvage' ? 'salvaged' : `safety backup (${safety})`;
 }

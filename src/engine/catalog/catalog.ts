@@ -12,6 +12,8 @@ import {
   type CatalogSet,
   type RestorePoint,
 } from './restorePoint';
+import type { RecoveryBackup } from './recoveryBackups';
+import { findNewerSalvage } from './judgement/findNewerSalvage';
 import { Evidence, wouldContainStream } from './judgement/evidence';
 import { explainEndings } from './judgement/explainEndings';
 import { buildHistory, isDeleted, selectReset, type StreamHistory } from './judgement/streamHistory';
@@ -47,7 +49,7 @@ export class Catalog {
   /** History of each stream, keyed by stream name. */
   readonly histories = new Map<string, StreamHistory>();
 
-  /** The sets that are neither safety backups nor dated in the future, newest first. */
+  /** The sets that are not safety backups, salvaged or dated in the future, newest first. */
   readonly regularSets: readonly CatalogSet[];
 
   /** Keys of the expected resets that no backup has recorded, for example because it was canceled. */
@@ -245,8 +247,9 @@ export class Catalog {
   /** Returns the sets that {@link selectRecoveryBackups} and {@link findLastAccountBackup} refer to. */
   findReferencedSets(): Set<CatalogSet> {
     const sets = new Set([this.findLastAccountBackup('messages'), this.findLastAccountBackup('configuration')]);
-    for (const { latest, onlyCopy, resets, partialLosses } of this.histories.values()) {
+    for (const { latest, onlyCopy, salvaged, resets, partialLosses } of this.histories.values()) {
       sets.add(latest?.set).add(onlyCopy?.set);
+      for (const { set } of salvaged) sets.add(set);
       for (const { before } of [...resets, ...partialLosses]) sets.add(before?.set);
     }
     return new Set([...sets].filter((set) => set !== undefined));
@@ -262,8 +265,16 @@ function isFuture({ started, finished }: CatalogSet, now: number): boolean {
   return !(Math.max(started, finished) <= now + clockSkewMs);
 }
 
-/** Returns the backup from which a stream should be recovered, with its open resets. */
-export function selectBackup(history: StreamHistory): VerifiedBackup | undefined {
+/** Returns the backup from which a stream should be recovered, with its open resets and a newer salvaged set. */
+export function selectBackup(history: StreamHistory): RecoveryBackup | undefined {
+  const backup = selectBackupWithResets(history);
+  if (backup === undefined) return undefined;
+  const good = selectReset(history)?.before ?? history.latest ?? (backup.isDamaged ? undefined : history.onlyCopy);
+  const salvaged = findNewerSalvage(history.salvaged, good);
+  return salvaged === undefined ? backup : { ...backup, salvaged: toVerifiedBackup(salvaged) };
+}
+
+function selectBackupWithResets(history: StreamHistory): VerifiedBackup | undefined {
   const { latest, onlyCopy, resets, baseline } = history;
   const lastState = baseline && { baseline: messageRangeOf(baseline) };
   const selected = selectReset(history) ?? resets.findLast(({ lost }) => lost.some(isDataRestorePoint));

@@ -17,7 +17,7 @@ export interface CatalogSet {
   finished: number;
   /** Total size of the set's files. */
   bytes: number;
-  /** Destructive operation before which the set was taken automatically. Undefined for an ordinary backup. */
+  /** Destructive operation before which the set was taken automatically, or `salvage`. Undefined for an ordinary backup. */
   safety: SafetyReason | undefined;
   /**
    * Content of a full account backup. Undefined unless the set has every stream of its account with consumers, as
@@ -71,6 +71,11 @@ export type DataRestorePoint = RestorePoint & { sample: StreamSample };
 
 export function isDataRestorePoint(point: RestorePoint): point is DataRestorePoint {
   return point.sample !== undefined;
+}
+
+/** Returns whether a restore point was read from a store directory. Its time is that of the salvage, not of its state. */
+export function isSalvaged({ set }: RestorePoint): boolean {
+  return set.safety === 'salvage';
 }
 
 /** Converts a restore point to the form that Recovery reports. */

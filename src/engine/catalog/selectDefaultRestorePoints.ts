@@ -9,9 +9,16 @@ import { joinFirstNames, joinNames } from '../util/text/joinNames';
 import { isStreamSelected, selectStreams, type StreamSelection } from '../util/streamSelection';
 import type { Catalog } from './catalog';
 import { isDeleted, selectReset, type Reset, type StreamHistory } from './judgement/streamHistory';
+import { findNewerSalvage } from './judgement/findNewerSalvage';
 import { selectLatestPoint } from './judgement/streamReplay';
 import type { ContextBackups } from './readLocation';
-import { isDataRestorePoint, toVerifiedBackup, type CatalogSet, type DataRestorePoint } from './restorePoint';
+import {
+  isDataRestorePoint,
+  isSalvaged,
+  toVerifiedBackup,
+  type CatalogSet,
+  type DataRestorePoint,
+} from './restorePoint';
 
 /**
  * Another way to restore, which the caller can show as a command. `before` is a time (RFC 3339, UTC), and `replace`
@@ -39,7 +46,7 @@ interface DefaultRestorePoints {
   notes: string[];
   /** Sentences about backed-up messages that the restore leaves out, although the user may need them. */
   omissions: string[];
-  /** The restores that bring back the messages from before the other open resets. */
+  /** The restores that bring back the messages from before the other open resets, or salvaged ones. */
   alternatives: RestoreAlternative[];
   /** Sentences about ignored sets that may hold the only or the latest backup of a selected stream. */
   gaps: string[];
@@ -59,7 +66,7 @@ export class AmbiguousRestoreError extends BackupError {
 
 /**
  * Selects a restore point for each selected stream, and lists everything that this choice leaves out. A deleted stream
- * is included only if it is named, and a safety backup never is.
+ * is included only if it is named, and a safety backup or a salvaged set never is.
  *
  * @throws AmbiguousRestoreError if a stream has messages in restore points on both sides of an open reset.
  */
@@ -92,6 +99,8 @@ export function selectDefaultRestorePoints(
       result.points.set(stream, toVerifiedBackup(point));
       explainChoice({ catalog, history, point, request }, result);
     }
+    if (history !== undefined && (point === undefined || result.points.has(stream)))
+      offerSalvage(history, point, request.before, result);
   }
   const unselected = known.filter((stream) => !isStreamSelected(stream, request));
   if (unselected.length > 0) result.notes.push(`These streams are not selected: ${joinFirstNames(unselected, 20)}.`);
@@ -134,12 +143,34 @@ function explainExclusion(
   before = Infinity,
 ): string | undefined {
   const { points, onlyCopy, resets, missingSince = Infinity } = history;
-  if (onlyCopy !== undefined && resets.length === 0)
-    return `its only copy is a safety backup. To restore it, specify the source ${onlyCopy.set.directory}`;
+  if (onlyCopy !== undefined && resets.length === 0) return `its only copy ${describeOnlyCopy(onlyCopy)}`;
   if (isDeleted(history) && missingSince < before)
     return 'it no longer existed at a later backup. Name it to restore it.';
   const isTooNew = point === undefined && points.every(({ time }) => time >= before);
   return isTooNew ? `it has no backup from before ${new Date(before).toISOString()}.` : undefined;
+}
+
+function describeOnlyCopy(point: DataRestorePoint): string {
+  const kind = isSalvaged(point) ? 'was salvaged from a store directory' : 'is a safety backup';
+  return `${kind}. To restore it, specify the source ${point.set.directory}`;
+}
+
+/** Adds the restore of a salvaged set that has newer messages than the chosen restore point, or is the only copy. */
+function offerSalvage(
+  { salvaged, onlyCopy }: StreamHistory,
+  chosen: DataRestorePoint | undefined,
+  before = Infinity,
+  { notes, omissions, alternatives }: DefaultRestorePoints,
+): void {
+  const candidates = salvaged.filter(({ sample }) => !(Date.parse(sample.lastTime ?? '') >= before));
+  const point = findNewerSalvage(candidates, chosen ?? (onlyCopy && !isSalvaged(onlyCopy) ? onlyCopy : undefined));
+  if (point === undefined) return;
+  const { stream, set, sample } = point;
+  alternatives.push({ stream, source: set.directory });
+  if (point === onlyCopy) return;
+  (chosen === undefined ? notes : omissions).push(
+    `A salvaged set has newer messages of stream ${stream}, up to sequence ${sample.lastSeq}, and is not restored: ${describePoint(point)}.`,
+  );
 }
 
 function assertUnambiguous(catalog: Catalog, streams: readonly string[]): void {
@@ -297,7 +328,7 @@ function noRestorePointError(catalog: Catalog, stream: string, before = Infinity
   const { points: all = [], onlyCopy, resets = [] } = catalog.histories.get(stream) ?? {};
   const points = all.filter(({ time }) => time < before);
   if (onlyCopy !== undefined) {
-    const text = `The only copy of stream ${stream} is a safety backup. To restore it, specify the source ${onlyCopy.set.directory}`;
+    const text = `The only copy of stream ${stream} ${describeOnlyCopy(onlyCopy)}`;
     return new BackupError('notABackup', text);
   }
   if (points.length === 0 && all.length > 0)

@@ -24,3 +24,8 @@ export function optionName(name: string): string {
 export function resolveCommandName(): string {
   return readTerms()?.resolveCommand ?? '"Resolve Unfinished Operation"';
 }
+
+/** Returns the command that turns a store directory into a backup. Only the command-line tool sets its own terms. */
+export function salvageCommandName(): string {
+  return readTerms() === undefined ? '"Salvage Store Directory…"' : '"jetstream-backup salvage"';
+}

@@ -22,6 +22,7 @@ import { findUnpackedBackup } from './packedBackup';
 import { readAccountFolder } from './readAccountFolder';
 import { readListedStreams, readSet, type InspectOptions } from './readSet';
 import { readStreamFolder } from './readStreamFolder';
+import { hasStoredStream, StoreDirectoryError } from './storeDirectory';
 import { withUnreadableManifest, type BackupSource, type SourceStream } from './source';
 import { countOf } from '../../util/text/countOf';
 import { joinPath, parentOf } from '../../storage/address';
@@ -78,6 +79,8 @@ async function inspectFolder(listing: FolderListing, options?: InspectOptions): 
   if (streams.some(isStream)) {
     return { kind: 'accountFolder', path, streams };
   }
+  const mayBeStore = traitsOf(path).isOnDisk && !listing.folders.some(isSetFolderName);
+  if (mayBeStore && (await hasStoredStream(path))) throw new StoreDirectoryError(path);
   throw new BackupError('notABackup', `${path} does not contain a stream backup: ${describeContents(listing)}`);
 }
 

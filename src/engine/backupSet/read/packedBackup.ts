@@ -26,9 +26,13 @@ import {
 } from '../layout/listFolder';
 import { assertDownloadSpace, downloadArchive, withAddress } from '../location/bucket/downloadArchive';
 import { countFlatFolderArchives } from './flatFolder';
+import { StoreDirectoryError } from './storeDirectory';
 
 /** Paths of the files in a server's snapshot of a stream, which is a tar file too. */
-const snapshotPathPattern = /(^|\/)(meta\.(inf|sum)|errors?\.txt|msgs\/[^/]+|obs\/[^/]+\/[^/]+)$/;
+const snapshotPathPattern = /^(meta\.(inf|sum)|errors?\.txt|msgs\/[^/]+|obs\/[^/]+\/[^/]+)$/;
+
+/** Paths of the files of a stream's folder that has a prefix in a tar file, which may be just `./`. */
+const storePathPattern = /\/(meta\.(inf|sum)|msgs\/\d+\.blk)$/;
 
 const backupFileNames: ReadonlySet<string> = new Set([manifestName, backupJsonName, ...archiveFileNames]);
 
@@ -36,7 +40,7 @@ const backupFileNames: ReadonlySet<string> = new Set([manifestName, backupJsonNa
  * Returns whether a path is a backup folder that was packed with tar, as opposed to a stream's archive. Reads up to the
  * first entry that distinguishes the two. An object is recognized by its name instead.
  *
- * @throws BackupError `notABackup` if the path is a tar or encrypted file that is neither; `fileAccess`, `cancelled`
+ * @throws BackupError `notABackup` if the path is a tar or encrypted file that is neither, such as a packed store; `fileAccess`, `cancelled`
  */
 export async function isPackedBackup(path: string, signal?: AbortSignal): Promise<boolean> {
   if (!traitsOf(path).isOnDisk) return isNamedAsPackedBackup(basename(path)) && (await pathExists(path));
@@ -47,20 +51,27 @@ export async function isPackedBackup(path: string, signal?: AbortSignal): Promis
   if (format === 's2' || format === 'age' || (format === undefined && start.toString('latin1', 257, 262) !== 'ustar'))
     return false;
   let hasFolder = false;
+  let hasRootMetadata = false;
   try {
     for await (const entry of readTarEntries(path, signal)) {
       const name = posix.basename(entry.path);
       hasFolder ||= entry.type === 'folder';
       if (entry.type !== 'file' || name.startsWith('.')) continue;
+      if (hasRootMetadata && !hasFolder && entry.path !== 'meta.sum') return false;
       if (backupFileNames.has(name) || isConfigurationFileName(name) || streamNameOfStandaloneArchive(name))
         return true;
-      if (snapshotPathPattern.test(entry.path)) return false;
+      const isAtRoot = snapshotPathPattern.test(entry.path);
+      // Servers write no folder entries, so these are the files of a stream's folder.
+      if (isAtRoot ? hasFolder : storePathPattern.test(entry.path)) throw new StoreDirectoryError(path);
+      if (isAtRoot && /^meta\./.test(entry.path)) hasRootMetadata = true;
+      else if (isAtRoot) return false;
     }
   } catch (error) {
     // Either reader reports the damage. Servers write no folder entries.
     if (['archiveDamaged', 'archiveTruncated'].includes(toBackupError(error).code)) return hasFolder;
     throw error;
   }
+  if (hasRootMetadata) return false;
   const text = `${path} is a tar file that does not contain a backup. Choose a backup set or a stream's folder.`;
   throw new BackupError('notABackup', text);
 }

@@ -1,7 +1,7 @@
 import { EventLoopYielder } from '../../util/async/eventLoopYielder';
 import { groupBy } from '../../util/groupBy';
 import { isStreamSelected } from '../../util/streamSelection';
-import type { CatalogSet, RestorePoint } from '../restorePoint';
+import { isSalvaged, type CatalogSet, type RestorePoint } from '../restorePoint';
 import type { Finding, HistoryLog, ResetAcceptance, StreamObservation } from './records';
 import type { Run, Step } from './streamReplay';
 
@@ -52,12 +52,14 @@ export class Evidence {
 
   /** Returns the recorded events of a stream, in no particular order. */
   listSteps(stream: string): Step[] {
-    const points = this.points.get(stream) ?? [];
+    // A salvage does not show that the stream existed at that time, or on the servers that the backups read.
+    const points = (this.points.get(stream) ?? []).filter((point) => !isSalvaged(point));
     const steps: Step[] = points.flatMap((point) => (point.set.safety === undefined ? toSighting(point) : []));
     for (const set of this.failures.get(stream) ?? [])
       steps.push({ kind: 'sighting', time: set.started, sample: undefined, run: runOf(set) });
     const lastSeen = [...points, ...steps].reduce((latest, { time }) => Math.max(latest, time), -Infinity);
-    for (const set of this.regularSets) {
+    const isOnlySalvaged = lastSeen === -Infinity && this.points.has(stream);
+    for (const set of isOnlySalvaged ? [] : this.regularSets) {
       // An earlier absence is a finding of its set, unless that set was not compared.
       const isAbsent = set.started > lastSeen || (isDeferred(set) && !points.some((point) => point.set === set));
       if (isAbsent && wouldContainStream(set, stream))

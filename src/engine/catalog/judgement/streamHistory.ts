@@ -1,6 +1,7 @@
 import { dayMs } from '../../util/dayMs';
-import { isDataRestorePoint, type DataRestorePoint, type RestorePoint } from '../restorePoint';
+import { isDataRestorePoint, isSalvaged, type DataRestorePoint, type RestorePoint } from '../restorePoint';
 import type { StreamSample } from '../streamSample';
+import { findNewerSalvage } from './findNewerSalvage';
 import type { Finding, ResetAcceptance } from './records';
 import { selectLatestPoint, type Ending, type StreamReplay } from './streamReplay';
 
@@ -26,12 +27,14 @@ interface PartialLoss extends Pick<Finding, 'seenAt' | 'reason'> {
 }
 
 export interface StreamHistory {
-  /** All restore points that are not dated in the future, including safety backups, oldest first. */
+  /** All restore points that are not dated in the future, including safety backups and salvaged ones, oldest first. */
   points: RestorePoint[];
-  /** The latest good restore point of the stream as it exists now. Never a safety backup. */
+  /** The latest good restore point of the stream as it exists now. Never a safety backup or salvaged. */
   latest: DataRestorePoint | undefined;
-  /** The newest good safety backup, if the stream has no other good restore point. */
+  /** The newest good safety backup or else the best salvaged restore point, if the stream has no other good one. */
   onlyCopy: DataRestorePoint | undefined;
+  /** The good restore points of salvaged sets, oldest first. */
+  salvaged: DataRestorePoint[];
   /** The resets that are neither repaired nor accepted, oldest first. */
   resets: Reset[];
   acceptedResets: Reset[];
@@ -76,10 +79,14 @@ export function buildHistory(replay: StreamReplay, input: HistoryInput): StreamH
     const before = listRegularPoints().findLast(({ time }) => time <= lastSeen);
     return before === undefined ? [] : { seenAt, reason, before };
   });
+  const salvaged = points.filter(isSalvaged).filter(isUsable);
+  const findSafetyBackup = () =>
+    points.filter(isUsable).findLast((point) => point.set.safety !== undefined && !isSalvaged(point));
   return {
     points,
     latest,
-    onlyCopy: hasCopy ? undefined : points.filter(isUsable).findLast(({ set }) => set.safety !== undefined),
+    onlyCopy: hasCopy ? undefined : (findSafetyBackup() ?? findNewerSalvage(salvaged, undefined)),
+    salvaged,
     resets,
     acceptedResets: listResets(true),
     partialLosses,

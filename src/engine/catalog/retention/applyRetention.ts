@@ -7,7 +7,7 @@ import { mapYielding } from '../../util/async/eventLoopYielder';
 import { Catalog } from '../catalog';
 import { findLegacyLoss } from '../judgement/findLegacyLoss';
 import { findPointsBeforeKeyChange } from './keyChanges';
-import { isDataRestorePoint, type CatalogSet, type RestorePoint } from '../restorePoint';
+import { isDataRestorePoint, isSalvaged, type CatalogSet, type RestorePoint } from '../restorePoint';
 import { RetentionSlots, type RetentionRule, type SlotReason } from './retentionSlots';
 import { groupCompetingPoints, isDeleted, type StreamHistory } from '../judgement/streamHistory';
 
@@ -99,7 +99,9 @@ interface PointDecisions {
 
 async function planRetention(catalog: Catalog, rule: RetentionRule): Promise<RetentionPlan> {
   const points: PointDecisions = { reasons: new Map(), released: new Set() };
-  await mapYielding(catalog.histories.values(), (history) => {
+  await mapYielding(catalog.histories.values(), (recorded) => {
+    // No decision may rely on a salvaged set, which can lack messages.
+    const history = { ...recorded, points: recorded.points.filter((point) => !isSalvaged(point)) };
     if (isReleased(history, rule, catalog.input.now)) releaseStream(history, points, catalog.input.now);
     else retainStream(history, points.reasons, catalog, rule);
   });
@@ -199,6 +201,8 @@ function decideRetention(
   catalog: Catalog,
   rule: RetentionRule,
 ): RetentionDecision {
+  if (set.safety === 'salvage')
+    return { isKept: true, why: 'It was salvaged from a store directory, so it is kept until you delete it.' };
   if (catalog.isFuture(set))
     return { isKept: true, why: 'Its date is in the future, so it is kept and does not replace other backups.' };
   for (const reason of Object.keys(explanations) as KeepReason[]) {

@@ -12,7 +12,12 @@ import type { ListedStream, StreamBackup } from './common/buildBackupManifest';
 import type { Snapshot } from './completeSnapshot';
 import type { DataBackupRun } from './common/dataBackupRun';
 import { retakeUntilNoBlockIsSkipped } from './skippedBlock';
-import { diagnoseSnapshotError, isRetryableSnapshotError, mayRejectSnapshot } from './snapshotErrors';
+import {
+  diagnoseSnapshotError,
+  isRetryableSnapshotError,
+  mayRejectSnapshot,
+  withSalvageAdvice,
+} from './snapshotErrors';
 import { SnapshotWindow, type SnapshotAttempt } from './snapshotWindow';
 
 /** Default timeout between two chunks. A server with a slow disk may need more than 5 s. */
@@ -88,7 +93,8 @@ export class SnapshotTaker {
     } catch (thrown) {
       const error = toBackupError(thrown);
       const problem = describeConsumerProblem(error);
-      if (!consumers || problem === undefined) throw thrown;
+      if (problem === undefined) throw withSalvageAdvice(error);
+      if (!consumers) throw thrown;
       this.context.log(
         'warning',
         `A consumer of stream ${name} ${problem}. Taking a snapshot without consumers instead.`,

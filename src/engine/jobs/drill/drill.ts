@@ -1,3 +1,4 @@
+import { serverVersionOf } from '../../backupSet/manifest/serverVersionOf';
 import type { DrillResult } from '../../results/drillResults';
 import { compareNames } from '../../nats/api/jetstreamApi';
 import { countOf } from '../../util/text/countOf';
@@ -31,7 +32,7 @@ async function runDrill(request: DrillRequest, selection: BackupSelection, run: 
   const programs = new Map<string | undefined, ServerProgram>();
   const work: [SelectedBackup, ServerProgram][] = [];
   for (const backup of backups) {
-    const version = request.serverVersion ?? backup.manifest?.server.version;
+    const version = request.serverVersion ?? serverVersionOf(backup.manifest);
     const program = programs.get(version) ?? (await findServer(request, version, run.signal));
     programs.set(version, program);
     work.push([backup, program]);

@@ -1,3 +1,4 @@
+import { serverVersionOf } from '../../backupSet/manifest/serverVersionOf';
 import { toPlainError, type BackupError } from '../../errors';
 import type { DrilledBackup, StreamDrillResult } from '../../results/drillResults';
 import { checkStreams } from './checkStreams';
@@ -16,9 +17,11 @@ export async function drillBackup(
 ): Promise<{ backup: DrilledBackup; streams: StreamDrillResult[] }> {
   const { source, opened, manifest } = backup;
   const { signal } = run;
-  const recorded = manifest && { started: manifest.started, backupVersion: manifest.server.version };
+  const backupVersion = serverVersionOf(manifest);
+  const recorded = manifest && { started: manifest.started, ...(backupVersion !== undefined && { backupVersion }) };
   const drilled: DrilledBackup = { source, ...recorded, server: program, restoreSeconds: 0 };
-  const isOtherVersion = manifest !== undefined && manifest.server.version !== program.version;
+  // A salvaged set may need another version than the drill's, so a rejection does not mark it as damaged.
+  const isOtherVersion = manifest !== undefined && backupVersion !== program.version;
   let serverFailure: BackupError | undefined;
   const drillOn = async (server: DrillServer) => {
     try {

@@ -1,5 +1,6 @@
 import { basename, dirname } from 'node:path';
 import { contextFolderName } from '../../backupSet/layout/names';
+import { serverVersionOf } from '../../backupSet/manifest/serverVersionOf';
 import { appendDrillRecord, updateDrillFailures } from '../../catalog/logs/drillLog';
 import { messageOf } from '../../errors';
 import type { DrillResult } from '../../results/drillResults';
@@ -34,9 +35,10 @@ export async function recordDrill(
       const streams = result.streams.filter((stream) => stream.source === source);
       const failed = streams.filter(({ outcome }) => outcome === 'failed');
       // Another version can accept a backup that its own version still rejects.
-      const isOwnVersion = result.backups.some(
-        (backup) => backup.source === source && backup.server.version === manifest.server.version,
-      );
+      const version = serverVersionOf(manifest);
+      const isOwnVersion =
+        version === undefined ||
+        result.backups.some((backup) => backup.source === source && backup.server.version === version);
       await updateDrillFailures(
         { directory: setFolder, started: Date.parse(manifest.started), finished: Date.parse(manifest.finished) },
         streams.filter(({ outcome }) => isOwnVersion && outcome === 'passed').map(({ name }) => name),

@@ -12,6 +12,7 @@ import { mapYielding } from '../../util/async/eventLoopYielder';
 import { assessRestartedOrigin, assessUnreachable, describeMirrorAhead } from './assessUnreachable';
 import { evaluateRecoveryConditions } from './conditions';
 import { describeDamage, describeReset } from './describeResetBackups';
+import { describeSalvage } from './describeSalvage';
 import { formatServerNames, isOffline, quorumOf, type StreamVerdict } from './peerStates';
 import { describeRestoreLeftover } from './restoreLeftovers';
 import { countOf } from '../../util/text/countOf';
@@ -78,7 +79,11 @@ function classifyStream(
 function assessRestoreLeftover({ name, lastVerifiedBackup }: SeenStream, left: LeftByRestore): StreamVerdict {
   const backup = restorableBackupOf(lastVerifiedBackup);
   const cause = left.restore === undefined ? ' A failed restore can leave a stream in this state.' : '';
-  const seen = describeRestoreLeftover(name, left) + cause + describeDamage(lastVerifiedBackup);
+  const seen =
+    describeRestoreLeftover(name, left) +
+    cause +
+    describeDamage(lastVerifiedBackup) +
+    describeSalvage(name, lastVerifiedBackup);
   if (backup === undefined) {
     const command: RecoveryCommand = { id: 'cleanUpRestore', options: { streams: [name] } };
     const advice =
@@ -97,7 +102,7 @@ function assessRestoreLeftover({ name, lastVerifiedBackup }: SeenStream, left: L
 function assessReset(stream: SeenStream, streamsByName: ReadonlyMap<string, SeenStream>): StreamVerdict | undefined {
   const { name, lastVerifiedBackup: backup } = stream;
   if (backup?.reset === undefined) return undefined;
-  const why = describeReset(backup) + describeMirrorAhead(stream, streamsByName);
+  const why = describeReset(backup) + describeSalvage(name, backup) + describeMirrorAhead(stream, streamsByName);
   if (backup.isDamaged) return { verdict: 'behindBackup', why };
   const options = { source: backup.directory, streams: [name], existing: 'replace' as const };
   return { verdict: 'behindBackup', why, command: { id: 'restoreStream', options } };

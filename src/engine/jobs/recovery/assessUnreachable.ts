@@ -2,6 +2,7 @@ import { restorableBackupOf } from '../../catalog/recoveryBackups';
 import type { SeenStream, VerifiedBackup } from '../../results/recoveryResults';
 import { countOf } from '../../util/text/countOf';
 import { describeDamage, describeOtherResets } from './describeResetBackups';
+import { describeSalvage } from './describeSalvage';
 import { hasRestartedBehindMirror } from './hasRestartedBehindMirror';
 import { formatServerNames, hasQuorum, isOffline, type StreamVerdict } from './peerStates';
 
@@ -12,6 +13,7 @@ export function assessUnreachable(stream: SeenStream, streamsByName: StreamsByNa
   const { name, peers, lastVerifiedBackup, mirrorOf } = stream;
   const backup = restorableBackupOf(lastVerifiedBackup);
   const damageNote = lastVerifiedBackup?.isDamaged ? ` The stream was reset.${describeDamage(lastVerifiedBackup)}` : '';
+  const salvageNote = describeSalvage(name, lastVerifiedBackup);
   const offline = peers.filter(isOffline);
   const servers = offline.length === 0 ? 'its servers' : formatServerNames(offline);
   const startAdvice = `No replica can be reached. Start ${servers} if the data is intact`;
@@ -24,7 +26,7 @@ export function assessUnreachable(stream: SeenStream, streamsByName: StreamsByNa
     const restoreAdvice = `restore the backup from ${backup.takenAt} with ${countOf(backup.messages, 'message')}`;
     return {
       verdict: 'restoreFromBackup',
-      why: `${startAdvice}. Otherwise, ${restoreAdvice}.${describeBackupCaveat(backup)}${damageNote}${describeOtherResets(backup)}${describeMirrorAhead(stream, streamsByName)}${partialCopyNote}`,
+      why: `${startAdvice}. Otherwise, ${restoreAdvice}.${describeBackupCaveat(backup)}${damageNote}${describeOtherResets(backup)}${salvageNote}${describeMirrorAhead(stream, streamsByName)}${partialCopyNote}`,
       command: { id: 'restoreStream', options: { source: backup.directory, streams: [name] } },
     };
   }
@@ -34,7 +36,7 @@ export function assessUnreachable(stream: SeenStream, streamsByName: StreamsByNa
   }
   return {
     verdict: 'noWayBack',
-    why: `${startAdvice}. There is no verified backup and no mirror.${damageNote}${partialCopyNote}`,
+    why: `${startAdvice}. There is no verified backup and no mirror.${damageNote}${salvageNote}${partialCopyNote}`,
   };
 }
 
@@ -123,6 +125,7 @@ function compareWithBackup(mirror: SeenStream, backup: VerifiedBackup | undefine
 }
 
 function describeBackupCaveat({ safety, reset, withoutConsumers }: VerifiedBackup): string {
+  if (safety === 'salvage') return '';
   if (safety !== undefined) return ' It is a safety backup, and the only copy of the stream.';
   if (reset?.latest === undefined) return withoutConsumers ? ' That backup has no consumers.' : '';
   const { takenAt, messages } = reset.latest;

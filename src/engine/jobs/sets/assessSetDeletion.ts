@@ -7,6 +7,7 @@ import { summarizeManifest, type SetSummary } from '../../backupSet/manifest/sum
 import type { Catalog } from '../../catalog/catalog';
 import { CatalogReader } from '../../catalog/catalogReader';
 import { ignoreUnreadable } from '../../catalog/logs/catalogFolder';
+import { isSalvaged } from '../../catalog/restorePoint';
 import { findPointsBeforeKeyChange } from '../../catalog/retention/keyChanges';
 import { BackupError, toBackupError } from '../../errors';
 import { assertNotAsOf, resolvePath } from '../../storage/address';
@@ -150,11 +151,12 @@ function addLosses(sets: ReadonlyMap<string, SetDeletionImpact>, before: Catalog
   for (const [stream, history] of before.histories) {
     const { latest, onlyCopy, resets } = history;
     const remainingHistory = after.histories.get(stream);
-    const hasCopy =
-      (remainingHistory?.latest ??
-        remainingHistory?.onlyCopy ??
-        remainingHistory?.resets.find((reset) => reset.before)) !== undefined;
     const last = latest ?? onlyCopy;
+    const remainingCopy = remainingHistory?.onlyCopy;
+    // A salvaged set can lack messages, so it replaces only another salvaged set.
+    const hasCopy =
+      (remainingHistory?.latest ?? remainingHistory?.resets.find((reset) => reset.before)) !== undefined ||
+      (remainingCopy !== undefined && (!isSalvaged(remainingCopy) || (last !== undefined && isSalvaged(last))));
     if (last !== undefined && !hasCopy) sets.get(last.set.directory)?.lastOf.push(stream);
     for (const { before: point } of resets) sets.get(point?.set.directory ?? '')?.beforeResetOf.push(stream);
     for (const { set } of findPointsBeforeKeyChange(before, history))

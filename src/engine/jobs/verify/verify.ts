@@ -10,6 +10,7 @@ import { inspectSource } from '../../backupSet/read/inspectSource';
 import { isPackedBackup } from '../../backupSet/read/packedBackup';
 import { archiveFileNames, dataFolder, manifestName } from '../../backupSet/layout/layout';
 import { readAccountFolder } from '../../backupSet/read/readAccountFolder';
+import { StoreDirectoryError } from '../../backupSet/read/storeDirectory';
 import { backupSetFolderOf, type BackupSource } from '../../backupSet/read/source';
 import { BackupError, isCancelled, toBackupError } from '../../errors';
 import { type Emit } from '../../progress';
@@ -171,7 +172,7 @@ function describeIncompleteBackup({ path, manifest }: BackupSource, notBackedUp:
  * @throws The rejection, if the folder is anything else.
  */
 async function readSetWithoutManifest(path: string, rejection: unknown): Promise<BackupSource> {
-  if (toBackupError(rejection).code !== 'notABackup') throw rejection;
+  if (toBackupError(rejection).code !== 'notABackup' || rejection instanceof StoreDirectoryError) throw rejection;
   const listing = await listFolder(path).catch((error: unknown) => void toFileProblem(error));
   if (listing === undefined || listing.hasManifest || !resemblesSet(listing)) throw rejection;
   if (!(await locationOf(path).hasLostManifest(path))) throw rejection;

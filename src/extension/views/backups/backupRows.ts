@@ -167,7 +167,7 @@ class SetRow extends BackupRow<Extract<ListedBackup, { kind: 'set' }>> {
     const notBackedUpCount = outcomes.failed + outcomes.cancelled;
     return [
       [t('Context'), context],
-      [t('Server'), t('nats-server {0}', serverVersion)],
+      [t('Server'), serverVersion && t('nats-server {0}', serverVersion)],
       [t('Started'), describeTime(Date.parse(started))],
       [t('Finished'), describeTime(Date.parse(finished))],
       [t('Contents'), describeSet(this.backup.summary)],

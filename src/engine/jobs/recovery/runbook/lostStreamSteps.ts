@@ -12,6 +12,7 @@ import {
   describeAvailable,
   describeBackupTimes,
   describeResetCaveats,
+  describeSalvagedSets,
   hasRestorableBackup,
   lookUpStreams,
 } from './streamStepParts';
@@ -39,6 +40,7 @@ export const replaceResetStreamsRule: StepRule = {
         `${singularOrPlural(names, 'The stream is', 'The streams are')} available but no longer ${singularOrPlural(names, 'holds', 'hold')} the messages that were backed up. ` +
         'A restore first takes a safety backup of the messages that were published since. Accept the reset if the loss was intended.' +
         describeResetCaveats(found) +
+        describeSalvagedSets(found) +
         describeMirrorsAhead(names, runbookState),
       commands: [
         ...buildRestoreCommands(restorable, runbookState),
@@ -68,7 +70,7 @@ export const redoRestoreRule: StepRule = {
     ];
     return {
       text: instructions.join(' '),
-      why: describeRedoReason(names, runbookState),
+      why: describeRedoReason(names, runbookState) + describeSalvagedSets(lookUpStreams(names, runbookState.streams)),
       commands: [
         ...buildRestoreCommands(saved, runbookState),
         ...(namesToCleanUp.length === 0
@@ -114,7 +116,8 @@ export const restoreFromBackupRule: StepRule = {
       describeResetCaveats(lookUpStreams(names, runbookState.streams)) +
       (describeMirrorsAhead(names, runbookState) ||
         ' Later messages are lost, unless a stream in another account or domain has copied them.') +
-      ' The cluster still reserves the name of a lost stream, so the restore deletes the lost stream first.',
+      ' The cluster still reserves the name of a lost stream, so the restore deletes the lost stream first.' +
+      describeSalvagedSets(lookUpStreams(names, runbookState.streams)),
     commands: [...buildRestoreCommands(names, runbookState), ...buildPromotionCommands(names, runbookState)],
   }),
   describeDone: describeAvailable,
@@ -134,7 +137,7 @@ export const recoverFromMirrorRule: StepRule = {
       .map(({ name, why }) => (found.length === 1 ? why : `${name}: ${why}`));
     return {
       text: `Recover ${formatNamesOrCount(names)} from ${singularOrPlural(names, 'its mirror', 'their mirrors')}.`,
-      why: `${reasons.join(' ')} A mirror keeps messages that were deleted from its origin and has different consumers.`,
+      why: `${reasons.join(' ')} A mirror keeps messages that were deleted from its origin and has different consumers.${describeSalvagedSets(found)}`,
       ...(commands.length === 0 ? {} : { commands }),
     };
   },
@@ -151,12 +154,13 @@ export const keepDisksRule: StepRule = {
   findAffected: selectNamesByStatus('noWayBack'),
   getSettledState: (name, runbookState) =>
     runbookState.streams.has(name) ? settleWhenHealthy(name, runbookState) : 'done',
-  describe: (names, { report }) => ({
+  describe: (names, { report, streams }) => ({
     text: `Preserve any remaining disks: they hold the only copy of ${formatNamesOrCount(names)}.`,
     why:
       'There is no verified backup and no mirror. If the data is permanently lost, delete ' +
       `${singularOrPlural(names, 'the stream, or it', 'these streams, or they')} will be recreated empty once the server is removed or replaced. ` +
-      'The NATS CLI may report a timeout because the stream does not respond, but the stream is still deleted.',
+      'The NATS CLI may report a timeout because the stream does not respond, but the stream is still deleted.' +
+      describeSalvagedSets(lookUpStreams(names, streams)),
     typed: names
       .slice(0, maxPerStreamCommands)
       .map((name) => buildShellCommand('nats stream rm', name, report.context)),

@@ -1,7 +1,7 @@
 import { restorableBackupOf } from '../../../catalog/recoveryBackups';
 import type { SavedStream } from '../../../results/recoveryResults';
 import { formatNamesOrCount, singularOrPlural, type RunbookState, type StepRule } from './step';
-import { describeAvailable, describeBackupTimes, describeResetCaveats } from './streamStepParts';
+import { describeAvailable, describeBackupTimes, describeResetCaveats, describeSalvagedSets } from './streamStepParts';
 
 const copyStoreAdvice =
   "Copy the server's data directory before you restore: if the server skipped a stream at startup, its files may hold " +
@@ -30,7 +30,8 @@ export const restoreMissingStreamsRule: StepRule = {
       why:
         `${singularOrPlural(names, 'The stream exists', 'The streams exist')} only in backups.` +
         (targets.length === 0 ? '' : ` Backed up ${times}. ${copyStoreAdvice}`) +
-        describeResetCaveats(lost),
+        describeResetCaveats(lost) +
+        describeSalvagedSets(lost),
       commands: [
         ...(targets.length === 0 ? [] : [{ id: 'restoreStream' as const, targets }]),
         { id: 'acceptReset', targets: names.map((stream) => ({ stream })) },
@@ -39,6 +40,34 @@ export const restoreMissingStreamsRule: StepRule = {
   },
   describeDone: describeAvailable,
 };
+
+/** Step that offers the streams that no longer exist, and whose only copy was salvaged. */
+export const restoreSalvagedStreamsRule: StepRule = {
+  kind: 'restoreSalvaged',
+  phase: 'first',
+  findAffected: (runbookState) => findSalvagedStreams(runbookState).map(({ name }) => name),
+  getSettledState: (name, { streams }) => (streams.has(name) ? 'done' : undefined),
+  describe: (names, runbookState) => {
+    const found = findSalvagedStreams(runbookState);
+    const targets = found.map(({ name, lastVerifiedBackup }) => ({
+      stream: name,
+      source: lastVerifiedBackup.directory,
+    }));
+    return {
+      text: `Restore the salvaged ${singularOrPlural(names, 'copy', 'copies')} of ${formatNamesOrCount(names)}, if you still need the messages.`,
+      why: `The restore plan lists what the salvage could not recover.${describeSalvagedSets(found)}`,
+      commands: [{ id: 'restoreStream', targets }],
+    };
+  },
+  describeDone: describeAvailable,
+};
+
+function findSalvagedStreams({ report, streams, hasMetaQuorum }: RunbookState): SavedStream[] {
+  if (!hasMetaQuorum) return [];
+  return (report.onlyInBackups ?? []).filter(
+    ({ name, lastVerifiedBackup }) => !streams.has(name) && lastVerifiedBackup.safety === 'salvage',
+  );
+}
 
 function findLostStreams({ report, streams, hasMetaQuorum }: RunbookState): SavedStream[] {
   if (!hasMetaQuorum) return [];

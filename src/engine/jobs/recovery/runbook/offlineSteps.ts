@@ -9,7 +9,7 @@ import {
   type RunbookText,
 } from './step';
 import { buildShellCommand } from './buildShellCommand';
-import { describeBackupTimes, describeResetCaveats } from './streamStepParts';
+import { describeBackupTimes, describeResetCaveats, describeSalvagedSets } from './streamStepParts';
 
 /** Information available while no server responds. */
 interface OfflineState {
@@ -80,9 +80,8 @@ function buildRestoreStep(
   backups: OfflineState['backups'],
   recorded: OfflineState['backups'],
 ): RunbookStep {
-  const caveats = describeResetCaveats(
-    [...recorded].map(([name, lastVerifiedBackup]) => ({ name, lastVerifiedBackup })),
-  );
+  const streams = [...recorded].map(([name, lastVerifiedBackup]) => ({ name, lastVerifiedBackup }));
+  const caveats = describeResetCaveats(streams) + describeSalvagedSets(streams);
   return createOpenStep('restoreAnew', 'ifGone', backedUpStreams, {
     text: `Restore ${formatNamesOrCount(backedUpStreams)} to the new server or cluster.`,
     why: `Backed up ${describeBackupTimes(backups.values())}. Later messages are lost.${caveats}`,

@@ -20,7 +20,7 @@ import {
   replaceResetStreamsRule,
   restoreFromBackupRule,
 } from './lostStreamSteps';
-import { restoreMissingStreamsRule } from './missingStreamSteps';
+import { restoreMissingStreamsRule, restoreSalvagedStreamsRule } from './missingStreamSteps';
 import {
   backUpDegradedStreamsRule,
   resumeWithRemainingReplicasRule,
@@ -56,6 +56,7 @@ const rules: readonly StepRule[] = [
     backUpDegradedStreamsRule,
     replaceResetStreamsRule,
     restoreMissingStreamsRule,
+    restoreSalvagedStreamsRule,
     redoRestoreRule,
     updateServerRule,
     evacuateServerRule,

@@ -23,6 +23,7 @@ export type RunbookStepKind =
   | 'compare'
   | 'backUp'
   | 'restoreAnew'
+  | 'restoreSalvaged'
   // Steps for an account whose servers are all unreachable:
   | 'findServers'
   | 'startAnew'

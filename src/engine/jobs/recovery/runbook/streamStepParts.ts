@@ -1,6 +1,10 @@
 import { restorableBackupOf } from '../../../catalog/recoveryBackups';
 import type { RecoveryVerdict, SeenStream, StreamRecovery, VerifiedBackup } from '../../../results/recoveryResults';
+import { countOf } from '../../../util/text/countOf';
+import { describeSalvage } from '../describeSalvage';
 import { formatNamesOrCount, singularOrPlural, type RunbookState, type StepRule } from './step';
+
+const maxSalvagedStreams = 5;
 
 export const namesOf = (streams: readonly StreamRecovery[]) => streams.map(({ name }) => name);
 export const selectNamesByStatus = (verdict: RecoveryVerdict) => (runbookState: RunbookState) =>
@@ -42,6 +46,14 @@ export function describeResetCaveats(streams: readonly Pick<SeenStream, 'name' |
       ? ''
       : ` ${formatSubject(repeated)} several open resets. A restore brings back the messages from before only one of them.`)
   );
+}
+
+/** Returns the sentences that offer the salvaged sets of the first few streams, each with a leading space. */
+export function describeSalvagedSets(streams: readonly Pick<SeenStream, 'name' | 'lastVerifiedBackup'>[]): string {
+  const texts = streams.map((each) => describeSalvage(each.name, each.lastVerifiedBackup)).filter(Boolean);
+  const others = texts.length - maxSalvagedStreams;
+  const more = others > 0 ? ` Salvaged sets also apply to ${countOf(others, 'other stream')}.` : '';
+  return texts.slice(0, maxSalvagedStreams).join('') + more;
 }
 
 /** Returns `at <time>`, or `between <time> and <time>` if the backups were taken more than a minute apart. */

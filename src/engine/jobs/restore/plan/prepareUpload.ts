@@ -64,6 +64,7 @@ export function prepareUpload(
     ...planned,
     ...(rewritten?.changes.filter && { filtered: { kept: summary.messages, dropped: rewritten.dropped } }),
     warnings: [
+      ...(source.manifestEntry?.salvage?.problems ?? []).map((text) => `Salvaged from a store directory: ${text}`),
       ...planned.warnings,
       ...[source.manifestEntry && describeRolledBackConsumers(source.manifestEntry)].filter(
         (text) => text !== undefined,
