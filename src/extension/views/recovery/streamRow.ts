@@ -12,6 +12,7 @@ import {
   describePeerState,
   newestBackupOf,
 } from '../../ui/texts/recoveryTexts';
+import { safetyLabel } from '../../ui/texts/safetyLabel';
 import { buildTooltip } from '../buildTooltip';
 import { Row } from '../row';
 import { createStateIcon, DetailRow } from './detailRow';
@@ -43,6 +44,7 @@ export class StreamRow extends Row {
     const { name, verdict, lastVerifiedBackup, command } = this.recovery;
     const item = new TreeItem(name, TreeItemCollapsibleState.Collapsed);
     const backupText =
+      (lastVerifiedBackup?.safety === 'salvage' && safetyLabel('salvage')) ||
       formatBackupAge(newestBackupOf(lastVerifiedBackup)?.takenAt) ||
       (this.report.unreadLocations === undefined ? t('no backup') : t('backups unknown'));
     item.description = joinWithDots(
@@ -62,6 +64,7 @@ export class StreamRow extends Row {
       [
         [this.isSimulated ? t('Simulated status') : t('Recovery status'), formatRecoveryStatus(this.recovery)],
         [t('Last verified backup'), describeBackupAge(newestBackupOf(this.recovery.lastVerifiedBackup), this.report)],
+        [t('Only copy'), this.recovery.lastVerifiedBackup?.safety === 'salvage' ? safetyLabel('salvage') : undefined],
         [t('Current replicas'), t('{0} of {1}', current, replicas)],
         [t('Replicas needed for quorum'), String(quorumNeeded)],
         [t('Leader'), leader],
