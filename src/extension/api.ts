@@ -24,7 +24,6 @@ import type {
   EntryHistory,
   EntryPage,
   ExportTgzResult,
-  ExtractToStoreResult,
   GoneFile,
   JsonObject,
   PruneBackupsResult,
@@ -49,11 +48,11 @@ import type {
   WithStringRevisions,
 } from './api/bucketTypes';
 import type { DrillResult, RunDrillOptions } from './api/drillTypes';
-import type { SalvageResult, SalvageStoreOptions } from './api/salvageTypes';
+import type { ExtractToStoreOptions, ExtractToStoreResult, SalvageResult, SalvageStoreOptions } from './api/storeTypes';
 import type { Cancellable, Writing } from './api/sharedOptions';
 
 export type * from './api/drillTypes';
-export type * from './api/salvageTypes';
+export type * from './api/storeTypes';
 export type {
   AcceptResetResult,
   FoundReset,
@@ -74,8 +73,6 @@ export type {
   DeleteBackupResult,
   Difference,
   ExportTgzResult,
-  ExtractedStream,
-  ExtractToStoreResult,
   FailedChange,
   FieldChange,
   GoneFile,
@@ -528,33 +525,6 @@ export interface ExportTgzOptions extends Cancellable {
   target: string;
   /** Streams to export. Default: all streams in the source. */
   streams?: string | string[];
-}
-
-/**
- * Options of `jetstream.extractToStore`, which extracts a backup into the data directory of a stopped standalone
- * server.
- */
-export interface ExtractToStoreOptions extends Cancellable {
-  /** Path of the backup to extract. See {@link ExportTgzOptions.source}. */
-  source: string;
-  /** The server's `store_dir`, or the `jetstream` folder inside it. */
-  storeDirectory: string;
-  /**
-   * Target account: `$G` if the server has no accounts, the account name from the server configuration, or the
-   * account's public key in operator mode.
-   */
-  account: string;
-  /** Streams to extract. Default: all streams in the source. */
-  streams?: string | string[];
-  /** Stream configuration fields that override those in the backup. A null value removes the field. */
-  config?: JsonObject;
-  /** Version of the server that will load the data, such as `2.12.0`. Default: inferred from the data directory. */
-  serverVersion?: string;
-  /**
-   * Confirmation that no server is using the data directory: the value `stopped`. Required if the operating system
-   * cannot determine this, because a server creates no lock file and keeps no file open while it has no streams.
-   */
-  confirm?: string;
 }
 
 /**

@@ -1,6 +1,40 @@
+import type { JsonObject } from '../../engine';
 import type { Cancellable } from './sharedOptions';
 
-export type { SalvagedStream, SalvageFindings, SalvageResult } from '../../engine';
+export type {
+  ExtractedStream,
+  ExtractToStoreResult,
+  SalvagedStream,
+  SalvageFindings,
+  SalvageResult,
+} from '../../engine';
+
+/**
+ * Options of `jetstream.extractToStore`, which extracts a backup into the data directory of a stopped standalone
+ * server.
+ */
+export interface ExtractToStoreOptions extends Cancellable {
+  /** Path of the backup to extract. It accepts the same sources as `exportTgz`. */
+  source: string;
+  /** The server's `store_dir`, or the `jetstream` folder inside it. */
+  storeDirectory: string;
+  /**
+   * Target account: `$G` if the server has no accounts, the account name from the server configuration, or the
+   * account's public key in operator mode.
+   */
+  account: string;
+  /** Streams to extract. Default: all streams in the source. */
+  streams?: string | string[];
+  /** Stream configuration fields that override those in the backup. A null value removes the field. */
+  config?: JsonObject;
+  /** Version of the server that will load the data, such as `2.12.0`. Default: inferred from the data directory. */
+  serverVersion?: string;
+  /**
+   * Confirmation that no server is using the data directory: the value `stopped`. Required if the operating system
+   * cannot determine this, because a server creates no lock file and keeps no file open while it has no streams.
+   */
+  confirm?: string;
+}
 
 /**
  * Options of `jetstream.salvageStore`, which turns the store directory of a stopped server into a backup set, and continues
