@@ -14,6 +14,7 @@ import { join } from 'node:path';
 import { AckPolicy } from 'nats';
 import { create as createTar } from 'tar';
 import { assessSalvage, type SalvageResult } from '../../../src/engine';
+import { encodeConsumerState } from '../../../src/engine/archive/v1/consumerState';
 import { backupRequest, plainSettings, runBackup } from '../../support/engine/engineRun';
 import { SeededRandom } from '../../support/mutation/seededRandom';
 import { streamFolderOf, useStoreSite } from '../../support/salvage/storeSite';
@@ -44,7 +45,7 @@ for (const version of natsServerVersions) {
       template = await writeStore(async (url) => {
         await withClient(url, async (nc, jsm) => {
           // This limit makes the server use blocks of 32 kB.
-          await jsm.streams.add({ name: 'ORDERS', subjects: ['orders.*'], max_bytes: 120_000 });
+          await jsm.streams.add({ name: 'ORDERS', subjects: ['orders.*'], max_bytes: 120_000, max_age: 86_400e9 });
           await jsm.consumers.add('ORDERS', { durable_name: 'reader', ack_policy: AckPolicy.Explicit });
           for (let seq = 1; seq <= count; seq++) await nc.jetstream().publish(`orders.${seq % 3}`, bodyOf(seq));
           await (await (await nc.jetstream().consumers.get('ORDERS', 'reader')).next())?.ackAck();
@@ -153,6 +154,23 @@ for (const version of natsServerVersions) {
         consumers.map(({ name, pending }) => [name, pending]),
         [['reader', count]],
       );
+    });
+
+    it('never calls a stream complete if its blocks or a position are missing or impossible', async () => {
+      const state = { consumer: 1n, stream: 1n };
+      const beyondEnd = { ackFloor: state, delivered: { consumer: 2n, stream: 900n }, pending: [], redelivered: [] };
+      const faults: [() => void, RegExp][] = [
+        [() => rmSync(pathOf('msgs', '1.blk')), /Lost \d+ sequences: 1–/],
+        [() => rmSync(pathOf('msgs'), { recursive: true }), /msgs has neither a record nor an index/],
+        [() => rmSync(pathOf('obs', 'reader', 'o.dat')), /position of consumer reader is lost/],
+        [() => writeFileSync(pathOf('obs', 'reader', 'o.dat'), encodeConsumerState(beyondEnd)), /impossible|Lost 700/],
+        [() => writeFileSync(pathOf('obs', 'reader', 'meta.sum'), '0'.repeat(16)), /Consumer reader is lost/],
+      ];
+      for (const [damage, finding] of faults) {
+        cpSync(template, (store = newFolder()), { recursive: true });
+        damage();
+        assert.match(assessSalvage(await salvage(store, { dryRun: true })).details.join('\n'), finding);
+      }
     });
 
     it('reads a renamed folder and a tar file, and changes nothing', async () => {

@@ -89,7 +89,11 @@ export class VarintReader {
 
   /** The most recently read varint, decoded as a zigzag-encoded signed integer. */
   get signed(): bigint {
-    const value = this.bigint;
-    return (value & 1n) === 0n ? value >> 1n : -((value + 1n) >> 1n);
+    return fromZigzag(this.bigint);
   }
+}
+
+/** Reverses {@link toZigzag}. */
+export function fromZigzag(value: bigint): bigint {
+  return (value >> 1n) ^ -(value & 1n);
 }

@@ -50,10 +50,18 @@ export function decompressBlock(file: Buffer): Buffer {
       at += 1;
       continue;
     }
-    if (at > damagedFrom) parts.push(Buffer.from(decodeChunk(stream.subarray(damagedFrom, at)).plain));
+    for (let from = damagedFrom; from < at && size < maxBlockBytes; size += chunkBytes) {
+      // Adjacent chunks can be damaged, but have intact headers.
+      const end =
+        mayBeChunk(stream, from) && endOf(stream, from) < at && mayBeChunk(stream, endOf(stream, from))
+          ? endOf(stream, from)
+          : at;
+      parts.push(Buffer.from(decodeChunk(stream.subarray(from, end)).plain));
+      from = end;
+    }
     if (plain === undefined) break;
     parts.push(plain);
-    size += plain.length + (at > damagedFrom ? chunkBytes : 0);
+    size += plain.length;
     damagedFrom = at = endOf(stream, at);
   }
   return Buffer.concat([...parts, file.subarray(stream.length)]);

@@ -3,7 +3,7 @@ import { RunningHash } from '../bytes/highwayHash';
 import { ItemReader } from '../bytes/itemReader';
 import { highestSequence, limits, requireWithinLimit } from '../bytes/limits';
 import { SequenceSet } from '../bytes/sequenceSet';
-import { VarintReader } from '../bytes/varint';
+import { fromZigzag, VarintReader } from '../bytes/varint';
 
 const magic = 11;
 /**
@@ -34,6 +34,8 @@ interface IndexedBlock {
   bytes: bigint;
   firstSeq: bigint;
   lastSeq: bigint;
+  /** Time of the last message, in nanoseconds since 1970. */
+  lastTime: bigint;
   deleted: bigint;
 }
 
@@ -49,6 +51,9 @@ export interface StreamIndex {
   bytes: bigint;
   firstSeq: bigint;
   lastSeq: bigint;
+  /** Times of the first and the last message, in nanoseconds since 1970, or 0. */
+  firstTime: bigint;
+  lastTime: bigint;
   /** Number of messages that exceed the per-subject limit. */
   messagesAboveSubjectLimit: number;
   blocks: IndexedBlock[];
@@ -91,6 +96,8 @@ export class StreamIndexReader {
     bytes: 0n,
     firstSeq: 0n,
     lastSeq: 0n,
+    firstTime: 0n,
+    lastTime: 0n,
     messagesAboveSubjectLimit: 0,
     blocks: [],
     deleted: new SequenceSet(),
@@ -191,10 +198,12 @@ export class StreamIndexReader {
     this.varints.position = start + 2;
     const values = this.readNumbers(7);
     if (values === undefined) return undefined;
-    const [messages, size, firstSeq, , lastSeq, , subjects] = values as SevenNumbers;
+    const [messages, size, firstSeq, firstTime, lastSeq, lastTime, subjects] = values as SevenNumbers;
     if (firstSeq > highestSequence || lastSeq > highestSequence)
       throw archiveDamagedError('its sequence numbers are out of range');
     Object.assign(this.index, { version: this.version, messages, bytes: size, firstSeq, lastSeq });
+    this.index.firstTime = fromZigzag(firstTime);
+    this.index.lastTime = fromZigzag(lastTime);
     this.remainingEntries = subjects;
     this.step = subjects > 0n ? 'subject' : 'blockCount';
     return this.varints.position - start;
@@ -236,10 +245,11 @@ export class StreamIndexReader {
   private readBlock(start: number): number | undefined {
     const values = this.readNumbers(7 + Math.min(this.version - 1, 2));
     if (values === undefined) return undefined;
-    const [index, bytes, firstSeq, , lastSeq, , deleted] = values as SevenNumbers;
+    const [index, bytes, firstSeq, , lastSeq, timeOffset, deleted] = values as SevenNumbers;
     if (lastSeq > highestSequence) throw archiveDamagedError('its sequence numbers are out of range');
+    const lastTime = this.index.firstTime + fromZigzag(timeOffset);
     // Block numbers have 32 bits, both on disk and in the server.
-    this.index.blocks.push({ index: Number(index & 0xffff_ffffn), bytes, firstSeq, lastSeq, deleted });
+    this.index.blocks.push({ index: Number(index & 0xffff_ffffn), bytes, firstSeq, lastSeq, lastTime, deleted });
     if (deleted > 0n) this.step = 'deletedHead';
     else this.nextBlock();
     return this.varints.position - start;

@@ -7,6 +7,9 @@ import { filterSubjectsOf } from '../../config/fields/consumerSettings';
 import type { StreamConfig } from '../../model';
 import { createSubjectMatcher } from '../../util/subjectFilter';
 
+/** Number of subjects above which limits are not applied, so that memory stays bounded. */
+const maxCountedSubjects = 2_000_000;
+
 /** The limits of a stream. Each is Infinity if there is none. */
 export type StreamLimits = Record<'max_msgs' | 'max_bytes' | 'max_msgs_per_subject' | 'max_age', number>;
 
@@ -38,7 +41,9 @@ export async function applyLimits(messages: MessageSource, kept: SequenceSet, li
       counts.set(subjectKey, count + change);
       return count;
     };
-    await forEachMessage(messages(), (message) => add(message, 1));
+    await forEachMessage(messages(), (message) => counts.size < maxCountedSubjects && add(message, 1));
+    // The server that restores the stream applies the limits too.
+    if (counts.size >= maxCountedSubjects) return;
     await removeMessages(messages, kept, (message) => add(message, -1) > limits.max_msgs_per_subject);
   }
   let count = kept.size;

@@ -1,4 +1,6 @@
 import type { SequenceBounds } from '../../archive/messages/messageSource';
+import type { StreamConfig } from '../../model';
+import { limitsOf } from './applyRetention';
 import type { StoreIndexes } from './readIndexes';
 import type { BlockSurvey } from './surveyBlocks';
 
@@ -9,21 +11,24 @@ const maxRanges = 1000;
  * Returns the sequences that may have had a message, but have neither a record nor a known deletion.
  *
  * @param lastSeq The last sequence that the stream is known to have used.
- * @param expires Whether the stream has a maximum age, so that its first blocks can be removed without any write.
+ * @param config Undefined if the stream's configuration is unreadable.
  */
 export function findLostSequences(
   survey: BlockSurvey,
   indexes: StoreIndexes,
   lastSeq: bigint,
-  expires: boolean,
+  config: StreamConfig | undefined,
 ): SequenceBounds[] {
   const { kept, deleted, gaps, damagedAfter, numbers } = survey;
   const indexed = [...indexes.ranges.values()].sort(byFirstSeq);
-  const [firstNumber = Infinity] = numbers;
-  // If messages arrived after an index was written, limits may have removed any block that it lists.
-  const isComparable = survey.last.seq <= indexes.lastSeq;
+  const limits = limitsOf(config);
+  // Limits and acknowledgments can remove whole blocks without leaving a tombstone.
+  const keepsEverything = config?.retention === 'limits' && Object.values(limits).every((each) => each === Infinity);
+  const isComparable = keepsEverything || !survey.hasNewerRecords;
+  const hasExpired = (time: bigint | undefined) =>
+    time !== undefined && Date.now() * 1e6 - Number(time) > limits.max_age;
   const expected = [...indexes.ranges].flatMap(([number, range]) =>
-    isComparable && !(expires && number < firstNumber) ? [range] : [],
+    isComparable && (numbers.has(number) || !hasExpired(range.lastTime)) ? [range] : [],
   );
   const tail = { firstSeq: (damagedAfter ?? survey.last.seq) + 1n, lastSeq };
   // An index knows which of the sequences up to its last one existed. On 2.9, a block can lack its own.

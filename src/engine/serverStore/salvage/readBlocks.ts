@@ -1,4 +1,5 @@
 import { hashKeys } from '../../archive/bytes/highwayHash';
+import { splitIntoHalves } from '../../archive/bytes/uint64';
 import { decompressBlock, isCompressedBlock, maxBlockBytes } from '../../archive/store/decompressBlock';
 import { scanDamagedBlock, type BlockContents, type RecordPosition } from '../../archive/store/scanDamagedBlock';
 import { hashSize } from '../../archive/v1/messageBlock';
@@ -19,12 +20,18 @@ export interface StoredBlock extends BlockContents {
  * Decrypts, decompresses and scans the blocks of a stream in order, with one block in memory. A block that cannot be read
  * has a single damaged span.
  *
+ * @param earliest Time of the first message if it is known, in nanoseconds since 1970, and otherwise 0.
  * @throws BackupError `cancelled`; `fileAccess` if the blocks cannot be listed.
  */
-export async function* readBlocks(files: StreamFiles, signal: AbortSignal): AsyncGenerator<StoredBlock, void> {
+export async function* readBlocks(
+  files: StreamFiles,
+  earliest: bigint,
+  signal: AbortSignal,
+): AsyncGenerator<StoredBlock, void> {
   const { stream } = files.access;
   const { folder, numbers } = await files.listBlocks();
-  let previous: RecordPosition | undefined;
+  const [timeHigh, timeLow] = splitIntoHalves(earliest);
+  let previous: RecordPosition = { seqHigh: 0, seqLow: 0, timeHigh, timeLow };
   for (const number of numbers) {
     throwIfAborted(signal, `The salvage of stream ${stream}`);
     const file = `${folder}/${number}.blk`;

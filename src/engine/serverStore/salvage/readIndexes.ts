@@ -1,6 +1,7 @@
 import { hash64, hashKeys } from '../../archive/bytes/highwayHash';
 import { limits } from '../../archive/bytes/limits';
 import { SequenceSet } from '../../archive/bytes/sequenceSet';
+import type { MessageRecord } from '../../archive/messages/messageRecord';
 import type { SequenceBounds } from '../../archive/messages/messageSource';
 import { readBlockIndex } from '../../archive/v1/blockIndex';
 import { hashSize } from '../../archive/v1/messageBlock';
@@ -13,7 +14,7 @@ const maxStreamIndexBytes = 1024 * 1024 * 1024;
 /** What the indexes of a stream say, which may be less recent than its blocks. */
 export interface StoreIndexes {
   /** The sequences that each block held. Its other messages had been removed. */
-  ranges: Map<number, SequenceBounds>;
+  ranges: Map<number, SequenceBounds & { lastTime?: bigint }>;
   /** Deleted sequences within the ranges. */
   deleted: SequenceSet;
   lastSeq: bigint;
@@ -47,11 +48,14 @@ export async function readIndexes(files: StreamFiles, perSubject: number | undef
     if (stored === undefined || stored.length === 0) continue;
     try {
       const index = readBlockIndex((key === 'none' ? stored : key?.openBlockIndex(stored)) ?? Buffer.alloc(0));
+      const deleted = new SequenceSet();
+      index.moveDeletedTo(deleted);
       // The file has no checksum of its own, so numbers that contradict each other must not remove messages.
-      if (index.checksum.length === 0) throw new Error('The counts are inconsistent.');
+      if (index.checksum.length === 0 || deleted.countRange(index.firstSeq, index.lastSeq) < deleted.size)
+        throw new Error('The numbers are inconsistent.');
       indexes.ranges.set(number, index);
       indexes.checksums.set(number, index.checksum);
-      index.moveDeletedTo(indexes.deleted);
+      indexes.deleted.addAll(deleted);
       if (index.lastSeq > indexes.lastSeq) indexes.lastSeq = index.lastSeq;
     } catch {
       files.noteDamage(`${folder}/${name}`, 'is not a valid index');
@@ -61,10 +65,13 @@ export async function readIndexes(files: StreamFiles, perSubject: number | undef
 }
 
 /** Returns a test for whether the indexes show that a message of a block had been removed from its start or end. */
-export function createRemovalTest({ ranges, whole }: StoreIndexes, block: number): (seq: bigint) => boolean {
+export function createRemovalTest({ ranges, whole }: StoreIndexes, block: number): (message: MessageRecord) => boolean {
   const range = ranges.get(block);
-  const coveredUpTo = whole === undefined ? (range?.lastSeq ?? 0n) : block <= whole.lastBlock ? whole.lastSeq : 0n;
-  return (seq) => seq <= coveredUpTo && (range === undefined || seq < range.firstSeq || seq > range.lastSeq);
+  if (range !== undefined)
+    return ({ seq }) => seq < range.firstSeq || (seq > range.lastSeq && seq <= (whole?.lastSeq ?? 0n));
+  // A stream that was reset uses the numbers of its blocks and its sequences again.
+  return ({ seq, nanoseconds }) =>
+    whole !== undefined && block <= whole.lastBlock && seq <= whole.lastSeq && nanoseconds <= whole.lastTime;
 }
 
 async function readStreamIndex(

@@ -4,12 +4,13 @@ import type { MessageSource } from '../../archive/messages/messageSource';
 import type { StreamContent } from '../../archive/write/streamContent';
 import type { StreamConfig } from '../../model';
 import type { SalvageFindings } from '../../results/salvageResults';
+import { countOf } from '../../util/text/countOf';
 import { applyLimits, limitsOf, removeAcknowledged, type StreamLimits } from './applyRetention';
 import { describeFindings } from './describeFindings';
 import { findLostSequences } from './findLostSequences';
 import { readStoredConfiguration, type StoredConfiguration } from './identifyStream';
 import { readBlocks, type StoredBlock } from './readBlocks';
-import { readConsumers } from './readConsumers';
+import { readConsumers, rewindImpossiblePositions } from './readConsumers';
 import { readIndexes, type StoreIndexes } from './readIndexes';
 import { StreamFiles, type StreamAccess } from './streamFiles';
 import { deriveConfiguration, liftExceededLimits } from './substituteConfiguration';
@@ -42,17 +43,18 @@ export interface SalvagedContent {
  */
 export async function salvageStream(access: StreamAccess, options: SalvageOptions): Promise<SalvagedContent> {
   const files = new StreamFiles(access);
-  async function* blocks(): AsyncGenerator<StoredBlock, void> {
-    for await (const block of readBlocks(files, options.signal)) {
-      options.onRead(block.size);
-      yield block;
-    }
-  }
   const stored = await readStoredConfiguration(files);
   const ownConfig = stored?.matchesChecksum === true ? stored.config : undefined;
   const limits = limitsOf(ownConfig);
   const indexes = await readIndexes(files, limits.max_msgs_per_subject);
-  const { consumers, problems: consumerProblems } = await readConsumers(files);
+  async function* blocks(): AsyncGenerator<StoredBlock, void> {
+    for await (const block of readBlocks(files, indexes.whole?.firstTime ?? 0n, options.signal)) {
+      options.onRead(block.size);
+      yield block;
+    }
+  }
+  const salvaged = await readConsumers(files, Number(stored?.config['num_replicas'] ?? 1));
+  const { consumers, problems: consumerProblems } = salvaged;
   const survey = await surveyBlocks(blocks(), indexes, files);
   const { kept } = survey;
   const messages: MessageSource = async function* () {
@@ -60,11 +62,17 @@ export async function salvageStream(access: StreamAccess, options: SalvageOption
   };
 
   const lastSeq = findLastSequence(survey, indexes, consumers);
-  const lost = findLostSequences(survey, indexes, lastSeq, limits.max_age < Infinity);
+  rewindImpossiblePositions(salvaged, lastSeq);
+  const lost = findLostSequences(survey, indexes, lastSeq, ownConfig);
   await noteMissingBlocks(files, survey, indexes, lost);
   const revivalReason = kept.size === 0 ? undefined : await explainRevival(files, survey, indexes);
-  if (revivalReason !== undefined && ownConfig?.retention === 'workqueue' && indexes.whole === undefined)
+  const isFromServer29 = indexes.whole === undefined && indexes.ranges.size > 0;
+  if (revivalReason !== undefined && ownConfig?.retention === 'workqueue' && isFromServer29) {
+    const count = kept.size;
     await removeAcknowledged(messages, kept, consumers);
+    if (kept.size < count)
+      consumerProblems.push(`Left out ${countOf(count - kept.size, 'message')} that consumers had acknowledged.`);
+  }
   if (revivalReason !== undefined || exceedsLimits(indexes, limits)) await applyLimits(messages, kept, limits);
 
   const { config, ...origin } = await chooseConfiguration(access.stream, stored, options.substitute, messages);
@@ -100,11 +108,14 @@ function findLastSequence(
 /** Notes the blocks that an index lists with lost messages, but that have no file or too short a one. */
 async function noteMissingBlocks(
   files: StreamFiles,
-  { numbers }: BlockSurvey,
-  { ranges }: StoreIndexes,
+  { numbers, last }: BlockSurvey,
+  { ranges, lastSeq: indexedSeq }: StoreIndexes,
   lost: readonly { firstSeq: bigint; lastSeq: bigint }[],
 ): Promise<void> {
   const { folder } = await files.listBlocks();
+  // An unused stream has an empty first block.
+  if (last.seq === 0n && indexedSeq === 0n && (numbers.size !== 1 || !numbers.has(1)))
+    files.noteDamage(folder, 'has neither a record nor an index, so any messages are lost');
   for (const [number, { firstSeq, lastSeq }] of ranges) {
     if (firstSeq <= lastSeq && lost.some((range) => range.firstSeq <= lastSeq && range.lastSeq >= firstSeq))
       files.noteDamage(
@@ -122,7 +133,7 @@ async function explainRevival(
 ): Promise<string | undefined> {
   const { names } = await files.listBlocks();
   // Server 2.9 records a deletion only in an index, up to seconds later. It writes `N.fss` files when it stops.
-  const hasStopped = whole !== undefined || names.includes(`${[...survey.numbers].at(-1)}.fss`);
+  const hasStopped = whole !== undefined || names.includes(`${survey.lastUsedBlock}.fss`);
   if (survey.areIndexesCurrent && hasStopped) return undefined;
   return 'the store has no current index, as after a crash';
 }

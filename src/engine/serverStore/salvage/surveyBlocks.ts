@@ -21,8 +21,12 @@ export interface BlockSurvey {
   damagedAfter: bigint | undefined;
   /** Numbers of the blocks that have a file. */
   numbers: Set<number>;
+  /** Number of the last block that has a message. */
+  lastUsedBlock: number | undefined;
   /** Whether no block has changed since the indexes were written. */
   areIndexesCurrent: boolean;
+  /** Whether the server stored or deleted a message after it wrote the indexes. */
+  hasNewerRecords: boolean;
 }
 
 /** Reads all blocks once, and notes the damaged ones. */
@@ -31,60 +35,70 @@ export async function surveyBlocks(
   indexes: StoreIndexes,
   files: StreamFiles,
 ): Promise<BlockSurvey> {
-  const { deleted, checksums, whole } = indexes;
-  const survey: BlockSurvey = {
-    kept: new SequenceSet(),
-    deleted,
-    last: { seq: 0n, nanoseconds: 0n },
-    gaps: [],
-    damagedAfter: undefined,
-    numbers: new Set(),
-    areIndexesCurrent: true,
-  };
-  let lastMessageSeq = 0n;
-  let isLastUnchanged = true;
+  const { deleted, ranges, checksums, whole } = indexes;
+  const countIndexedDeletions = () =>
+    [...ranges.values()].reduce(
+      (sum, { firstSeq, lastSeq }) => sum + Math.max(0, deleted.countRange(firstSeq, lastSeq)),
+      0,
+    );
+  const indexedDeletions = countIndexedDeletions();
+  const kept = new SequenceSet();
+  const numbers = new Set<number>();
+  const gaps = new GapFinder();
+  let last: LastMessage = { seq: 0n, nanoseconds: 0n };
+  let lastUsedBlock: number | undefined;
+  let lastWritten: Pick<StoredBlock, 'number' | 'lastChecksum'> | undefined;
+  let isEachBlockIndexed = true;
   for await (const block of blocks) {
-    const { number, messages, deletions, damage, lastChecksum } = block;
-    survey.numbers.add(number);
+    const { number, messages, deletions, lastChecksum } = block;
     const isRemoved = createRemovalTest(indexes, number);
-    const isAnyRemoved = messages.length > 0 && mayHaveRemovedEnds(block, indexes, isRemoved);
+    // Messages are removed only from the ends, and creating a bigint for each message is slow.
+    const needsTest =
+      messages.length > 0 && (isRemoved(messages[0]!) || messages.at(-1)!.seq > (ranges.get(number)?.lastSeq ?? 0n));
     for (const message of messages)
-      (isAnyRemoved && isRemoved(message.seq) ? deleted : survey.kept).add(message.seqHigh, message.seqLow);
+      (needsTest && isRemoved(message) ? deleted : kept).add(message.seqHigh, message.seqLow);
     for (const { seqHigh, seqLow } of deletions) deleted.add(seqHigh, seqLow);
     for (const { seq, nanoseconds } of [...messages.slice(-1), ...deletions])
-      if (seq > survey.last.seq) survey.last = { seq, nanoseconds };
-
-    const closeGap = (next: bigint | undefined) => {
-      if (survey.damagedAfter === undefined || next === undefined) return;
-      survey.gaps.push({ firstSeq: survey.damagedAfter + 1n, lastSeq: next - 1n });
-      survey.damagedAfter = undefined;
-    };
-    closeGap(messages[0]?.seq);
-    for (const { messagesBefore } of damage) {
-      survey.damagedAfter ??= messages[messagesBefore - 1]?.seq ?? lastMessageSeq;
-      closeGap(messages[messagesBefore]?.seq);
-    }
-    lastMessageSeq = messages.at(-1)?.seq ?? lastMessageSeq;
+      if (seq > last.seq) last = { seq, nanoseconds };
+    numbers.add(number);
+    gaps.add(block);
     noteBlockDamage(block, files);
-
-    // Only the last block decides, because erasing a message changes an earlier one without updating its index.
-    const checksum = checksums.get(number);
-    if (lastChecksum.length > 0) isLastUnchanged = checksum !== undefined && lastChecksum.equals(checksum);
-    else isLastUnchanged ||= whole !== undefined && number <= whole.lastBlock;
-    survey.areIndexesCurrent &&= whole !== undefined || checksum !== undefined || messages.length === 0;
+    if (messages.length > 0) lastUsedBlock = number;
+    if (messages.length > 0 && whole === undefined && !ranges.has(number)) isEachBlockIndexed = false;
+    if (lastChecksum.length > 0) lastWritten = { number, lastChecksum };
   }
-  survey.areIndexesCurrent &&= isLastUnchanged;
-  survey.kept.deleteAll(deleted);
-  return survey;
+  kept.deleteAll(deleted);
+  const hasNewerRecords = last.seq > indexes.lastSeq || countIndexedDeletions() > indexedDeletions;
+  // Only the last block decides, because erasing a message changes an earlier one without updating its index.
+  const isLastUnchanged =
+    lastWritten === undefined ||
+    lastWritten.number < (whole?.lastBlock ?? 0) ||
+    lastWritten.lastChecksum.equals(checksums.get(lastWritten.number) ?? Buffer.alloc(0));
+  const areIndexesCurrent = isEachBlockIndexed && isLastUnchanged && !hasNewerRecords;
+  const { found, damagedAfter } = gaps;
+  return { kept, deleted, last, gaps: found, damagedAfter, numbers, lastUsedBlock, areIndexesCurrent, hasNewerRecords };
 }
 
-/** Returns whether any message of a block must be tested, because creating a bigint for each message is slow. */
-function mayHaveRemovedEnds(
-  { number, messages }: StoredBlock,
-  { ranges }: StoreIndexes,
-  isRemoved: (seq: bigint) => boolean,
-): boolean {
-  return isRemoved(messages[0]!.seq) || messages.at(-1)!.seq > (ranges.get(number)?.lastSeq ?? 0n);
+/** Collects the sequences between the messages on both sides of damage, also across blocks. */
+class GapFinder {
+  readonly found: SequenceBounds[] = [];
+  damagedAfter: bigint | undefined;
+  private lastSeq = 0n;
+
+  add({ messages, damage }: StoredBlock): void {
+    this.close(messages[0]?.seq);
+    for (const { messagesBefore } of damage) {
+      this.damagedAfter ??= messages[messagesBefore - 1]?.seq ?? this.lastSeq;
+      this.close(messages[messagesBefore]?.seq);
+    }
+    this.lastSeq = messages.at(-1)?.seq ?? this.lastSeq;
+  }
+
+  private close(next: bigint | undefined): void {
+    if (this.damagedAfter === undefined || next === undefined) return;
+    this.found.push({ firstSeq: this.damagedAfter + 1n, lastSeq: next - 1n });
+    this.damagedAfter = undefined;
+  }
 }
 
 function noteBlockDamage({ file, damage, repeats }: StoredBlock, files: StreamFiles): void {
