@@ -14,6 +14,7 @@ import { startRelay } from './link.mjs';
 import { benchLongHistory } from './longHistory.mjs';
 import { parseBenchOptions } from './options.mjs';
 import { readCpuSeconds } from './processor.mjs';
+import { benchSalvage } from './salvage.mjs';
 import { createStreams } from './streams.mjs';
 import { printTable, summarizeMeasurements } from './table.mjs';
 import { startBenchServers } from './target.mjs';
@@ -27,6 +28,7 @@ try {
     for (const version of options.servers) {
       if (workload.uploads) measurements.push(...(await benchEncryptedUpload(workload, version, options.runs)));
       else if (workload.history) measurements.push(...(await benchLongHistory(workload, version, options.runs)));
+      else if (workload.salvages) measurements.push(...(await benchSalvage(workload, version, options.runs)));
       else await benchWorkload(workload, version, options);
     }
     // Print after each workload, so that an interrupted benchmark still shows its results so far.

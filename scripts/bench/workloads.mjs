@@ -13,6 +13,7 @@
  * @property {number} [growth] If set, time increments. Before each, the streams grow by this fraction of their size.
  * @property {boolean} [uploads] Whether to time only an encrypted backup to object storage.
  * @property {'folder' | 'bucket'} [history] If set, time the commands on a location of this kind with 1,000 sets.
+ * @property {boolean} [salvages] Whether to time only a salvage of the store, and a verification.
  * @property {boolean} [filters] Whether to also time a restore that drops the last tenth of the messages.
  */
 
@@ -138,6 +139,18 @@ export const workloads = [
     cluster: false,
     inQuick: false,
     history: 'bucket',
+    onlyByName: true,
+  },
+  {
+    id: 'salvage',
+    title: 'the store of one stream of 1.1 GB',
+    streams: 1,
+    messages: 1_000_000,
+    messageSize: 1024,
+    roundTripMs: 0,
+    cluster: false,
+    inQuick: false,
+    salvages: true,
     onlyByName: true,
   },
   {

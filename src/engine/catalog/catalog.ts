@@ -12,7 +12,6 @@ import {
   type CatalogSet,
   type RestorePoint,
 } from './restorePoint';
-import type { RecoveryBackup } from './recoveryBackups';
 import { findNewerSalvage } from './judgement/findNewerSalvage';
 import { Evidence, wouldContainStream } from './judgement/evidence';
 import { explainEndings } from './judgement/explainEndings';
@@ -266,7 +265,7 @@ function isFuture({ started, finished }: CatalogSet, now: number): boolean {
 }
 
 /** Returns the backup from which a stream should be recovered, with its open resets and a newer salvaged set. */
-export function selectBackup(history: StreamHistory): RecoveryBackup | undefined {
+export function selectBackup(history: StreamHistory): VerifiedBackup | undefined {
   const backup = selectBackupWithResets(history);
   if (backup === undefined) return undefined;
   const good = selectReset(history)?.before ?? history.latest ?? (backup.isDamaged ? undefined : history.onlyCopy);

@@ -1,12 +1,6 @@
 /** Accessors for the backups in a recovery report. */
 import type { RecoveryReport, SavedStream, VerifiedBackup } from '../results/recoveryResults';
 
-/** A backup from which a stream should be recovered, with the alternative that the user can choose instead. */
-export interface RecoveryBackup extends VerifiedBackup {
-  /** A salvaged restore point that has newer messages than this backup, or any if this backup is damaged. */
-  salvaged?: VerifiedBackup;
-}
-
 /** Returns the last good restore point before each open reset of a stream, newest first. */
 export function listBackupsBeforeResets(backup: VerifiedBackup | undefined): VerifiedBackup[] {
   if (backup?.reset === undefined) return [];

@@ -148,6 +148,8 @@ export interface VerifiedBackup extends MessageRange {
   reset?: StreamReset;
   /** The stream's last known state, if a restore, replace or purge changed it after this backup. */
   baseline?: MessageRange;
+  /** A salvaged restore point that has newer messages than this backup, or any if this backup is damaged. */
+  salvaged?: VerifiedBackup;
 }
 
 /** A loss of messages that normal operation does not explain: the stream was recreated, rewound or purged. */

@@ -210,6 +210,7 @@ for (const version of natsServerVersions) {
       );
       cpSync(template, join(store, 'second'), { recursive: true });
       await assert.rejects(salvage(store), /contains 2 stores/);
+      await assert.rejects(salvage(pathOf('meta.inf')), /is not a complete tar file/);
       await assert.rejects(salvage(newFolder()), /contains no stream/);
     });
 

@@ -1,8 +1,8 @@
-import type { RecoveryBackup } from '../../catalog/recoveryBackups';
+import type { VerifiedBackup } from '../../results/recoveryResults';
 import { countOf } from '../../util/text/countOf';
 
 /** Returns the sentences about a stream's salvaged set, with a leading space, or an empty string if none is of use. */
-export function describeSalvage(stream: string, backup: RecoveryBackup | undefined): string {
+export function describeSalvage(stream: string, backup: VerifiedBackup | undefined): string {
   if (backup?.safety === 'salvage')
     return ` The only copy of ${stream} was salvaged from a store directory, and may be older or incomplete: ${backup.directory}.`;
   if (backup?.salvaged === undefined) return '';

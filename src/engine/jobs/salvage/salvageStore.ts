@@ -2,7 +2,7 @@ import { stat } from 'node:fs/promises';
 import { relative, sep } from 'node:path';
 import { withFileErrors } from '../../disk/fileError';
 import { createUnpackedCopy, toPackedFilePaths, type UnpackedCopy } from '../../disk/packed/unpackedCopy';
-import { BackupError, toBackupError, toPlainError, type ErrorCode } from '../../errors';
+import { BackupError, isDamageCode, toBackupError, toPlainError, type ErrorCode } from '../../errors';
 import { toStreamState } from '../../nats/api/replies';
 import type { TransferProgress } from '../../progress';
 import type { SalvagedStream, SalvageResult } from '../../results/salvageResults';
@@ -34,7 +34,11 @@ export async function salvageStore(request: SalvageRequest, ctx: OperationContex
   const { source } = request;
   const isFolder = (await withFileErrors('read the store', source, () => stat(source))).isDirectory();
   if (isFolder) return await salvageFolder(source, request, ctx);
-  const copy = await createUnpackedCopy(source, ctx.signal);
+  const copy = await createUnpackedCopy(source, ctx.signal).catch((cause: unknown) => {
+    if (!isDamageCode(toBackupError(cause).code)) throw cause;
+    const text = `${source} is not a complete tar file. Specify the folder of a store. If it is a damaged tar file, unpack as much as possible with tar first.`;
+    throw new BackupError('invalidOption', text, { cause, option: 'source' });
+  });
   try {
     return nameTarFile(await salvageFolder(copy.folder, request, ctx, listSkippedEntries(copy)), copy);
   } catch (error) {

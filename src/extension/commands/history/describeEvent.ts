@@ -25,7 +25,7 @@ export function labelOf(mark: Mark): string {
     unverified: () => t('Unverified'),
     failed: () => t('Failed'),
     damaged: () => t('Damaged'),
-    safety: () => t('Safety backup'),
+    safety: () => t('Safety backup or salvage'),
     reset: () => t('Reset'),
     acceptedReset: () => t('Accepted reset'),
     drillPassed: () => t('Drill passed'),

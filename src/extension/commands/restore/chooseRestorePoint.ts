@@ -45,6 +45,10 @@ export async function recommendSets(
     (names) => t('only copy of {0}', names),
     (backup) => (backup.safety === undefined ? undefined : backup),
   );
+  addNotes(
+    (names) => t('salvaged, with newer messages of {0}', names),
+    ({ salvaged }) => salvaged,
+  );
   addNotes((names) => t('latest backup of {0}', names), latestBackupOf);
   addNotes(
     (names) => t('after the reset of {0}', names),
@@ -63,7 +67,7 @@ export async function recommendSets(
   if (newest !== undefined) return { notes, preselected: newest.directory };
   return notes.size === 0
     ? { notes }
-    : { notes, warning: t('Only a safety backup is left. Choose it below to restore it.') };
+    : { notes, warning: t('Only a safety backup or a salvaged copy is left. Choose it below to restore it.') };
 }
 
 /**
