@@ -113,7 +113,9 @@ export class CatalogReader {
     const found: (CatalogSet | undefined)[] = [];
     // A set may have been deleted since it was found.
     for (const [folder, group] of groupBy(directories, dirname))
-      found.push(...(await mapSets(folder, group, signal, (set) => this.sets.read(set).catch(ignoreUnreadable))));
+      found.push(
+        ...(await mapSets(folder, group, signal, (set) => this.sets.read(set, checksAllSets).catch(ignoreUnreadable))),
+      );
     const sets = await this.verifications.gaps.applyTo(found.flatMap((set) => (set?.context === context ? set : [])));
     const [log, decrypted, drillFailures, verifiedSets] = await Promise.all([
       readHistoryLogs(sets, context),

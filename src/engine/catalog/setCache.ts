@@ -72,10 +72,11 @@ export class SetCache {
   /**
    * Returns the catalog entry of a set. If a request costs, a set is returned as it was last listed.
    *
+   * @param willCheck Whether the caller checks the set next, which reveals a changed manifest too.
    * @throws BackupError as `readManifest`
    */
-  async read(set: string): Promise<CatalogSet> {
-    const listed = traitsOf(set).isMetered ? this.sets.get(set) : undefined;
+  async read(set: string, willCheck = false): Promise<CatalogSet> {
+    const listed = willCheck || traitsOf(set).isMetered ? this.sets.get(set) : undefined;
     try {
       return await this.buildEntry(set, listed ?? (await this.load(set)));
     } catch (error) {

@@ -1,4 +1,4 @@
-import { readdirSync, statSync } from 'node:fs';
+import { lstatSync, readdirSync, statSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { join, sep } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
@@ -54,13 +54,14 @@ export async function* scanSets(
   names: readonly string[],
   { mayBlock = false, signal }: ScanOptions,
 ): AsyncGenerator<Map<string, FileStates>, void> {
+  const scanner = new BlockingScanner();
   for (let at = 0; mayBlock && at < names.length; at += setsPerBatch) {
     await setImmediate();
     throwIfAborted(signal, 'The search for backups');
     const batch = new Map<string, FileStates>();
     for (const name of names.slice(at, at + setsPerBatch)) {
       try {
-        batch.set(name, addFileStates(new Map(), join(contextFolder, name), '', setDepth));
+        batch.set(name, scanner.scan(join(contextFolder, name)));
       } catch {
         // Reading the set separately gives the error in its usual form.
       }
@@ -69,17 +70,41 @@ export async function* scanSets(
   }
 }
 
-/** Adds the files of a folder in the order of {@link readFileStates}. */
-function addFileStates(states: Map<string, FileState>, folder: string, prefix: string, depth: number): FileStates {
-  const folders: string[] = [];
-  const files: string[] = [];
-  for (const entry of readdirSync(folder, { withFileTypes: true })) {
-    if (entry.isSymbolicLink()) throw new Error('Links are left to the asynchronous reader.');
-    (entry.isDirectory() ? folders : files).push(entry.name);
+/** Reads the files of sets in the order of {@link readFileStates}. */
+class BlockingScanner {
+  /** The files of the last stream folder that was listed. Listing a folder costs more than examining its two files. */
+  private usualNames: readonly string[] = [];
+
+  scan(set: string): FileStates {
+    const states = new Map<string, FileState>();
+    this.addFolder(states, set, '', setDepth);
+    return states;
   }
-  for (const name of files.sort()) states.set(prefix + name, toFileState(statSync(folder + sep + name)));
-  for (const name of depth === 0 ? [] : folders.sort())
-    if (prefix !== '' || !isSystemFolderName(name))
-      addFileStates(states, folder + sep + name, `${prefix}${name}/`, depth - 1);
-  return states;
+
+  private addFolder(states: Map<string, FileState>, folder: string, prefix: string, depth: number): void {
+    if (depth === 0 && this.addUsualFiles(states, folder, prefix)) return;
+    const folders: string[] = [];
+    const files: string[] = [];
+    for (const entry of readdirSync(folder, { withFileTypes: true })) {
+      if (entry.isSymbolicLink()) throw new Error('Links are left to the asynchronous reader.');
+      (entry.isDirectory() ? folders : files).push(entry.name);
+    }
+    for (const name of files.sort()) states.set(prefix + name, toFileState(statSync(folder + sep + name)));
+    if (depth === 0) this.usualNames = isArchiveWithItsJson(files) ? files : [];
+    for (const name of depth === 0 ? [] : folders.sort())
+      if (prefix !== '' || !isSystemFolderName(name))
+        this.addFolder(states, folder + sep + name, `${prefix}${name}/`, depth - 1);
+  }
+
+  /** Returns false unless a folder has all usual files. It overlooks further files, which are no damage. */
+  private addUsualFiles(states: Map<string, FileState>, folder: string, prefix: string): boolean {
+    const found = this.usualNames.map((name) => lstatSync(folder + sep + name, { throwIfNoEntry: false }));
+    if (found.length === 0 || !found.every((each) => each?.isFile() === true)) return false;
+    for (const [index, name] of this.usualNames.entries()) states.set(prefix + name, toFileState(found[index]!));
+    return true;
+  }
+}
+
+function isArchiveWithItsJson(names: readonly string[]): boolean {
+  return names.length === 2 && names.filter((name) => name.endsWith('.json')).length === 1;
 }
