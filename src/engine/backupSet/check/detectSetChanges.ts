@@ -8,7 +8,6 @@ import { locationOf } from '../location/locationOf';
 import { ManifestCache } from '../manifest/manifestCache';
 import { checkFiles, type FileProblem } from './checkFiles';
 import { type Manifest, type ManifestFileEntry } from '../manifest/manifest';
-import { readManifest } from '../manifest/manifestFile';
 import { createStreamLookup } from '../manifest/streamLookup';
 import { groupBy } from '../../util/groupBy';
 import { joinPath } from '../../storage/address';
@@ -75,7 +74,7 @@ interface DetectionOptions {
  * Compares a set with its manifest by file names, sizes, and times or ETags. Also hashes small files that were
  * modified after the backup.
  *
- * @throws BackupError `fileAccess`, or any error of {@link readManifest}.
+ * @throws BackupError `fileAccess`, or any error of `readManifest`.
  */
 export async function detectSetChanges(set: string, options: DetectionOptions = {}): Promise<SetChanges> {
   const { previous, written, manifests = new ManifestCache() } = options;

@@ -1,5 +1,6 @@
 import { basename } from 'node:path';
-import { BackupError, toBackupError } from '../../errors';
+import type { BackupError } from '../../errors';
+import { toBackupError } from '../../errors';
 import { systemErrorCodeOf } from '../../disk/fileError';
 import { listEntries, type FolderEntries } from '../../storage/listEntries';
 import { isStorageFailure } from '../../storage/storage';

@@ -3,7 +3,7 @@ import { basename, dirname, join, relative, resolve, sep } from 'node:path';
 import { ConfigurationError } from '../../config/text/configurationError';
 import type { SkippedEntry } from '../../disk/packed/unpackTar';
 import { toPackedFileError, toPackedFilePaths, type UnpackedCopy } from '../../disk/packed/unpackedCopy';
-import { CopyHolder } from '../../disk/temporary/copyHolder';
+import type { CopyHolder } from '../../disk/temporary/copyHolder';
 import { BackupError } from '../../errors';
 import { isInsideFolder } from '../../util/isInsideFolder';
 import type { ConfigurationSource } from '../configuration/configurationSource';

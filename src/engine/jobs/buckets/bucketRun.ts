@@ -4,7 +4,7 @@ import type { TransferResult, VerifyTask } from '../../transfer/threads/transfer
 import type { WriteOutput } from '../../transfer/threads/workerPool';
 import { streamNameOf } from '../../util/bucketNames';
 import type { OperationContext } from '../run/operationContext';
-import { OpenedBackup } from '../run/source/openBackup';
+import type { OpenedBackup } from '../run/source/openBackup';
 import type { BucketLocation, LiveBucket } from './bucketRequests';
 import { findBucketArchive } from './findBucketArchive';
 

@@ -8,7 +8,7 @@ import type { VerifyTask } from '../../transfer/threads/transferTasks';
 import { bucketOf, streamNameOf } from '../../util/bucketNames';
 import { joinNames } from '../../util/text/joinNames';
 import type { OperationContext } from '../run/operationContext';
-import { OpenedBackup } from '../run/source/openBackup';
+import type { OpenedBackup } from '../run/source/openBackup';
 import { buildVerifyTask } from '../verify/archiveStatistics';
 import type { BackedUpBucket } from './bucketRequests';
 

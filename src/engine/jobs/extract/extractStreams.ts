@@ -24,7 +24,8 @@ import {
 } from '../restore/plan/verifySources';
 import { reportProgress, withoutMessages, type OperationContext } from '../run/operationContext';
 import { RunMeter } from '../run/runMeter';
-import { openBackup, OpenedBackup } from '../run/source/openBackup';
+import type { OpenedBackup } from '../run/source/openBackup';
+import { openBackup } from '../run/source/openBackup';
 import type { ExtractRequest } from './extractRequest';
 import { buildStoredForm } from './storedForm';
 

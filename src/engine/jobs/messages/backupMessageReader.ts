@@ -4,7 +4,7 @@ import type { MessageQuery } from '../../results/messageResults';
 import type { MessagesTask, MessagesTaskResult } from '../../transfer/threads/transferTasks';
 import { reportProgress, type OperationContext } from '../run/operationContext';
 import { RunMeter } from '../run/runMeter';
-import { OpenedBackup } from '../run/source/openBackup';
+import type { OpenedBackup } from '../run/source/openBackup';
 import { buildVerifyTask } from '../verify/archiveStatistics';
 import { IdleWorkerPool } from './idleWorkerPool';
 import { readStoredFingerprint } from '../../storage/storedFiles';

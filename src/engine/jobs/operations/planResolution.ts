@@ -5,7 +5,8 @@ import {
 import { BackupError } from '../../errors';
 import type { StreamConfig } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
-import { withWorkers, WorkerPool } from '../../transfer/threads/workerPool';
+import type { WorkerPool } from '../../transfer/threads/workerPool';
+import { withWorkers } from '../../transfer/threads/workerPool';
 import { chooseStreams } from '../restore/plan/chooseStreams';
 import { planRestore } from '../restore/plan/planRestore';
 import type { RestorePlan, RestoreRequest } from '../restore/plan/restorePlan';

@@ -5,8 +5,8 @@ import { recordStreamChanges } from '../delete/createSafetyBackup';
 import { buildRestoreObservations, replaceStream, type ReplaceRequest } from '../replace/replaceStream';
 import { omitStreamFromIdentity } from '../run/knownServer';
 import type { OperationContext } from '../run/operationContext';
-import { LocalArchives } from '../run/source/fetchArchives';
-import { OpenedBackup } from '../run/source/openBackup';
+import type { LocalArchives } from '../run/source/fetchArchives';
+import type { OpenedBackup } from '../run/source/openBackup';
 import { uploadsOf, type PlannedStream, type RestorePlan } from './plan/restorePlan';
 import { uploadStreams } from './upload/uploadStreams';
 

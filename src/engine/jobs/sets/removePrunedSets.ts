@@ -1,6 +1,6 @@
 import { dirname } from 'node:path';
 import { locationOf } from '../../backupSet/location/locationOf';
-import { CatalogReader } from '../../catalog/catalogReader';
+import type { CatalogReader } from '../../catalog/catalogReader';
 import type { CatalogSet } from '../../catalog/restorePoint';
 import { BackupError, isCancelled, toPlainError, type PlainError } from '../../errors';
 import type { PrunedSet } from '../../results/runResults';

@@ -6,7 +6,7 @@ import type { RecordedObject } from '../../backupSet/location/bucket/uploadMarke
 import type { Catalog } from '../../catalog/catalog';
 import { ignoreUnreadable } from '../../catalog/logs/catalogFolder';
 import type { CatalogSet, RestorePoint } from '../../catalog/restorePoint';
-import { SetReader } from '../../catalog/setReader';
+import type { SetReader } from '../../catalog/setReader';
 import { traitsOf } from '../../storage/traits';
 import { mapYielding } from '../../util/async/eventLoopYielder';
 import { groupBy } from '../../util/groupBy';

@@ -1,5 +1,6 @@
 import { workspace } from 'vscode';
-import { BackupError, openBackup, OpenedBackup } from '../../../engine';
+import type { OpenedBackup } from '../../../engine';
+import { BackupError, openBackup } from '../../../engine';
 import { describeSource } from '../../ui/texts/describeSource';
 import { appendOmittedCount } from '../../ui/format';
 import { t } from '../../ui/l10n';

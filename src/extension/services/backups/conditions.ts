@@ -1,7 +1,7 @@
 import { basename, dirname } from 'node:path';
+import type { SetReader } from '../../../engine';
 import {
   backupSetFolderOf,
-  SetReader,
   type AssessedBackup,
   type BackupSource,
   type Gap,

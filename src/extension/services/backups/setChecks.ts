@@ -1,5 +1,6 @@
 import { EventEmitter, type Disposable, type Event } from 'vscode';
-import { SetReader, type SetChanges } from '../../../engine';
+import type { SetReader } from '../../../engine';
+import { type SetChanges } from '../../../engine';
 import { CoalescingRunner } from '../../../engine/helpers';
 import type { FolderWatch } from '../folderWatch';
 import { mayAffectPath } from '../mayAffectPath';

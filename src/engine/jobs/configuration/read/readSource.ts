@@ -15,7 +15,8 @@ import { reportProgress, type OperationContext } from '../../run/operationContex
 import { RunMeter } from '../../run/runMeter';
 import { WorkerPool } from '../../../transfer/threads/workerPool';
 import { isWithin, parentOf } from '../../../storage/address';
-import { openBackup, OpenedBackup } from '../../run/source/openBackup';
+import type { OpenedBackup } from '../../run/source/openBackup';
+import { openBackup } from '../../run/source/openBackup';
 
 /** A configuration source and the streams to read from it. */
 interface SourceSelection {

@@ -17,7 +17,8 @@ import {
 import { assertFieldSpelling } from '../../configuration/plan/overrides';
 import { findOperationWarnings } from '../../operations/record/operationWarnings';
 import type { OperationContext } from '../../run/operationContext';
-import { openBackup, OpenedBackup } from '../../run/source/openBackup';
+import type { OpenedBackup } from '../../run/source/openBackup';
+import { openBackup } from '../../run/source/openBackup';
 import { checkAgainstServer } from '../checks/checkAgainstServer';
 import { checkMaxAge } from '../checks/checkMaxAge';
 import { replicasByPlacement } from '../checks/checkPlacement';

@@ -1,7 +1,8 @@
 import { ManifestCache } from '../../../backupSet/manifest/manifestCache';
 import { sortOriginsFirst } from '../../../config/names/origins';
 import type { OperationContext } from '../../run/operationContext';
-import { openBackup, OpenedBackup } from '../../run/source/openBackup';
+import type { OpenedBackup } from '../../run/source/openBackup';
+import { openBackup } from '../../run/source/openBackup';
 import { mergeRestorePlans } from './mergeRestorePlans';
 import { planRestore } from './planRestore';
 import { discardRestorePlan, type RestorePlan, type RestoreRequest } from './restorePlan';

@@ -16,7 +16,7 @@ import type { StreamFigures, StreamRestoreResult } from '../../../results/runRes
 import type { ConfigurationPlan } from '../../configuration/plan/plan';
 import type { RestoreOverrides } from '../../configuration/plan/overrides';
 import type { KnownServer } from '../../run/knownServer';
-import { OpenedBackup } from '../../run/source/openBackup';
+import type { OpenedBackup } from '../../run/source/openBackup';
 import { emptyStatistics } from '../../verify/archiveStatistics';
 import { type RewrittenArchive } from '../rewrite/rewriteArchive';
 import type { LossEvidence } from './streamAvailability';

@@ -9,7 +9,7 @@ import type { VerifyTaskResult } from '../../../transfer/threads/transferTasks';
 import type { WorkerPool } from '../../../transfer/threads/workerPool';
 import { withOverrides } from '../../configuration/plan/overrides';
 import { reportProgress, type OperationContext } from '../../run/operationContext';
-import { OpenedBackup } from '../../run/source/openBackup';
+import type { OpenedBackup } from '../../run/source/openBackup';
 import { chainBytesOf } from '../../run/source/remoteArchive';
 import { RunMeter } from '../../run/runMeter';
 import { buildVerifyTask } from '../../verify/archiveStatistics';

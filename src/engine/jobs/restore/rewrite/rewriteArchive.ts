@@ -4,7 +4,7 @@ import type { StreamConfig } from '../../../model';
 import type { TransferProgress } from '../../../progress';
 import type { ArchiveChanges, RewriteTaskResult } from '../../../transfer/threads/rewriteTask';
 import type { WorkerPool } from '../../../transfer/threads/workerPool';
-import { OpenedBackup } from '../../run/source/openBackup';
+import type { OpenedBackup } from '../../run/source/openBackup';
 import { buildVerifyTask } from '../../verify/archiveStatistics';
 
 /** A temporary copy of an archive with the changes that a restore needs. */

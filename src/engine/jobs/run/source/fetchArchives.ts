@@ -8,7 +8,8 @@ import {
 import type { RemoteFile } from '../../../backupSet/location/bucket/downloadFile';
 import { VerificationLog } from '../../../catalog/logs/verificationLog';
 import { readFileIdentity } from '../../../disk/archiveFile';
-import { CopyHolder, removeIdleCopies, type CopyRequest } from '../../../disk/temporary/copyHolder';
+import type { CopyHolder } from '../../../disk/temporary/copyHolder';
+import { removeIdleCopies, type CopyRequest } from '../../../disk/temporary/copyHolder';
 import { readKeys } from '../../../encryption/keyRequests';
 import type { Keyring } from '../../../encryption/keyring';
 import { BackupError, isBackupError, isDamageCode, toBackupError } from '../../../errors';

@@ -12,7 +12,8 @@ import { createTemporaryFile, type TemporaryEntry } from '../../../disk/temporar
 import { isBackupError } from '../../../errors';
 import { isWithin } from '../../../storage/address';
 import type { OperationContext } from '../operationContext';
-import { fetchArchives, LocalArchives } from './fetchArchives';
+import type { LocalArchives } from './fetchArchives';
+import { fetchArchives } from './fetchArchives';
 import { type StreamArchive } from './remoteArchive';
 
 /** Returns the handle of a source. Reads nothing yet. A handle is returned as it is. */

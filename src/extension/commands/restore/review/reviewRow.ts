@@ -1,6 +1,6 @@
+import type { OpenedBackup } from '../../../../engine';
 import {
   isUnusedStream,
-  OpenedBackup,
   type JsonObject,
   type PlannedStream,
   type SourceStream,

@@ -1,9 +1,9 @@
 import { CancellationTokenSource, commands, ViewColumn, window } from 'vscode';
+import type { OpenedBackup } from '../../../../engine';
 import {
   discardRestorePlan,
   isBackupError,
   openBackup,
-  OpenedBackup,
   type PlanRequest,
   type RestorePlan,
   type SetEncryption,
