@@ -4,7 +4,7 @@ import { resolveLinks } from '../../disk/resolveLinks';
 import { BackupError } from '../../errors';
 import { detectFolderUsage } from '../../serverStore/assertServerStopped';
 import { findStoredStreams, type StreamFolderLocation } from '../../serverStore/salvage/findStoredStreams';
-import { readStreamName } from '../../serverStore/salvage/identifyStream';
+import { readStreamName } from '../../serverStore/salvage/readStreamName';
 import type { StreamAccess } from '../../serverStore/salvage/streamFiles';
 import { isWithin } from '../../storage/address';
 import { throwIfAborted } from '../../util/async/abort';
@@ -21,7 +21,7 @@ const maxNamed = 5;
 
 export interface StoredStream extends StreamAccess {
   account: string | undefined;
-  /** Whether the stream's `meta.inf` is intact. */
+  /** Whether the stream's `meta.inf` is known to be intact. */
   hasConfiguration: boolean;
 }
 
@@ -55,7 +55,7 @@ export async function selectStoredStreams(
     if (account !== (request.account ?? account)) continue;
     // `$G` is the account of a server without configured accounts.
     const encryption = serverKey === undefined ? undefined : { serverKey, account: account ?? '$G' };
-    const name = await readStreamName({ folder, encryption });
+    const name = await readStreamName(folder);
     const givenName =
       store === undefined && found.length === 1 && configuredNames.length === 1 ? configuredNames[0] : undefined;
     all.push({

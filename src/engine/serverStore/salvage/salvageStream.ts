@@ -8,7 +8,7 @@ import { countOf } from '../../util/text/countOf';
 import { applyLimits, limitsOf, removeAcknowledged, type StreamLimits } from './applyRetention';
 import { describeFindings } from './describeFindings';
 import { findLostSequences } from './findLostSequences';
-import { readStoredConfiguration, type StoredConfiguration } from './identifyStream';
+import { readStoredConfiguration, type StoredConfiguration } from './readStoredConfiguration';
 import { readBlocks, type StoredBlock } from './readBlocks';
 import { readConsumers, rewindImpossiblePositions } from './readConsumers';
 import { readIndexes, type StoreIndexes } from './readIndexes';

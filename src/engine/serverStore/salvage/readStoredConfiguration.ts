@@ -1,10 +1,9 @@
-import { basename } from 'node:path';
 import { hashKeys } from '../../archive/bytes/highwayHash';
 import { streamFromMeta } from '../../archive/bytes/metaFile';
 import { BackupError } from '../../errors';
 import type { StreamConfig } from '../../model';
 import { optionName } from '../../util/userTerms';
-import { StreamFiles, type StreamAccess } from './streamFiles';
+import { StreamFiles } from './streamFiles';
 
 /** Number of block keys that are tried if the key file of a stream cannot be opened. */
 const maxTriedBlockKeys = 8;
@@ -34,13 +33,6 @@ export async function readStoredConfiguration(files: StreamFiles): Promise<Store
   } catch {
     return files.noteDamage('meta.inf', 'has no valid name or creation time');
   }
-}
-
-/** Returns the name of the stream in a folder, which may have been renamed. Never throws. */
-export async function readStreamName(access: Omit<StreamAccess, 'stream'>): Promise<string | undefined> {
-  const files = new StreamFiles({ ...access, stream: basename(access.folder) });
-  const stored = await readStoredConfiguration(files).catch(() => undefined);
-  return stored?.matchesChecksum === true ? stored.config.name : undefined;
 }
 
 /** Distinguishes a wrong key from a damaged key file. */
