@@ -197,6 +197,9 @@ describe('a versioned bucket @full', () => {
     const { url, vscode } = await startScenario();
     mock.archive(/\.s2$/);
     await addLocation(vscode, url, { endpoint: mock.proxy.endpoint, credentials: s3.credentials });
-    assert.match(await vscode.readRowTooltip('Backups', / streams · .*archived/, 'archived-set'), /Thaw its objects/);
+    assert.match(
+      await vscode.readRowTooltip('Backups', /archived · .* streams · /, 'archived-set'),
+      /Thaw its objects/,
+    );
   });
 });

@@ -135,6 +135,7 @@ class SetRow extends BackupRow<Extract<ListedBackup, { kind: 'set' }>> {
       label: isRenamed ? basename(path) : this.time.label,
       description: joinWithDots(
         hasFailedDrill ? t('drill failed') : '',
+        this.backup.condition.state === 'archived' ? stateNames.archived : '',
         safetyLabel(summary.safety),
         isRenamed ? this.time.label : this.time.age,
         this.parent?.isGroup ? '' : summary.context,
