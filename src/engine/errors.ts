@@ -157,6 +157,11 @@ export function isProcessFailure(code: ErrorCode): boolean {
   return code === 'outOfResources' || code === 'internal';
 }
 
+/** Returns whether an error code means that no other stream can be written to a backup set either. */
+export function endsBackupSet(code: ErrorCode): boolean {
+  return code === 'cancelled' || code === 'diskFull' || code === 'storageDenied' || code === 'storageUnavailable';
+}
+
 /** Returns the message of any thrown value. */
 export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);

@@ -20,7 +20,7 @@ export interface CachedSet extends Omit<IndexEntry, 'encoded'> {
   isConfirmed: boolean;
 }
 
-/** What the cache does to complete the entries of an index. */
+/** The operations with which the cache completes the entries of an index. */
 interface EntrySource {
   /** Checks the files of some of these sets, so that their entries get a fingerprint. */
   checkSome(sets: string[], signal: AbortSignal | undefined): Promise<void>;

@@ -13,7 +13,7 @@ export interface DamagedStoreFile {
   problem: string;
 }
 
-/** What a salvage could not recover of a stream, or could not be sure of. */
+/** The losses and uncertainties of a salvaged stream. */
 export interface SalvageFindings {
   /** Without a current index, a range can include messages that had been deleted. */
   lostSequences: LostRange[];

@@ -64,7 +64,7 @@ export async function runTransfer(
       case 'merge':
         return await transferMerge(task, progress, signal, thread.workerFile);
       case 'salvage':
-        return await (await import('./transferSalvage.js')).transferSalvage(task, progress, signal);
+        return await (await import('./transferSalvage.js')).transferSalvage(task, progress, signal, thread.workerFile);
       case 'verify':
         return await transferVerify(task, progress, signal, { workerFile: thread.workerFile });
       case 'restore':

@@ -8,7 +8,7 @@ import { containsRange, countSequences } from '../util/sequenceRanges';
 import { lastMessageOf } from './increment/writeStreamArchive';
 import { openOriginal, type OriginalArchive } from './openOriginal';
 import type { MergeTask, MergeTaskResult } from './threads/incrementTasks';
-import { countPasses, writeStreamCopy } from './writeVerifiedCopy';
+import { countPasses, temporaryEncryption, writeStreamCopy } from './writeVerifiedCopy';
 
 /**
  * Verifies the archives of a chain, and writes and verifies one archive with the messages of its last restore point.
@@ -52,7 +52,8 @@ export async function transferMerge(
     consumers: originals.at(-1)!.consumers,
   };
   const inputBytes = originals.reduce((sum, { summary }) => sum + summary.uncompressedBytes, 0);
-  const merged = await writeStreamCopy({ ...task, inputBytes }, content, workerFile);
+  const encryption = temporaryEncryption(task.isEncrypted);
+  const merged = await writeStreamCopy({ ...task, encryption, inputBytes }, content, workerFile);
   const expected = countSequences(links.flatMap(({ ranges }) => ranges));
   const actual = merged.copy.summary.messages;
   if (actual === expected && actual === toStreamState(task.state).messages) return merged;

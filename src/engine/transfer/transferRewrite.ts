@@ -12,7 +12,7 @@ import type { TransferProgress } from '../progress';
 import { isServerTime, parseTimeToNanoseconds } from '../util/serverTime';
 import type { RewriteTask, RewriteTaskResult } from './threads/rewriteTask';
 import { openOriginal, type OriginalArchive } from './openOriginal';
-import { countPasses, writeStreamCopy } from './writeVerifiedCopy';
+import { countPasses, temporaryEncryption, writeStreamCopy } from './writeVerifiedCopy';
 
 /**
  * Verifies an archive, and writes and verifies a changed copy. A second thread does the latter for a large archive.
@@ -54,7 +54,8 @@ export async function transferRewrite(
       config: renamer?.renameConsumer(each.config) ?? each.config,
     })),
   };
-  const target = { ...task, format, isEncrypted: await shouldEncryptCopy(task), inputBytes: summary.uncompressedBytes };
+  const encryption = temporaryEncryption(await shouldEncryptCopy(task));
+  const target = { ...task, format, encryption, inputBytes: summary.uncompressedBytes };
   const { copy, state } = await writeStreamCopy(target, content, workerFile);
   assertNothingLost(task, { ...summary, lastSeq: content.last.seq }, copy.summary, dropped);
   // A verifier cannot rule out removed messages in a V1 archive without an index, but only live ones were copied.

@@ -1,17 +1,16 @@
 import { createHash } from 'node:crypto';
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { createArchiveVerifier } from '../archive/open';
 import { ContentTally } from '../archive/write/contentTally';
-import { writeArchiveV1 } from '../archive/write/writeArchiveV1';
+import type { StreamContent } from '../archive/write/streamContent';
+import { archiveFileNameOf } from '../backupSet/layout/layout';
 import { writeBackupJson } from '../backupSet/read/backupJson';
-import { openArchiveFile } from '../backupSet/write/openArchiveFile';
-import { createKeyForFile } from '../encryption/fileKeys';
-import { BackupError } from '../errors';
+import { BackupError, isDamageCode, toBackupError } from '../errors';
 import type { JsonObject } from '../model';
 import type { TransferProgress } from '../progress';
-import { salvageStream, type SalvagedContent } from '../serverStore/salvage/salvageStream';
+import { salvageStream } from '../serverStore/salvage/salvageStream';
 import type { SalvageTask, SalvageTaskResult } from './threads/salvageTask';
+import { writeStreamCopy } from './writeVerifiedCopy';
 
 /** Number of times that the blocks of an undamaged stream are read. */
 const usualPasses = 2;
@@ -25,6 +24,7 @@ export async function transferSalvage(
   task: SalvageTask,
   emit: (progress: TransferProgress) => void,
   signal: AbortSignal,
+  workerFile: string,
 ): Promise<SalvageTaskResult> {
   const { stream, source, substitute, folder } = task;
   const before = await describeBlockFiles(source.folder);
@@ -36,43 +36,45 @@ export async function transferSalvage(
   };
   const { content, count, findings } = await salvageStream(source, { substitute, onRead, signal });
   const written =
-    folder === undefined ? { state: await buildState(content) } : await writeArchive(task, folder, content);
-  if (written.state['messages'] !== count || (await describeBlockFiles(source.folder)).stamp !== before.stamp) {
-    const text = `The files of stream ${stream} changed while they were read. Stop the server that uses them, or copy them to a sound disk, and try again.`;
-    throw new BackupError('changedMeanwhile', text);
-  }
+    folder === undefined
+      ? { state: await buildState(content) }
+      : await writeArchive({ ...task, folder }, content, before.bytes, workerFile);
+  if (written.state['messages'] !== count || (await describeBlockFiles(source.folder)).stamp !== before.stamp)
+    throw createChangedError(stream);
   const { config, created, consumers } = content;
   return { config, created, consumers: consumers.map((consumer) => consumer.config), findings, ...written };
 }
 
-async function buildState(content: SalvagedContent['content']): Promise<JsonObject> {
+async function buildState(content: StreamContent): Promise<JsonObject> {
   const tally = new ContentTally(content, 'file');
   for await (const batch of content.messages()) tally.add(batch);
   return tally.buildState();
 }
 
 async function writeArchive(
-  { stream, encryption }: SalvageTask,
-  folder: string,
-  content: SalvagedContent['content'],
+  { stream, folder, encryption }: SalvageTask & { folder: string },
+  content: StreamContent,
+  inputBytes: number,
+  workerFile: string,
 ): Promise<Pick<SalvageTaskResult, 'state' | 'archive'>> {
-  const verifier = createArchiveVerifier({ stream });
-  const file = await openArchiveFile(folder, { key: await createKeyForFile(encryption), shouldFlush: false });
-  try {
-    // Every supported server restores V1.
-    const state = await writeArchiveV1(content, (bytes) => {
-      verifier.write(bytes);
-      file.write(bytes);
-    });
-    const summary = verifier.end();
-    const files = [
-      await file.finish('v1'),
-      writeBackupJson(folder, { config: content.config, state }, { shouldFlush: false }),
-    ];
-    return { state, archive: { summary, files } };
-  } finally {
-    file.abort();
-  }
+  // Every supported server restores V1.
+  const name = archiveFileNameOf('v1', encryption !== undefined);
+  const target = { path: join(folder, name), stream, format: 'v1', encryption, inputBytes } as const;
+  const { copy, state } = await writeStreamCopy(target, content, workerFile).catch((error: unknown) => {
+    // Intact blocks are copied without a second scan, so only the verification notices that their bytes have changed.
+    const { code, cause } = toBackupError(error);
+    throw code === 'internal' && isDamageCode(toBackupError(cause).code) ? createChangedError(stream, cause) : error;
+  });
+  const files = [
+    { name, size: copy.identity.size, sha256: copy.sha256 },
+    writeBackupJson(folder, { config: content.config, state }, { shouldFlush: false }),
+  ];
+  return { state, archive: { summary: copy.summary, files } };
+}
+
+function createChangedError(stream: string, cause?: unknown): BackupError {
+  const text = `The files of stream ${stream} changed while they were read. Stop the server that uses them, or copy them to a sound disk, and try again.`;
+  return new BackupError('changedMeanwhile', text, { cause });
 }
 
 /** Returns the size of a stream's blocks, and a text that changes if a server writes to them. */

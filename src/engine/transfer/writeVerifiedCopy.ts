@@ -5,7 +5,7 @@ import { writeArchiveV1 } from '../archive/write/writeArchiveV1';
 import { writeArchiveV2 } from '../archive/write/writeArchiveV2';
 import { readFileIdentity } from '../disk/archiveFile';
 import { exclusiveCreateFlags, privateFileMode } from '../disk/privateFile';
-import { createKeyForFile } from '../encryption/fileKeys';
+import { createKeyForFile, type Encryption } from '../encryption/fileKeys';
 import type { ArchiveFormat, JsonObject } from '../model';
 import { startCopySink, withWriteErrors } from './threads/copySink';
 import type { RewriteTask, RewriteTaskResult } from './threads/rewriteTask';
@@ -14,7 +14,12 @@ import { removeNullFields } from './transferVerify';
 /** Minimum uncompressed size at which verifying the copy takes much longer than starting a thread for it. */
 const minThreadedVerificationBytes = 128 * 1024 * 1024;
 
-type CopyFile = Pick<RewriteTask, 'path' | 'stream' | 'sent'> & { isEncrypted?: boolean };
+type CopyFile = Pick<RewriteTask, 'path' | 'stream' | 'sent'> & { encryption?: Encryption | undefined };
+
+/** Returns the encryption of a temporary copy, which only this process can then decrypt. */
+export function temporaryEncryption(isEncrypted: boolean): Encryption | undefined {
+  return isEncrypted ? { recipients: [], isTemporary: true } : undefined;
+}
 
 /** Returns how often writing an archive reads its messages. */
 export function countPasses(format: ArchiveFormat): number {
@@ -37,20 +42,18 @@ export async function writeStreamCopy(
 }
 
 /**
- * Creates the file at `path`, and verifies and hashes the archive that `produce` writes to it. The file is temporary
- * and therefore not flushed; the upload or extraction that reads it compares the hash. An encrypted copy can be
- * decrypted only by this process.
+ * Creates the file at `path`, and verifies and hashes the archive that `produce` writes to it. The file is not flushed.
  *
  * @param workerFile Script for a thread that writes and verifies the archive. If undefined, the calling thread does.
  * @param produce Writes the archive, and returns its stream state.
  * @throws BackupError `diskFull`, `fileAccess`; `internal` if the archive fails verification; any error from `produce`
  */
 export async function writeVerifiedCopy(
-  { path, stream, sent, isEncrypted }: CopyFile,
+  { path, stream, sent, encryption }: CopyFile,
   workerFile: string | undefined,
   produce: (write: WriteBytes) => Promise<JsonObject>,
 ): Promise<Pick<RewriteTaskResult, 'copy' | 'state'>> {
-  const key = await createKeyForFile(isEncrypted === true ? { recipients: [], isTemporary: true } : undefined);
+  const key = await createKeyForFile(encryption);
   const file = withWriteErrors(path, () => openSync(path, exclusiveCreateFlags, privateFileMode));
   async function fillFile() {
     const sink = await startCopySink({ file, path, stream, key, ...(sent && { sent }) }, workerFile);

@@ -3,7 +3,7 @@ import { groupDigits } from '../../engine/helpers';
 import type { ListMessage, ListView } from '../../webview/protocol/list';
 import { t } from './l10n';
 
-/** What the user has searched for and paged to. */
+/** The user's search and current page. */
 export type ListState = Omit<ListMessage, 'kind'>;
 
 export const unfilteredList: ListState = { query: '', hasOnlyWarnings: false, page: 0 };

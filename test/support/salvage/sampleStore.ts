@@ -22,9 +22,7 @@ export function addAccount(store: string, account: string): void {
 
 /** Lets a server with this JetStream key write the sample streams to a `store_dir`. */
 export async function writeEncryptedStore(version: string, storeDirectory: string, key: string): Promise<void> {
-  const config = `jetstream { store_dir: ${JSON.stringify(storeDirectory)}, key: ${JSON.stringify(key)} }`;
-  // The usual JetStream block would replace this one.
-  await withNatsServer({ version, config, jetstream: false }, async (server) => {
+  await withNatsServer({ version, storeDirectory, encryption: { key, cipher: 'chachapoly' } }, async (server) => {
     await createSampleStreams(server.url);
     await server.end();
   });

@@ -20,6 +20,15 @@ export const minRecordSize = recordHeaderSize + hashSize;
 /** Bytes that a record with headers adds to a message's subject, headers and body. Memory storage adds fewer. */
 export const maxRecordOverhead = minRecordSize + 4;
 
+/** Returns the size of a message's record, which is also what the message counts toward the size of a file stream. */
+export function storedSizeOf({
+  subjectSize,
+  headersSize,
+  bodySize,
+}: Record<'subjectSize' | 'headersSize' | 'bodySize', number>): number {
+  return (headersSize > 0 ? maxRecordOverhead : minRecordSize) + subjectSize + headersSize + bodySize;
+}
+
 /** Totals over the records of all blocks. */
 export interface RecordTally {
   /** Sequences that have a non-erased record. Includes sequences that a tombstone marks as deleted. */

@@ -7,7 +7,7 @@ import { loadWasm } from '../bytes/wasm';
 import type { MessageRecord } from '../messages/messageRecord';
 import type { ReusableBlock } from '../messages/reusableBlocks';
 import type { LastMessage } from './streamContent';
-import { erasedBit, hasHeadersBit, hashSize, minRecordSize, recordHeaderSize } from '../v1/messageBlock';
+import { erasedBit, hasHeadersBit, hashSize, minRecordSize, recordHeaderSize, storedSizeOf } from '../v1/messageBlock';
 
 /** The largest block size that servers use. With smaller blocks, the numbers of reusable blocks would be taken. */
 const targetBlockBytes = 8 * 1024 * 1024;
@@ -37,7 +37,7 @@ export class BlockWriter {
   /** @throws BackupError `limitExceeded` if a file store cannot hold the message. */
   add(message: MessageRecord): void {
     const { bytes, seqHigh, seqLow, subjectAt, subjectSize, headersAt, headersSize, end } = message;
-    const size = minRecordSize + subjectSize + (headersSize > 0 ? 4 : 0) + end - headersAt;
+    const size = storedSizeOf(message);
     if (size > limits.record || subjectSize > maxSubjectBytes) throw this.createSizeError(message);
     const gap = (seqHigh - this.lastSeqHigh) * 0x1_0000_0000 + (seqLow - this.lastSeqLow) - 1;
     if (gap > maxFilledGap || this.size + gap * minRecordSize + size > targetBlockBytes) this.flush();

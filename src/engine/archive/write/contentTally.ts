@@ -7,6 +7,7 @@ import { SubjectCounts } from '../bytes/subjectCounts';
 import { splitIntoHalves } from '../bytes/uint64';
 import type { MessageRecord } from '../messages/messageRecord';
 import type { SequenceBounds } from '../messages/messageSource';
+import { storedSizeOf } from '../v1/messageBlock';
 import type { LastMessage, StreamContent } from './streamContent';
 
 /** Go's zero time, which a server reports for a message that does not exist. */
@@ -39,8 +40,9 @@ export class ContentTally {
     this.highestSeq = batch.at(-1)!.seq;
     this.count += batch.length;
     const isMemory = this.storage === 'memory';
-    for (const { bytes, subjectAt, subjectSize, headersSize, bodySize, seqHigh, seqLow } of batch) {
-      this.bytes += (isMemory ? 16 : headersSize > 0 ? 34 : 30) + subjectSize + headersSize + bodySize;
+    for (const message of batch) {
+      const { bytes, subjectAt, subjectSize, headersSize, bodySize, seqHigh, seqLow } = message;
+      this.bytes += isMemory ? 16 + subjectSize + headersSize + bodySize : storedSizeOf(message);
       this.subjects.add(bytes, subjectAt, subjectAt + subjectSize);
       this.sequences?.add(seqHigh, seqLow);
     }

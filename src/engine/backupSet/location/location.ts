@@ -6,7 +6,7 @@ import { type BackupSetWriter, type CreateSetOptions } from '../write/writeSet';
 /** The state of each file by its path in the set. */
 export type FileStates = ReadonlyMap<string, FileState>;
 
-/** What a folder that is named like a set holds: a manifest of some version, other files only, or nothing. */
+/** The contents of a folder that is named like a set: a manifest of some version, other files only, or nothing. */
 export type SetPresence = { manifestVersion: string } | 'noManifest' | 'empty';
 
 export interface SurveyOptions extends RequestOptions {
@@ -24,7 +24,7 @@ export interface ScanOptions extends RequestOptions {
   mayBlock?: boolean | undefined;
 }
 
-/** What a location has recorded about the writing of a set. */
+/** The progress of writing a set, as its location has recorded it. */
 export interface WriteRecord {
   /** Returns whether a file may have been written after the backup. */
   isModified: (path: string) => boolean;

@@ -79,7 +79,7 @@ export interface ManifestStream extends Partial<ComparedArchive> {
   verdict?: JsonObject;
   /** Reason why no server can restore the archive without modification, even though the archive is intact. */
   notRestorable?: string;
-  /** What was lost or uncertain. Present only in a set that was salvaged from a server's store. */
+  /** Losses and uncertainties. Present only in a set that was salvaged from a server's store. */
   salvage?: SalvageFindings;
   /** Consumers that were saved at their ack floor, because a temporary consumer read the stream. */
   rolledBackConsumers?: string[];

@@ -10,7 +10,7 @@ import { listFolder, listOptionalFolder, type FolderListing } from '../layout/li
 import { locationOf } from '../location/locationOf';
 import { isPackedBackup, unpackBackup } from './packedBackup';
 
-/** What a path that the user chose as a source refers to. */
+/** The kind of item at a path that the user chose as a source. */
 export type ClassifiedSource = { path: string } & (
   | { kind: 'folder'; listing: FolderListing }
   | { kind: 'file' }

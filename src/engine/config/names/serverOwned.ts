@@ -25,3 +25,8 @@ function isMqttConsumer({ deliver_subject: subject }: JsonObject): boolean {
 export function isServerOwnedConsumer(config: JsonObject): boolean {
   return isSourcingConsumer(config) || isMqttConsumer(config);
 }
+
+/** Returns whether a consumer is durable and part of the user's configuration. */
+export function isUsersDurableConsumer(config: JsonObject): boolean {
+  return config['durable_name'] !== undefined && !isServerOwnedConsumer(config);
+}

@@ -41,6 +41,6 @@ export function toPackedFilePaths({ file, folder }: UnpackedCopy, text: string):
 
 /** Converts an error about a copy into one that names the tar file. */
 export function toPackedFileError(copy: UnpackedCopy, cause: unknown): BackupError {
-  const { code, message } = toBackupError(cause);
-  return new BackupError(code, toPackedFilePaths(copy, message), { cause });
+  const { code, message, option } = toBackupError(cause);
+  return new BackupError(code, toPackedFilePaths(copy, message), { cause, ...(option && { option }) });
 }

@@ -1,7 +1,7 @@
 import { locationOf } from '../../backupSet/location/locationOf';
 import type { BackupSetWriter, ManifestContent } from '../../backupSet/write/writeSet';
 import { encodeArchiveSample } from '../../catalog/streamSample';
-import { isServerOwnedConsumer } from '../../config/names/serverOwned';
+import { isUsersDurableConsumer } from '../../config/names/serverOwned';
 import type { Encryption } from '../../encryption/fileKeys';
 import { readKeys } from '../../encryption/keyRequests';
 import { BackupError, type PlainError } from '../../errors';
@@ -46,8 +46,7 @@ export class SalvageSet {
     if (archive === undefined) throw new BackupError('internal', `The salvage of stream ${name} wrote no archive.`);
     const { writer } = this;
     const { summary, files } = archive;
-    const durable = consumers.filter((each) => each.durable_name !== undefined && !isServerOwnedConsumer(each));
-    await writer.writeConfiguration(name, config, durable);
+    await writer.writeConfiguration(name, config, consumers.filter(isUsersDurableConsumer));
     for (const file of files) writer.addDataFile(name, file);
     await (writer.uploadStream?.(name, () => undefined) ?? writer.flushStream(name));
     this.entries.push({

@@ -1,8 +1,13 @@
 import { stat } from 'node:fs/promises';
 import { relative, sep } from 'node:path';
 import { withFileErrors } from '../../disk/fileError';
-import { createUnpackedCopy, toPackedFilePaths, type UnpackedCopy } from '../../disk/packed/unpackedCopy';
-import { BackupError, isDamageCode, toBackupError, toPlainError, type ErrorCode } from '../../errors';
+import {
+  createUnpackedCopy,
+  toPackedFileError,
+  toPackedFilePaths,
+  type UnpackedCopy,
+} from '../../disk/packed/unpackedCopy';
+import { BackupError, endsBackupSet, isDamageCode, toBackupError, toPlainError } from '../../errors';
 import { toStreamState } from '../../nats/api/replies';
 import type { TransferProgress } from '../../progress';
 import type { SalvagedStream, SalvageResult } from '../../results/salvageResults';
@@ -14,14 +19,6 @@ import { findSubstitutes, readGivenConfigurations } from './findSubstitutes';
 import type { SalvageRequest } from './salvageRequest';
 import { SalvageSet } from './salvageSet';
 import { selectStoredStreams, type StoredStream } from './selectStoredStreams';
-
-/** Errors after which no other stream can be written either. */
-const fatalErrorCodes: ReadonlySet<ErrorCode> = new Set([
-  'cancelled',
-  'diskFull',
-  'storageDenied',
-  'storageUnavailable',
-]);
 
 /**
  * Turns the store directory of a stopped server into a backup set, and continues after damage. Needs no server, and does
@@ -42,8 +39,7 @@ export async function salvageStore(request: SalvageRequest, ctx: OperationContex
   try {
     return nameTarFile(await salvageFolder(copy.folder, request, ctx, listSkippedEntries(copy)), copy);
   } catch (error) {
-    const { code, message, option } = toBackupError(error);
-    throw new BackupError(code, toPackedFilePaths(copy, message), { cause: error, ...(option && { option }) });
+    throw toPackedFileError(copy, error);
   } finally {
     await copy.remove();
   }
@@ -85,7 +81,7 @@ async function salvageFolder(
           await set?.add(salvaged);
           streams.push(toSalvagedStream(source, salvaged));
         } catch (error) {
-          if (fatalErrorCodes.has(toBackupError(error).code)) throw error;
+          if (endsBackupSet(toBackupError(error).code)) throw error;
           await set?.addFailure(stream, toPlainError(error));
           streams.push(toFailedStream(source, error));
         }

@@ -29,9 +29,9 @@ export interface PruneRequest extends Pick<ScanOptions, 'mayBlock'> {
   context?: string;
   rule: RetentionRule;
   /**
-   * Whether to download and hash the remote restore points that replace the removed ones, instead of comparing their
-   * sizes and ETags with those recorded at upload. Local restore points are always hashed. With this option, all
-   * kept restore points are hashed instead of those that `selectJustifyingPoints` returns. Default: false.
+   * Whether to hash every restore point that is newer than a removed one and is kept, which downloads it from object
+   * storage. Otherwise only those that `selectJustifyingPoints` returns are checked: by their hashes in a folder, and by
+   * their sizes and ETags in object storage. Default: false.
    */
   rehashes?: boolean | undefined;
   /** Absolute paths of the local locations whose unfinished operations may restore from a remote set. Default: none. */

@@ -2,7 +2,7 @@ import type { ArchivedConsumer } from '../../archive/bytes/consumerState';
 import { SequenceSet } from '../../archive/bytes/sequenceSet';
 import type { MessageRecord } from '../../archive/messages/messageRecord';
 import { forEachMessage, type MessageSource } from '../../archive/messages/messageSource';
-import { minRecordSize } from '../../archive/v1/messageBlock';
+import { storedSizeOf } from '../../archive/v1/messageBlock';
 import { filterSubjectsOf } from '../../config/fields/consumerSettings';
 import type { StreamConfig } from '../../model';
 import { createSubjectMatcher } from '../../util/subjectFilter';
@@ -21,11 +21,6 @@ export function limitsOf(config: StreamConfig | undefined): StreamLimits {
     max_msgs_per_subject: read('max_msgs_per_subject'),
     max_age: read('max_age'),
   };
-}
-
-/** Returns the bytes that a message counts toward the size of a file stream. */
-export function storedSizeOf({ subjectSize, headersSize, bodySize }: MessageRecord): number {
-  return minRecordSize + subjectSize + (headersSize > 0 ? 4 + headersSize : 0) + bodySize;
 }
 
 /**

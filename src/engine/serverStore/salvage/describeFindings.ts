@@ -17,26 +17,25 @@ const configurationTexts: Record<SalvageFindings['configurationFrom'], string | 
 };
 
 /** Everything that reading a stream has shown. */
-export interface SalvageFacts extends Pick<SalvageFindings, 'configurationFrom'> {
+export interface SalvageFacts extends Pick<SalvageFindings, 'configurationFrom' | 'mayHaveDeletedMessages'> {
   lost: readonly SequenceBounds[];
   /** Set if messages after the last known sequence may be lost. */
   lostAfter: bigint | undefined;
   damage: ReadonlyMap<string, string>;
-  /** Why deleted messages may have returned, as a clause. */
-  revivalReason: string | undefined;
   liftedLimits: readonly string[];
   consumerProblems: readonly string[];
 }
 
 export function describeFindings(facts: SalvageFacts): SalvageFindings {
-  const { lost, lostAfter, damage, revivalReason, configurationFrom, liftedLimits, consumerProblems } = facts;
+  const { lost, lostAfter, damage, mayHaveDeletedMessages, configurationFrom, liftedLimits, consumerProblems } = facts;
   const damagedFiles = [...damage].slice(0, maxDamagedFiles).map(([file, problem]) => ({ file, problem }));
   const problems = [
     lost.length > 0 && describeLoss(lost),
     lostAfter !== undefined && `Any messages after sequence ${lostAfter} are lost.`,
     ...damagedFiles.slice(0, maxNamed).map(({ file, problem }) => `${file} ${problem}.`),
     damage.size > maxNamed && `Further damaged files: ${damage.size - maxNamed}.`,
-    revivalReason !== undefined && `Deleted messages may have returned, because ${revivalReason}.`,
+    mayHaveDeletedMessages &&
+      'Deleted messages may have returned, because the store has no current index, as after a crash.',
     configurationTexts[configurationFrom],
     liftedLimits.length > 0 && `It no longer has ${joinNames(liftedLimits)}, which would remove salvaged messages.`,
     ...consumerProblems,
@@ -44,7 +43,7 @@ export function describeFindings(facts: SalvageFacts): SalvageFindings {
   return {
     lostSequences: lost.map(({ firstSeq, lastSeq }) => ({ first: String(firstSeq), last: String(lastSeq) })),
     damagedFiles,
-    mayHaveDeletedMessages: revivalReason !== undefined,
+    mayHaveDeletedMessages,
     configurationFrom,
     problems: problems.filter((text) => typeof text === 'string'),
   };

@@ -11,7 +11,7 @@ import type { StreamFiles } from './streamFiles';
 /** Largest `index.db` that is read. It has about 40 bytes for each subject. */
 const maxStreamIndexBytes = 1024 * 1024 * 1024;
 
-/** What the indexes of a stream say, which may be less recent than its blocks. */
+/** The contents of a stream's indexes, which may be less recent than its blocks. */
 export interface StoreIndexes {
   /** The sequences that each block held. Its other messages had been removed. */
   ranges: Map<number, SequenceBounds & { lastTime?: bigint }>;

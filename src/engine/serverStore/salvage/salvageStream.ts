@@ -9,9 +9,9 @@ import { applyLimits, limitsOf, removeAcknowledged, type StreamLimits } from './
 import { describeFindings } from './describeFindings';
 import { findLostSequences } from './findLostSequences';
 import { readStoredConfiguration, type StoredConfiguration } from './readStoredConfiguration';
-import { readBlocks, type StoredBlock } from './readBlocks';
 import { readConsumers, rewindImpossiblePositions } from './readConsumers';
 import { readIndexes, type StoreIndexes } from './readIndexes';
+import { StoredBlocks, type BlockReadOptions } from './storedBlocks';
 import { StreamFiles, type StreamAccess } from './streamFiles';
 import { deriveConfiguration, liftExceededLimits } from './substituteConfiguration';
 import { surveyBlocks, type BlockSurvey } from './surveyBlocks';
@@ -22,15 +22,12 @@ export interface SubstituteConfiguration {
   from: 'file' | 'backup';
 }
 
-export interface SalvageOptions {
+export interface SalvageOptions extends BlockReadOptions {
   substitute: SubstituteConfiguration | undefined;
-  /** Called with the size of each block that has been read. Blocks are read several times. */
-  onRead: (bytes: number) => void;
-  signal: AbortSignal;
 }
 
 export interface SalvagedContent {
-  content: StreamContent & { messages: MessageSource };
+  content: StreamContent;
   /** Number of messages. A pass that yields another number has read other bytes than the first one. */
   count: number;
   findings: SalvageFindings;
@@ -47,33 +44,26 @@ export async function salvageStream(access: StreamAccess, options: SalvageOption
   const ownConfig = stored?.matchesChecksum === true ? stored.config : undefined;
   const limits = limitsOf(ownConfig);
   const indexes = await readIndexes(files, limits.max_msgs_per_subject);
-  async function* blocks(): AsyncGenerator<StoredBlock, void> {
-    for await (const block of readBlocks(files, indexes.whole?.firstTime ?? 0n, options.signal)) {
-      options.onRead(block.size);
-      yield block;
-    }
-  }
+  const blocks = new StoredBlocks(files, options);
   const salvaged = await readConsumers(files, Number(stored?.config['num_replicas'] ?? 1));
   const { consumers, problems: consumerProblems } = salvaged;
-  const survey = await surveyBlocks(blocks(), indexes, files);
+  const survey = await surveyBlocks(blocks.scanAll(indexes.whole?.firstTime ?? 0n), indexes, files);
   const { kept } = survey;
-  const messages: MessageSource = async function* () {
-    for await (const block of blocks()) yield block.messages.filter(({ seqHigh, seqLow }) => kept.has(seqHigh, seqLow));
-  };
+  const messages: StreamContent['messages'] = (range) => blocks.readMessages(kept, range);
 
   const lastSeq = findLastSequence(survey, indexes, consumers);
   rewindImpossiblePositions(salvaged, lastSeq);
   const lost = findLostSequences(survey, indexes, lastSeq, ownConfig);
   await noteMissingBlocks(files, survey, indexes, lost);
-  const revivalReason = kept.size === 0 ? undefined : await explainRevival(files, survey, indexes);
+  const mayHaveDeletedMessages = kept.size > 0 && !(await areAllDeletionsIndexed(files, survey, indexes));
   const isFromServer29 = indexes.whole === undefined && indexes.ranges.size > 0;
-  if (revivalReason !== undefined && ownConfig?.retention === 'workqueue' && isFromServer29) {
+  if (mayHaveDeletedMessages && ownConfig?.retention === 'workqueue' && isFromServer29) {
     const count = kept.size;
     await removeAcknowledged(messages, kept, consumers);
     if (kept.size < count)
       consumerProblems.push(`Left out ${countOf(count - kept.size, 'message')} that consumers had acknowledged.`);
   }
-  if (revivalReason !== undefined || exceedsLimits(indexes, limits)) await applyLimits(messages, kept, limits);
+  if (mayHaveDeletedMessages || exceedsLimits(indexes, limits)) await applyLimits(messages, kept, limits);
 
   const { config, ...origin } = await chooseConfiguration(access.stream, stored, options.substitute, messages);
   const isEndKnown = survey.damagedAfter === undefined || survey.areIndexesCurrent;
@@ -83,11 +73,19 @@ export async function salvageStream(access: StreamAccess, options: SalvageOption
       config,
       created: stored?.created,
       messages,
+      reusableBlocks: blocks.findReusableBlocks(kept),
       last: { seq: lastSeq, nanoseconds: survey.last.nanoseconds },
       consumers,
     },
     count: kept.size,
-    findings: describeFindings({ lost, lostAfter, damage: files.damage, revivalReason, consumerProblems, ...origin }),
+    findings: describeFindings({
+      lost,
+      lostAfter,
+      damage: files.damage,
+      mayHaveDeletedMessages,
+      consumerProblems,
+      ...origin,
+    }),
   };
 }
 
@@ -125,17 +123,15 @@ async function noteMissingBlocks(
   }
 }
 
-/** Returns the reason why deletions may be unknown, as a clause, or undefined if the indexes have all of them. */
-async function explainRevival(
+async function areAllDeletionsIndexed(
   files: StreamFiles,
   survey: BlockSurvey,
   { whole }: StoreIndexes,
-): Promise<string | undefined> {
+): Promise<boolean> {
   const { names } = await files.listBlocks();
   // Server 2.9 records a deletion only in an index, up to seconds later. It writes `N.fss` files when it stops.
   const hasStopped = whole !== undefined || names.includes(`${survey.lastUsedBlock}.fss`);
-  if (survey.areIndexesCurrent && hasStopped) return undefined;
-  return 'the store has no current index, as after a crash';
+  return survey.areIndexesCurrent && hasStopped;
 }
 
 /** Returns whether the index was written before the stream's limits were lowered. */

@@ -9,7 +9,7 @@ import { ifExists, readSmallFile } from '../../disk/readJson';
 import { isProcessFailure, toBackupError } from '../../errors';
 import type { JsonObject } from '../../model';
 
-/** What is needed to read the folder of a stream. */
+/** The location and the key of a stream's folder. */
 export interface StreamAccess {
   /** Absolute path. */
   folder: string;
@@ -25,12 +25,21 @@ export interface Metadata {
   matchesChecksum: boolean;
 }
 
+export interface BlockFiles {
+  folder: string;
+  /** Numbers of the blocks, in ascending order. */
+  numbers: number[];
+  /** Names of all files in the folder. */
+  names: string[];
+}
+
 const maxKeyFileBytes = 1024;
 
 /** Reads the files of a stream, and collects those that are damaged. Paths are relative and have forward slashes. */
 export class StreamFiles {
   /** The problem of each damaged file, as the end of a sentence. */
   readonly damage = new Map<string, string>();
+  private blockFiles: Promise<BlockFiles> | undefined;
 
   constructor(readonly access: StreamAccess) {}
 
@@ -71,7 +80,7 @@ export class StreamFiles {
   }
 
   /**
-   * Reads the `meta.inf` of the stream or of a consumer. Returns undefined if it is no JSON object.
+   * Reads the `meta.inf` of the stream or of a consumer. Returns undefined if it is not a JSON object.
    *
    * @param prefix Empty, or a folder with a final slash.
    */
@@ -99,8 +108,12 @@ export class StreamFiles {
     return { json, matchesChecksum };
   }
 
-  /** Returns the folder of the message blocks, their numbers in ascending order, and the names of all files there. */
-  async listBlocks(): Promise<{ folder: string; numbers: number[]; names: string[] }> {
+  /** Lists the message blocks. Later calls return the same result. */
+  listBlocks(): Promise<BlockFiles> {
+    return (this.blockFiles ??= this.findBlockFiles());
+  }
+
+  private async findBlockFiles(): Promise<BlockFiles> {
     const listIn = async (folder: string) => {
       const names = await this.list(folder);
       const numbers = names.flatMap((name) => (/^\d{1,10}\.blk$/.test(name) ? parseInt(name) : []));

@@ -1,8 +1,9 @@
 import { SubjectCounts } from '../../archive/bytes/subjectCounts';
 import { forEachMessage, type MessageSource } from '../../archive/messages/messageSource';
+import { storedSizeOf } from '../../archive/v1/messageBlock';
 import type { StreamConfig } from '../../model';
 import { isSubjectFilter } from '../../util/subjectFilter';
-import { limitsOf, storedSizeOf, type StreamLimits } from './applyRetention';
+import { limitsOf, type StreamLimits } from './applyRetention';
 
 /** Number of subjects that a derived configuration lists. With more, it has a wildcard for each first token. */
 const maxListedSubjects = 100;

@@ -3,11 +3,11 @@ import type { SequenceBounds } from '../../archive/messages/messageSource';
 import type { LastMessage } from '../../archive/write/streamContent';
 import { countOf } from '../../util/text/countOf';
 import { groupDigits } from '../../util/text/groupDigits';
-import type { StoredBlock } from './readBlocks';
+import type { StoredBlock } from './storedBlocks';
 import { createRemovalTest, type StoreIndexes } from './readIndexes';
 import type { StreamFiles } from './streamFiles';
 
-/** What the blocks of a stream hold, after its indexes and tombstones have been applied. */
+/** The contents of a stream's blocks, after its indexes and tombstones have been applied. */
 export interface BlockSurvey {
   /** Sequences of the messages that are still in the stream. */
   kept: SequenceSet;

@@ -19,7 +19,7 @@ export type S3Action = keyof typeof verbs;
 
 interface Diagnosis {
   /**
-   * What may help: another attempt (`retry`, or `reconnect` if the endpoint may be wrong), fresh credentials (`renew`),
+   * The remedy: another attempt (`retry`, or `reconnect` if the endpoint may be wrong), fresh credentials (`renew`),
    * reloaded certificate authorities (`trust`), or nothing.
    */
   recovery: 'retry' | 'reconnect' | 'renew' | 'trust' | 'none';

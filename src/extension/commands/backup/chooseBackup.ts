@@ -11,7 +11,7 @@ import { countOf, describeAge, describeTime, joinWithDots } from '../../ui/forma
 import { t } from '../../ui/l10n';
 import { safetyLabel } from '../../ui/texts/safetyLabel';
 
-/** What the caller needs from a backup: only its configuration, its messages, or the backup set itself. */
+/** The part of a backup that the caller needs: only its configuration, its messages, or the backup set itself. */
 type BackupPurpose = 'configuration' | 'data' | 'set';
 
 /** Recommendation from the backup catalog, shown in the backup quick pick. */

@@ -1,6 +1,6 @@
 import type { BackupSetWriter } from '../../../backupSet/write/writeSet';
 import { hasPlaceholderSubject, createPlaceholderSubjectError } from '../../../config/names/pausedSubject';
-import { isServerOwnedConsumer } from '../../../config/names/serverOwned';
+import { isUsersDurableConsumer } from '../../../config/names/serverOwned';
 import { isBackupError, toBackupError, toPlainError, type BackupError } from '../../../errors';
 import type { ConsumerConfig, ConsumerListing, ConsumerSnapshot, StreamInfo } from '../../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
@@ -123,7 +123,5 @@ export function createFailedStreamResult(name: string, error: BackupError): Stre
  * file.
  */
 export function getDurableConsumerConfigs(consumers: readonly ConsumerSnapshot[]): ConsumerConfig[] {
-  return consumers
-    .map((consumer) => consumer.config)
-    .filter((config) => config.durable_name !== undefined && !isServerOwnedConsumer(config));
+  return consumers.map((consumer) => consumer.config).filter(isUsersDurableConsumer);
 }

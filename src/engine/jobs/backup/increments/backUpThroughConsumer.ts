@@ -3,7 +3,7 @@ import type { ArchivedConsumer } from '../../../archive/bytes/consumerState';
 import { encodeArchiveSample, encodeIncrementSample } from '../../../catalog/streamSample';
 import { resumeAfterSequence } from '../../../config/fields/consumerSettings';
 import { createPlaceholderSubjectError, hasPlaceholderSubject } from '../../../config/names/pausedSubject';
-import { toBackupError, type ErrorCode } from '../../../errors';
+import { endsBackupSet, toBackupError } from '../../../errors';
 import type { ArchiveFormat, ConsumerInfo, JsonObject } from '../../../model';
 import { estimateBytesAfter } from '../../../nats/messages/readLiveSequences';
 import { toStreamState } from '../../../nats/api/replies';
@@ -22,9 +22,6 @@ import type { DataBackupRun } from '../common/dataBackupRun';
 import { findConsumersPastPending, invalidAckFloorError, mergeIntoErrorField } from '../common/incompleteBackup';
 import { mayHaveLostMessages } from '../common/vanishedMessages';
 import { unlistedConsumersReason } from './planIncrement';
-
-/** Errors that another kind of backup would not avoid. */
-const fatalErrorCodes = new Set<ErrorCode>(['cancelled', 'diskFull', 'storageDenied', 'storageUnavailable']);
 
 export interface StreamRead {
   backup: ListedStream;
@@ -53,7 +50,7 @@ export async function backUpThroughConsumer(
 ): Promise<{ saved: StreamBackup; after: number } | string> {
   const outcome = await readAndAccept(read, run).catch((thrown: unknown) => {
     const error = toBackupError(thrown);
-    if (fatalErrorCodes.has(error.code)) throw error;
+    if (endsBackupSet(error.code)) throw error;
     return error.message;
   });
   if (typeof outcome === 'string') await run.set.discardStream(read.backup.info.config.name);

@@ -1,4 +1,4 @@
-import { isServerOwnedConsumer } from '../../../config/names/serverOwned';
+import { isUsersDurableConsumer } from '../../../config/names/serverOwned';
 import { toBackupError, type BackupError } from '../../../errors';
 import type { ConsumerInfo, ConsumerListing, StreamInfo } from '../../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
@@ -39,7 +39,7 @@ export async function readConsumers(
       const { consumers, ...rest } = hasNoConsumers(api, info)
         ? emptyListing
         : await api.readConsumerListing(info.config.name);
-      const hasFile = ({ config }: ConsumerInfo) => config.durable_name !== undefined && !isServerOwnedConsumer(config);
+      const hasFile = ({ config }: ConsumerInfo) => isUsersDurableConsumer(config);
       const ephemeral = consumers.filter((consumer) => !hasFile(consumer));
       return { info, consumers: consumers.filter(hasFile), ephemeral, ...rest };
     } catch (error) {

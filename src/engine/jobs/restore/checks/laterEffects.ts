@@ -1,6 +1,6 @@
-import { isServerOwnedConsumer } from '../../../config/names/serverOwned';
 import { isFieldSupported } from '../../../config/fields/serverFields';
 import { fieldsOf } from '../../../config/fields/knownFields';
+import { isUsersDurableConsumer } from '../../../config/names/serverOwned';
 import { integerField, objectField, stringField } from '../../../config/verdict/server/normalForm';
 import type { ConsumerSnapshot } from '../../../model';
 import { countOf } from '../../../util/text/countOf';
@@ -10,9 +10,7 @@ import type { StreamToRestore, TargetServer } from './targetServer';
 /** Returns warnings about messages and durable consumers that expire or stay paused after the restore. */
 export function describeLaterEffects(stream: StreamToRestore, server: Pick<TargetServer, 'now' | 'rules'>): string[] {
   const { config, summary, missingConsumers } = stream;
-  const consumers = [...summary.consumers, ...missingConsumers].filter(
-    (each) => each.config.durable_name !== undefined && !isServerOwnedConsumer(each.config),
-  );
+  const consumers = [...summary.consumers, ...missingConsumers].filter((each) => isUsersDurableConsumer(each.config));
   const canPause = isFieldSupported(fieldsOf('consumer')['pause_until'], server.rules.version);
   return [
     ...describeExpiringMessages(stream),

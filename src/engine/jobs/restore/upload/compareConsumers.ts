@@ -1,5 +1,5 @@
 import { configuredStartSequence, inactiveThresholdMsOf } from '../../../config/fields/consumerSettings';
-import { isServerOwnedConsumer, isSourcingConsumer } from '../../../config/names/serverOwned';
+import { isSourcingConsumer, isUsersDurableConsumer } from '../../../config/names/serverOwned';
 import type { ConsumerInfo, ConsumerPosition, ConsumerSnapshot, SequencePair, StreamInfo } from '../../../model';
 import { withoutBackupConsumers } from '../../../nats/connection/readOnly';
 import type { Difference, Explained, StreamFigures } from '../../../results/runResults';
@@ -41,7 +41,7 @@ export function compareConsumers(
   const known = new Set([...summary.consumers, ...recreated].map(({ name }) => name));
   const added = consumers.filter(({ name }) => !known.has(name));
   // Watchers, mirrors and sourcing streams create their consumers as soon as the stream exists.
-  const isAutomatic = ({ config }: ConsumerInfo) => config.durable_name === undefined || isServerOwnedConsumer(config);
+  const isAutomatic = ({ config }: ConsumerInfo) => !isUsersDurableConsumer(config);
   const automatic = added.filter(isAutomatic);
   const describeAdded = ({ name }: ConsumerInfo) => diffValues(`consumer ${name}`, 'missing', 'present');
   const explain = (differences: Difference[], because: string | undefined): Explained[] =>
