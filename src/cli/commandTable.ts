@@ -51,7 +51,7 @@ export const commandTable = {
     arguments: ['[source]'],
     summary: 'Restore streams from a backup',
     description:
-      "Restores streams with their messages and consumers. The source is a backup set, a backup of the NATS CLI or an archive. By default, each stream's latest good restore point is used. A replaced stream is backed up first. --existing replace-empty replaces only streams that have never held a message, without a backup or --confirm.",
+      "Restores streams with their messages and consumers. The source is a backup set, a backup of the NATS CLI or an archive. By default, each stream's latest good restore point is used. A replaced stream is backed up first. --existing replace-empty replaces only streams that have never held a message, without a backup or --confirm. With --consumer, the stream is not changed: its consumers return to their backed-up position, or to the message after --until.",
     connects: true,
     flags: [
       ...selection,
@@ -63,6 +63,8 @@ export const commandTable = {
         'until',
         'subject',
         'keep-outputs',
+        'consumer',
+        'start-sequence',
         ...placement,
         'parallel',
         ...approval,
@@ -86,6 +88,7 @@ export const commandTable = {
       'restore --context prod --before 2026-03-01T02:30:00Z --existing replace-empty',
       'restore --context prod --stream ORDERS --existing replace --confirm ORDERS',
       'restore --context prod --stream ORDERS --until 2026-03-01T10:00:00Z --existing replace',
+      'restore --context prod --stream ORDERS --consumer billing',
       'restore /mnt/backups/prod/2026-03-01T02-30-00Z --context staging --replicas 1 --dry-run',
     ],
   },

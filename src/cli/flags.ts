@@ -69,6 +69,8 @@ export const flags = {
   version: toggle('Print the version'),
   stream: list('pattern', 'Only this stream; * matches any text'),
   exclude: list('pattern', 'Omit this stream; * matches any text'),
+  consumer: list('pattern', 'Restore only the position of this consumer, on the live stream'),
+  'start-sequence': toggle('Give a consumer that cannot be reset a start sequence, which changes its configuration'),
   'no-data': toggle('Back up the configuration only'),
   'no-consumers': toggle('Omit consumers'),
   parallel: text('1-8', 'Large streams to process concurrently (default: 2)'),
@@ -138,4 +140,5 @@ export const flagsByOption = new Map(
   Object.keys(flags).map((flag) => [flag.replace(/-(.)/g, (_, letter: string) => letter.toUpperCase()), `--${flag}`]),
 )
   .set('streams', '--stream')
+  .set('consumers', '--consumer')
   .set('subjects', '--subject');

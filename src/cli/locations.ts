@@ -1,8 +1,16 @@
 import { existsSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import { BackupError, configurationFolderOf, contextFolderName, type IdentifiedSource } from '../engine';
-import { canWriteToFolder, traitsOf } from '../engine/helpers';
+import {
+  BackupError,
+  CatalogReader,
+  configurationFolderOf,
+  contextFolderName,
+  type IdentifiedSource,
+  type KnownBackups,
+} from '../engine';
+import { canWriteToFolder, joinPath, traitsOf } from '../engine/helpers';
 import { defaultDirectory, resolveLocalPath, type Invocation } from './readArguments';
+import { resolveBackupName } from './resolveConnection';
 
 /**
  * Returns the folder that `export` writes by default.
@@ -35,6 +43,16 @@ export function findBackupLocation({ flags, directory }: Invocation, source?: Id
   const { path = '', context = '' } = source?.set ?? {};
   const isInLocation = source?.set !== undefined && basename(dirname(path)) === contextFolderName(context);
   return flags.directory === undefined && isInLocation ? dirname(dirname(path)) : directory;
+}
+
+/** Returns the backups that `--directory` and `--name` select. Nothing is read until an operation needs them. */
+export function createKnownBackups(invocation: Invocation): KnownBackups {
+  const reader = new CatalogReader();
+  const readCatalog = async (signal: AbortSignal) => {
+    const name = await resolveBackupName(invocation);
+    return await reader.read([joinPath(invocation.directory, contextFolderName(name))], name, { signal });
+  };
+  return { readCatalog, manifests: reader.manifests };
 }
 
 /** Returns the location for safety backups, operation records and previous configurations. They need a local folder. */

@@ -5,6 +5,7 @@ export * from './model';
 export * from './progress';
 export * from './results/bucketResults';
 export * from './results/configurationResults';
+export * from './results/consumerResults';
 export * from './results/drillResults';
 export * from './results/peerResults';
 export * from './results/recoveryResults';
@@ -37,6 +38,8 @@ export { findNewestSet } from './backupSet/read/listContextSets';
 export { backupSetFolderOf, type BackupSource, type SourceStream } from './backupSet/read/source';
 export { ConfigurationReader, type FolderConfigurations } from './backupSet/sources/configurationReader';
 export { readConfigurations } from './backupSet/sources/readConfigurations';
+export { listSavedConsumers, type SavedConsumers } from './backupSet/manifest/savedConsumers';
+export { findConsumerBackups, type ConsumerBackup, type KnownBackups } from './catalog/findConsumerBackups';
 export { acceptResets } from './catalog/acceptResets';
 export type { Catalog } from './catalog/catalog';
 export { CatalogReader, readCatalog } from './catalog/catalogReader';
@@ -109,6 +112,7 @@ export { planRemoval, type RemovalPlan } from './jobs/delete/planRemoval';
 export type { Removal, RemoveRequest } from './jobs/delete/removeFromStreams';
 export type { DrillRequest } from './jobs/drill/drillRequest';
 export { formatDrillReport } from './jobs/report/formatDrillReport';
+export { assessConsumerRestore, describeConsumerMove } from './jobs/report/assessConsumerRestore';
 export { assessDrill } from './jobs/report/assessDrill';
 export type { ExportTgzRequest, ExtractToStoreRequest } from './jobs/extract/extractRequest';
 export type * from './jobs/history/backupHistory';
@@ -225,3 +229,9 @@ export { suggestAsOf } from './backupSet/read/listContextSets';
 export { assessSalvage } from './jobs/report/assessSalvage';
 export type { SalvageRequest } from './jobs/salvage/salvageRequest';
 export type { SalvagedStream, SalvageFindings, SalvageResult } from './results/salvageResults';
+export {
+  countChangedConsumers,
+  mayDeleteMessages,
+  type ConsumerRestorePlan,
+  type ConsumerRestoreRequest,
+} from './jobs/consumers/consumerRestorePlan';

@@ -47,10 +47,12 @@ import type {
   RestoreEntriesResult,
   WithStringRevisions,
 } from './api/bucketTypes';
+import type { RestoreConsumersOptions, RestoreConsumersResult } from './api/consumerTypes';
 import type { DrillResult, RunDrillOptions } from './api/drillTypes';
 import type { ExtractToStoreOptions, ExtractToStoreResult, SalvageResult, SalvageStoreOptions } from './api/storeTypes';
 import type { Cancellable, Writing } from './api/sharedOptions';
 
+export type * from './api/consumerTypes';
 export type * from './api/drillTypes';
 export type * from './api/storeTypes';
 export type {
@@ -792,6 +794,11 @@ export interface JetStreamVerbs {
    * kept and dropped messages, and `replaced.savedIn` is the backup that still has the dropped ones.
    */
   rollBackStream(options: RollBackStreamOptions): Promise<RestoreResult>;
+  /**
+   * Puts consumers back at their backed-up position, or after a sequence or time, and creates the missing ones. A consumer
+   * that is rejected or fails has an `error` in the result.
+   */
+  restoreConsumers(options: RestoreConsumersOptions): Promise<RestoreConsumersResult>;
   /** Resolves with one page of a bucket's keys or objects, including those that are marked as deleted. */
   listEntries(options: ListEntriesOptions): Promise<WithStringRevisions<EntryPage>>;
   /** Resolves with a value or object. Rejects with `entryNotFound` if it is missing or deleted. */

@@ -132,6 +132,7 @@ export function createServices(context: ExtensionContext): Services {
     () => transfers.backupFolder(),
     undoFolders,
     settings,
+    backupSets,
   );
   // Fall back to the global storage folder, which all windows without a workspace folder share.
   const { fsPath: storagePath } = context.storageUri ?? context.globalStorageUri;

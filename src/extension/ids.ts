@@ -142,6 +142,7 @@ const apiCommandEffects: Readonly<Record<ApiCommandName, CommandEffect>> = {
   removePeer: 'destroys',
   renameBackup: 'local',
   restoreConfiguration: 'destroys',
+  restoreConsumers: 'destroys',
   restoreEntries: 'writes',
   restoreStream: 'destroys',
   rollBackStream: 'destroys',

@@ -40,10 +40,12 @@ export class OtherClient {
     await this.tryWithConnection(async (nc) => void (await (await nc.jetstreamManager()).streams.delete(name)));
   }
 
-  async moveLeader(name: string): Promise<void> {
-    await this.tryWithConnection((nc) =>
-      nc.request(`$JS.API.STREAM.LEADER.STEPDOWN.${name}`, undefined, { timeout: 5000 }),
-    );
+  async moveLeader(name: string, consumers: readonly string[] = []): Promise<void> {
+    await this.tryWithConnection(async (nc) => {
+      for (const consumer of consumers)
+        nc.publish(`$JS.API.CONSUMER.LEADER.STEPDOWN.${name}.${consumer}`, '', { reply: 'ignored' });
+      await nc.request(`$JS.API.STREAM.LEADER.STEPDOWN.${name}`, undefined, { timeout: 5000 });
+    });
   }
 
   /** Returns the index of the server that leads a stream, or undefined if none does. */

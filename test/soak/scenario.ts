@@ -76,7 +76,7 @@ export interface Scenario {
   seed: number;
   version: string;
   clustered: boolean;
-  operation: 'backup' | 'restore' | 'replace';
+  operation: 'backup' | 'restore' | 'replace' | 'consumer restore';
   hazard?: Hazard;
   /** Whether the backup that is taken or restored continues a base. */
   incremental?: boolean;
@@ -109,10 +109,47 @@ export function parseHazard(value: string | undefined): HazardKind | undefined {
  * Generates the scenario for a seed.
  * @param forcedHazard Hazard to add. By default, 30% of the seeds get a random one.
  * @param forcesIncrements Whether to use increments. By default, 30% of the seeds do.
+ * @param forcesConsumers Whether to restore consumers. By default, about 10% of the seeds do.
  */
-export function generateScenario(seed: number, forcedHazard?: HazardKind, forcesIncrements = false): Scenario {
+export function generateScenario(
+  seed: number,
+  forcedHazard?: HazardKind,
+  forcesIncrements = false,
+  forcesConsumers = false,
+): Scenario {
   const random = new Random(seed);
-  return { ...generateWithHazard(seed, random, forcedHazard), incremental: random.chance(0.3) || forcesIncrements };
+  const scenario = {
+    ...generateWithHazard(seed, random, forcedHazard),
+    incremental: random.chance(0.3) || forcesIncrements,
+  };
+  const restoresConsumers = random.chance(0.15) && scenario.hazard === undefined;
+  return restoresConsumers || forcesConsumers ? withConsumerRestore(scenario, random) : scenario;
+}
+
+function withConsumerRestore({ hazard: _, ...scenario }: Scenario, random: Random): Scenario {
+  const clustered = random.chance(0.5);
+  const kinds = [
+    ...commonFaults.filter((kind) => kind !== 'second run' && kind !== 'other client'),
+    ...(clustered ? clusterFaults : []),
+  ];
+  const faults = scenario.faults.map((fault): PlannedFault => {
+    return { ...fault, kind: random.pick(kinds), delayMs: 0, server: clustered ? random.between(0, 2) : 0 };
+  });
+  const stream: PlannedStream = {
+    name: 'S0',
+    kind: 'plain',
+    messages: 60,
+    messageSize: 10,
+    replicas: clustered ? 3 : 1,
+  };
+  return {
+    ...scenario,
+    operation: 'consumer restore',
+    clustered,
+    streams: [stream],
+    faults,
+    bytesPerSecond: minBytesPerSecond,
+  };
 }
 
 function generateWithHazard(seed: number, random: Random, forcedHazard: HazardKind | undefined): Scenario {

@@ -1,6 +1,7 @@
 import { randomInt } from 'node:crypto';
 import { parseArgs } from 'node:util';
 import { natsCliPath } from '../support/servers/tools';
+import { runConsumerScenario } from './runConsumerScenario';
 import { runScenario } from './runScenario';
 import { describeFaults, describeScenario, generateScenario, parseHazard, type Scenario } from './scenario';
 import { SoakStatistics } from './soakStatistics';
@@ -14,7 +15,7 @@ import { SoakStatistics } from './soakStatistics';
  * @returns Whether no invariant was violated.
  */
 export async function soak(args: string[]): Promise<boolean> {
-  const { minutes, seed, only, lanes, hazard, incremental } = readOptions(args);
+  const { minutes, seed, only, lanes, hazard, incremental, consumers } = readOptions(args);
   // Fail early if the NATS CLI is missing. Otherwise, every backup would appear to be unrestorable.
   natsCliPath();
   const tally = new SoakStatistics();
@@ -23,7 +24,7 @@ export async function soak(args: string[]): Promise<boolean> {
   let stopped = false;
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => (stopped = true));
   const runLoop = async () => {
-    do await runAndReport(generateScenario(nextSeed++, hazard, incremental), tally, () => stopped);
+    do await runAndReport(generateScenario(nextSeed++, hazard, incremental, consumers), tally, () => stopped);
     while (!only && !stopped && performance.now() < end);
   };
   await Promise.all(Array.from({ length: only ? 1 : lanes }, runLoop));
@@ -40,6 +41,7 @@ function readOptions(args: string[]) {
       only: { type: 'boolean', default: false },
       hazard: { type: 'string' },
       incremental: { type: 'boolean', default: false },
+      consumers: { type: 'boolean', default: false },
       lanes: { type: 'string', default: '2' },
     },
   });
@@ -53,6 +55,7 @@ function readOptions(args: string[]) {
     seed: readNumberOption('seed'),
     only: values.only,
     incremental: values.incremental,
+    consumers: values.consumers,
     lanes: readNumberOption('lanes'),
     hazard: parseHazard(values.hazard),
   };
@@ -63,7 +66,7 @@ async function runAndReport(scenario: Scenario, tally: SoakStatistics, isStopped
   const startedAt = performance.now();
   const lines: string[] = [];
   try {
-    const outcome = await runScenario(scenario);
+    const outcome = await (scenario.operation === 'consumer restore' ? runConsumerScenario : runScenario)(scenario);
     if (isStopped()) return;
     tally.add(outcome);
     const { injectedFaults, summaries, findings, messages, crash } = outcome;

@@ -12,7 +12,12 @@ import {
 } from '../../engine';
 import { countOf } from '../../engine/helpers';
 import { approvePlan } from '../approvePlan';
-import { assertUsableSafetyLocation, findDefaultConfigurationSource, findSafetyLocation } from '../locations';
+import {
+  assertUsableSafetyLocation,
+  createKnownBackups,
+  findDefaultConfigurationSource,
+  findSafetyLocation,
+} from '../locations';
 import { type Outcome } from '../output';
 import type { Invocation } from '../readArguments';
 import { readOverrides } from '../readOverrides';
@@ -25,7 +30,14 @@ export async function runApply(invocation: Invocation, ctx: OperationContext): P
   const source = invocation.source ?? findDefaultConfigurationSource(invocation, await resolveBackupName(invocation));
   const streams = await expandStreamSelection(invocation, { source }, ctx.signal);
   const updateStreams = flags['update-streams'] === true;
-  const request = { settings, source, ...(streams && { streams }), overrides, updateStreams };
+  const request = {
+    settings,
+    source,
+    ...(streams && { streams }),
+    overrides,
+    updateStreams,
+    backups: createKnownBackups(invocation),
+  };
   const plan = await planConfiguration(request, ctx);
 
   const changes = plan.items.map(({ change }) => change);

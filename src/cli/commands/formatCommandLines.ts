@@ -1,5 +1,5 @@
 import { basename } from 'node:path';
-import type { RecoveryReport, RestoreAlternative, RunbookCommand } from '../../engine';
+import type { RecoveryReport, RestoreAlternative, RestoreConsumersResult, RunbookCommand } from '../../engine';
 import { descriptorOf, groupBy } from '../../engine/helpers';
 import { placement, recipients } from '../commandTable';
 import { findContextArgument } from '../findContext';
@@ -92,6 +92,39 @@ export async function describeSalvagedRestore(invocation: Invocation, set: strin
   const identity = recipients.some((name) => flags[name] !== undefined) ? ['--identity', '<KEY FILE>'] : [];
   const words = ['restore', set, ...identity, ...formatFlag('allow-programs', flags['allow-programs'])];
   return ['To restore it, run:', `  ${formatToolCommand(words, invocation, context)}`];
+}
+
+/** Returns a sentence and the command lines that move consumers back to where they were. */
+export async function describeConsumerUndo(
+  invocation: Invocation,
+  { stream, consumers }: RestoreConsumersResult,
+): Promise<string[]> {
+  const moved = consumers.filter(
+    ({ previousSeq, action, error }) => previousSeq !== undefined && action !== 'unchanged' && error === undefined,
+  );
+  if (moved.length === 0) return [];
+  const { flags } = invocation;
+  const context = await findContextArgument(invocation);
+  const hasConnectionFlags = Object.keys(flags).some((name) => Object.hasOwn(connectionFlags, name));
+  const connection = context !== undefined && hasConnectionFlags ? ` ${formatConnection(undefined)}` : '';
+  const options = (['start-sequence', 'safety-directory', 'allow-programs'] as const).flatMap((name) =>
+    formatFlag(name, flags[name]),
+  );
+  const lines = moved.slice(0, maxLines).map(({ name, previousSeq = '1' }) => {
+    const words = [
+      'restore',
+      '--stream',
+      stream,
+      '--consumer',
+      name,
+      '--until',
+      String(BigInt(previousSeq) - 1n),
+      ...options,
+    ];
+    return `  ${formatToolCommand(words, invocation, context)}${connection}`;
+  });
+  const rest = moved.length > maxLines ? ['For the other consumers, use the sequences in positions.txt.'] : [];
+  return ['To return to the previous position, run:', ...lines, ...rest];
 }
 
 /** Replaces the path that a shell gave to `<(…)`, which no other command can read. */

@@ -77,7 +77,7 @@ export async function planSelectedStreams(
 }
 
 /** Returns the value of `--before` in milliseconds since 1970. */
-function readBeforeTime({ flags: { before }, source }: Invocation): number | undefined {
+export function readBeforeTime({ flags: { before }, source }: Invocation): number | undefined {
   if (before === undefined) return undefined;
   if (source !== undefined) throw usageError('--before selects the backups, so it cannot be combined with a source.');
   return readTime('before', before);

@@ -16,6 +16,7 @@ import { usageError } from '../usageError';
 import { describeAlternatives } from './formatCommandLines';
 import { planSelectedStreams } from './planSelectedStreams';
 import { runResolve } from './resolve';
+import { runConsumerRestore } from './restoreConsumers';
 import { restoreFromMirror } from './restoreFromMirror';
 import { runRestorePlan } from './runRestorePlan';
 
@@ -23,6 +24,9 @@ const existingModes = ['fail', 'skip', 'update', 'replace', 'replace-empty'] as 
 
 export async function runRestore(invocation: Invocation, ctx: OperationContext): Promise<Outcome> {
   const { flags, parallel } = invocation;
+  if (flags.consumer !== undefined) return await runConsumerRestore(invocation, flags.consumer, ctx);
+  if (flags['start-sequence'])
+    throw usageError('--start-sequence applies only to consumers. Select them with --consumer.');
   if (flags.resolve !== undefined) return await runResolve(invocation, ctx);
   const existing = readExistingMode(invocation);
   const overrides = await readOverrides(invocation);

@@ -2,6 +2,8 @@
 export { applyConfiguration } from '../jobs/configuration/apply';
 export { planConfiguration } from '../jobs/configuration/plan/planSource';
 export { planStreamChange } from '../jobs/configuration/plan/planStreamChange';
+export { planConsumerRestore } from '../jobs/consumers/planConsumerRestore';
+export { restoreConsumers } from '../jobs/consumers/restoreConsumers';
 export { copyStreams } from '../jobs/copy/copyStreams';
 export { removeFromStreams } from '../jobs/delete/removeFromStreams';
 export { drill } from '../jobs/drill/drill';

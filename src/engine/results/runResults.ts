@@ -65,7 +65,13 @@ export interface StreamBackupResult extends Partial<ComparedArchive> {
 /** Outcome for one account in a backup of several accounts. */
 export interface AccountBackup extends Pick<
   BackupResult,
-  'mayLackStreams' | 'resets' | 'partialLosses' | 'expectedResets' | 'missingStreams' | 'isNoLongerEncrypted'
+  | 'mayLackStreams'
+  | 'resets'
+  | 'partialLosses'
+  | 'expectedResets'
+  | 'missingStreams'
+  | 'deletedConsumers'
+  | 'isNoLongerEncrypted'
 > {
   context: string;
   /** Folder of the backup set. Absent if nothing was kept. */
@@ -108,10 +114,20 @@ export interface BackupResult {
   expectedResets?: string[];
   /** Streams that have disappeared from the account since its previous backup. Absent if there are none. */
   missingStreams?: string[];
+  /** Durable consumers that the previous backup of their stream had, and that no longer exist. Absent if there are none. */
+  deletedConsumers?: DeletedConsumers[];
   /** Present if the archives are not encrypted, although those of the previous backup in the location are. */
   isNoLongerEncrypted?: true;
   streams: StreamBackupResult[];
   seconds: number;
+}
+
+/** The durable consumers that a stream has lost since its previous backup. */
+export interface DeletedConsumers {
+  stream: string;
+  consumers: string[];
+  /** Folder of the previous backup. */
+  directory: string;
 }
 
 /** Statistics of a stream, either expected from a backup or reported by a server. */

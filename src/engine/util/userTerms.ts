@@ -29,3 +29,10 @@ export function resolveCommandName(): string {
 export function salvageCommandName(): string {
   return readTerms() === undefined ? '"Salvage Store Directory…"' : '"jetstream-backup salvage"';
 }
+
+/** Returns the command that puts a consumer back at a position. */
+export function consumerRestoreCommandName(): string {
+  return readTerms() === undefined
+    ? '"Restore Consumer…"'
+    : '"jetstream-backup restore --stream <name> --consumer <name>"';
+}

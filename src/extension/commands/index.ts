@@ -35,6 +35,7 @@ import type { Transfers } from '../services/runs/transfers';
 import type { Log } from '../ui/log';
 import type { MarkdownReports } from '../ui/markdownReports';
 import type { Notifier } from '../ui/notify';
+import { createRestoreConsumersCommand } from './consumers/restoreConsumers';
 import { createAllowProgramCommand } from './contexts/allowProgram';
 import { createBackupAccountCommand, createBackupAccountConfigurationCommand } from './backup/backupAccount';
 import { BackupPrompts } from './backup/backupPrompts';
@@ -211,6 +212,7 @@ export function createCommands(services: CommandServices): {
     compareBackups: createCompareBackupsCommand(comparisons, comparisonPrompts),
     changeStreams: createChangeStreamsCommand(configurations, guard, drafts, contextPrompts),
     restoreStream: createRestoreStreamCommand(transfers, guard, restorePrompts),
+    restoreConsumers: createRestoreConsumersCommand(services, contextPrompts, writePrompts),
     rollBackStream: createRollBackStreamCommand(
       transfers,
       guard,

@@ -9,6 +9,7 @@ import { uploadStreams } from '../../../src/engine/jobs/restore/upload/uploadStr
 import { verifyBackup } from '../../../src/engine/jobs/verify/verify';
 import { toBackupError } from '../../../src/engine/errors';
 import type { RunEvent } from '../../../src/engine/progress';
+import { runConsumerRun } from './consumerRun';
 import type { EngineCommand, EngineReport } from './engineProcess';
 import { createContext } from './engineRun';
 
@@ -37,6 +38,8 @@ async function runCommand(command: EngineCommand, signal: AbortSignal): Promise<
       return await verifyBackup(command.request, ctx);
     case 'restore':
       return await uploadStreams(command.request, await planRestore(command.request, planning), ctx);
+    case 'restoreConsumers':
+      return await runConsumerRun(command.request, ctx);
     case 'replace':
       return await restore(command.request, await planRestore(command.request, planning), ctx);
   }

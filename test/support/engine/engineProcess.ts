@@ -4,15 +4,18 @@ import { join } from 'node:path';
 import type { ErrorCode } from '../../../src/engine/errors';
 import type { ReplaceRequest } from '../../../src/engine/jobs/replace/replaceStream';
 import type { RestoreRequest } from '../../../src/engine/jobs/restore/plan/restorePlan';
+import type { RestoreConsumersResult } from '../../../src/engine/results/consumerResults';
 import type { BackupResult, RestoreResult, VerifyResult } from '../../../src/engine/results/runResults';
 import type { BackupRequest } from '../../../src/engine/jobs/backup/common/backupRequest';
 import type { VerifyRequest } from '../../../src/engine/jobs/verify/verifyRequest';
+import type { ConsumerRun } from './consumerRun';
 
 export type EngineCommand =
   | { verb: 'backup'; request: BackupRequest }
   | { verb: 'verify'; request: VerifyRequest }
   | { verb: 'restore'; request: RestoreRequest }
-  | { verb: 'replace'; request: ReplaceRequest };
+  | { verb: 'replace'; request: ReplaceRequest }
+  | { verb: 'restoreConsumers'; request: ConsumerRun };
 
 export type EngineReport =
   | { kind: 'memory'; bytes: number }
@@ -73,6 +76,10 @@ export class EngineProcess {
 
   replace(request: ReplaceRequest): Promise<RestoreResult> {
     return this.run({ verb: 'replace', request }) as Promise<RestoreResult>;
+  }
+
+  restoreConsumers(request: ConsumerRun): Promise<RestoreConsumersResult> {
+    return this.run({ verb: 'restoreConsumers', request }) as Promise<RestoreConsumersResult>;
   }
 
   /** Cancels the current operation, as a user would. */

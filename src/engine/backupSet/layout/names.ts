@@ -124,9 +124,18 @@ export function parseConfigurationFileName(file: string): { stream: string; cons
 
 /** Returns the stream name that was escaped to `part`. Undefined if the part ends in a hash or is not a valid escape. */
 export function unescapeStreamName(part: string): string | undefined {
+  return unescapeName(part, escapeStreamName);
+}
+
+/** Returns the consumer name that was escaped to `part`. Undefined if the part ends in a hash or is not a valid escape. */
+export function unescapeConsumerName(part: string): string | undefined {
+  return unescapeName(part, escapeName);
+}
+
+function unescapeName(part: string, escape: (name: string) => string): string | undefined {
   try {
-    const stream = decodeURIComponent(part);
-    return escapeStreamName(stream) === part ? stream : undefined;
+    const name = decodeURIComponent(part);
+    return escape(name) === part ? name : undefined;
   } catch {
     return undefined;
   }

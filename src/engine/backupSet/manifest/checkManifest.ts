@@ -113,6 +113,10 @@ function parseManifestStream(stream: JsonMember): ManifestStream {
       'rolledBackConsumers',
       stream.find('rolledBackConsumers')?.list((each) => each.text()),
     ),
+    ...optionalProperty(
+      'consumerPositions',
+      stream.find('consumerPositions')?.record((each) => String(each.sequence())),
+    ),
     ...optionalProperty('salvage', salvage && parseSalvageFindings(salvage)),
     missingConsumers: stream.get('missingConsumers').list(parseConsumerSnapshot),
   };

@@ -56,6 +56,10 @@ export class JsonMember {
     return this.elements().map((element, index) => read(new JsonMember(element, this.file, index, this)));
   }
 
+  record<T>(read: (member: JsonMember) => T): Record<string, T> {
+    return Object.fromEntries(Object.keys(this.object()).map((name) => [name, read(this.get(name))]));
+  }
+
   /** Reads a potentially long list, yielding to the event loop periodically. */
   async readLongList<T>(read: (element: JsonMember) => T): Promise<T[]> {
     const list: T[] = [];

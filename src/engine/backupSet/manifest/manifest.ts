@@ -81,6 +81,11 @@ export interface ManifestStream extends Partial<ComparedArchive> {
   notRestorable?: string;
   /** Losses and uncertainties. Present only in a set that was salvaged from a server's store. */
   salvage?: SalvageFindings;
+  /**
+   * First unacknowledged sequence of each durable consumer, by name, for choosing a backup without reading its archive.
+   * Absent if there are no such consumers, and in older sets.
+   */
+  consumerPositions?: Record<string, string>;
   /** Consumers that were saved at their ack floor, because a temporary consumer read the stream. */
   rolledBackConsumers?: string[];
   /** Consumers that the server left out of the snapshot (nats-server#7829). */

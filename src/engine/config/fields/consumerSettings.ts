@@ -41,3 +41,17 @@ export function resumeAfterSequence({ config, position }: ConsumerSnapshot): big
   const lastProcessedSeq = beforeStart > ackFloor.stream ? beforeStart : ackFloor.stream;
   return isUnused || lastProcessedSeq > delivered.stream ? delivered.stream : lastProcessedSeq;
 }
+
+/**
+ * Returns the sequence from which a consumer must deliver in order to miss nothing. Unlike {@link resumeAfterSequence}, it
+ * trusts the position of a consumer that has delivered nothing, because that is also the state after a reset.
+ *
+ * @param lastSeq The end of the stream or backup. A later position would skip messages that do not exist yet.
+ */
+export function firstUnacknowledgedSequence(consumer: ConsumerSnapshot, lastSeq: bigint): bigint {
+  const { delivered } = consumer.position;
+  const processed = delivered.consumer === 0n ? delivered.stream : resumeAfterSequence(consumer);
+  const next = (processed < lastSeq ? processed : lastSeq) + 1n;
+  const start = configuredStartSequence(consumer.config);
+  return next > start ? next : start;
+}

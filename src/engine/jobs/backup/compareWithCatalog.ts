@@ -17,10 +17,11 @@ import { deploymentOf, identifyServer } from '../run/knownServer';
 import { contextFolderOf, type StartedBackupRequest } from './common/backupRequest';
 import type { SelectedStreams } from './common/backupStreams';
 import { storedSampleOf, type StreamBackup } from './common/buildBackupManifest';
+import { findDeletedConsumers } from './common/findDeletedConsumers';
 
 type CatalogFindings = Pick<
   BackupResult,
-  'resets' | 'partialLosses' | 'expectedResets' | 'missingStreams' | 'isNoLongerEncrypted'
+  'resets' | 'partialLosses' | 'expectedResets' | 'missingStreams' | 'deletedConsumers' | 'isNoLongerEncrypted'
 >;
 
 interface ComparedRun extends SelectedStreams {
@@ -81,9 +82,18 @@ async function compare(run: ComparedRun, backups: readonly StreamBackup[]): Prom
   const hasArchives = backups.some(({ result }) => result.outcome === 'backedUp');
   const previous = catalog.regularSets.find(({ points }) => points.some(isDataRestorePoint));
   const isNoLongerEncrypted = hasArchives && request.encryption === undefined && previous?.recipientsId !== undefined;
+  const findings = describeJudgement(catalog, judgement);
+  // The report of a reset covers the consumers that were lost with the stream.
+  const reset = new Set([...(findings.resets ?? []).map(({ stream }) => stream), ...(findings.expectedResets ?? [])]);
+  const compared = request.consumers ? backups.filter(({ result }) => !reset.has(result.name)) : [];
+  const deletedConsumers = await findDeletedConsumers(compared, catalog, request.catalogReader.manifests);
   return {
     judgement,
-    findings: { ...describeJudgement(catalog, judgement), ...(isNoLongerEncrypted && { isNoLongerEncrypted }) },
+    findings: {
+      ...findings,
+      ...(deletedConsumers.length > 0 && { deletedConsumers }),
+      ...(isNoLongerEncrypted && { isNoLongerEncrypted }),
+    },
   };
 }
 

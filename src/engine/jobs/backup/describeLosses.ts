@@ -1,8 +1,9 @@
 import type { StreamInfo } from '../../model';
-import type { BackupResult, FoundReset } from '../../results/runResults';
+import type { BackupResult, DeletedConsumers, FoundReset } from '../../results/runResults';
 import { countOf } from '../../util/text/countOf';
 import { joinFirstNames } from '../../util/text/joinNames';
 import { isStreamSelected } from '../../util/streamSelection';
+import { consumerRestoreCommandName } from '../../util/userTerms';
 
 const maxListedStreams = 5;
 
@@ -30,6 +31,20 @@ export function describeLosses({
   if (isNoLongerEncrypted)
     warnings.push('This backup is not encrypted, although the previous one is. Check that the recipients are set.');
   return warnings;
+}
+
+/** Returns the warnings about durable consumers that have disappeared since the previous backup. */
+export function describeDeletedConsumers(deleted: readonly DeletedConsumers[] = []): string[] {
+  if (deleted.length === 0) return [];
+  const warnings = deleted.slice(0, maxListedStreams).map(({ stream, consumers }) => {
+    const names = joinFirstNames(consumers, maxListedStreams);
+    return consumers.length === 1
+      ? `Consumer ${names} of stream ${stream} no longer exists.`
+      : `These consumers of stream ${stream} no longer exist: ${names}.`;
+  });
+  if (deleted.length > maxListedStreams)
+    warnings.push(`In total, ${countOf(deleted.length, 'stream')} lost consumers.`);
+  return [`${warnings.join(' ')} To restore a consumer from an earlier backup, run ${consumerRestoreCommandName()}.`];
 }
 
 /** Returns a warning if resets are expected in every stream of a backup. */

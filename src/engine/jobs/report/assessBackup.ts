@@ -4,7 +4,7 @@ import { formatBytes } from '../../util/text/formatBytes';
 import { groupBy } from '../../util/groupBy';
 import { joinFirstNames, joinNames } from '../../util/text/joinNames';
 import { describeComparison } from '../backup/describeComparison';
-import { describeLosses } from '../backup/describeLosses';
+import { describeDeletedConsumers, describeLosses } from '../backup/describeLosses';
 import { describeRolledBackConsumers } from '../run/describeRolledBackConsumers';
 import { createAssessment, toFindings, type Assessment, type Finding } from './assessment';
 import type { RunStatus } from './report';
@@ -60,6 +60,7 @@ function findLosses(account: AccountResult): Finding[] {
   const accepted = expectedResets && `Accepted the expected reset of ${joinFirstNames(expectedResets, 5)}.`;
   return [
     ...toFindings('urgent', describeLosses(account), { kind: 'loss', context }),
+    ...toFindings('warning', describeDeletedConsumers(account.deletedConsumers), { context }),
     ...toFindings('note', [accepted], { context }),
   ];
 }

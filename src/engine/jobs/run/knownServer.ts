@@ -40,7 +40,7 @@ export interface KnownServer {
    * server, the same address is then sufficient: otherwise a restart would prevent the rollback.
    */
   trustsAddress?: true;
-  /** True if the user may not list streams, so that `created` has only the streams that the plan names. */
+  /** True if the streams were not listed, for example for lack of permission, so that `created` has only the streams that the plan names. */
   isUnlisted?: true;
 }
 

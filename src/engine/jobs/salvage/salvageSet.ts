@@ -1,4 +1,5 @@
 import { locationOf } from '../../backupSet/location/locationOf';
+import { buildConsumerPositionsField } from '../../backupSet/manifest/savedConsumers';
 import type { BackupSetWriter, ManifestContent } from '../../backupSet/write/writeSet';
 import { encodeArchiveSample } from '../../catalog/streamSample';
 import { isUsersDurableConsumer } from '../../config/names/serverOwned';
@@ -64,6 +65,7 @@ export class SalvageSet {
       takenAt: this.startedAt.toISOString(),
       sample: { ...encodeArchiveSample(config, state, summary), ...(created !== undefined && { created }) },
       ...buildNotRestorableField(name, summary, { config, maxPayload: undefined }),
+      ...buildConsumerPositionsField(summary.consumers, summary.lastSeq),
       salvage: findings,
     });
   }

@@ -223,10 +223,20 @@ export class JetStreamApi {
     return await this.putConsumer(stream, config, 'update');
   }
 
-  /** Moves a consumer to a stream sequence. Requires {@link ServerRules.supportsConsumerReset}. */
-  async resetConsumer(stream: string, consumer: string, seq: bigint): Promise<void> {
-    const what = `Moving consumer ${consumer} of stream ${stream} to sequence ${seq}`;
-    await sendChangeRequest(this.connection, ['CONSUMER', 'RESET', stream, consumer], what, { seq }, 20_000);
+  /**
+   * Moves a consumer to a stream sequence. Requires {@link ServerRules.supportsConsumerReset}.
+   *
+   * @param seq Undefined to move it to its first unacknowledged message.
+   */
+  async resetConsumer(stream: string, consumer: string, seq: bigint | undefined): Promise<void> {
+    const what = `Moving consumer ${consumer} of stream ${stream} to ${seq === undefined ? 'its ack floor' : `sequence ${seq}`}`;
+    await sendChangeRequest(this.connection, ['CONSUMER', 'RESET', stream, consumer], what, { seq }, 10_000);
+  }
+
+  /** Pauses a consumer until a time (RFC 3339), or resumes it without one. Requires nats-server 2.11. */
+  async pauseConsumer(stream: string, consumer: string, until: string | undefined): Promise<void> {
+    const what = `${until === undefined ? 'Resuming' : 'Pausing'} consumer ${consumer} of stream ${stream}`;
+    await sendChangeRequest(this.connection, ['CONSUMER', 'PAUSE', stream, consumer], what, { pause_until: until });
   }
 
   async deleteStream(stream: string): Promise<void> {

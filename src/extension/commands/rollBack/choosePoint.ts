@@ -7,13 +7,13 @@ import type { RollbackPoint } from './runRollback';
 
 type Until = RollbackPoint['until'];
 
-/** Prompts for the last sequence or time to keep. */
-export async function promptForPoint(stream: string): Promise<Until | undefined> {
+/** Prompts for a sequence or time. */
+export async function promptForPoint(title: string, prompt: string): Promise<Until | undefined> {
   let until: Until | undefined;
-  await runPromptSteps(titleOf(stream), () => [
+  await runPromptSteps(title, () => [
     {
       kind: 'text',
-      prompt: t('Drop all messages after which time or sequence? A time means the very start of that second.'),
+      prompt,
       placeholder: t('A local time such as 10:00 or 2026-12-23 10:00:30, or a sequence such as 1200'),
       validate: (text) =>
         parseMessagePosition(text.trim()) === undefined

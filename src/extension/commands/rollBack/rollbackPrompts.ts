@@ -56,7 +56,9 @@ export class RollbackPrompts {
     this.writes.assertWritable(context);
     const { info } = await this.services.access.readRestoredStream(context, stream);
     if (!this.checkStream(context, info)) return;
-    const until = shown === undefined ? await promptForPoint(stream) : await choosePointFromMessages(shown);
+    const prompt = t('Drop all messages after which time or sequence? A time means the very start of that second.');
+    const until =
+      shown === undefined ? await promptForPoint(titleOf(stream), prompt) : await choosePointFromMessages(shown);
     if (until === undefined) return;
     const point = { stream, until };
     const title = t('Counting the messages of {0} in {1}', point.stream, context);

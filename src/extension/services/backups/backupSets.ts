@@ -9,6 +9,7 @@ import {
   type BackupError,
   type BackupSource,
   type Catalog,
+  type KnownBackups,
   type SetChanges,
   type StreamFile,
 } from '../../../engine';
@@ -220,6 +221,12 @@ export class BackupSets implements Disposable {
       ? this.catalog.read(folders, context, { signal })
       : this.catalog.readSets(localSets, context, { signal }));
     return await this.remoteCatalogs.extend(local);
+  }
+
+  /** Returns the backups of a context in the form in which the engine searches them. */
+  knownBackupsOf(context: string): KnownBackups {
+    const readCatalog = async (signal: AbortSignal) => (await this.readCatalog(context, signal)).catalog;
+    return { readCatalog, manifests: this.catalog.manifests };
   }
 
   /**

@@ -18,6 +18,7 @@ import {
 } from '../../../engine';
 import { t } from '../../ui/l10n';
 import type { WritePermit } from '../contexts/contextGuard';
+import type { BackupSets } from '../backups/backupSets';
 import type { Settings } from '../settings';
 import type { RefreshRequests } from '../refreshRequests';
 import type { Runner } from '../runs/runner';
@@ -41,6 +42,7 @@ export class Configurations {
     private readonly backupFolder: () => string,
     private readonly undoFolders: BackupDestinations,
     private readonly settings: Settings,
+    private readonly backupSets: BackupSets,
   ) {}
 
   /**
@@ -79,7 +81,7 @@ export class Configurations {
   ): Promise<ConfigurationPlan> {
     const settings = await this.resolve(context);
     const askServer = this.settings.askServer();
-    const request = { ...rest, settings, askServer };
+    const request = { ...rest, settings, askServer, backups: this.backupSets.knownBackupsOf(context) };
     const title = t('Comparing configuration with {0}', context);
     return await this.runner.run(title, (ctx) => planConfiguration(request, ctx), token);
   }

@@ -3,7 +3,6 @@ import { EventEmitter, workspace, type Disposable, type Event } from 'vscode';
 import {
   configurationFolderOf,
   ConfigurationReader,
-  isServerOwnedConsumer,
   type AccountInfo,
   type ConsumerInfo,
   type FolderConfigurations,
@@ -12,7 +11,7 @@ import {
   type StreamInfo,
   type StreamListing,
 } from '../../../engine';
-import { mapYielding, CoalescingRunner } from '../../../engine/helpers';
+import { CoalescingRunner, isUsersDurableConsumer, mapYielding } from '../../../engine/helpers';
 import { t } from '../../ui/l10n';
 import type { Log } from '../../ui/log';
 import type { BackupSets } from '../backups/backupSets';
@@ -283,7 +282,7 @@ function createWatchedContext(live: WatchedContext['live']): WatchedContext {
 
 /** Records a stream's consumers, except ephemeral ones and those that the server owns, which have no files. */
 function recordConsumers(watched: WatchedContext, stream: string, consumers: readonly ConsumerInfo[]): void {
-  const durable = consumers.filter(({ config }) => config.durable_name !== undefined && !isServerOwnedConsumer(config));
+  const durable = consumers.filter(({ config }) => isUsersDurableConsumer(config));
   const configs = new Map(durable.map(({ name, config }) => [name, config]));
   const known = watched.live.consumers.get(stream);
   const isSame = known?.size === configs.size && (known.size === 0 || isDeepStrictEqual(known, configs));

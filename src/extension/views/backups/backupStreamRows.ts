@@ -2,10 +2,12 @@ import type { MarkdownString, TreeItem } from 'vscode';
 import {
   BackupError,
   isPartial,
+  listSavedConsumers,
   readListedStreams,
   type BackupSource,
   type ChangedFile,
   type ManifestStream,
+  type SavedConsumers,
   type SetChanges,
   type SourceStream,
 } from '../../../engine';
@@ -21,6 +23,7 @@ import { EntriesRow } from '../buckets/entriesRow';
 import { buildTooltip } from '../buildTooltip';
 import { ErrorRow, InfoRow } from '../noteRows';
 import { Row } from '../row';
+import { SavedConsumerRow } from './consumerRow';
 import { describeDrillFailure, describeStreamCounts } from './describeBackup';
 import { icons, stateNames, createTreeItem } from './createTreeItem';
 import { AddedFileRow, loadFileRows, ManifestRow } from './fileRows';
@@ -102,7 +105,9 @@ export class StreamWithDataRow extends Row {
       contextValue: this.content.isOverwrittenValues
         ? 'overwritten'
         : `stream ${this.state}${bucketOf(name) ? ' bucket' : ''}`,
-      ...((this.hasFileRows || bucketOf(name) !== undefined) && { open: 'collapsed' as const }),
+      ...((this.hasFileRows || bucketOf(name) !== undefined || this.consumers.size > 0) && {
+        open: 'collapsed' as const,
+      }),
     };
     return createTreeItem(this, item);
   }
@@ -150,7 +155,13 @@ export class StreamWithDataRow extends Row {
       this.changes,
     );
     const problem = await this.findUnreportedProblem();
-    return problem === undefined ? rows : [new ErrorRow(this, problem), ...rows];
+    const consumers = [...this.consumers].map(([consumer, position]) => new SavedConsumerRow(this, consumer, position));
+    return [...(problem === undefined ? [] : [new ErrorRow(this, problem)]), ...consumers, ...rows];
+  }
+
+  private get consumers(): SavedConsumers {
+    const { manifest } = this.backup;
+    return manifest === undefined ? new Map() : listSavedConsumers(manifest, this.stream);
   }
 
   /**

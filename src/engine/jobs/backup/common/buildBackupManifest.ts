@@ -1,4 +1,5 @@
 import type { ManifestIncrement } from '../../../backupSet/manifest/manifest';
+import { buildConsumerPositionsField } from '../../../backupSet/manifest/savedConsumers';
 import type { ManifestContent } from '../../../backupSet/write/writeSet';
 import type { Judgement } from '../../../catalog/judgement/judgeRun';
 import type { StreamVerdict } from '../../../catalog/judgement/records';
@@ -81,6 +82,7 @@ export function buildBackupManifest(
         ...(increment && link && { increment: link.increment }),
         ...(info && { sample: storedSampleOf(info, sample) }),
         ...verdictFieldOf(judgement?.streams.get(result.name)),
+        ...(summary && buildConsumerPositionsField([...summary.consumers, ...missingConsumers], summary.lastSeq)),
         missingConsumers,
         firstSeq: String(summary?.firstSeq ?? 0n),
         lastSeq: String(summary?.lastSeq ?? 0n),

@@ -1,5 +1,6 @@
 import type { SourceConfiguration } from '../../../backupSet/configuration/configurationSource';
 import type { IdentifiedSource } from '../../../backupSet/manifest/identifySource';
+import type { KnownBackups } from '../../../catalog/findConsumerBackups';
 import type { ServerDefaults } from '../../../config/verdict/formatToMatch';
 import type { PlannedChange, SourceProblem } from '../../../results/configurationResults';
 import type { ConnectionSettings, ConsumerConfig, StreamConfig } from '../../../model';
@@ -20,6 +21,8 @@ export interface ConfigurationRequest extends ConfigurationSourceRequest {
    * the account's statistics. Default: true.
    */
   askServer?: boolean;
+  /** The backups in which the position of a missing consumer is sought. Default: only the source. */
+  backups?: KnownBackups;
 }
 
 /** The inputs needed to apply a plan, other than the plan itself. */

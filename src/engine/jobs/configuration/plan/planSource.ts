@@ -8,6 +8,7 @@ import { optionName } from '../../../util/userTerms';
 import { reportProgress, type OperationContext } from '../../run/operationContext';
 import { ServerWatch } from '../../run/serverWatch';
 import { identifyServer } from '../../run/knownServer';
+import { ConsumerStarts } from './consumerStarts';
 import type { ConfigurationPlan, ConfigurationRequest, PlannedConfiguration } from './plan';
 import { planWithAndWithoutUpdates } from './planWithAndWithoutUpdates';
 import { readLivePlanState } from './livePlanState';
@@ -39,19 +40,21 @@ export async function planConfiguration(
     const createServer = () => buildPlannedServer(api, assignedStreamsOf(listing), account);
     const planned = await planWithAndWithoutUpdates(api, live, createServer, selected, request, signal);
     const absent = planMissingStreams(source.configurations, request);
+    const sources = await Promise.all(
+      sourceSelectionsOf(request).map(async ({ source, ...requested }) => ({
+        ...(await identifySource(source)),
+        ...requested,
+      })),
+    );
+    const starts = new ConsumerStarts(live.streams, sources, request.backups, signal);
     return {
       context: request.settings.context,
       server: identifyServer(api, assignedStreamsOf(listing)),
       serverVersion: api.rules.version,
-      sources: await Promise.all(
-        sourceSelectionsOf(request).map(async ({ source, ...requested }) => ({
-          ...(await identifySource(source)),
-          ...requested,
-        })),
-      ),
+      sources,
       updateStreams: request.updateStreams,
-      items: [...planned.items, ...absent],
-      switched: [...planned.switched, ...absent],
+      items: [...(await starts.annotate(planned.items)), ...absent],
+      switched: [...(await starts.annotate(planned.switched)), ...absent],
       asked: planned.asked,
       problems: toSourceProblems(source),
     };

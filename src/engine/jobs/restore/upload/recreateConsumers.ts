@@ -2,18 +2,20 @@ import { adaptConsumer } from '../../../config/fields/adaptConsumer';
 import { configuredStartSequence, resumeAfterSequence } from '../../../config/fields/consumerSettings';
 import { withoutServerMetadata } from '../../../config/text/canonicalJson';
 import { messageOf } from '../../../errors';
-import type { ConsumerConfig, ConsumerSnapshot, JsonObject, JsonValue, StreamConfig } from '../../../model';
+import type { ConsumerConfig, ConsumerSnapshot, StreamConfig } from '../../../model';
+import {
+  canReleaseConsumers,
+  hasResettablePolicy,
+  releaseConsumer,
+  withHold,
+  withStart,
+} from '../../../nats/api/consumerPositioning';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
-
-/**
- * Deliver policies that start at the same message in a restored stream, and that are compatible with a consumer reset.
- */
-const stableDeliverPolicies = new Set<JsonValue>(['all', 'by_start_sequence', 'by_start_time']);
 
 /**
  * Creates the consumers that a snapshot omitted. Each resumes after its ack floor, so messages acknowledged above the
  * floor are redelivered. If the server can reset a consumer to a sequence (2.14+), the consumer keeps its original
- * configuration. Otherwise it gets a start sequence, which cannot be changed later. All consumers are created before
+ * configuration, and is on hold until it is in position. Otherwise it gets a start sequence, which cannot be changed later. All consumers are created before
  * any is reset, because an interest stream removes messages that no consumer needs.
  *
  * @returns Notes for the user about each consumer.
@@ -25,12 +27,16 @@ export async function recreateConsumers(
 ): Promise<string[]> {
   const notes: string[] = [];
   const consumersToReset: ConsumerSnapshot[] = [];
+  // The permissions that earlier releases documented for a restore do not include resuming a consumer.
+  const canHold =
+    missing.length > 0 && api.rules.supportsConsumerReset && (await canReleaseConsumers(api, stream.name));
   for (const consumer of missing) {
     const notePrefix = `Consumer ${consumer.name} of ${stream.name} was not in the archive`;
-    const strategy = chooseStrategy(api, stream, consumer);
+    const strategy = chooseStrategy(api, stream, consumer, canHold);
     const [config, resumeText] = buildConsumerConfig(consumer, strategy);
     try {
-      await api.createConsumer(stream.name, { ...config, ...adaptConsumer(config, stream, api.rules.version) });
+      const adapted = { ...config, ...adaptConsumer(config, stream, api.rules.version) };
+      await api.createConsumer(stream.name, strategy === 'move' && canHold ? withHold(adapted) : adapted);
       if (strategy === 'move') consumersToReset.push(consumer);
       notes.push(`${notePrefix} and was recreated. It resumes ${resumeText}.`);
     } catch (error) {
@@ -50,6 +56,12 @@ export async function recreateConsumers(
         `Consumer ${consumer.name} of ${stream.name} could not be repositioned and starts at the first message: ${messageOf(error)}`,
       );
     }
+    try {
+      if (canHold) await releaseConsumer(api, stream.name, consumer.name, consumer.config);
+    } catch (error) {
+      const advice = `Resume it with "nats consumer resume".`;
+      notes.push(`Consumer ${consumer.name} of ${stream.name} may still be paused: ${messageOf(error)} ${advice}`);
+    }
   }
   return notes;
 }
@@ -64,15 +76,16 @@ function chooseStrategy(
   { rules }: JetStreamApi,
   stream: StreamConfig,
   { config, position }: ConsumerSnapshot,
+  canHold: boolean,
 ): RecreationStrategy {
   if (isWorkQueue(stream)) return 'workQueue';
-  if (!stableDeliverPolicies.has(config['deliver_policy'] ?? 'all')) return 'start';
+  if (!hasResettablePolicy(config)) return 'start';
   // The consumer was created after the stream was saved. It would skip messages published after the restore, up to its
   // configured start.
   if (configuredStartSequence(config) > position.delivered.stream + 1n) return 'start';
   if (position.delivered.consumer === 0n) return 'asItWas';
-  // A push consumer would deliver all its messages before it could be reset.
-  return rules.supportsConsumerReset && config['deliver_subject'] === undefined ? 'move' : 'start';
+  // Without a hold, a push consumer would deliver all its messages before it could be reset.
+  return rules.supportsConsumerReset && (canHold || config['deliver_subject'] === undefined) ? 'move' : 'start';
 }
 
 /** Returns the configuration to create a consumer with, and a description of where it resumes. */
@@ -83,14 +96,10 @@ function buildConsumerConfig(consumer: ConsumerSnapshot, strategy: RecreationStr
   const start = resumeSequenceOf(consumer);
   if (strategy === 'asItWas') return [config, 'at its original start position, because it had not been used'];
   if (strategy === 'move') return [config, `at sequence ${start}`];
-  const configWithoutStart: JsonObject = { ...config };
-  delete configWithoutStart['opt_start_time'];
-  delete configWithoutStart['opt_start_seq'];
   // A work queue rejects a consumer with a start position (10101). It needs none, because acknowledged messages are
   // already removed.
-  if (strategy === 'workQueue')
-    return [{ ...configWithoutStart, deliver_policy: 'all' }, 'with the messages that remain in the work queue'];
-  return [{ ...configWithoutStart, deliver_policy: 'by_start_sequence', opt_start_seq: start }, `at sequence ${start}`];
+  if (strategy === 'workQueue') return [withStart(config, 'all'), 'with the messages that remain in the work queue'];
+  return [withStart(config, start), `at sequence ${start}`];
 }
 
 function resumeSequenceOf(consumer: ConsumerSnapshot): bigint {

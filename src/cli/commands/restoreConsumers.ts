@@ -1,0 +1,126 @@
+import {
+  assessConsumerRestore,
+  countChangedConsumers,
+  describeConsumerMove,
+  describeKnownServer,
+  identifySource,
+  mayDeleteMessages,
+  parseMessageFilter,
+  planConsumerRestore,
+  restoreConsumers,
+  undoFolderOf,
+  type ConsumerRestorePlan,
+  type OperationContext,
+} from '../../engine';
+import { countOf, isStreamPattern } from '../../engine/helpers';
+import { approvePlan } from '../approvePlan';
+import { placement } from '../commandTable';
+import { assertUsableSafetyLocation, createKnownBackups, findSafetyLocation } from '../locations';
+import type { Outcome } from '../output';
+import type { Invocation } from '../readArguments';
+import { resolveWritableSettings, unnamedServer } from '../resolveConnection';
+import { usageError } from '../usageError';
+import { describeConsumerUndo } from './formatCommandLines';
+import { readBeforeTime } from './planSelectedStreams';
+
+/** The flags of `restore` that change a stream. */
+const streamFlags = [
+  'exclude',
+  'existing',
+  'subject',
+  'keep-outputs',
+  ...placement,
+  'assume-lost',
+  'accept-damaged',
+  'from-mirror',
+  'resolve',
+] as const;
+
+/** Runs `restore --consumer`. */
+export async function runConsumerRestore(
+  invocation: Invocation,
+  consumers: string[],
+  ctx: OperationContext,
+): Promise<Outcome> {
+  const { flags, source } = invocation;
+  const stream = readSingleStream(invocation);
+  const until = parseMessageFilter(flags.until, undefined, { until: '--until', subjects: '--subject' })?.until;
+  const before = readBeforeTime(invocation);
+  const identified = source === undefined ? undefined : await identifySource(source);
+  const needsNoName = source !== undefined || until !== undefined;
+  const settings = await resolveWritableSettings(
+    invocation,
+    ctx.signal,
+    needsNoName ? (identified?.set?.context ?? unnamedServer) : undefined,
+  );
+  const backups = createKnownBackups(invocation);
+  const request = {
+    settings,
+    stream,
+    renameTo: flags['rename-to'],
+    consumers,
+    source,
+    backups,
+    before,
+    until,
+    startSequence: flags['start-sequence'],
+  };
+  const plan = await planConsumerRestore(request, ctx);
+
+  const { preview } = plan;
+  const lines = describePlan(plan);
+  const count = countChangedConsumers(preview);
+  if (flags['dry-run']) {
+    const summary = `Dry run: ${countOf(count, 'consumer')} would be restored. Nothing was changed.`;
+    return { status: assessConsumerRestore(preview).status, details: lines, summary, result: preview };
+  }
+  if (count === 0) return { ...assessConsumerRestore(preview), result: preview };
+  const location = findSafetyLocation(invocation, identified);
+  if (preview.consumers.some(({ previousSeq }) => previousSeq !== undefined))
+    await assertUsableSafetyLocation(invocation, { location, context: settings.context }, true);
+  const destroyed = mayDeleteMessages(preview) ? [preview.stream] : [];
+  await approvePlan(
+    invocation,
+    { lines, question: `Restore ${countOf(count, 'consumer')} in ${plan.context}?`, destroyed },
+    ctx.signal,
+  );
+  const confirmed = [...destroyed, ...(flags.confirm ?? [])];
+  const result = await restoreConsumers(
+    { settings, confirmed, undoFolder: undoFolderOf(location, settings.context) },
+    plan,
+    ctx,
+  );
+  const { details, ...report } = assessConsumerRestore(result);
+  const saved = result.savedIn === undefined ? [] : [`The previous positions are saved in ${result.savedIn}`];
+  // Without `--json`, the plan has shown the notes.
+  const shown = flags.json ? details : details.filter((line) => !preview.notes.includes(line));
+  return {
+    ...report,
+    details: shown,
+    result,
+    nextSteps: [...saved, ...(await describeConsumerUndo(invocation, result))],
+  };
+}
+
+function readSingleStream({ flags, streams = [] }: Invocation): string {
+  const other = streamFlags.find((name) => flags[name] !== undefined);
+  if (other !== undefined)
+    throw usageError(`--consumer does not change the stream, so it cannot be combined with --${other}.`);
+  const [stream] = streams;
+  if (stream === undefined || streams.length > 1 || isStreamPattern(stream))
+    throw usageError('--consumer needs the name of exactly one stream. Specify it with --stream.');
+  return stream;
+}
+
+function describePlan({
+  context,
+  server,
+  preview: { stream, source, consumers, notes },
+}: ConsumerRestorePlan): string[] {
+  return [
+    `Plan for the consumers of stream ${stream} in ${context} (${describeKnownServer(server)}):`,
+    ...(source === undefined ? [] : [`Backup: ${source}`]),
+    ...consumers.flatMap((move) => describeConsumerMove(move).map((text, at) => `${at === 0 ? '  ' : '    '}${text}`)),
+    ...notes,
+  ];
+}

@@ -1,0 +1,149 @@
+import { configuredStartSequence, firstUnacknowledgedSequence } from '../../config/fields/consumerSettings';
+import { BackupError, toPlainError } from '../../errors';
+import type { ConsumerConfig, ConsumerInfo } from '../../model';
+import { hasResettablePolicy, isOnHold } from '../../nats/api/consumerPositioning';
+import { textOf } from '../../nats/api/replies';
+import type { ConsumerMove, PositionEffect } from '../../results/consumerResults';
+import { optionName } from '../../util/userTerms';
+import type { ConsumerTarget } from './consumerRestorePlan';
+import type { LiveStream } from './liveStream';
+
+/** The change of one consumer, and the facts that are needed to make it. */
+export interface PlannedMove {
+  move: ConsumerMove;
+  target: ConsumerTarget;
+  existing: ConsumerInfo | undefined;
+  /** The sequence of the reset. Undefined if a new consumer is in position without one. */
+  resetSeq: bigint | undefined;
+}
+
+const startSequenceWarning =
+  'Its deliver policy becomes by_start_sequence. An application that creates this consumer with its usual configuration will then fail.';
+
+/**
+ * Reads a consumer, and decides how it gets to its target.
+ *
+ * @param allowsStartSequence Whether its configuration may be changed if it cannot be reset.
+ * @throws BackupError as `apiRequest`
+ */
+export async function planMove(
+  stream: LiveStream,
+  target: ConsumerTarget,
+  allowsStartSequence: boolean,
+): Promise<PlannedMove> {
+  const { name, nextSeq } = target;
+  const {
+    config: { retention = 'limits' },
+    state,
+  } = stream.info;
+  const existing = await stream.findConsumer(name);
+  const config = existing?.config ?? target.config;
+  const start = await findConfiguredStart(stream, config);
+  const previousSeq = existing && firstUnacknowledgedSequence(existing, state.lastSeq);
+  const effect =
+    existing === undefined
+      ? await measureCreation(stream, target, start)
+      : await measureReset(stream, existing, nextSeq);
+  const { redelivered, skipped } = effect;
+  // A stream with limits retention also keeps the messages that a lost consumer had acknowledged.
+  const shownEffect = existing === undefined && retention === 'limits' ? { ...effect, skipped: 0 } : effect;
+  const toPlan = (
+    action: ConsumerMove['action'],
+    resetSeq?: bigint,
+    fields: Partial<ConsumerMove> = {},
+  ): PlannedMove => {
+    const positions = {
+      ...(previousSeq !== undefined && { previousSeq: String(previousSeq) }),
+      nextSeq: String(nextSeq),
+    };
+    const deletesMessages = skipped > 0 && retention !== 'limits';
+    const move = { name, action, ...positions, ...shownEffect, deletesMessages, warnings: [], ...fields };
+    return { move, target, existing, resetSeq };
+  };
+  if (existing !== undefined && redelivered + skipped === 0 && !isOnHold(config)) return toPlan('unchanged');
+
+  const obstacle = await findResetObstacle(stream, config, nextSeq, start);
+  if (existing === undefined && skipped === 0 && obstacle?.isConfigured !== true) return toPlan('create');
+  // Without an obstacle, a sequence below the start has no message.
+  if (obstacle === undefined)
+    return toPlan(existing === undefined ? 'create' : 'reset', nextSeq > start ? nextSeq : start);
+
+  const refusal = `Consumer ${name} cannot be moved to sequence ${nextSeq}, because ${obstacle.reason}.`;
+  const refuse = (advice: string, option?: string) => {
+    const error = new BackupError('notSupported', `${refusal} ${advice}`, option === undefined ? {} : { option });
+    return toPlan('refused', undefined, { error: toPlainError(error) });
+  };
+  if (retention === 'workqueue')
+    return refuse(
+      'A work queue does not accept a start sequence either. Apply its configuration to create a missing consumer that delivers all remaining messages.',
+    );
+  if (retention === 'interest' && existing !== undefined)
+    return refuse(
+      'Recreating it with a start sequence would remove its messages, because the stream has interest retention. Restore the stream instead.',
+    );
+  if (!allowsStartSequence) {
+    const advice = `With ${optionName('startSequence')}, it is created with that start sequence instead.`;
+    return refuse(`${advice} ${startSequenceWarning}`, 'startSequence');
+  }
+  return toPlan(existing === undefined ? 'createWithStart' : 'recreateWithStart', undefined, {
+    warnings: [`It cannot be reset, because ${obstacle.reason}. ${startSequenceWarning}`],
+  });
+}
+
+/** Returns the lowest sequence that a consumer's configuration lets it deliver. */
+async function findConfiguredStart(stream: LiveStream, config: ConsumerConfig): Promise<bigint> {
+  if (config['deliver_policy'] !== 'by_start_time') return configuredStartSequence(config);
+  return await stream.findFirstSequenceSince(textOf(config['opt_start_time']));
+}
+
+/** Returns why a reset is not possible, as a clause, and whether the consumer's configuration is the cause. */
+async function findResetObstacle(
+  stream: LiveStream,
+  config: ConsumerConfig,
+  nextSeq: bigint,
+  start: bigint,
+): Promise<{ reason: string; isConfigured: boolean } | undefined> {
+  const { rules } = stream.api;
+  if (!hasResettablePolicy(config))
+    return {
+      reason: `no server moves a consumer with the deliver policy ${textOf(config['deliver_policy'])}`,
+      isConfigured: true,
+    };
+  if ((await stream.countMessages(nextSeq, start - 1n, config)).count > 0)
+    return { reason: `its configuration starts at sequence ${start}`, isConfigured: true };
+  if (rules.supportsConsumerReset) return undefined;
+  return { reason: `that needs nats-server 2.14 or later, and this is ${rules.version}`, isConfigured: false };
+}
+
+async function measureCreation(
+  stream: LiveStream,
+  { config, nextSeq }: ConsumerTarget,
+  start: bigint,
+): Promise<PositionEffect> {
+  const { lastSeq } = stream.info.state;
+  const delivered = await stream.countMessages(nextSeq, lastSeq, config);
+  const skipped = await stream.countMessages(start, nextSeq - 1n, config);
+  const removed = stream.countRemoved(nextSeq, lastSeq);
+  const isSkipExact = skipped.isExact || stream.info.config.retention === 'limits';
+  const isExact = delivered.isExact && isSkipExact && removed.isExact;
+  return { redelivered: delivered.count, skipped: skipped.count, removed: removed.count, isExact };
+}
+
+async function measureReset(stream: LiveStream, consumer: ConsumerInfo, nextSeq: bigint): Promise<PositionEffect> {
+  const { config, position } = consumer;
+  const { lastSeq } = stream.info.state;
+  const lastDelivered = position.delivered.stream < lastSeq ? position.delivered.stream : lastSeq;
+  if (nextSeq > lastDelivered) {
+    const undelivered = await stream.countMessages(lastDelivered + 1n, nextSeq - 1n, config);
+    const removed = stream.countRemoved(lastDelivered + 1n, nextSeq - 1n);
+    const isExact = undelivered.isExact && removed.isExact;
+    return { redelivered: 0, skipped: undelivered.count + position.ackPending, removed: removed.count, isExact };
+  }
+  const again = await stream.countMessages(nextSeq, lastDelivered, config);
+  const removed = stream.countRemoved(nextSeq, lastDelivered);
+  // A server reports how many delivered messages are unacknowledged, but not which ones.
+  const passed = await stream.countMessages(firstUnacknowledgedSequence(consumer, lastSeq), nextSeq - 1n, config);
+  const skipped = Math.min(passed.count, position.ackPending);
+  const isExact = again.isExact && removed.isExact && skipped === 0;
+  return { redelivered: again.count, skipped, removed: removed.count, isExact };
+}

@@ -1,0 +1,64 @@
+import type { ConsumerMove, RestoreConsumersResult } from '../../results/consumerResults';
+import { countOf } from '../../util/text/countOf';
+import { createAssessment, toFindings, type Assessment } from './assessment';
+import type { RunStatus } from './report';
+
+/** Assesses a restore of consumers, or its plan. The status is `ok` only if every selected consumer gets to its position. */
+export function assessConsumerRestore({ stream, consumers, notes }: RestoreConsumersResult): Assessment {
+  const findings = [
+    ...consumers.flatMap((move) => [
+      ...toFindings('error', [move.error?.message], { stream }),
+      ...toFindings(
+        'warning',
+        move.error === undefined ? listWarnings(move).map((text) => `${move.name}: ${text}`) : [],
+        { stream },
+      ),
+    ]),
+    ...toFindings('note', notes),
+  ];
+  const done = consumers.filter(({ error }) => error === undefined);
+  const isCanceled = consumers.some(({ error }) => error?.code === 'cancelled');
+  const status: RunStatus = isCanceled
+    ? 'cancelled'
+    : done.length === consumers.length
+      ? 'ok'
+      : done.length > 0
+        ? 'incomplete'
+        : 'failed';
+  const count =
+    status === 'ok' ? countOf(done.length, 'consumer') : `${done.length} of ${countOf(consumers.length, 'consumer')}`;
+  const isUnchanged = status === 'ok' && done.every(({ action }) => action === 'unchanged');
+  const summary = isUnchanged
+    ? `Nothing was changed, because no message of ${stream} would be delivered again or skipped.`
+    : `Restored ${count} of stream ${stream}.`;
+  return createAssessment(status, summary, findings);
+}
+
+/** Returns the sentences that describe the change of one consumer in a plan, the first of which has its positions. */
+export function describeConsumerMove(move: ConsumerMove): string[] {
+  const { name, action, previousSeq, nextSeq, redelivered, skipped, isExact, deletesMessages, error } = move;
+  if (error !== undefined) return [`${name}: rejected.`, error.message];
+  if (action === 'unchanged') return [`${name}: unchanged at sequence ${previousSeq}.`, ...listWarnings(move)];
+  const count = (messages: number) => `${isExact ? '' : 'up to '}${countOf(messages, 'message')}`;
+  const isMissing = previousSeq === undefined;
+  const verb = action === 'recreateWithStart' ? 'is deleted, and created again' : 'moves';
+  return [
+    isMissing
+      ? `${name}: is missing, and is created at sequence ${nextSeq}.`
+      : `${name}: ${verb} from sequence ${previousSeq} to ${nextSeq}.`,
+    isMissing && `It will deliver ${count(redelivered)}, including any that it had processed after that position.`,
+    !isMissing && redelivered > 0 && `It will deliver ${count(redelivered)} again.`,
+    skipped > 0 && `It will skip ${count(skipped)}${deletesMessages ? ', which the stream can then delete' : ''}.`,
+    ...listWarnings(move),
+  ].filter((text) => typeof text === 'string');
+}
+
+function listWarnings({ removed, isExact, previousSeq, nextSeq = '0', warnings }: ConsumerMove): string[] {
+  if (removed === 0) return warnings;
+  const isForward = previousSeq !== undefined && BigInt(nextSeq) > BigInt(previousSeq);
+  const count = `${isExact ? '' : 'at least '}${countOf(removed, 'message')}`;
+  const text = isForward
+    ? `The stream no longer has ${count} between the two positions.`
+    : `The stream no longer has ${count} from sequence ${nextSeq} on, which cannot be delivered.`;
+  return [text, ...warnings];
+}

@@ -1,0 +1,48 @@
+import type { PlainError } from '../errors';
+
+/**
+ * The way in which a consumer gets to its position. `reset` moves an existing consumer, and `create` creates a missing one.
+ * Both keep its configuration. `createWithStart` creates a missing consumer with a start sequence, and `recreateWithStart`
+ * deletes the existing one first.
+ */
+export type ConsumerAction = 'reset' | 'create' | 'createWithStart' | 'recreateWithStart' | 'unchanged' | 'refused';
+
+/** The numbers of messages that a change of position affects. Only messages that match the consumer's filter count. */
+export interface PositionEffect {
+  /** Messages that are delivered again. For a missing consumer, these are all messages from its new position on. */
+  redelivered: number;
+  /** Messages that are not acknowledged now and will not be delivered. */
+  skipped: number;
+  /** Sequences between the two positions whose messages the stream no longer has, regardless of the filter. */
+  removed: number;
+  /** False if `redelivered` and `skipped` are upper bounds, and `removed` is a lower bound. */
+  isExact: boolean;
+}
+
+/** The planned or completed change of one consumer. Sequences are decimal strings. */
+export interface ConsumerMove extends PositionEffect {
+  name: string;
+  action: ConsumerAction;
+  /** First unacknowledged sequence before the change. Absent if the consumer did not exist. */
+  previousSeq?: string;
+  /** Sequence at which delivery continues. Absent if it is unknown, because the backup lacks the consumer. */
+  nextSeq?: string;
+  /** Whether the stream can delete the skipped messages, because it has work queue or interest retention. */
+  deletesMessages: boolean;
+  warnings: string[];
+  /** Reason why the change was rejected or failed. Its `option` is `startSequence` if that option would allow it. */
+  error?: PlainError;
+}
+
+/** Result of restoring consumers. A consumer without an `error` is at its position, unless this was a dry run. */
+export interface RestoreConsumersResult {
+  /** Name of the live stream. */
+  stream: string;
+  /** The backup that the positions or configurations came from. Absent if none was needed. */
+  source?: string;
+  consumers: ConsumerMove[];
+  /** Sentences about the choice of the backup and of the consumers. */
+  notes: string[];
+  /** Folder with the previous positions and configurations. Absent if no existing consumer was changed. */
+  savedIn?: string;
+}

@@ -1,0 +1,248 @@
+import { workspace } from 'vscode';
+import {
+  assessConsumerRestore,
+  BackupError,
+  countChangedConsumers,
+  describeConsumerMove,
+  describeKnownServer,
+  findConsumerBackups,
+  identifySource,
+  mayDeleteMessages,
+  type ConsumerBackup,
+  type ConsumerInfo,
+  type ConsumerMove,
+  type ConsumerRestorePlan,
+  type RestoreConsumersResult,
+} from '../../../engine';
+import { escapeInvisible, firstUnacknowledgedSequence, isUsersDurableConsumer } from '../../../engine/helpers';
+import type { BackupSets } from '../../services/backups/backupSets';
+import type { ContextAccess } from '../../services/runs/contextAccess';
+import { summarizeJudgement } from '../../ui/describeFindings';
+import { countOf, describeAge, describeTime, joinWithDots } from '../../ui/format';
+import { t } from '../../ui/l10n';
+import type { Notifier } from '../../ui/notify';
+import { confirm, pickOne, runPromptSteps, type Choice } from '../../ui/questions/ask';
+import { withBackNavigation } from '../../ui/questions/backNavigation';
+import { createTypedConfirmationStep } from '../../ui/questions/typedName';
+import type { ContextPrompts } from '../contexts/contextPrompts';
+import type { WritePrompts } from '../contexts/writePrompts';
+import { getSingleContext, type Selection } from '../options/selection';
+import { promptForPoint } from '../rollBack/choosePoint';
+import type { ConsumerChoice, ConsumerRestores } from './consumerRestores';
+
+export interface ConsumerServices {
+  access: ContextAccess;
+  backupSets: BackupSets;
+  notifier: Notifier;
+}
+
+/** Number of backups whose consumers and positions are offered. */
+const maxOfferedBackups = 30;
+/** Number of consumers that the confirmation describes. */
+const maxDescribedConsumers = 8;
+
+/** The durable consumers of a stream on the server and in its recent backups. */
+interface Candidates {
+  context: string;
+  stream: string;
+  lastSeq: bigint;
+  live: ConsumerInfo[];
+  backups: ConsumerBackup[];
+}
+
+/** Prompts for a consumer and a position, shows the plan, and reports the result. */
+export class ConsumerPrompts {
+  constructor(
+    private readonly services: ConsumerServices,
+    private readonly restores: ConsumerRestores,
+    private readonly contexts: ContextPrompts,
+    private readonly writes: WritePrompts,
+  ) {}
+
+  async restore(selection: Selection): Promise<void> {
+    const choice =
+      selection.sources.length > 0 ? await this.chooseForBackup(selection) : await this.chooseForServer(selection);
+    if (choice !== undefined) await this.confirmAndRun(choice);
+  }
+
+  /** A row of the Backups view names the consumer and its position, so only the server is left to choose. */
+  private async chooseForBackup({ sources, consumer }: Selection): Promise<ConsumerChoice | undefined> {
+    const [{ source = '', streams = [] } = {}] = sources;
+    const stream = streams[0]?.name;
+    if (stream === undefined || consumer === undefined)
+      throw new BackupError('invalidOption', t('Select one consumer to restore.'));
+    const origin = (await identifySource(source)).set?.context;
+    const context = await this.contexts.chooseContextToConnect(
+      undefined,
+      t('Restore Consumer'),
+      t('Restore it in which context?'),
+      origin,
+    );
+    if (context === undefined) return undefined;
+    this.writes.assertWritable(context);
+    return { context, stream, consumers: [consumer], source };
+  }
+
+  private async chooseForServer(selection: Selection): Promise<ConsumerChoice | undefined> {
+    const title = t('Restore Consumer');
+    const [selected, ...others] = selection.contexts[0]?.streams ?? [];
+    if (others.length > 0) throw new BackupError('invalidOption', t('Select one stream, or one of its consumers.'));
+    const context = await this.contexts.chooseContextToConnect(getSingleContext(selection), title);
+    if (context === undefined) return undefined;
+    this.writes.assertWritable(context);
+    const listStreams = async () =>
+      (await this.services.access.listStreams(context)).map(({ config: { name } }) => ({
+        label: escapeInvisible(name),
+        value: name,
+      }));
+    const stream = selected ?? (await pickOne(title, t('Which stream?'), listStreams()));
+    if (stream === undefined) return undefined;
+    const candidates = await this.readCandidates(context, stream);
+    const consumer =
+      selection.consumer ?? (await pickOne(title, t('Which consumer?'), listConsumerChoices(candidates)));
+    if (consumer === undefined) return undefined;
+    const consumerTitle =
+      consumer === '*'
+        ? t('Restore the Consumers of {0}', escapeInvisible(stream))
+        : t('Restore {0}', escapeInvisible(consumer));
+    const positions = listPositionChoices(candidates, consumer);
+    const typed = { label: t('Enter a time or sequence…'), value: '' };
+    const source =
+      positions.length === 0
+        ? ''
+        : await pickOne(consumerTitle, t('Continue from which position?'), [...positions, typed]);
+    if (source === undefined) return undefined;
+    const choice = { context, stream, consumers: [consumer] };
+    if (source !== '') return { ...choice, source };
+    const until = await promptForPoint(
+      consumerTitle,
+      t('Continue after which time or sequence? A time means the very start of that second.'),
+    );
+    return until && { ...choice, until };
+  }
+
+  private async readCandidates(context: string, stream: string): Promise<Candidates> {
+    const { access, backupSets } = this.services;
+    const [{ info, consumers }, { catalog }] = await Promise.all([
+      access.readRestoredStream(context, stream),
+      backupSets.readCatalog(context),
+    ]);
+    const backups: ConsumerBackup[] = [];
+    for await (const backup of findConsumerBackups(catalog, backupSets.catalog.manifests, stream, {
+      max: maxOfferedBackups,
+    }))
+      backups.push(backup);
+    const live = consumers.filter(({ config }) => isUsersDurableConsumer(config));
+    if (live.length + backups.length > 0) return { context, stream, lastSeq: info.state.lastSeq, live, backups };
+    throw new BackupError(
+      'notABackup',
+      t(
+        'Stream {0} has no durable consumer, and neither have its recent backups. To use an older backup, right-click the consumer in the Backups view.',
+        stream,
+      ),
+    );
+  }
+
+  private async confirmAndRun(choice: ConsumerChoice): Promise<void> {
+    const { context } = choice;
+    const plan = await this.createPlan(choice);
+    const { preview } = plan;
+    if (countChangedConsumers(preview) === 0) return this.report(choice, preview);
+    const stream = escapeInvisible(preview.stream);
+    const [first, second] = preview.consumers;
+    const subject =
+      first !== undefined && second === undefined
+        ? escapeInvisible(first.name)
+        : countOf(countChangedConsumers(preview), 'consumer');
+    const changesConfiguration = preview.consumers.some(({ action }) => action.endsWith('WithStart'));
+    const button = changesConfiguration ? t('Use a Start Sequence') : t('Restore');
+    if (!(await confirm(t('Restore {0} of {1} in {2}?', subject, stream, context), describePlan(plan), button))) return;
+    const title = t('Restore Consumer');
+    const permit = await this.writes.requestPermit(context, title);
+    if (permit === undefined) return;
+    const confirmed = mayDeleteMessages(preview) ? [preview.stream] : [];
+    const prompt = t('{0} can delete the skipped messages. Type its name to confirm.', stream);
+    if (!(await runPromptSteps(title, () => confirmed.map((name) => createTypedConfirmationStep(name, prompt)))))
+      return;
+    this.report(choice, await this.restores.run(permit, plan, confirmed));
+  }
+
+  /** Offers a start sequence only if nothing else can be done. The confirmation then has the reason and the warning. */
+  private async createPlan(choice: ConsumerChoice): Promise<ConsumerRestorePlan> {
+    const plan = await this.restores.plan(choice);
+    const { consumers } = plan.preview;
+    const needsStart =
+      countChangedConsumers(plan.preview) === 0 && consumers.some(({ error }) => error?.option === 'startSequence');
+    return needsStart ? await this.restores.plan({ ...choice, startSequence: true }) : plan;
+  }
+
+  private report({ context }: ConsumerChoice, result: RestoreConsumersResult): void {
+    const { notifier } = this.services;
+    const assessment = assessConsumerRestore(result);
+    const changed = result.consumers.filter(({ action, error }) => action !== 'unchanged' && error === undefined);
+    const [only, other] = changed;
+    if (only === undefined || other !== undefined) {
+      const saved =
+        result.savedIn !== undefined &&
+        t('The previous positions are saved in {0}.', workspace.asRelativePath(result.savedIn));
+      return notifier.report(summarizeJudgement(assessment, assessment.summary, saved));
+    }
+    const { name, nextSeq = '', previousSeq } = only;
+    const done = t('{0} continues at sequence {1} of {2}.', name, nextSeq, result.stream);
+    if (previousSeq === undefined) return notifier.report(summarizeJudgement(assessment, done));
+    const until = { seq: BigInt(previousSeq) - 1n };
+    const undo = () =>
+      withBackNavigation(() => this.confirmAndRun({ context, stream: result.stream, consumers: [name], until }));
+    const previous = t('It was at sequence {0}.', previousSeq);
+    notifier.report(summarizeJudgement(assessment, done, previous), { title: t('Undo…'), run: undo });
+  }
+}
+
+/** Lists the missing consumers first, because they are the likely reason for the command. */
+function listConsumerChoices({ live, backups, lastSeq }: Candidates): Choice<string>[] {
+  const liveNames = new Set(live.map(({ name }) => name));
+  const lastSeen = new Map(
+    backups.toReversed().flatMap(({ consumers, point }) => [...consumers.keys()].map((name) => [name, point.time])),
+  );
+  const missing = [...lastSeen].filter(([name]) => !liveNames.has(name)).sort(([, a], [, b]) => b - a);
+  const choices = [
+    ...missing.map(([name, time]) => ({
+      label: escapeInvisible(name),
+      description: t('missing, last backed up {0}', describeAge(time, Date.now())),
+      value: name,
+    })),
+    ...live.map((consumer) => ({
+      label: escapeInvisible(consumer.name),
+      description: t('at sequence {0}', String(firstUnacknowledgedSequence(consumer, lastSeq))),
+      value: consumer.name,
+    })),
+  ];
+  return choices.length > 1 ? [...choices, { label: t('All consumers'), value: '*' }] : choices;
+}
+
+/** Lists the backups that have a consumer, without older ones that have the same position. */
+function listPositionChoices({ backups }: Candidates, consumer: string): Choice<string>[] {
+  const offered = new Set<string>();
+  return backups.flatMap(({ point: { time, set }, consumers }) => {
+    const position = consumers.get(consumer);
+    if ((consumer !== '*' && !consumers.has(consumer)) || (position !== undefined && offered.has(position))) return [];
+    if (position !== undefined) offered.add(position);
+    const backup = t('Backup of {0}', describeTime(time));
+    const age = describeAge(time, Date.now());
+    const label = position === undefined ? backup : t('Sequence {0}', position);
+    return { label, description: joinWithDots(position === undefined ? undefined : backup, age), value: set.directory };
+  });
+}
+
+function describePlan({ preview: { consumers, notes }, server }: ConsumerRestorePlan): string {
+  // The moves that can lose messages must be among the described ones.
+  const rank = ({ deletesMessages, action }: ConsumerMove) => (deletesMessages ? 0 : action === 'unchanged' ? 2 : 1);
+  const shown = consumers.toSorted((a, b) => rank(a) - rank(b)).slice(0, maxDescribedConsumers);
+  const rest = consumers.length - shown.length;
+  return [
+    ...shown.map((move) => escapeInvisible(describeConsumerMove(move).join(' '))),
+    ...(rest > 0 ? [t('Not shown: {0}.', countOf(rest, 'more consumer'))] : []),
+    ...notes.map(escapeInvisible),
+    t('Target: {0}.', escapeInvisible(describeKnownServer(server))),
+  ].join('\n\n');
+}

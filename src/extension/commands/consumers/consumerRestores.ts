@@ -1,0 +1,54 @@
+import type { CancellationToken } from 'vscode';
+import {
+  planConsumerRestore,
+  restoreConsumers,
+  type ConsumerRestorePlan,
+  type ConsumerRestoreRequest,
+  type RestoreConsumersResult,
+} from '../../../engine';
+import type { BackupSets } from '../../services/backups/backupSets';
+import type { WritePermit } from '../../services/contexts/contextGuard';
+import type { RefreshRequests } from '../../services/refreshRequests';
+import type { Transfers } from '../../services/runs/transfers';
+import type { BackupDestinations } from '../../services/runs/undoFolders';
+import { t } from '../../ui/l10n';
+
+export type ConsumerChoice = Omit<ConsumerRestoreRequest, 'settings' | 'backups'> & { context: string };
+
+export interface RestoreServices {
+  transfers: Transfers;
+  backupSets: BackupSets;
+  undoFolders: BackupDestinations;
+  requests: RefreshRequests;
+}
+
+/** Plans and runs restores of consumers, and shows their progress. */
+export class ConsumerRestores {
+  constructor(private readonly services: RestoreServices) {}
+
+  async plan({ context, ...choice }: ConsumerChoice, token?: CancellationToken): Promise<ConsumerRestorePlan> {
+    const { transfers, backupSets } = this.services;
+    const title = t('Finding the positions of the consumers of {0}', choice.stream);
+    const backups = backupSets.knownBackupsOf(context);
+    return await transfers.run(context, { title, token }, ({ settings }, ctx) =>
+      planConsumerRestore({ ...choice, settings, backups }, ctx),
+    );
+  }
+
+  /** @param confirmed Names of the streams that may delete skipped messages. */
+  async run(
+    { context }: WritePermit,
+    plan: ConsumerRestorePlan,
+    confirmed: string[],
+    token?: CancellationToken,
+  ): Promise<RestoreConsumersResult> {
+    const { transfers, undoFolders, requests } = this.services;
+    const undoFolder = await undoFolders.findOrDefault(context, []);
+    const title = t('Restoring the consumers of {0} in {1}', plan.preview.stream, context);
+    return await transfers
+      .run(context, { title, token }, ({ settings }, ctx) =>
+        restoreConsumers({ settings, confirmed, undoFolder }, plan, ctx),
+      )
+      .finally(() => requests.request({ context, hasChangedMessages: true }));
+  }
+}

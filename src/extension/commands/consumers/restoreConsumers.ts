@@ -1,0 +1,73 @@
+import { ContextGuard } from '../../services/contexts/contextGuard';
+import { ContextPrompts } from '../contexts/contextPrompts';
+import { WritePrompts } from '../contexts/writePrompts';
+import { readStreamNamesOption, readToken } from '../options/backupOptions';
+import { resolveBackupPath } from '../options/pathOptions';
+import {
+  asRawOptions,
+  invalidOptionError,
+  readBooleanOption,
+  readOptionalString,
+  readOptionalStrings,
+  readRequiredString,
+  rejectUnknownOptions,
+  type RawOptions,
+} from '../options/readOptions';
+import { readPermit } from '../options/readPermit';
+import { readFilterOptions } from '../options/restoreOptions';
+import { ConsumerPrompts, type ConsumerServices } from './consumerPrompts';
+import { ConsumerRestores, type ConsumerChoice, type RestoreServices } from './consumerRestores';
+import { t } from '../../ui/l10n';
+import type { Command } from '../options/command';
+
+/** Creates the command that puts consumers at a position without changing their stream. */
+export function createRestoreConsumersCommand(
+  services: ConsumerServices & RestoreServices & { guard: ContextGuard },
+  contexts: ContextPrompts,
+  writes: WritePrompts,
+): Command<'restoreConsumers'> {
+  const restores = new ConsumerRestores(services);
+  const prompts = new ConsumerPrompts(services, restores, contexts, writes);
+  return {
+    run: async (options) => {
+      rejectUnknownOptions(options, [
+        'context',
+        'stream',
+        'renameTo',
+        'consumers',
+        'source',
+        'until',
+        'startSequence',
+        'dryRun',
+        'confirm',
+        'confirmContext',
+      ]);
+      const raw = asRawOptions(options);
+      const choice = readChoice(raw);
+      const confirmed = readOptionalStrings(raw, 'confirm') ?? [];
+      const permit = readBooleanOption(raw, 'dryRun', false) ? undefined : readPermit(services.guard, options);
+      const plan = await restores.plan(choice, readToken(options));
+      return permit === undefined ? plan.preview : await restores.run(permit, plan, confirmed, readToken(options));
+    },
+    prompt: (selection) => prompts.restore(selection),
+  };
+}
+
+function readChoice(raw: RawOptions): ConsumerChoice {
+  readStreamNamesOption(raw, 'stream');
+  readStreamNamesOption(raw, 'renameTo');
+  const context = readRequiredString(raw, 'context');
+  const stream = readRequiredString(raw, 'stream');
+  const consumers = readOptionalStrings(raw, 'consumers');
+  if (consumers === undefined) throw invalidOptionError('consumers', t('is missing'));
+  const source = readOptionalString(raw, 'source');
+  return {
+    context,
+    stream,
+    renameTo: readOptionalString(raw, 'renameTo'),
+    consumers,
+    source: source && resolveBackupPath(source),
+    until: readFilterOptions(raw)?.until,
+    startSequence: readBooleanOption(raw, 'startSequence', false),
+  };
+}
