@@ -13,8 +13,10 @@ import type { OperationContext } from '../../../src/engine/jobs/run/operationCon
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import { connectServer } from '../../../src/engine/nats/connection/connect';
 import { useTempDir } from '../../support/disk/tempDir';
+import { runConsumerRun } from '../../support/engine/consumerRun';
 import {
   backupRequest,
+  createContext,
   finishRun,
   plainSettings,
   restoreRequest,
@@ -25,6 +27,7 @@ import { backUpStream, buildDeleteStreamRequest, planReplace, runReplace } from 
 import { useBuckets } from '../../support/engine/useBuckets';
 import { eachServer } from '../../support/servers/eachServer';
 import { repositoryRoot } from '../../support/servers/tools';
+import { consume, deleteConsumer } from '../../support/streams/consumerClients';
 import { withClient } from '../../support/streams/sampleStreams';
 
 const signal = new AbortController().signal;
@@ -142,6 +145,25 @@ eachServer(
         assert.equal(entries[0]?.outcome, 'restored');
       });
     }
+
+    itPermitsOperation('Restore consumers', async (settings) => {
+      await consume(server().url, stream, 'worker', 5);
+      const { directory: source } = (await runBackup(backupRequest(plainSettings(server().url), tempDir()))).result;
+      await deleteConsumer(server().url, stream, 'worker');
+      for (const until of [undefined, { seq: 2n }]) {
+        const run = {
+          settings,
+          stream,
+          consumers: ['worker'],
+          source,
+          until,
+          startSequence: true,
+          contextFolder: tempDir(),
+        };
+        assert.equal((await runConsumerRun(run, createContext())).consumers[0]?.error, undefined);
+      }
+      assert.deepEqual(await consume(server().url, stream, 'worker', 1), [3]);
+    });
 
     itPermitsOperation('Browse and assess', async (settings) => {
       const connection = await connectServer(settings, { purpose: 'shared' });
