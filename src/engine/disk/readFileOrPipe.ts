@@ -41,6 +41,8 @@ export function descriptorOf(path: string): number | undefined {
 export async function readFileOrPipe(path: string, maxBytes: number, options: PipeOptions = {}): Promise<Buffer> {
   const { allowPipes = false, signal } = options;
   const source = allowPipes ? await openFileOrPipe(path) : await openFile(path);
+  // Windows cannot remove a file that is still open, so the caller must not continue before it is closed.
+  const closed = descriptorOf(path) === undefined ? new Promise((resolve) => source.once('close', resolve)) : undefined;
   const chunks: Buffer[] = [];
   let size = 0;
   try {
@@ -52,6 +54,8 @@ export async function readFileOrPipe(path: string, maxBytes: number, options: Pi
   } catch (error) {
     throwIfAborted(signal, 'Reading a key or a secret');
     throw error;
+  } finally {
+    await closed;
   }
   if (size === 0 && source instanceof Socket)
     throw new UnusableFileError('is a pipe that was closed without any data', 'invalidOption');

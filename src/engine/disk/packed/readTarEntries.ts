@@ -60,6 +60,8 @@ export async function* readTarEntries(file: string, signal?: AbortSignal): Async
   } finally {
     input.destroy();
     stored.destroy();
+    // Windows cannot remove a file that is still open.
+    if (!stored.closed) await new Promise<void>((resolve) => stored.once('close', resolve));
   }
 }
 
