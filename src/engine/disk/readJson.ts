@@ -91,13 +91,18 @@ export async function statRegularFile(path: string): Promise<Stats> {
 /**
  * Reads an entire file into memory.
  *
+ * @param allocate Returns memory of at least the file's size.
  * @throws BackupError `fileAccess`; `limitExceeded` if the file is larger than `maxBytes`.
  */
-export async function readSmallFile(path: string, maxBytes: number): Promise<Buffer> {
-  return await withFileErrors('read the file', path, () => readEntireFile(path, maxBytes));
+export async function readSmallFile(
+  path: string,
+  maxBytes: number,
+  allocate = (size: number): Buffer => Buffer.alloc(size),
+): Promise<Buffer> {
+  return await withFileErrors('read the file', path, () => readEntireFile(path, maxBytes, allocate));
 }
 
-async function readEntireFile(path: string, maxBytes: number): Promise<Buffer> {
+async function readEntireFile(path: string, maxBytes: number, allocate: (size: number) => Buffer): Promise<Buffer> {
   // Check the file type first, because opening a named pipe would block indefinitely.
   const { size } = await statRegularFile(path);
   if (size > maxBytes) {
@@ -108,7 +113,7 @@ async function readEntireFile(path: string, maxBytes: number): Promise<Buffer> {
   }
   const file = await open(path, 'r');
   try {
-    const bytes = Buffer.alloc(size);
+    const bytes = allocate(size);
     let filled = 0;
     for (let read = -1; read !== 0 && filled < size; filled += read) {
       read = (await file.read(bytes, filled, size - filled, filled)).bytesRead;

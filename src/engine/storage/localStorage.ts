@@ -27,7 +27,7 @@ export const localStorage: Storage = {
     const found = await withFileErrors('read the file', path, () => ifExists(stat(path)));
     return found?.isFile() === true ? toStoredFile(basename(path), found) : undefined;
   },
-  read: readSmallFile,
+  read: (path, maxBytes) => readSmallFile(path, maxBytes),
   async write(path, content) {
     await createPrivateFolder(dirname(path));
     await replaceFile(path, content);

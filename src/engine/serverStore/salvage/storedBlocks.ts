@@ -42,11 +42,13 @@ export interface BlockReadOptions {
 const allSequences: SequenceBounds = { firstSeq: 0n, lastSeq: highestSequence };
 
 /**
- * Decrypts, decompresses and scans the message blocks of a stream, one at a time. {@link scanAll} must finish before any
+ * Decrypts, decompresses and scans the message blocks of a stream, one at a time. Its messages are valid until the next block is read. {@link scanAll} must finish before any
  * other method is used. All methods throw BackupError `cancelled`, or `fileAccess` if the blocks cannot be listed.
  */
 export class StoredBlocks {
   private readonly outlines: BlockOutline[] = [];
+  /** The memory for every block. Allocating it for each one would take longer than scanning the block. */
+  private buffer = Buffer.alloc(0);
 
   constructor(
     private readonly files: StreamFiles,
@@ -63,7 +65,7 @@ export class StoredBlocks {
     const [timeHigh, timeLow] = splitIntoHalves(earliest);
     let previous: RecordPosition = { seqHigh: 0, seqLow: 0, timeHigh, timeLow };
     for (const number of numbers) {
-      const bytes = await this.read(number);
+      const { bytes, fileSize } = await this.read(number);
       const block = {
         number,
         file: `${folder}/${number}.blk`,
@@ -75,7 +77,7 @@ export class StoredBlocks {
           messages: [],
           deletions: [],
           repeats: 0,
-          damage: [{ offset: 0, bytes: 0, messagesBefore: 0 }],
+          damage: [{ offset: 0, bytes: fileSize, messagesBefore: 0 }],
         };
         continue;
       }
@@ -128,19 +130,22 @@ export class StoredBlocks {
 
   /** Returns no bytes if the file has become unreadable. The caller notices that messages are missing. */
   private async readAgain({ number, isCompressed }: BlockOutline): Promise<Buffer> {
-    const bytes = (await this.read(number)) ?? Buffer.alloc(0);
+    const { bytes = Buffer.alloc(0) } = await this.read(number);
     return isCompressed ? decompressBlock(bytes) : bytes;
   }
 
-  /** Returns the decrypted bytes of a block, or undefined if its file or its key cannot be read. */
-  private async read(number: number): Promise<Buffer | undefined> {
+  /** Returns the size of a block's file and its decrypted bytes, which are undefined if the file or its key cannot be read. */
+  private async read(number: number): Promise<{ bytes: Buffer | undefined; fileSize: number }> {
     const { files, options } = this;
     throwIfAborted(options.signal, `The salvage of stream ${files.access.stream}`);
     const { folder } = await files.listBlocks();
-    const stored = await files.read(`${folder}/${number}.blk`, maxBlockBytes);
-    options.onRead(stored?.length ?? 0);
+    const allocate = (size: number) =>
+      size > this.buffer.length ? (this.buffer = Buffer.alloc(size + (size >> 4))) : this.buffer;
+    const stored = await files.read(`${folder}/${number}.blk`, maxBlockBytes, allocate);
+    const fileSize = stored?.length ?? 0;
+    options.onRead(fileSize);
     const key = await files.openKey(`${folder}/${number}.key`, `:${number}`);
-    return stored && (key === 'none' ? stored : key?.decryptBlock(stored));
+    return { bytes: stored && (key === 'none' ? stored : key?.decryptBlock(stored)), fileSize };
   }
 
   private hashKeyOf(number: number): Uint8Array {

@@ -55,10 +55,10 @@ export class StreamFiles {
   }
 
   /** Returns undefined if a file is missing. A file that cannot be read is noted as damaged too. */
-  async read(file: string, maxBytes: number): Promise<Buffer | undefined> {
+  async read(file: string, maxBytes: number, allocate?: (size: number) => Buffer): Promise<Buffer | undefined> {
     const path = join(this.access.folder, file);
     try {
-      return (await ifExists(stat(path))) && (await readSmallFile(path, maxBytes));
+      return (await ifExists(stat(path))) && (await readSmallFile(path, maxBytes, allocate));
     } catch (error) {
       const { code, message } = toBackupError(error);
       if (isProcessFailure(code)) throw error;
