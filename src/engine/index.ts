@@ -39,7 +39,12 @@ export { backupSetFolderOf, type BackupSource, type SourceStream } from './backu
 export { ConfigurationReader, type FolderConfigurations } from './backupSet/sources/configurationReader';
 export { readConfigurations } from './backupSet/sources/readConfigurations';
 export { listSavedConsumers, type SavedConsumers } from './backupSet/manifest/savedConsumers';
-export { findConsumerBackups, type ConsumerBackup, type KnownBackups } from './catalog/findConsumerBackups';
+export {
+  findConsumerBackups,
+  recentBackupCount,
+  type ConsumerBackup,
+  type KnownBackups,
+} from './catalog/findConsumerBackups';
 export { acceptResets } from './catalog/acceptResets';
 export type { Catalog } from './catalog/catalog';
 export { CatalogReader, readCatalog } from './catalog/catalogReader';

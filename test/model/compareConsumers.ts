@@ -203,7 +203,7 @@ function checkRecreatedPosition(
     const saved = normalizePositions(original, restored);
     return checkUnknownStart({ saved, found: normalizePositions(recreated, restored, original) }, restored, ledger);
   }
-  // A purge can move an unused consumer past messages that it keeps. The restore uses the configured start.
+  // A purge can move an unused consumer past messages that it keeps. Without a reset, the restore uses the configured start.
   const { deliver_policy: policy, opt_start_seq: configuredStart = Infinity } = original.config;
   const startSeq = policy === 'all' ? 0 : Math.min(original.delivered.stream_seq, Number(configuredStart) - 1);
   const resumeSeq = hasNoDeliveries ? startSeq : original.ack_floor.stream_seq;
@@ -212,7 +212,9 @@ function checkRecreatedPosition(
   // A position beyond the backup's last message would skip messages that are published after the restore.
   const expected = Math.max(Math.min(processedSeq, restored.lastSeq), restored.firstSeq - 1);
   const actual = Math.max(recreated.delivered.stream_seq, restored.firstSeq - 1);
-  return expected === actual
+  const isAtOwnPosition =
+    hasNoDeliveries && !isWorkQueue && actual === Math.min(original.delivered.stream_seq, restored.lastSeq);
+  return expected === actual || isAtOwnPosition
     ? []
     : [`consumer ${original.name} was recreated to resume after ${actual}, not ${expected}`];
 }

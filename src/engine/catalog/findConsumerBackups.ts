@@ -4,6 +4,9 @@ import type { Catalog } from './catalog';
 import { ignoreUnreadable } from './logs/catalogFolder';
 import { isDataRestorePoint, type DataRestorePoint } from './restorePoint';
 
+/** Number of a stream's latest backups that are searched for hints and choices. */
+export const recentBackupCount = 30;
+
 /** The backups of a context. They are read only if an operation needs them. */
 export interface KnownBackups {
   readCatalog(signal: AbortSignal): Promise<Catalog>;

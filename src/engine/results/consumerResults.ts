@@ -27,7 +27,7 @@ export interface ConsumerMove extends PositionEffect {
   previousSeq?: string;
   /** Sequence at which delivery continues. Absent if it is unknown, because the backup lacks the consumer. */
   nextSeq?: string;
-  /** Whether the stream can delete the skipped messages, because it has work queue or interest retention. */
+  /** Whether the stream can delete messages before the new position, because it has work queue or interest retention. */
   deletesMessages: boolean;
   warnings: string[];
   /** Reason why the change was rejected or failed. Its `option` is `startSequence` if that option would allow it. */

@@ -9,6 +9,7 @@ import {
   type ConsumerMove,
 } from '../../../src/engine';
 import type { BackupRequest } from '../../../src/engine/jobs/backup/common/backupRequest';
+import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import { useTempDir } from '../../support/disk/tempDir';
 import { planConsumerRun, runConsumerRun, type ConsumerRun } from '../../support/engine/consumerRun';
 import {
@@ -30,6 +31,7 @@ import {
   publishNumbered,
   range,
   readConsumer,
+  requestApi,
   startWaitingClient,
 } from '../../support/streams/consumerClients';
 import { deleteStream, readStream, withClient } from '../../support/streams/sampleStreams';
@@ -140,6 +142,9 @@ eachServerTiered('restoring consumers', (server, version) => {
     const planned = await plan();
     assert.equal(planned.source, source);
     assert.match(planned.notes.join(), /An older backup is used/);
+    await createConsumer(url, stream, 'other');
+    await backUp();
+    assert.match((await plan({ consumers: ['*'] })).notes.join(), /only other backups have them: worker\./);
     await assert.rejects(plan({ consumers: ['typo'] }), /No good backup of stream S\d+ in test has a consumer typo/);
   });
 
@@ -241,6 +246,69 @@ eachServerTiered('restoring consumers', (server, version) => {
     );
   }
 
+  whenResettable('needs the confirmation to pass messages that have used up their deliveries', async () => {
+    await createNumberedStream(url, stream, 0, { retention: 'interest' });
+    await createConsumer(url, stream, 'worker', { max_deliver: 1, ack_wait: 1e8 });
+    await publishNumbered(url, stream, 10);
+    await withClient(url, async (nc) => {
+      const reader = await nc.jetstream().consumers.get(stream, 'worker');
+      await eventually(async () => {
+        for await (const message of await reader.fetch({ max_messages: 20, expires: 1000 })) message.nak();
+        const { delivered, num_ack_pending: pending } = await reader.info();
+        assert.deepEqual([delivered.stream_seq, pending], [10, 0]);
+      });
+    });
+    await assert.rejects(restore({ until: { seq: 5n } }), { code: 'confirmationRequired' });
+    assert.equal(await countMessages(), 10);
+    await restore({ until: { seq: 0n } });
+    assert.equal(await next(), 1);
+  });
+
+  whenResettable('moves a consumer that is beyond the end of its stream', async () => {
+    await backUpWorker();
+    await withClient(url, (nc) => requestApi(nc, `CONSUMER.RESET.${stream}.worker`, { seq: 100 }));
+    assert.deepEqual(effectOf((await restore({ until: { seq: 60n } })).consumers[0])?.slice(0, 3), [
+      'reset',
+      '100',
+      '61',
+    ]);
+    await publishNumbered(url, stream, 1);
+    assert.equal(await next(), 61);
+  });
+
+  whenResettable('moves a consumer that the application creates just before the restore does', async () => {
+    await backUpWorker();
+    await deleteConsumer(url, stream, 'worker');
+    const { createConsumer: create } = JetStreamApi.prototype;
+    JetStreamApi.prototype.createConsumer = async function (...args) {
+      await createConsumer(url, stream, 'worker');
+      return await create.apply(this, args);
+    };
+    const result = await restore().finally(() => (JetStreamApi.prototype.createConsumer = create));
+    assert.equal(result.consumers[0]?.error, undefined);
+    assert.equal(await next(), 41);
+  });
+
+  it('does not delete a consumer that the application created after a plan with a start sequence', async () => {
+    await backUpWorker({ deliver_policy: 'new' });
+    await deleteConsumer(url, stream, 'worker');
+    const result = await restore({ startSequence: true }, () =>
+      createConsumer(url, stream, 'worker', { deliver_policy: 'new' }),
+    );
+    assert.equal(result.consumers[0]?.error?.code, 'changedMeanwhile');
+    assert.equal((await readConsumer(url, stream, 'worker')).config.deliver_policy, 'new');
+  });
+
+  whenResettable('keeps the position of a reset consumer that the archive may lack', async () => {
+    await backUpWorker({ mem_storage: true });
+    await restore({ until: { seq: 20n } });
+    const source = (await backUp()).directory!;
+    await deleteStream(url, stream);
+    const { result } = await runRestore(restoreRequest(plainSettings(url), source));
+    assert.equal(result.streams[0]?.compared, 'equal');
+    assert.equal(await next(), 21);
+  });
+
   it('creates a missing consumer of a work queue with the remaining messages', async () => {
     await backUpWorker({}, { retention: 'workqueue' });
     await consume(url, stream, 'worker', 5);
@@ -305,6 +373,7 @@ eachServerTiered('restoring consumers', (server, version) => {
     await backUp();
     for (const name of ['worker', 'paused']) await deleteConsumer(url, stream, name);
     await createConsumer(url, stream, 'worker', { pause_until: '2200-01-01T00:00:00Z' });
+    await backUp();
     await restore({ consumers: ['*'] });
     assert.equal(await next(), 41);
     const { config, delivered } = await readConsumer(url, stream, 'paused');

@@ -1,5 +1,5 @@
 import { basename } from 'node:path';
-import { firstUnacknowledgedSequence } from '../../config/fields/consumerSettings';
+import { firstUnacknowledgedSequence, isOnHold } from '../../config/fields/consumerSettings';
 import { isUsersDurableConsumer } from '../../config/names/serverOwned';
 import type { ConsumerSnapshot } from '../../model';
 import { parseConfigurationFileName, unescapeConsumerName } from '../layout/names';
@@ -11,15 +11,16 @@ export type SavedConsumers = ReadonlyMap<string, string | undefined>;
 
 const indexes = new WeakMap<Manifest, ReadonlyMap<string, SavedConsumers>>();
 
-/** Returns the manifest's field for the consumers of a restore point that ends at `lastSeq`. */
+/** Returns the manifest's field for the consumers of a restore point that ends at `lastSeq`. A consumer on hold has no position yet. */
 export function buildConsumerPositionsField(
   consumers: readonly ConsumerSnapshot[],
   lastSeq: bigint,
 ): Pick<ManifestStream, 'consumerPositions'> {
-  const positions = consumers
-    .filter(({ config }) => isUsersDurableConsumer(config))
+  const durable = consumers.filter(({ config }) => isUsersDurableConsumer(config));
+  const positions = durable
+    .filter(({ config }) => !isOnHold(config))
     .map((consumer) => [consumer.name, String(firstUnacknowledgedSequence(consumer, lastSeq))] as const);
-  return positions.length === 0 ? {} : { consumerPositions: Object.fromEntries(positions) };
+  return durable.length === 0 ? {} : { consumerPositions: Object.fromEntries(positions) };
 }
 
 /** Returns the durable consumers of a stream in a set, without reading its archive. */

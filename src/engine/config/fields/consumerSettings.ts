@@ -55,3 +55,13 @@ export function firstUnacknowledgedSequence(consumer: ConsumerSnapshot, lastSeq:
   const start = configuredStartSequence(consumer.config);
   return next > start ? next : start;
 }
+
+/**
+ * The `pause_until` of a consumer that a restore has created but not yet moved. It is far away, so that the consumer delivers
+ * nothing if the restore is interrupted, and constant, so that later operations recognize it.
+ */
+export const holdTime = '2200-01-01T00:00:00Z';
+
+export function isOnHold(config: ConsumerConfig): boolean {
+  return config['pause_until'] === holdTime;
+}

@@ -1,5 +1,5 @@
 import { toLiveSample } from '../../catalog/streamSample';
-import { firstUnacknowledgedSequence } from '../../config/fields/consumerSettings';
+import { firstUnacknowledgedSequence, isOnHold } from '../../config/fields/consumerSettings';
 import { isUsersDurableConsumer } from '../../config/names/serverOwned';
 import { BackupError, toPlainError } from '../../errors';
 import type { ConsumerSnapshot, MessageFilter } from '../../model';
@@ -7,7 +7,7 @@ import { compareNames, maxConcurrentApiRequests } from '../../nats/api/jetstream
 import type { ConsumerMove } from '../../results/consumerResults';
 import { throwIfAborted } from '../../util/async/abort';
 import { inParallel } from '../../util/async/inParallel';
-import { isStreamSelected } from '../../util/streamSelection';
+import { isStreamPattern, isStreamSelected } from '../../util/streamSelection';
 import { joinFirstNames } from '../../util/text/joinNames';
 import { optionName } from '../../util/userTerms';
 import { withApi } from '../delete/withApi';
@@ -16,7 +16,7 @@ import type { OperationContext } from '../run/operationContext';
 import type { ConsumerRestorePlan, ConsumerRestoreRequest } from './consumerRestorePlan';
 import { LiveStream } from './liveStream';
 import { planMove } from './planMove';
-import { findUnmatched, readSavedConsumers, type SavedStream } from './readSavedConsumers';
+import { findOtherSavedConsumers, findUnmatched, readSavedConsumers, type SavedStream } from './readSavedConsumers';
 
 /** Allowance for the difference between the clocks of the server and of this machine. */
 const clockSkewMs = 60_000;
@@ -44,7 +44,9 @@ export async function planConsumerRestore(
     const existing = select(listing.consumers).filter(({ config }) => isUsersDurableConsumer(config));
     const offline = listing.missing.filter((name) => isStreamSelected(name, { streams: patterns }));
     const liveNames = [...existing.map(({ name }) => name), ...offline];
-    const needed = until === undefined ? patterns : findUnmatched(patterns, liveNames);
+    // A backup that was taken after an interrupted restore has no position of a consumer that is still on hold.
+    const held = existing.filter(({ config }) => isOnHold(config)).map(({ name }) => name);
+    const needed = until === undefined ? [...new Set([...patterns, ...held])] : findUnmatched(patterns, liveNames);
     const saved =
       needed.length > 0 || source !== undefined ? await readSavedConsumers(request, needed, info, ctx) : undefined;
 
@@ -77,10 +79,18 @@ export async function planConsumerRestore(
         ),
       ),
     ];
-    const untouched = existing.map(({ name }) => name).filter((name) => !chosen.has(name) && !patterns.includes(name));
+    const untouched = existing.map(({ name }) => name).filter((name) => !chosen.has(name) && !needed.includes(name));
     const notes = [...(saved?.notes ?? [])];
     if (untouched.length > 0)
       notes.push(`These consumers are not in the backup, and are not changed: ${joinFirstNames(untouched, 10)}.`);
+    const looksFurther = until === undefined && source === undefined && patterns.some(isStreamPattern);
+    const others = looksFurther
+      ? await findOtherSavedConsumers(request, new Set([...chosen.keys(), ...liveNames]), ctx.signal)
+      : [];
+    if (others.length > 0)
+      notes.push(
+        `These consumers are missing too, but only other backups have them: ${joinFirstNames(others, 10)}. Name them to restore them.`,
+      );
     if (until !== undefined && 'time' in until && untilSeq === stream.info.state.firstSeq && untilSeq > 1n)
       notes.push(
         `The stream no longer has its messages before sequence ${untilSeq}, some of which may be from after that time.`,

@@ -1,7 +1,8 @@
-import { configuredStartSequence, firstUnacknowledgedSequence } from '../../config/fields/consumerSettings';
+import { configuredStartSequence, firstUnacknowledgedSequence, isOnHold } from '../../config/fields/consumerSettings';
 import { BackupError, toPlainError } from '../../errors';
 import type { ConsumerConfig, ConsumerInfo } from '../../model';
-import { hasResettablePolicy, isOnHold } from '../../nats/api/consumerPositioning';
+import { countOf } from '../../util/text/countOf';
+import { hasResettablePolicy } from '../run/consumerPositioning';
 import { textOf } from '../../nats/api/replies';
 import type { ConsumerMove, PositionEffect } from '../../results/consumerResults';
 import { optionName } from '../../util/userTerms';
@@ -32,14 +33,12 @@ export async function planMove(
   allowsStartSequence: boolean,
 ): Promise<PlannedMove> {
   const { name, nextSeq } = target;
-  const {
-    config: { retention = 'limits' },
-    state,
-  } = stream.info;
+  const { retention = 'limits' } = stream.info.config;
+  const { lastSeq } = stream.info.state;
   const existing = await stream.findConsumer(name);
   const config = existing?.config ?? target.config;
   const start = await findConfiguredStart(stream, config);
-  const previousSeq = existing && firstUnacknowledgedSequence(existing, state.lastSeq);
+  const previousSeq = existing && firstUnacknowledgedSequence(existing, existing.position.delivered.stream);
   const effect =
     existing === undefined
       ? await measureCreation(stream, target, start)
@@ -47,6 +46,14 @@ export async function planMove(
   const { redelivered, skipped } = effect;
   // A stream with limits retention also keeps the messages that a lost consumer had acknowledged.
   const shownEffect = existing === undefined && retention === 'limits' ? { ...effect, skipped: 0 } : effect;
+  // Such a consumer would skip messages that are yet to be published.
+  const isBeyondEnd =
+    existing !== undefined && existing.position.delivered.stream > (lastSeq > start - 1n ? lastSeq : start - 1n);
+  const isUnchanged = existing !== undefined && redelivered + skipped === 0 && !isBeyondEnd && !isOnHold(config);
+  // A message that has used up its deliveries is not pending, but stays in the stream until a reset passes it.
+  const stored =
+    retention === 'limits' || isUnchanged ? 0 : (await stream.countMessages(start, nextSeq - 1n, config)).count;
+  const storedWarning = `The stream has ${countOf(stored, 'earlier message')} for this consumer, and can delete those that no other consumer needs.`;
   const toPlan = (
     action: ConsumerMove['action'],
     resetSeq?: bigint,
@@ -56,11 +63,11 @@ export async function planMove(
       ...(previousSeq !== undefined && { previousSeq: String(previousSeq) }),
       nextSeq: String(nextSeq),
     };
-    const deletesMessages = skipped > 0 && retention !== 'limits';
-    const move = { name, action, ...positions, ...shownEffect, deletesMessages, warnings: [], ...fields };
+    const warnings = [...(stored > skipped ? [storedWarning] : []), ...(fields.warnings ?? [])];
+    const move = { name, action, ...positions, ...shownEffect, deletesMessages: stored > 0, ...fields, warnings };
     return { move, target, existing, resetSeq };
   };
-  if (existing !== undefined && redelivered + skipped === 0 && !isOnHold(config)) return toPlan('unchanged');
+  if (isUnchanged) return toPlan('unchanged');
 
   const obstacle = await findResetObstacle(stream, config, nextSeq, start);
   if (existing === undefined && skipped === 0 && obstacle?.isConfigured !== true) return toPlan('create');

@@ -1,7 +1,8 @@
 import type { SourceStream } from '../../backupSet/read/source';
-import { findConsumerBackups } from '../../catalog/findConsumerBackups';
+import { findConsumerBackups, recentBackupCount } from '../../catalog/findConsumerBackups';
 import { findRewind } from '../../catalog/judgement/compareStates';
 import { decodeSample, toLiveSample } from '../../catalog/streamSample';
+import { isOnHold } from '../../config/fields/consumerSettings';
 import { isUsersDurableConsumer } from '../../config/names/serverOwned';
 import { BackupError } from '../../errors';
 import type { ConsumerSnapshot, StreamInfo } from '../../model';
@@ -69,14 +70,35 @@ export async function readSavedConsumers(
     const { messages, bytes, firstSeq, lastSeq } = summary;
     return {
       source,
-      consumers: [...summary.consumers, ...saved.missingConsumers].filter(({ config }) =>
-        isUsersDurableConsumer(config),
+      consumers: [...summary.consumers, ...saved.missingConsumers].filter(
+        ({ config }) => isUsersDurableConsumer(config) && !isOnHold(config),
       ),
       state: decodeSample(state, { messages, bytes, firstSeq: String(firstSeq), lastSeq: String(lastSeq) }),
       notes,
     };
   };
   return await backup.read(read, ctx.signal).finally(() => backup.close());
+}
+
+/**
+ * Returns the consumers that match the request and are in one of the stream's recent backups, but not among `known`.
+ *
+ * @throws BackupError if the object store fails.
+ */
+export async function findOtherSavedConsumers(
+  { stream, consumers: patterns, backups, before }: ConsumerRestoreRequest,
+  known: ReadonlySet<string>,
+  signal: AbortSignal,
+): Promise<string[]> {
+  const names = new Set<string>();
+  const catalog = await backups.readCatalog(signal);
+  for await (const { consumers } of findConsumerBackups(catalog, backups.manifests, stream, {
+    before,
+    max: recentBackupCount,
+  }))
+    for (const name of consumers.keys())
+      if (!known.has(name) && isStreamSelected(name, { streams: patterns })) names.add(name);
+  return [...names].sort();
 }
 
 /** Prefers a backup that the live stream continues. Without one, the caller explains why the latest cannot be used. */

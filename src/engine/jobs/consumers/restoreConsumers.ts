@@ -1,20 +1,15 @@
 import { join } from 'node:path';
 import { saveConfigurations } from '../../backupSet/configuration/saveConfigurations';
 import { adaptConsumer } from '../../config/fields/adaptConsumer';
+import { isOnHold } from '../../config/fields/consumerSettings';
 import { withoutServerMetadata } from '../../config/text/canonicalJson';
 import { flush, writePrivateFile } from '../../disk/privateFile';
-import { BackupError, toBackupError, toPlainError } from '../../errors';
+import { BackupError, toBackupError, toPlainError, type PlainError } from '../../errors';
 import type { ConsumerConfig } from '../../model';
-import {
-  canReleaseConsumers,
-  isOnHold,
-  releaseConsumer,
-  withHold,
-  withStart,
-} from '../../nats/api/consumerPositioning';
+import { canReleaseConsumers, releaseConsumer, withHold, withStart } from '../run/consumerPositioning';
 import { maxConcurrentApiRequests } from '../../nats/api/jetstreamApi';
 import { assertWritable } from '../../nats/connection/readOnly';
-import type { RestoreConsumersResult } from '../../results/consumerResults';
+import type { ConsumerAction, RestoreConsumersResult } from '../../results/consumerResults';
 import { throwIfAborted } from '../../util/async/abort';
 import { inParallel } from '../../util/async/inParallel';
 import { optionName } from '../../util/userTerms';
@@ -23,9 +18,15 @@ import { retryWhileUnavailable } from '../delete/retryWhileUnavailable';
 import { withApi } from '../delete/withApi';
 import { assertSameStream } from '../run/knownServer';
 import { withoutCancellation, type OperationContext } from '../run/operationContext';
-import { mayDeleteMessages, type ConsumerRestorePlan } from './consumerRestorePlan';
+import { mayDeleteMessages, type ConsumerRestorePlan, type ConsumerTarget } from './consumerRestorePlan';
 import { LiveStream } from './liveStream';
 import { planMove, type PlannedMove } from './planMove';
+
+/** A planned change, and its progress. A step can be repeated after a lost reply. */
+interface Change extends PlannedMove {
+  mayBeOnHold?: boolean;
+  isReset?: boolean;
+}
 
 /**
  * Runs a plan from `planConsumerRestore`. Clients may have moved, created or deleted the consumers since then, so each one
@@ -54,35 +55,61 @@ export async function restoreConsumers(
         'changedMeanwhile',
         `Stream ${stream.name} has changed since the plan was created: ${divergence}. Nothing was changed.`,
       );
-    const withStartSequence = new Set(
-      preview.consumers.flatMap(({ name, action }) => (action.endsWith('WithStart') ? name : [])),
-    );
+    const actions = new Map(preview.consumers.map(({ name, action }) => [name, action]));
     const planned = await inParallel(targets, maxConcurrentApiRequests, (target) =>
-      retry(() => planMove(stream, target, withStartSequence.has(target.name))),
+      retry(() => planMoveAgain(stream, target, actions.get(target.name))),
     );
     const moves = new Map(planned.map(({ move }) => [move.name, move]));
     const result = { ...preview, consumers: preview.consumers.map((move) => moves.get(move.name) ?? move) };
     if (mayDeleteMessages(result) && !confirmed.includes(stream.name)) throw createNotConfirmedError(stream.name);
-    const changes = planned.filter(({ move }) => move.action !== 'unchanged' && move.action !== 'refused');
+    const changes: Change[] = planned.filter(({ move }) => move.action !== 'unchanged' && move.action !== 'refused');
     if (changes.some(needsRelease) && !(await canReleaseConsumers(api, stream.name))) {
       const text = `Nothing was changed. Creating a consumer at a position needs permission to publish to ${settings.apiPrefix}.CONSUMER.PAUSE.${stream.name}.*`;
       throw new BackupError('permissionDenied', text);
     }
     const savedIn = await savePreviousPositions(undoFolder, stream, changes);
 
-    // An interest stream removes the messages that a moved consumer passes, unless another consumer exists that needs them.
-    for (const step of [createConsumer, moveConsumer]) {
-      await inParallel(changes, maxConcurrentApiRequests, async (change) => {
-        try {
-          if (step === createConsumer) throwIfAborted(ctx.signal, `The restore of consumer ${change.move.name}`);
-          if (change.move.error === undefined) await retry(() => step(stream, change));
-        } catch (error) {
-          change.move.error = toPlainError(error);
-        }
+    const forEachChange = (work: (change: Change) => Promise<void>) =>
+      inParallel(changes, maxConcurrentApiRequests, async (change) => {
+        if (change.move.error === undefined)
+          await work(change).catch((error: unknown) => (change.move.error = describeFailure(change, error)));
       });
-    }
+    await forEachChange(async (change) => {
+      throwIfAborted(ctx.signal, `The restore of consumer ${change.move.name}`);
+      await retry(() => createConsumer(stream, change));
+    });
+    // An interest stream removes the messages that a moved consumer passes, unless another consumer exists that needs them.
+    const uncreated = changes.find(({ move }) => move.error !== undefined && move.action !== 'reset');
+    await forEachChange(async (change) => {
+      if (uncreated !== undefined && change.move.deletesMessages && stream.info.config.retention === 'interest') {
+        const text = `Consumer ${change.move.name} was not moved, because the stream could delete messages that ${uncreated.move.name} needs.`;
+        throw new BackupError('changedMeanwhile', text);
+      }
+      await retry(() => moveConsumer(stream, change));
+    });
     return { ...result, ...(savedIn !== undefined && { savedIn }) };
   });
+}
+
+/** Plans the change of a consumer as it is now, but deletes it only if the confirmed plan does. */
+async function planMoveAgain(
+  stream: LiveStream,
+  target: ConsumerTarget,
+  confirmedAction: ConsumerAction | undefined,
+): Promise<PlannedMove> {
+  const planned = await planMove(stream, target, confirmedAction?.endsWith('WithStart') === true);
+  if (planned.move.action !== 'recreateWithStart' || confirmedAction === 'recreateWithStart') return planned;
+  const error = new BackupError(
+    'changedMeanwhile',
+    `Consumer ${target.name} was created after the plan. Check it, and restore it again.`,
+  );
+  return { ...planned, move: { ...planned.move, action: 'refused', error: toPlainError(error) } };
+}
+
+function describeFailure(change: Change, thrown: unknown): PlainError {
+  const error = toPlainError(thrown);
+  const advice = `Consumer ${change.move.name} may exist, but be paused. Restore it again to finish.`;
+  return change.mayBeOnHold === true ? { ...error, message: `${error.message} ${advice}` } : error;
 }
 
 function needsRelease({ existing, resetSeq }: PlannedMove): boolean {
@@ -90,8 +117,9 @@ function needsRelease({ existing, resetSeq }: PlannedMove): boolean {
 }
 
 /** Creates a consumer if its plan requires that. Can be repeated, because a server accepts the same creation twice. */
-async function createConsumer({ api, info, name: stream }: LiveStream, change: PlannedMove): Promise<void> {
+async function createConsumer({ api, info, name: stream }: LiveStream, change: Change): Promise<void> {
   const { move, target, existing } = change;
+  change.mayBeOnHold = needsRelease(change);
   if (move.action === 'reset') return;
   const saved = withoutServerMetadata(existing?.config ?? target.config);
   const config: ConsumerConfig = { ...saved, ...adaptConsumer(saved, info.config, api.rules.version) };
@@ -112,26 +140,19 @@ async function createConsumer({ api, info, name: stream }: LiveStream, change: P
 }
 
 /** Resets a consumer if its plan requires that, and releases it. */
-async function moveConsumer({ api, name: stream }: LiveStream, change: PlannedMove): Promise<void> {
+async function moveConsumer({ api, name: stream }: LiveStream, change: Change): Promise<void> {
   const {
     target: { name, config },
     resetSeq,
   } = change;
   if (resetSeq === undefined) return;
-  try {
-    // A missing consumer does not reply to a reset, which would look like an election.
-    const current = await api.findConsumer(stream, name);
-    if (current === undefined)
-      throw new BackupError('changedMeanwhile', `Consumer ${name} was deleted during the restore.`);
-    // After an interrupted release, clients may already have continued from the position.
-    if (!needsRelease(change) || isOnHold(current.config)) await api.resetConsumer(stream, name, resetSeq);
-    if (needsRelease(change)) await releaseConsumer(api, stream, name, config);
-  } catch (cause) {
-    const { code, message, serverCode } = toBackupError(cause);
-    if (!needsRelease(change) || code === 'changedMeanwhile') throw cause;
-    const text = `${message} The consumer exists, but may be paused. Restore it again to finish.`;
-    throw new BackupError(code, text, { cause, ...(serverCode !== undefined && { serverCode }) });
-  }
+  // A missing consumer does not reply to a reset, which would look like an election.
+  if ((await api.findConsumer(stream, name)) === undefined)
+    throw new BackupError('changedMeanwhile', `Consumer ${name} was deleted during the restore.`);
+  // If an application has just created the consumer, the server has ignored the hold. The reset is needed either way.
+  if (change.isReset !== true) await api.resetConsumer(stream, name, resetSeq);
+  change.isReset = true;
+  if (needsRelease(change)) await releaseConsumer(api, stream, name, config);
 }
 
 /** Saves the existing consumers that are about to change, and returns the folder. Returns undefined if there are none. */

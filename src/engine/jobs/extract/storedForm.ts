@@ -1,3 +1,4 @@
+import { firstUnacknowledgedSequence } from '../../config/fields/consumerSettings';
 import { dropUnsupportedFields, omitPaths, splitUnknownFields } from '../../config/fields/serverFields';
 import { withoutServerMetadata } from '../../config/text/canonicalJson';
 import { newestServerDefaults } from '../../config/verdict/formatToMatch';
@@ -9,7 +10,6 @@ import { withOverrides } from '../configuration/plan/overrides';
 import { checkArchive, buildReappearingMessageWarnings } from '../restore/checks/archiveChecks';
 import { checkMaxAge } from '../restore/checks/checkMaxAge';
 import { describeIgnoredTtls, describeLimitRemovals } from '../restore/checks/limitRemovals';
-import { resumeAfterSequence } from '../../config/fields/consumerSettings';
 import type { VerifiedSource } from '../restore/plan/verifySources';
 import { describeMalformedMessages } from '../verify/compareArchive';
 import type { ExtractRequest } from './extractRequest';
@@ -113,7 +113,7 @@ function describeStorageChanges({ source, rewritten }: VerifiedSource): string[]
 function toAddedConsumer(consumer: ConsumerSnapshot, lastSeq: bigint): AddedConsumer {
   const { name, position } = consumer;
   const config = omitPaths(consumer.config, ['mem_storage']);
-  const after = resumeAfterSequence(consumer);
+  const after = firstUnacknowledgedSequence(consumer, lastSeq) - 1n;
   return { name, config, after: { ...position.ackFloor, stream: after < lastSeq ? after : lastSeq } };
 }
 

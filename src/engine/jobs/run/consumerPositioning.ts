@@ -2,17 +2,13 @@
  * The requests that put a consumer at a stream sequence. A new consumer starts where its deliver policy says, and clients
  * that are already waiting receive those messages immediately. It is therefore created on hold, moved, and then released.
  */
+import { holdTime, isOnHold } from '../../config/fields/consumerSettings';
 import { BackupError, toBackupError } from '../../errors';
 import type { ConsumerConfig, ConsumerInfo, JsonValue } from '../../model';
 import { poll } from '../../util/async/retry';
-import { generateUnusedName } from '../connection/readOnly';
-import type { JetStreamApi } from './jetstreamApi';
+import { generateUnusedName } from '../../nats/connection/readOnly';
+import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 
-/**
- * The `pause_until` of a consumer on hold. It is far away, so that a consumer whose restore was interrupted delivers nothing,
- * and constant, so that the next restore recognizes it.
- */
-const holdTime = '2200-01-01T00:00:00Z';
 const releaseTimeoutMs = 10_000;
 
 /** Deliver policies with which a server accepts a reset to a sequence (`resetStartingSeqLocked` in `consumer.go`). */
@@ -20,10 +16,6 @@ const resettablePolicies = new Set<JsonValue>(['all', 'by_start_sequence', 'by_s
 
 export function hasResettablePolicy(config: ConsumerConfig): boolean {
   return resettablePolicies.has(config['deliver_policy'] ?? 'all');
-}
-
-export function isOnHold(config: ConsumerConfig): boolean {
-  return config['pause_until'] === holdTime;
 }
 
 /** Returns a configuration that delivers nothing until {@link releaseConsumer} is called. */

@@ -8,6 +8,7 @@ import {
   findConsumerBackups,
   identifySource,
   mayDeleteMessages,
+  recentBackupCount,
   type ConsumerBackup,
   type ConsumerInfo,
   type ConsumerMove,
@@ -36,8 +37,6 @@ export interface ConsumerServices {
   notifier: Notifier;
 }
 
-/** Number of backups whose consumers and positions are offered. */
-const maxOfferedBackups = 30;
 /** Number of consumers that the confirmation describes. */
 const maxDescribedConsumers = 8;
 
@@ -129,7 +128,7 @@ export class ConsumerPrompts {
     ]);
     const backups: ConsumerBackup[] = [];
     for await (const backup of findConsumerBackups(catalog, backupSets.catalog.manifests, stream, {
-      max: maxOfferedBackups,
+      max: recentBackupCount,
     }))
       backups.push(backup);
     const live = consumers.filter(({ config }) => isUsersDurableConsumer(config));

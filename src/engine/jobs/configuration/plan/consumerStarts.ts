@@ -2,16 +2,13 @@ import type { IdentifiedSource } from '../../../backupSet/manifest/identifySourc
 import { ManifestCache } from '../../../backupSet/manifest/manifestCache';
 import { listSavedConsumers } from '../../../backupSet/manifest/savedConsumers';
 import type { Catalog } from '../../../catalog/catalog';
-import { findConsumerBackups, type KnownBackups } from '../../../catalog/findConsumerBackups';
+import { findConsumerBackups, recentBackupCount, type KnownBackups } from '../../../catalog/findConsumerBackups';
 import { isCancelled } from '../../../errors';
 import type { JsonObject, StreamInfo } from '../../../model';
 import { bigintOf, textOf } from '../../../nats/api/replies';
 import { isWithin } from '../../../storage/address';
 import { consumerRestoreCommandName } from '../../../util/userTerms';
 import type { PlannedConfiguration } from './plan';
-
-/** Number of backups of a stream in which the position of a consumer is sought. A new consumer is in none of them. */
-const maxSearchedBackups = 30;
 
 /** Adds to each consumer that is created on a stream with messages where its delivery starts, and which backup has its position. */
 export class ConsumerStarts {
@@ -69,7 +66,7 @@ export class ConsumerStarts {
     if (this.backups === undefined) return undefined;
     this.catalog ??= this.backups.readCatalog(this.signal);
     for await (const found of findConsumerBackups(await this.catalog, this.manifests, stream, {
-      max: maxSearchedBackups,
+      max: recentBackupCount,
     }))
       if (found.consumers.has(consumer)) return found.point.set.directory;
     return undefined;

@@ -158,6 +158,7 @@ export function compareConsumerStart(
     deliveredCount === 0n &&
     saved.config['deliver_policy'] === 'by_start_sequence' &&
     deliveredStreamSeq >= beforeStart;
+  if (deliveredCount === 0n && normalize(delivered.stream) === normalize(deliveredStreamSeq)) return [];
   if (hasOnlySkipped && normalize(delivered.stream) === normalize(beforeStart)) return [];
   return diffValues(
     `consumer ${saved.name}: goes on after`,

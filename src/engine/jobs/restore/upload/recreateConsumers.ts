@@ -1,22 +1,29 @@
 import { adaptConsumer } from '../../../config/fields/adaptConsumer';
-import { configuredStartSequence, resumeAfterSequence } from '../../../config/fields/consumerSettings';
+import {
+  configuredStartSequence,
+  firstUnacknowledgedSequence,
+  resumeAfterSequence,
+} from '../../../config/fields/consumerSettings';
 import { withoutServerMetadata } from '../../../config/text/canonicalJson';
-import { messageOf } from '../../../errors';
+import { messageOf, toBackupError } from '../../../errors';
 import type { ConsumerConfig, ConsumerSnapshot, StreamConfig } from '../../../model';
+import { neverAborted } from '../../../util/async/abort';
+import { consumerRestoreCommandName } from '../../../util/userTerms';
 import {
   canReleaseConsumers,
   hasResettablePolicy,
   releaseConsumer,
   withHold,
   withStart,
-} from '../../../nats/api/consumerPositioning';
+} from '../../run/consumerPositioning';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { retryRequest } from './retryRequest';
 
 /**
  * Creates the consumers that a snapshot omitted. Each resumes after its ack floor, so messages acknowledged above the
  * floor are redelivered. If the server can reset a consumer to a sequence (2.14+), the consumer keeps its original
- * configuration, and is on hold until it is in position. Otherwise it gets a start sequence, which cannot be changed later. All consumers are created before
- * any is reset, because an interest stream removes messages that no consumer needs.
+ * configuration, and is on hold until it is in position. Otherwise it gets a start sequence, which cannot be changed
+ * later. All consumers are created before any is reset, because an interest stream removes messages that no consumer needs.
  *
  * @returns Notes for the user about each consumer.
  */
@@ -40,7 +47,8 @@ export async function recreateConsumers(
       if (strategy === 'move') consumersToReset.push(consumer);
       notes.push(`${notePrefix} and was recreated. It resumes ${resumeText}.`);
     } catch (error) {
-      notes.push(`${notePrefix} and could not be created: ${messageOf(error)}`);
+      const mayBeOnHold = strategy === 'move' && canHold && toBackupError(error).serverCode === undefined;
+      notes.push(`${notePrefix} and could not be created: ${messageOf(error)}${mayBeOnHold ? ` ${holdAdvice()}` : ''}`);
     }
   }
   for (const consumer of consumersToReset) {
@@ -48,22 +56,27 @@ export async function recreateConsumers(
       const { state } = await api.streamInfo(stream.name);
       // No reset is needed if a limit removed the consumer's next messages, because it starts at the first message
       // anyway.
-      if (resumeSequenceOf(consumer) > state.firstSeq) {
-        await api.resetConsumer(stream.name, consumer.name, resumeSequenceOf(consumer));
-      }
+      const seq = resumeSequenceOf(consumer, 'move', state.lastSeq);
+      if (seq > state.firstSeq) await api.resetConsumer(stream.name, consumer.name, seq);
     } catch (error) {
       notes.push(
         `Consumer ${consumer.name} of ${stream.name} could not be repositioned and starts at the first message: ${messageOf(error)}`,
       );
     }
     try {
-      if (canHold) await releaseConsumer(api, stream.name, consumer.name, consumer.config);
+      const release = () => releaseConsumer(api, stream.name, consumer.name, consumer.config);
+      if (canHold) await retryRequest(api.connection, `Resuming consumer ${consumer.name}`, neverAborted, release);
     } catch (error) {
-      const advice = `Resume it with "nats consumer resume".`;
-      notes.push(`Consumer ${consumer.name} of ${stream.name} may still be paused: ${messageOf(error)} ${advice}`);
+      notes.push(
+        `Consumer ${consumer.name} of ${stream.name} could not be resumed: ${messageOf(error)} ${holdAdvice()}`,
+      );
     }
   }
   return notes;
+}
+
+function holdAdvice(): string {
+  return `It may exist, but be paused. To finish its restore, run ${consumerRestoreCommandName()}.`;
 }
 
 export function isWorkQueue({ retention }: StreamConfig): boolean {
@@ -83,9 +96,13 @@ function chooseStrategy(
   // The consumer was created after the stream was saved. It would skip messages published after the restore, up to its
   // configured start.
   if (configuredStartSequence(config) > position.delivered.stream + 1n) return 'start';
-  if (position.delivered.consumer === 0n) return 'asItWas';
   // Without a hold, a push consumer would deliver all its messages before it could be reset.
-  return rules.supportsConsumerReset && (canHold || config['deliver_subject'] === undefined) ? 'move' : 'start';
+  const canMove = rules.supportsConsumerReset && (canHold || config['deliver_subject'] === undefined);
+  if (position.delivered.consumer > 0n) return canMove ? 'move' : 'start';
+  // A consumer that has delivered nothing since a reset is past its start. With a start time, that is unknown.
+  const isPastStart =
+    config['deliver_policy'] !== 'by_start_time' && position.delivered.stream >= configuredStartSequence(config);
+  return canMove && isPastStart ? 'move' : 'asItWas';
 }
 
 /** Returns the configuration to create a consumer with, and a description of where it resumes. */
@@ -93,7 +110,7 @@ function buildConsumerConfig(consumer: ConsumerSnapshot, strategy: RecreationStr
   // The configuration of an ephemeral consumer may lack its name, and the server would then choose a new one.
   const naming = consumer.config.durable_name === undefined && { name: consumer.name };
   const config = { ...withoutServerMetadata(consumer.config), ...naming };
-  const start = resumeSequenceOf(consumer);
+  const start = resumeSequenceOf(consumer, strategy);
   if (strategy === 'asItWas') return [config, 'at its original start position, because it had not been used'];
   if (strategy === 'move') return [config, `at sequence ${start}`];
   // A work queue rejects a consumer with a start position (10101). It needs none, because acknowledged messages are
@@ -102,6 +119,10 @@ function buildConsumerConfig(consumer: ConsumerSnapshot, strategy: RecreationStr
   return [withStart(config, start), `at sequence ${start}`];
 }
 
-function resumeSequenceOf(consumer: ConsumerSnapshot): bigint {
-  return resumeAfterSequence(consumer) + 1n;
+function resumeSequenceOf(
+  consumer: ConsumerSnapshot,
+  strategy: RecreationStrategy,
+  lastSeq = consumer.position.delivered.stream,
+): bigint {
+  return strategy === 'move' ? firstUnacknowledgedSequence(consumer, lastSeq) : resumeAfterSequence(consumer) + 1n;
 }
