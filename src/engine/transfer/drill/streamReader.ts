@@ -48,7 +48,8 @@ export class StreamReader {
    */
   async read(expected: readonly { seq: bigint }[]): Promise<MessageFields[]> {
     const count = Math.max(1, Math.min(expected.length, maxPullMessages));
-    let messages = this.consumer === undefined ? [] : await this.pull(this.consumer, count);
+    // Server 2.9.10 can count deleted messages as pending, and then never ends a request for more than the stream has.
+    let messages = this.consumer === undefined || expected.length === 0 ? [] : await this.pull(this.consumer, count);
     if (messages.length === 0) {
       // A consumer relies on the server's message count, which can be too low, so confirm the end without it.
       await this.close();
