@@ -54,5 +54,3 @@ export { hasPatternsOrExclusions, isStreamPattern, isStreamSelected, selectStrea
 export { bucketOf, bucketSubjectsOf, streamNameOf } from './util/bucketNames';
 export { isRfc3339Timestamp, isSequence, parseMessagePosition } from './util/parseMessagePosition';
 export { setUserTerms } from './util/userTerms';
-export { firstUnacknowledgedSequence } from './config/fields/consumerSettings';
-export { isUsersDurableConsumer } from './config/names/serverOwned';

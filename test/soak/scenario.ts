@@ -77,7 +77,7 @@ export interface Scenario {
   version: string;
   clustered: boolean;
   operation: 'backup' | 'restore' | 'replace' | 'consumer restore';
-  hazard?: Hazard;
+  hazard?: Hazard | undefined;
   /** Whether the backup that is taken or restored continues a base. */
   incremental?: boolean;
   streams: PlannedStream[];
@@ -126,7 +126,7 @@ export function generateScenario(
   return restoresConsumers || forcesConsumers ? withConsumerRestore(scenario, random) : scenario;
 }
 
-function withConsumerRestore({ hazard: _, ...scenario }: Scenario, random: Random): Scenario {
+function withConsumerRestore(scenario: Scenario, random: Random): Scenario {
   const clustered = random.chance(0.5);
   const kinds = [
     ...commonFaults.filter((kind) => kind !== 'second run' && kind !== 'other client'),
@@ -145,6 +145,7 @@ function withConsumerRestore({ hazard: _, ...scenario }: Scenario, random: Rando
   return {
     ...scenario,
     operation: 'consumer restore',
+    hazard: undefined,
     clustered,
     streams: [stream],
     faults,

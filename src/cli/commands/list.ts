@@ -75,7 +75,7 @@ function toSetRow(set: ListedSet): string[] {
     set.missingAncestor && `needs the missing set ${set.missingAncestor}`,
     isEncrypted && 'encrypted',
     safety && describeSafety(safety),
-    selection,
+    safety !== 'salvage' && selection,
   ]
     .filter(Boolean)
     .join(', ');

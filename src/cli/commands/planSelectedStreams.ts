@@ -12,7 +12,13 @@ import {
   suggestAsOf,
   type OperationContext,
 } from '../../engine';
-import { hasPatternsOrExclusions, isStreamPattern, isStreamSelected, selectStreams } from '../../engine/helpers';
+import {
+  hasPatternsOrExclusions,
+  isStreamPattern,
+  isStreamSelected,
+  selectStreams,
+  withFinalPeriod,
+} from '../../engine/helpers';
 import { readTime } from '../applyAsOf';
 import type { Invocation } from '../readArguments';
 import { describeBackupNames, resolveBackupName } from '../resolveConnection';
@@ -54,7 +60,7 @@ export async function planSelectedStreams(
   if (points.size === 0) {
     const errors = [...unavailable.values()];
     const reasons =
-      [...errors.map(({ message }) => message), ...gaps, ...notes].join(' ') ||
+      [...errors.map(({ message }) => message), ...gaps, ...notes].map(withFinalPeriod).join(' ') ||
       'No stream matches the selected names and patterns.';
     const advice = hasNoSoundSet(backups) ? suggestAsOf(directory) : '';
     throw new BackupError(errors[0]?.code ?? 'streamNotFound', `There is nothing to restore. ${reasons}${advice}`);

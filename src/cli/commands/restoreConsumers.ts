@@ -92,8 +92,11 @@ export async function runConsumerRestore(
   );
   const { details, ...report } = assessConsumerRestore(result);
   const saved = result.savedIn === undefined ? [] : [`The previous positions are saved in ${result.savedIn}`];
-  // Without `--json`, the plan has shown the notes.
-  const shown = flags.json ? details : details.filter((line) => !preview.notes.includes(line));
+  // Without `--json`, the plan has shown the notes and the warnings.
+  const planned = new Set(
+    assessConsumerRestore(preview).findings.flatMap(({ severity, text }) => (severity === 'error' ? [] : text)),
+  );
+  const shown = flags.json ? details : details.filter((line) => !planned.has(line));
   return {
     ...report,
     details: shown,

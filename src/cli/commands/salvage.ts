@@ -56,7 +56,7 @@ function describeDamage({ lostSequences, damagedFiles, mayHaveDeletedMessages, p
   const parts = [
     ...(lost > 0n ? [countOf(Number(lost), 'lost sequence')] : []),
     ...(damagedFiles.length > 0 ? [countOf(damagedFiles.length, 'damaged file')] : []),
-    ...(mayHaveDeletedMessages ? ['may have deleted messages'] : []),
+    ...(mayHaveDeletedMessages ? ['deleted messages may return'] : []),
   ];
   return parts.join(', ') || (problems.length > 0 ? 'see below' : 'none');
 }

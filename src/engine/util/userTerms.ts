@@ -30,9 +30,9 @@ export function salvageCommandName(): string {
   return readTerms() === undefined ? '"Salvage Store Directory…"' : '"jetstream-backup salvage"';
 }
 
-/** Returns the command that puts a consumer back at a position. */
-export function consumerRestoreCommandName(): string {
-  return readTerms() === undefined
-    ? '"Restore Consumer…"'
-    : '"jetstream-backup restore --stream <name> --consumer <name>"';
+/** Returns the command that puts a consumer back at a position. A name that a shell would interpret is left to the user. */
+export function consumerRestoreCommandName(stream = '', consumer = ''): string {
+  if (readTerms() === undefined) return '"Restore Consumer…"';
+  const toArgument = (name: string) => (/^\w[\w-]*$/.test(name) ? name : '<name>');
+  return `"jetstream-backup restore --stream ${toArgument(stream)} --consumer ${toArgument(consumer)}"`;
 }

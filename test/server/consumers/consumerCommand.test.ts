@@ -67,12 +67,12 @@ describe('restore --consumer', () => {
     const { out, log } = await run(0, 'backup', '--context', 'prod');
     assert.match(
       out + log,
-      /Consumer billing of stream ORDERS no longer exists.* restore --stream <name> --consumer <name>/,
+      /Consumer billing of stream ORDERS no longer exists.* restore --stream ORDERS --consumer billing/,
     );
     const apply = await run(0, 'apply', '--context', 'prod', '--dry-run');
     assert.match(
       apply.out,
-      /Delivery starts at the stream's first message, sequence 1\. .*--consumer <name>" with the backup .*prod\/\d{4}-/,
+      /Delivery starts at the stream's first message, sequence 1\. .*--consumer billing" with the backup .*prod\/\d{4}-/,
     );
     const { result } = await runWithJson<RestoreConsumersResult>(0, 'restore', ...select, '--yes');
     assert.deepEqual([result.consumers[0]?.action, result.consumers[0]?.nextSeq], ['create', '41']);

@@ -63,8 +63,8 @@ for (const version of natsServerVersions.filter((each) => !each.startsWith('2.9.
         const nc = await connect(url);
         const clients = await startClients(nc);
         const stepDowns = Object.keys(consumers).map(async (name) => {
-          for await (const _ of nc.subscribe(`$JS.API.CONSUMER.${request}.S.${name}`, { max: 1 }))
-            await requestApi(nc, `CONSUMER.LEADER.STEPDOWN.S.${name}`);
+          await nc.subscribe(`$JS.API.CONSUMER.${request}.S.${name}`, { max: 1 })[Symbol.asyncIterator]().next();
+          await requestApi(nc, `CONSUMER.LEADER.STEPDOWN.S.${name}`);
         });
         await nc.flush();
         const result = await restore(url);

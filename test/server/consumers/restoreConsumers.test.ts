@@ -279,7 +279,7 @@ eachServerTiered('restoring consumers', (server, version) => {
   whenResettable('moves a consumer that the application creates just before the restore does', async () => {
     await backUpWorker();
     await deleteConsumer(url, stream, 'worker');
-    const { createConsumer: create } = JetStreamApi.prototype;
+    const create = Reflect.get(JetStreamApi.prototype, 'createConsumer');
     JetStreamApi.prototype.createConsumer = async function (...args) {
       await createConsumer(url, stream, 'worker');
       return await create.apply(this, args);

@@ -13,9 +13,11 @@ import {
 import { join } from 'node:path';
 import { AckPolicy } from 'nats';
 import { create as createTar } from 'tar';
-import { assessSalvage, type SalvageResult } from '../../../src/engine';
+import { assessSalvage, verifyBackup, type SalvageResult } from '../../../src/engine';
 import { encodeConsumerState } from '../../../src/engine/archive/v1/consumerState';
-import { backupRequest, plainSettings, runBackup } from '../../support/engine/engineRun';
+import { assessVerification } from '../../../src/engine/jobs/report/assessVerification';
+import { runDrill } from '../../support/engine/drillRun';
+import { backupRequest, createContext, plainSettings, runBackup } from '../../support/engine/engineRun';
 import { SeededRandom } from '../../support/mutation/seededRandom';
 import { streamFolderOf, useStoreSite } from '../../support/salvage/storeSite';
 import { withNatsServer } from '../../support/servers/natsServer';
@@ -122,6 +124,30 @@ for (const version of natsServerVersions) {
       ]);
       assert.match(assessSalvage(result).details.join('\n'), /msgs\/2\.blk is missing/);
       assert.equal((await restoreAll(result))['ORDERS']?.lastSeq, count);
+      const verified = await verifyBackup({ source: result.directory!, parallel: 1 }, createContext());
+      assert.match(assessVerification(verified).summary, /intact but incomplete/);
+    });
+
+    it('reports a block between others whose files and index are all missing', async () => {
+      const missing = mapBytes(readFileSync(pathOf('msgs', '2.blk')));
+      for (const name of readdirSync(pathOf('msgs'))) if (/^(2\.|index)/.test(name)) rmSync(pathOf('msgs', name));
+      const { status, details } = assessSalvage(await salvage(store, { dryRun: true }));
+      assert.equal(status, 'incomplete');
+      assert.match(
+        details.join(),
+        new RegExp(`No block exists for \\d+ sequences: ${missing[0]}–${missing.at(-1)}\\.`),
+      );
+    });
+
+    it('writes a set that passes a drill although messages were deleted from several blocks and at the end', async () => {
+      await withNatsServer({ version, storeDirectory: store }, async (server) => {
+        await withClient(server.url, async (_, jsm) => {
+          for (const seq of [80, 81, 140, count]) await jsm.streams.deleteMessage('ORDERS', seq);
+        });
+        await server.end();
+      });
+      const { streams } = await runDrill((await salvage(store)).directory!, version);
+      assert.deepEqual([streams[0]?.outcome, streams[0]?.comparedMessages], ['passed', count - 4]);
     });
 
     it('replaces an unreadable configuration without dropping messages', async () => {

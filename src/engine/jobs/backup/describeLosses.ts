@@ -35,7 +35,8 @@ export function describeLosses({
 
 /** Returns the warnings about durable consumers that have disappeared since the previous backup. */
 export function describeDeletedConsumers(deleted: readonly DeletedConsumers[] = []): string[] {
-  if (deleted.length === 0) return [];
+  const [first] = deleted;
+  if (first === undefined) return [];
   const warnings = deleted.slice(0, maxListedStreams).map(({ stream, consumers }) => {
     const names = joinFirstNames(consumers, maxListedStreams);
     return consumers.length === 1
@@ -44,7 +45,9 @@ export function describeDeletedConsumers(deleted: readonly DeletedConsumers[] = 
   });
   if (deleted.length > maxListedStreams)
     warnings.push(`In total, ${countOf(deleted.length, 'stream')} lost consumers.`);
-  return [`${warnings.join(' ')} To restore a consumer from an earlier backup, run ${consumerRestoreCommandName()}.`];
+  return [
+    `${warnings.join(' ')} To restore a consumer from an earlier backup, run ${consumerRestoreCommandName(first.stream, first.consumers[0])}.`,
+  ];
 }
 
 /** Returns a warning if resets are expected in every stream of a backup. */

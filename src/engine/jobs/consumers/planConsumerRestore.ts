@@ -83,6 +83,10 @@ export async function planConsumerRestore(
     const notes = [...(saved?.notes ?? [])];
     if (untouched.length > 0)
       notes.push(`These consumers are not in the backup, and are not changed: ${joinFirstNames(untouched, 10)}.`);
+    if (saved !== undefined && until === undefined && stream.info.state.firstSeq > lastSavedSeq && lastSavedSeq > 0n)
+      notes.push(
+        'The stream no longer has any message of the backup, so the two cannot be compared. No message is skipped.',
+      );
     const looksFurther = until === undefined && source === undefined && patterns.some(isStreamPattern);
     const others = looksFurther
       ? await findOtherSavedConsumers(request, new Set([...chosen.keys(), ...liveNames]), ctx.signal)

@@ -19,7 +19,7 @@ export interface PlannedMove {
 }
 
 const startSequenceWarning =
-  'Its deliver policy becomes by_start_sequence. An application that creates this consumer with its usual configuration will then fail.';
+  'Its deliver policy becomes by_start_sequence. An application that creates this consumer with its usual configuration will then fail, until the consumer is deleted.';
 
 /**
  * Reads a consumer, and decides how it gets to its target.
@@ -63,11 +63,15 @@ export async function planMove(
       ...(previousSeq !== undefined && { previousSeq: String(previousSeq) }),
       nextSeq: String(nextSeq),
     };
-    const warnings = [...(stored > skipped ? [storedWarning] : []), ...(fields.warnings ?? [])];
+    const warnings = [
+      ...(stored > skipped ? [storedWarning] : []),
+      ...describePause(config),
+      ...(fields.warnings ?? []),
+    ];
     const move = { name, action, ...positions, ...shownEffect, deletesMessages: stored > 0, ...fields, warnings };
     return { move, target, existing, resetSeq };
   };
-  if (isUnchanged) return toPlan('unchanged');
+  if (isUnchanged) return toPlan('unchanged', undefined, nextSeq >= (previousSeq ?? 0n) ? { removed: 0 } : {});
 
   const obstacle = await findResetObstacle(stream, config, nextSeq, start);
   if (existing === undefined && skipped === 0 && obstacle?.isConfigured !== true) return toPlan('create');
@@ -82,7 +86,7 @@ export async function planMove(
   };
   if (retention === 'workqueue')
     return refuse(
-      'A work queue does not accept a start sequence either. Apply its configuration to create a missing consumer that delivers all remaining messages.',
+      `A work queue does not accept a start sequence either. ${existing === undefined ? 'Apply its configuration instead, and it delivers all remaining messages.' : 'Restore the stream instead.'}`,
     );
   if (retention === 'interest' && existing !== undefined)
     return refuse(
@@ -95,6 +99,11 @@ export async function planMove(
   return toPlan(existing === undefined ? 'createWithStart' : 'recreateWithStart', undefined, {
     warnings: [`It cannot be reset, because ${obstacle.reason}. ${startSequenceWarning}`],
   });
+}
+
+function describePause(config: ConsumerConfig): string[] {
+  const until = textOf(config['pause_until']);
+  return Date.parse(until) > Date.now() && !isOnHold(config) ? [`It stays paused until ${until}.`] : [];
 }
 
 /** Returns the lowest sequence that a consumer's configuration lets it deliver. */

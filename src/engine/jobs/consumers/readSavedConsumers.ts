@@ -124,14 +124,14 @@ async function chooseBackup(
     if (point === latest || before !== undefined) return { source, notes: [] };
     const reason =
       diverged === undefined
-        ? `lack ${joinNames(needed)} or are damaged`
+        ? 'lack a selected consumer or are damaged'
         : 'are of other messages than the stream has now';
     return { source, notes: [`An older backup is used, because the newer ones ${reason}.`] };
   }
   if (diverged !== undefined) return { source: diverged, notes: [] };
   const { context } = catalog.input;
   const problem = catalog.histories.has(stream)
-    ? `No good backup of stream ${stream} in ${context} has ${needed.length === 1 ? 'a consumer' : 'all of the consumers'} ${joinNames(needed)}. Up to ${maxSearchedBackups} of the latest were searched. Check the names`
+    ? `No good backup of stream ${stream} in ${context}${before === undefined ? '' : ` from before ${new Date(before).toISOString()}`} has ${needed.length === 1 ? 'a consumer' : 'all of the consumers'} ${joinNames(needed)}. Up to ${maxSearchedBackups} of the latest were searched. Check the names`
     : `There is no backup of stream ${stream} in ${context}. Check the location and the name of the backups`;
   throw new BackupError('notABackup', `${problem}, or specify a backup as the source.`);
 }

@@ -25,12 +25,16 @@ export function assessConsumerRestore({ stream, consumers, notes }: RestoreConsu
       : done.length > 0
         ? 'incomplete'
         : 'failed';
+  const changed = done.filter(({ action }) => action !== 'unchanged').length;
+  const unchanged = changed === done.length ? '' : ` Already in position: ${done.length - changed}.`;
   const count =
-    status === 'ok' ? countOf(done.length, 'consumer') : `${done.length} of ${countOf(consumers.length, 'consumer')}`;
-  const isUnchanged = status === 'ok' && done.every(({ action }) => action === 'unchanged');
-  const summary = isUnchanged
-    ? `Nothing was changed, because no message of ${stream} would be delivered again or skipped.`
-    : `Restored ${count} of stream ${stream}.`;
+    changed === consumers.length
+      ? countOf(changed, 'consumer')
+      : `${changed} of ${countOf(consumers.length, 'consumer')}`;
+  const summary =
+    status === 'ok' && changed === 0
+      ? `Nothing was changed, because no message of ${stream} would be delivered again or skipped.`
+      : `Restored ${count} of stream ${stream}.${unchanged}`;
   return createAssessment(status, summary, findings);
 }
 
@@ -41,11 +45,13 @@ export function describeConsumerMove(move: ConsumerMove): string[] {
   if (action === 'unchanged') return [`${name}: unchanged at sequence ${previousSeq}.`, ...listWarnings(move)];
   const count = (messages: number) => `${isExact ? '' : 'up to '}${countOf(messages, 'message')}`;
   const isMissing = previousSeq === undefined;
-  const verb = action === 'recreateWithStart' ? 'is deleted, and created again' : 'moves';
+  const movement =
+    previousSeq === nextSeq
+      ? `starts again at sequence ${nextSeq}`
+      : `moves from sequence ${previousSeq} to ${nextSeq}`;
   return [
-    isMissing
-      ? `${name}: is missing, and is created at sequence ${nextSeq}.`
-      : `${name}: ${verb} from sequence ${previousSeq} to ${nextSeq}.`,
+    `${name}: ${isMissing ? `is missing, and is created at sequence ${nextSeq}` : movement}.`,
+    action === 'recreateWithStart' && 'It is deleted and created again.',
     isMissing && `It will deliver ${count(redelivered)}, including any that it had processed after that position.`,
     !isMissing && redelivered > 0 && `It will deliver ${count(redelivered)} again.`,
     skipped > 0 && `It will skip ${count(skipped)}${deletesMessages ? ', which the stream can then delete' : ''}.`,

@@ -150,7 +150,9 @@ function findStreamsNotBackedUp({ manifest }: BackupSource): string[] {
 }
 
 function describeBackupGaps({ manifest }: BackupSource): string[] {
-  const gaps = (manifest?.streams ?? []).flatMap(({ name, outcome, error, compared }) => {
+  const gaps = (manifest?.streams ?? []).flatMap(({ name, outcome, error, compared, salvage }) => {
+    if (salvage !== undefined && salvage.lostSequences.length > 0)
+      return `The salvage of stream ${name} was incomplete. ${salvage.problems[0] ?? ''}`;
     if (error !== undefined && isPartial({ outcome, error })) return error.message;
     if (outcome === 'configurationOnly' && error !== undefined)
       return `The backup does not contain the messages of stream ${name}.`;

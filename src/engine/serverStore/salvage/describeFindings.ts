@@ -19,6 +19,8 @@ const configurationTexts: Record<SalvageFindings['configurationFrom'], string | 
 /** Everything that reading a stream has shown. */
 export interface SalvageFacts extends Pick<SalvageFindings, 'configurationFrom' | 'mayHaveDeletedMessages'> {
   lost: readonly SequenceBounds[];
+  /** Sequences whose messages were either deleted or lost. */
+  unexplained: readonly SequenceBounds[];
   /** Set if messages after the last known sequence may be lost. */
   lostAfter: bigint | undefined;
   damage: ReadonlyMap<string, string>;
@@ -27,10 +29,21 @@ export interface SalvageFacts extends Pick<SalvageFindings, 'configurationFrom' 
 }
 
 export function describeFindings(facts: SalvageFacts): SalvageFindings {
-  const { lost, lostAfter, damage, mayHaveDeletedMessages, configurationFrom, liftedLimits, consumerProblems } = facts;
+  const {
+    lost,
+    unexplained,
+    lostAfter,
+    damage,
+    mayHaveDeletedMessages,
+    configurationFrom,
+    liftedLimits,
+    consumerProblems,
+  } = facts;
   const damagedFiles = [...damage].slice(0, maxDamagedFiles).map(([file, problem]) => ({ file, problem }));
   const problems = [
-    lost.length > 0 && describeLoss(lost),
+    lost.length > 0 && `Lost ${describeRanges(lost)}.`,
+    unexplained.length > 0 &&
+      `No block exists for ${describeRanges(unexplained)}. Their messages are lost, unless a client had deleted or purged them.`,
     lostAfter !== undefined && `Any messages after sequence ${lostAfter} are lost.`,
     ...damagedFiles.slice(0, maxNamed).map(({ file, problem }) => `${file} ${problem}.`),
     damage.size > maxNamed && `Further damaged files: ${damage.size - maxNamed}.`,
@@ -49,11 +62,11 @@ export function describeFindings(facts: SalvageFacts): SalvageFindings {
   };
 }
 
-function describeLoss(lost: readonly SequenceBounds[]): string {
+function describeRanges(lost: readonly SequenceBounds[]): string {
   const count = Number(lost.reduce((sum, { firstSeq, lastSeq }) => sum + lastSeq - firstSeq + 1n, 0n));
   const named = lost
     .slice(0, maxNamed)
     .map(({ firstSeq, lastSeq }) => (firstSeq === lastSeq ? `${firstSeq}` : `${firstSeq}–${lastSeq}`));
   const others = lost.length > maxNamed ? [countOf(lost.length - maxNamed, 'other range')] : [];
-  return `Lost ${countOf(count, 'sequence')}: ${joinNames([...named, ...others])}.`;
+  return `${countOf(count, 'sequence')}: ${joinNames([...named, ...others])}`;
 }

@@ -56,6 +56,33 @@ export function findLostSequences(
   return lost;
 }
 
+/**
+ * Returns the sequences of absent blocks that no index, tombstone or limit accounts for. A server deletes the files of a
+ * block whose messages a client has all deleted, so these may or may not be lost.
+ *
+ * @param lost The result of {@link findLostSequences}.
+ */
+export function findUnexplainedSequences(
+  { absent, deleted }: BlockSurvey,
+  { whole }: StoreIndexes,
+  lost: readonly SequenceBounds[],
+  config: StreamConfig | undefined,
+): SequenceBounds[] {
+  const emptiesBlocks =
+    config?.retention !== 'limits' ||
+    limitsOf(config).max_msgs_per_subject < Infinity ||
+    config['allow_rollup_hdrs'] === true ||
+    config['allow_msg_ttl'] === true;
+  if (emptiesBlocks) return [];
+  return absent.filter(
+    (range) =>
+      range.firstSeq <= range.lastSeq &&
+      range.lastSeq > (whole?.lastSeq ?? 0n) &&
+      deleted.countRange(range.firstSeq, range.lastSeq) <= range.lastSeq - range.firstSeq &&
+      intersect([range], lost).length === 0,
+  );
+}
+
 function byFirstSeq(a: SequenceBounds, b: SequenceBounds): number {
   return Number(a.firstSeq - b.firstSeq);
 }

@@ -7,7 +7,7 @@ import type { SalvageFindings } from '../../results/salvageResults';
 import { countOf } from '../../util/text/countOf';
 import { applyLimits, limitsOf, removeAcknowledged, type StreamLimits } from './applyRetention';
 import { describeFindings } from './describeFindings';
-import { findLostSequences } from './findLostSequences';
+import { findLostSequences, findUnexplainedSequences } from './findLostSequences';
 import { readStoredConfiguration, type StoredConfiguration } from './readStoredConfiguration';
 import { readConsumers, rewindImpossiblePositions } from './readConsumers';
 import { readIndexes, type StoreIndexes } from './readIndexes';
@@ -54,6 +54,7 @@ export async function salvageStream(access: StreamAccess, options: SalvageOption
   const lastSeq = findLastSequence(survey, indexes, consumers);
   rewindImpossiblePositions(salvaged, lastSeq);
   const lost = findLostSequences(survey, indexes, lastSeq, ownConfig);
+  const unexplained = findUnexplainedSequences(survey, indexes, lost, ownConfig);
   await noteMissingBlocks(files, survey, indexes, lost);
   const mayHaveDeletedMessages = kept.size > 0 && !(await areAllDeletionsIndexed(files, survey, indexes));
   const isFromServer29 = indexes.whole === undefined && indexes.ranges.size > 0;
@@ -66,7 +67,8 @@ export async function salvageStream(access: StreamAccess, options: SalvageOption
   if (mayHaveDeletedMessages || exceedsLimits(indexes, limits)) await applyLimits(messages, kept, limits);
 
   const { config, ...origin } = await chooseConfiguration(access.stream, stored, options.substitute, messages);
-  const isEndKnown = survey.damagedAfter === undefined || survey.areIndexesCurrent;
+  const isEndOfConsumers = lastSeq > 0n && survey.last.seq === 0n && indexes.lastSeq === 0n;
+  const isEndKnown = !isEndOfConsumers && (survey.damagedAfter === undefined || survey.areIndexesCurrent);
   const lostAfter = isEndKnown ? undefined : lastSeq;
   return {
     content: {
@@ -80,6 +82,7 @@ export async function salvageStream(access: StreamAccess, options: SalvageOption
     count: kept.size,
     findings: describeFindings({
       lost,
+      unexplained,
       lostAfter,
       damage: files.damage,
       mayHaveDeletedMessages,

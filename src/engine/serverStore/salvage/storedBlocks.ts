@@ -84,6 +84,7 @@ export class StoredBlocks {
       const { contents, ...form } = scanInEitherForm(bytes, this.hashKeyOf(number), previous);
       const { messages, deletions, damage, repeats } = contents;
       const last = messages.at(-1);
+      if (last === undefined && damage.length > 0) await this.files.noteMissingKey(`${folder}/${number}.key`);
       if (last !== undefined) {
         const firstSeq = messages[0]!.seq;
         const isDense = deletions.length + damage.length + repeats === 0 && last.seq - firstSeq < messages.length;

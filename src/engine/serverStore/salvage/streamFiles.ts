@@ -1,5 +1,5 @@
 import { readdir, stat } from 'node:fs/promises';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { openKeyFile, type AssetKey } from '../../archive/store/storeCipher';
 import { hash64 } from '../../archive/bytes/highwayHash';
 import { limits } from '../../archive/bytes/limits';
@@ -98,6 +98,7 @@ export class StreamFiles {
     try {
       json = parseObject(plain, file, ['Name']);
     } catch {
+      if (key === 'none' && stored.length > 0) await this.noteMissingKey(`${prefix}meta.key`);
       return this.noteDamage(file, stored.length === 0 ? 'is empty' : 'is not valid JSON');
     }
     const checksum = await this.read(`${prefix}meta.sum`, maxKeyFileBytes);
@@ -106,6 +107,13 @@ export class StreamFiles {
       key !== 'none' || checksum?.toString('latin1') === Buffer.from(hash64(hashKeyOf(json), stored)).toString('hex');
     if (!matchesChecksum) this.noteDamage(file, 'does not match the checksum in meta.sum');
     return { json, matchesChecksum };
+  }
+
+  /** Notes a key file as the likely reason why another file is unreadable, if the stream is encrypted. */
+  async noteMissingKey(file: string): Promise<void> {
+    const { names } = await this.listBlocks();
+    const isEncrypted = [...names, ...(await this.list(''))].some((name) => name.endsWith('.key'));
+    if (isEncrypted && !names.includes(basename(file))) this.noteDamage(file, 'is missing');
   }
 
   /** Lists the message blocks. Later calls return the same result. */

@@ -17,6 +17,8 @@ export interface BlockSurvey {
   last: LastMessage;
   /** The sequences between the neighbors of each damaged span. */
   gaps: SequenceBounds[];
+  /** The sequences between the messages on both sides of each block number that has no file. */
+  absent: SequenceBounds[];
   /** Sequence of the last message before damage that no message follows. */
   damagedAfter: bigint | undefined;
   /** Numbers of the blocks that have a file. */
@@ -75,17 +77,37 @@ export async function surveyBlocks(
     lastWritten.number < (whole?.lastBlock ?? 0) ||
     lastWritten.lastChecksum.equals(checksums.get(lastWritten.number) ?? Buffer.alloc(0));
   const areIndexesCurrent = isEachBlockIndexed && isLastUnchanged && !hasNewerRecords;
-  const { found, damagedAfter } = gaps;
-  return { kept, deleted, last, gaps: found, damagedAfter, numbers, lastUsedBlock, areIndexesCurrent, hasNewerRecords };
+  const { found, absent, damagedAfter } = gaps;
+  return {
+    kept,
+    deleted,
+    last,
+    gaps: found,
+    absent,
+    damagedAfter,
+    numbers,
+    lastUsedBlock,
+    areIndexesCurrent,
+    hasNewerRecords,
+  };
 }
 
 /** Collects the sequences between the messages on both sides of damage, also across blocks. */
 class GapFinder {
   readonly found: SequenceBounds[] = [];
+  readonly absent: SequenceBounds[] = [];
   damagedAfter: bigint | undefined;
   private lastSeq = 0n;
+  private lastNumber = 0;
+  private isAfterAbsentBlock = false;
 
-  add({ messages, damage }: StoredBlock): void {
+  add({ number, messages, damage }: StoredBlock): void {
+    this.isAfterAbsentBlock ||= this.lastSeq > 0n && number > this.lastNumber + 1;
+    this.lastNumber = number;
+    const [first] = messages;
+    if (first !== undefined && this.isAfterAbsentBlock)
+      this.absent.push({ firstSeq: this.lastSeq + 1n, lastSeq: first.seq - 1n });
+    if (first !== undefined) this.isAfterAbsentBlock = false;
     this.close(messages[0]?.seq);
     for (const { messagesBefore } of damage) {
       this.damagedAfter ??= messages[messagesBefore - 1]?.seq ?? this.lastSeq;

@@ -6,7 +6,9 @@ import {
   describeConsumerMove,
   describeKnownServer,
   findConsumerBackups,
+  firstUnacknowledgedSequence,
   identifySource,
+  isUsersDurableConsumer,
   mayDeleteMessages,
   recentBackupCount,
   type ConsumerBackup,
@@ -15,7 +17,7 @@ import {
   type ConsumerRestorePlan,
   type RestoreConsumersResult,
 } from '../../../engine';
-import { escapeInvisible, firstUnacknowledgedSequence, isUsersDurableConsumer } from '../../../engine/helpers';
+import { escapeInvisible } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { ContextAccess } from '../../services/runs/contextAccess';
 import { summarizeJudgement } from '../../ui/describeFindings';

@@ -1,6 +1,6 @@
-import { ContextGuard } from '../../services/contexts/contextGuard';
-import { ContextPrompts } from '../contexts/contextPrompts';
-import { WritePrompts } from '../contexts/writePrompts';
+import type { ContextGuard } from '../../services/contexts/contextGuard';
+import type { ContextPrompts } from '../contexts/contextPrompts';
+import type { WritePrompts } from '../contexts/writePrompts';
 import { readStreamNamesOption, readToken } from '../options/backupOptions';
 import { resolveBackupPath } from '../options/pathOptions';
 import {

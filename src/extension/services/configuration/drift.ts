@@ -3,6 +3,7 @@ import { EventEmitter, workspace, type Disposable, type Event } from 'vscode';
 import {
   configurationFolderOf,
   ConfigurationReader,
+  isUsersDurableConsumer,
   type AccountInfo,
   type ConsumerInfo,
   type FolderConfigurations,
@@ -11,7 +12,7 @@ import {
   type StreamInfo,
   type StreamListing,
 } from '../../../engine';
-import { CoalescingRunner, isUsersDurableConsumer, mapYielding } from '../../../engine/helpers';
+import { CoalescingRunner, mapYielding } from '../../../engine/helpers';
 import { t } from '../../ui/l10n';
 import type { Log } from '../../ui/log';
 import type { BackupSets } from '../backups/backupSets';
