@@ -44,17 +44,17 @@ eachServer('a reply that names an API command as the data subject', (server) => 
     });
   }
 
-  it('makes a restore fail without publishing to that subject', async () => {
+  it('makes a restore fail without publishing to that subject, even after the reply to a creation', async () => {
     const source = { next: () => Promise.resolve(undefined), checkSent: () => undefined };
     const listener = { reached: () => undefined, uploaded: () => undefined, refused: () => undefined };
     await assertStreamSurvives(
-      (request) =>
-        request.respond(
-          JSON.stringify({
-            type: 'io.nats.jetstream.api.v1.stream_restore_response',
-            deliver_subject: deleteCommandSubject,
-          }),
-        ),
+      (request) => {
+        const respond = (kind: string, fields: object) =>
+          request.respond(JSON.stringify({ type: `io.nats.jetstream.api.v1.stream_${kind}_response`, ...fields }));
+        // A cluster can send this if it has assigned the restore to a crashed server.
+        respond('create', { did_create: true });
+        respond('restore', { deliver_subject: deleteCommandSubject });
+      },
       (connection) =>
         restoreStream(connection, rules, { stream: 'S', config: { name: 'S' }, state: {} }, source, listener),
     );

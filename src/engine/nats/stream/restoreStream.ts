@@ -239,9 +239,11 @@ function requestRestore(
           );
         }
         if (!isApiReply(message.data)) return;
-        resolve(
-          parseSnapshotSubject(textOf(readReply(message.data, operation)['deliver_subject']), 'RESTORE', operation),
-        );
+        const json = readReply(message.data, operation);
+        // If the server that a cluster chose for the restore has crashed, the others create the stream empty, and its new
+        // leader can confirm that to this inbox (`processStreamLeaderChange`). That counts as no reply.
+        if (json['type'] === 'io.nats.jetstream.api.v1.stream_create_response') return;
+        resolve(parseSnapshotSubject(textOf(json['deliver_subject']), 'RESTORE', operation));
       } catch (thrown) {
         reject(toBackupError(thrown));
         failure.fail(toBackupError(thrown));
