@@ -41,8 +41,12 @@ interface UsedSlots {
  */
 export class RetentionSlots {
   private readonly slotsByContent = new Map<number, UsedSlots>();
+  /** The periods that the rule has slots for. */
+  private readonly usedPeriods: Period[];
 
-  constructor(private readonly rule: RetentionRule) {}
+  constructor(private readonly rule: RetentionRule) {
+    this.usedPeriods = (Object.keys(periods) as Period[]).filter((name) => (rule[name] ?? 0) > 0);
+  }
 
   /**
    * Assigns a retention slot to a good restore point and returns the reason to keep it, or undefined if no slot is
@@ -72,7 +76,7 @@ export class RetentionSlots {
     this.slotsByContent.set(content, usedSlots);
     if (usedSlots.reasons.has(started)) return usedSlots.reasons.get(started);
     let reason: SlotReason | undefined;
-    for (const name of Object.keys(periods) as Period[]) {
+    for (const name of this.usedPeriods) {
       const used = usedSlots.periods[name];
       if (used.size >= (this.rule[name] ?? 0)) continue;
       const period = periods[name](started);
