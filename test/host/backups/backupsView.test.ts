@@ -108,6 +108,7 @@ describe('the rows of the Backups view', () => {
       /^2026-11-2\d \d\d:\d\d, incomplete, verified, \d+ (h|days) ago · 1 of 2 streams · /,
     );
     assert.deepEqual(await readLocalTexts(anySetRow, /ORDERS/), [
+      'NEW',
       'backup.json | 79 B',
       'stream.tar.s2 | 10 B',
       'stream_ORDERS.json | 23 B',

@@ -25,6 +25,7 @@ const optionsByWriteCommand: Partial<Record<ApiCommandName, object>> = {
   cleanUpRestore: { streams: 'ORDERS', confirm: 'ORDERS' },
   deleteStream: { streams: 'ORDERS', confirm: 'ORDERS' },
   rollBackStream: { stream: 'ORDERS', until: '1', confirm: 'ORDERS' },
+  restoreConsumers: { stream: 'ORDERS', consumers: 'NEW', until: '1' },
   purgeStream: { streams: 'ORDERS', confirm: 'ORDERS' },
   deleteConsumer: { stream: 'ORDERS', consumer: 'NEW', confirm: 'NEW' },
   deleteMessage: { stream: 'ORDERS', seq: '1', confirm: 'ORDERS' },
