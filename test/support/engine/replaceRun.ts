@@ -80,14 +80,24 @@ export function buildDeleteStreamRequest(url: string, stream: string, safetyFold
 export async function killDuring(operation: PlannedReplace | RemoveRequest, trigger: Promise<unknown>): Promise<void> {
   const child = fork(join(__dirname, 'replaceChild.js'), { serialization: 'advanced' });
   const exited = once(child, 'exit');
-  // Handles cannot be sent, so the child opens the backup again.
-  child.send('plan' in operation ? { ...operation, plan: { ...operation.plan, backups: [] } } : operation);
   try {
+    child.send('plan' in operation ? { ...operation, plan: withoutHandles(operation.plan) } : operation);
     await Promise.race([trigger, exited]);
   } finally {
     child.kill('SIGKILL');
   }
   assert.equal((await exited)[1], 'SIGKILL', 'the operation ended before it was killed');
+}
+
+/** Returns a plan that can be sent to a child process. The child opens the backup again, and removes no rewritten archive. */
+function withoutHandles(plan: PlannedReplace['plan']): object {
+  const streams = plan.streams.map(({ upload, ...planned }) => ({
+    ...planned,
+    ...(upload && {
+      upload: { ...upload, ...(upload.rewritten && { rewritten: { ...upload.rewritten, remove: undefined } }) },
+    }),
+  }));
+  return { ...plan, streams, backups: [] };
 }
 
 /** Returns the payloads of a stream that has no gaps. */
