@@ -65,3 +65,16 @@ export const holdTime = '2200-01-01T00:00:00Z';
 export function isOnHold(config: ConsumerConfig): boolean {
   return config['pause_until'] === holdTime;
 }
+
+/**
+ * Returns whether a consumer that has delivered nothing is past its start, as after a reset. With a start time that is
+ * unknown, and a consumer at the end of a backup may only have been created after its messages were removed.
+ */
+export function seemsReset(
+  { config, position: { delivered } }: Omit<ConsumerSnapshot, 'name'>,
+  lastSeq: bigint,
+): boolean {
+  const isPastStart =
+    config['deliver_policy'] !== 'by_start_time' && delivered.stream >= configuredStartSequence(config);
+  return delivered.consumer === 0n && isPastStart && delivered.stream < lastSeq;
+}

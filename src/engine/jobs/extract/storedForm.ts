@@ -1,4 +1,4 @@
-import { firstUnacknowledgedSequence } from '../../config/fields/consumerSettings';
+import { resumeAfterSequence, seemsReset } from '../../config/fields/consumerSettings';
 import { dropUnsupportedFields, omitPaths, splitUnknownFields } from '../../config/fields/serverFields';
 import { withoutServerMetadata } from '../../config/text/canonicalJson';
 import { newestServerDefaults } from '../../config/verdict/formatToMatch';
@@ -113,7 +113,7 @@ function describeStorageChanges({ source, rewritten }: VerifiedSource): string[]
 function toAddedConsumer(consumer: ConsumerSnapshot, lastSeq: bigint): AddedConsumer {
   const { name, position } = consumer;
   const config = omitPaths(consumer.config, ['mem_storage']);
-  const after = firstUnacknowledgedSequence(consumer, lastSeq) - 1n;
+  const after = seemsReset(consumer, lastSeq) ? position.delivered.stream : resumeAfterSequence(consumer);
   return { name, config, after: { ...position.ackFloor, stream: after < lastSeq ? after : lastSeq } };
 }
 

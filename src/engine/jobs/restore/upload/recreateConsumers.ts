@@ -3,6 +3,7 @@ import {
   configuredStartSequence,
   firstUnacknowledgedSequence,
   resumeAfterSequence,
+  seemsReset,
 } from '../../../config/fields/consumerSettings';
 import { withoutServerMetadata } from '../../../config/text/canonicalJson';
 import { messageOf, toBackupError } from '../../../errors';
@@ -37,9 +38,10 @@ export async function recreateConsumers(
   // The permissions that earlier releases documented for a restore do not include resuming a consumer.
   const canHold =
     missing.length > 0 && api.rules.supportsConsumerReset && (await canReleaseConsumers(api, stream.name));
+  const lastSeq = missing.length > 0 ? (await api.streamInfo(stream.name)).state.lastSeq : 0n;
   for (const consumer of missing) {
     const notePrefix = `Consumer ${consumer.name} of ${stream.name} was not in the archive`;
-    const strategy = chooseStrategy(api, stream, consumer, canHold);
+    const strategy = chooseStrategy(api, stream, consumer, { canHold, lastSeq });
     const [config, resumeText] = buildConsumerConfig(consumer, strategy);
     try {
       const adapted = { ...config, ...adaptConsumer(config, stream, api.rules.version) };
@@ -89,7 +91,7 @@ function chooseStrategy(
   { rules }: JetStreamApi,
   stream: StreamConfig,
   { config, position }: ConsumerSnapshot,
-  canHold: boolean,
+  { canHold, lastSeq }: { canHold: boolean; lastSeq: bigint },
 ): RecreationStrategy {
   if (isWorkQueue(stream)) return 'workQueue';
   if (!hasResettablePolicy(config)) return 'start';
@@ -99,10 +101,7 @@ function chooseStrategy(
   // Without a hold, a push consumer would deliver all its messages before it could be reset.
   const canMove = rules.supportsConsumerReset && (canHold || config['deliver_subject'] === undefined);
   if (position.delivered.consumer > 0n) return canMove ? 'move' : 'start';
-  // A consumer that has delivered nothing since a reset is past its start. With a start time, that is unknown.
-  const isPastStart =
-    config['deliver_policy'] !== 'by_start_time' && position.delivered.stream >= configuredStartSequence(config);
-  return canMove && isPastStart ? 'move' : 'asItWas';
+  return canMove && seemsReset({ config, position }, lastSeq) ? 'move' : 'asItWas';
 }
 
 /** Returns the configuration to create a consumer with, and a description of where it resumes. */
