@@ -15,9 +15,8 @@ import { AckPolicy } from 'nats';
 import { create as createTar } from 'tar';
 import { assessSalvage, verifyBackup, type SalvageResult } from '../../../src/engine';
 import { encodeConsumerState } from '../../../src/engine/archive/v1/consumerState';
-import { assessVerification } from '../../../src/engine/jobs/report/assessVerification';
 import { runDrill } from '../../support/engine/drillRun';
-import { backupRequest, createContext, plainSettings, runBackup } from '../../support/engine/engineRun';
+import { backupRequest, finishRun, plainSettings, runBackup } from '../../support/engine/engineRun';
 import { SeededRandom } from '../../support/mutation/seededRandom';
 import { streamFolderOf, useStoreSite } from '../../support/salvage/storeSite';
 import { withNatsServer } from '../../support/servers/natsServer';
@@ -124,8 +123,8 @@ for (const version of natsServerVersions) {
       ]);
       assert.match(assessSalvage(result).details.join('\n'), /msgs\/2\.blk is missing/);
       assert.equal((await restoreAll(result))['ORDERS']?.lastSeq, count);
-      const verified = await verifyBackup({ source: result.directory!, parallel: 1 }, createContext());
-      assert.match(assessVerification(verified).summary, /intact but incomplete/);
+      const { messages } = await finishRun((ctx) => verifyBackup({ source: result.directory!, parallel: 1 }, ctx));
+      assert.match(messages.join('\n'), /The salvage of stream ORDERS reported: Lost /);
     });
 
     it('reports a block between others whose files and index are all missing', async () => {

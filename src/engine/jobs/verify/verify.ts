@@ -83,6 +83,9 @@ async function verify(request: VerifyRequest, ctx: OperationContext): Promise<Ve
   // If the backup itself noticed the omission, the manifest has the same sentence inside a longer error.
   const gaps = [...recordedGaps, ...omissions.filter((text) => !recordedGaps.some((gap) => gap.includes(text)))];
   for (const text of gaps) ctx.emit({ kind: 'message', level: 'warning', text });
+  for (const { name, salvage } of source.manifest?.streams ?? [])
+    for (const problem of salvage?.problems ?? [])
+      ctx.emit({ kind: 'message', level: 'warning', text: `The salvage of stream ${name} reported: ${problem}` });
   const isIntact = allProblems.length === 0;
   const result = {
     whole: isIntact,
@@ -150,9 +153,7 @@ function findStreamsNotBackedUp({ manifest }: BackupSource): string[] {
 }
 
 function describeBackupGaps({ manifest }: BackupSource): string[] {
-  const gaps = (manifest?.streams ?? []).flatMap(({ name, outcome, error, compared, salvage }) => {
-    if (salvage !== undefined && salvage.lostSequences.length > 0)
-      return `The salvage of stream ${name} was incomplete. ${salvage.problems[0] ?? ''}`;
+  const gaps = (manifest?.streams ?? []).flatMap(({ name, outcome, error, compared }) => {
     if (error !== undefined && isPartial({ outcome, error })) return error.message;
     if (outcome === 'configurationOnly' && error !== undefined)
       return `The backup does not contain the messages of stream ${name}.`;
