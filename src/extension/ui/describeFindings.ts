@@ -2,8 +2,12 @@ import { needsAttention, sortBySeverity, type Finding, type Judgement } from '..
 import { withFinalPeriod } from '../../engine/helpers';
 import { countOf } from './format';
 import { t } from './l10n';
+import { splitSentences } from './shortenNotification';
 
-/** Returns findings as the sentences of a notification, most severe first, because a long notification is truncated. */
+/** A sentence or several. Values that are not strings are skipped. */
+type OptionalText = string | false | undefined;
+
+/** Returns findings as sentences, most severe first. */
 export function describeFindings(findings: readonly Finding[]): string[] {
   return sortBySeverity(findings).flatMap(({ text, context }, index, sorted) => [
     ...(context === undefined || context === sorted[index - 1]?.context ? [] : [t('In {0}:', context)]),
@@ -11,21 +15,56 @@ export function describeFindings(findings: readonly Finding[]): string[] {
   ]);
 }
 
-/** Builds a notification from the sentences about what was done and the first three findings that are not notes. */
-export function summarizeJudgement(judgement: Judgement, ...done: (string | false | undefined)[]): Summary {
-  const problems = new Set(describeFindings(judgement.findings.filter(({ severity }) => severity !== 'note')));
-  const rest = problems.size > 3 && t('Not shown: {0}.', countOf(problems.size - 3, 'more problem'));
-  const text = joinSentences([...done, ...[...problems].slice(0, 3), rest]);
-  return { text, needsAttention: needsAttention(judgement) };
+/** Summarizes a result with the sentences about what was done and the findings that are not notes. */
+export function summarizeJudgement(judgement: Judgement, ...done: OptionalText[]): Summary {
+  const text = joinSentences([...done, ...describeProblems(judgement).map(({ text }) => text)]);
+  return { text, headline: buildHeadline(judgement, ...done), needsAttention: needsAttention(judgement) };
+}
+
+/**
+ * Chooses the two sentences of a notification: the first one about what was done, and the most severe problem with the
+ * number of the others. Lost data, and any other urgent problem, comes first and can use both sentences.
+ */
+export function buildHeadline(judgement: Judgement, ...done: OptionalText[]): string {
+  const outcome = splitSentences(joinSentences(done));
+  const [worst, ...others] = describeProblems(judgement);
+  if (worst === undefined) return joinSentences(outcome.slice(0, 2));
+  const [problem = '', ...explanation] = splitSentences(worst.text);
+  const counted =
+    others.length === 0
+      ? problem
+      : t('{0} (and {1}).', problem.replace(/\.$/, ''), countOf(others.length, 'more problem'));
+  const sentences = worst.isUrgent
+    ? [counted, ...explanation, ...outcome]
+    : [...outcome.slice(0, 1), counted, ...explanation];
+  return joinSentences(sentences.slice(0, 2));
+}
+
+/** Returns the distinct findings that are not notes: lost data first, and then by severity. */
+function describeProblems({ findings }: Judgement): { text: string; isUrgent: boolean }[] {
+  const problems = sortBySeverity(findings.filter(({ severity }) => severity !== 'note'))
+    .sort((a, b) => Number(b.kind === 'loss') - Number(a.kind === 'loss'))
+    .map((finding) => ({
+      text: joinSentences(describeFindings([finding])),
+      isUrgent: finding.kind === 'loss' || finding.severity === 'urgent',
+    }));
+  const seen = new Set<string>();
+  return problems.filter(({ text }) => !seen.has(text) && seen.add(text));
 }
 
 /** Joins the sentences that are present. */
-export function joinSentences(sentences: readonly (string | false | undefined)[]): string {
+export function joinSentences(sentences: readonly OptionalText[]): string {
   return sentences.filter(Boolean).join(' ');
 }
 
 /** The text of a notification, and whether it is a warning. */
 export interface Summary {
+  /** The full text, for the log and for _Show Details_. */
   text: string;
+  /**
+   * The two sentences that the notification shows. For a result with findings, use {@link buildHeadline}, so that no
+   * problem is hidden. Default: the first two sentences of `text`.
+   */
+  headline?: string;
   needsAttention: boolean;
 }

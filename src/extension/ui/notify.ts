@@ -1,12 +1,12 @@
 import { commands, window } from 'vscode';
 import { isBackupError, isCancelled, messageOf, type ErrorCode } from '../../engine';
-import { commandId } from '../ids';
+import { commandId, type CommandTarget } from '../ids';
 import { createCommandTarget } from './commandTarget';
 import type { Summary } from './describeFindings';
 import { withLocalTimes } from './format';
 import { t } from './l10n';
 import type { Log } from './log';
-import { shortenNotification } from './shortenNotification';
+import { arrangeDetails, shortenNotification } from './shortenNotification';
 import { sanitizeLine } from './sanitize';
 
 /** A notification button and its action. */
@@ -16,21 +16,33 @@ export interface NotificationAction {
   run(): unknown;
 }
 
-/** Shows notifications. All errors go through this class, so that they are presented consistently. */
+/** The text of a notification. A string is its own headline. */
+type Message = string | Pick<Summary, 'text' | 'headline'>;
+
+type ShowMessage = typeof window.showErrorMessage;
+
+/**
+ * Shows notifications, each with at most two sentences and no full path. If that leaves anything out, _Show Details_
+ * opens the full text, which is also logged. Pass the action for the next step first.
+ */
 export class Notifier {
   constructor(private readonly log: Log) {}
 
   /**
    * Logs an error and shows it with the given actions, followed by *Edit Context* if a context caused it, *Add Context*
-   * if the context is missing, any of {@link createRemedyActions}, and *Show Log*.
+   * if the context is missing, any of {@link createRemedyActions}, and *Show Log* or *Show Details*.
    * A cancellation is not an error and shows nothing.
    */
   error(summary: string, error: unknown, ...actions: NotificationAction[]): void {
     if (isCancelled(error)) return;
     this.log.error(summary, error);
     const context = isBackupError(error) ? error.context : undefined;
-    const editActions = context === undefined ? [] : [createEditContextAction(context)];
-    const addActions = isBackupError(error) && error.code === 'contextNotFound' ? [addContextAction] : [];
+    const editActions =
+      context === undefined ? [] : [createCommandAction(t('Edit Context'), 'editContext', { context })];
+    const addActions =
+      isBackupError(error) && error.code === 'contextNotFound'
+        ? [createCommandAction(t('Add Context'), 'addContext')]
+        : [];
     const remedies = createRemedyActions(isBackupError(error) ? [{ error }] : []);
     this.showNotification(window.showErrorMessage, messageOf(error), [
       ...actions,
@@ -41,67 +53,81 @@ export class Notifier {
     ]);
   }
 
-  /** Logs and shows a warning. Does not wait for a response, because a notification can stay open for hours. */
-  warn(message: string, ...actions: NotificationAction[]): void {
-    this.log.warn(message);
-    this.showNotification(window.showWarningMessage, message, actions);
+  /**
+   * Logs and shows a warning. It offers *Show Log* if it has no other action. Does not wait for a response, because a
+   * notification can stay open for hours.
+   */
+  warn(message: Message, ...actions: NotificationAction[]): void {
+    this.log.warn(textOf(message));
+    this.showNotification(window.showWarningMessage, message, actions.length > 0 ? actions : [this.showLogAction()]);
   }
 
-  info(message: string, ...actions: NotificationAction[]): void {
-    this.log.info(message);
+  info(message: Message, ...actions: NotificationAction[]): void {
+    this.log.info(textOf(message));
     this.showNotification(window.showInformationMessage, message, actions);
   }
 
-  /** Shows the summary of a result as information, or as a warning that offers *Show Log*. */
-  report({ text, needsAttention }: Summary, ...actions: NotificationAction[]): void {
-    if (needsAttention) this.warn(text, ...this.withShowLog(actions));
-    else this.info(text, ...actions);
+  /** Shows the summary of a result as information or as a warning. */
+  report(summary: Summary, ...actions: NotificationAction[]): void {
+    if (summary.needsAttention) this.warn(summary, ...actions);
+    else this.info(summary, ...actions);
   }
 
   showLogAction(): NotificationAction {
     return { title: t('Show Log'), run: () => this.log.show() };
   }
 
-  private withShowLog(actions: readonly NotificationAction[]): NotificationAction[] {
-    const log = this.showLogAction();
-    return [...actions.filter(({ title }) => title !== log.title), log];
+  private showNotification(show: ShowMessage, message: Message, actions: readonly NotificationAction[]): void {
+    const format = (text: string) => sanitizeLine(withLocalTimes(text)).trim();
+    const fullText = format(textOf(message));
+    const text = shortenNotification(format((typeof message !== 'string' && message.headline) || textOf(message)));
+    if (text === fullText) return this.offer(actions, (titles) => show(text, ...titles));
+    const showLog = this.showLogAction();
+    const steps = actions.filter(({ title }) => title !== showLog.title);
+    // Any button closes the notification, so the dialog repeats the other buttons.
+    const showDetails = () => {
+      const { title, detail } = arrangeDetails(fullText);
+      this.offer([...steps, showLog], (titles) => show(title, { modal: true, detail }, ...titles));
+    };
+    this.offer([...steps, { title: t('Show Details'), run: showDetails }], (titles) => show(text, ...titles));
   }
 
-  private showNotification(
-    show: typeof window.showErrorMessage,
-    message: string,
-    offeredActions: readonly NotificationAction[],
+  /** Shows the titles of the actions as buttons, and runs the chosen action. */
+  private offer(
+    actions: readonly NotificationAction[],
+    show: (titles: string[]) => Thenable<string | undefined>,
   ): void {
-    const fullText = sanitizeLine(withLocalTimes(message));
-    const text = shortenNotification(fullText);
-    const actions = text === fullText ? offeredActions : this.withShowLog(offeredActions);
-    void show(text, ...actions.map(({ title }) => title)).then(async (title) => {
+    void show(actions.map(({ title }) => title)).then(async (chosen) => {
+      const action = actions.find(({ title }) => title === chosen);
+      if (action === undefined) return;
       try {
-        await actions.find((action) => action.title === title)?.run();
+        await action.run();
       } catch (error) {
-        this.error(title ?? message, error);
+        this.error(action.title, error);
       }
     });
   }
 }
 
-/** Returns the buttons that provide the private key or the bucket credentials that these results failed without. */
-export function createRemedyActions(results: readonly { error?: { code: ErrorCode } }[]): NotificationAction[] {
-  const remedies = [
-    { code: 'keyRequired', title: t('Add Private Key…'), command: commandId('addPrivateKey') },
-    { code: 'storageDenied', title: t('Update Credentials…'), command: commandId('updateLocationCredentials') },
-  ];
-  return remedies
-    .filter(({ code }) => results.some(({ error }) => error?.code === code))
-    .map(({ title, command }) => ({ title, run: () => commands.executeCommand(command) }));
+function textOf(message: Message): string {
+  return typeof message === 'string' ? message : message.text;
 }
 
-const addContextAction: NotificationAction = {
-  title: t('Add Context'),
-  run: () => commands.executeCommand(commandId('addContext')),
-};
+/** Returns a button that runs a command, as a row with the given target would, or as the Command Palette would. */
+export function createCommandAction(
+  title: string,
+  command: Parameters<typeof commandId>[0],
+  target?: CommandTarget,
+): NotificationAction {
+  const args = target === undefined ? [] : [createCommandTarget(target)];
+  return { title, run: () => commands.executeCommand(commandId(command), ...args) };
+}
 
-function createEditContextAction(context: string): NotificationAction {
-  const run = () => commands.executeCommand(commandId('editContext'), createCommandTarget({ context }));
-  return { title: t('Edit Context'), run };
+/** Returns the buttons that provide the private key or the bucket credentials that these results failed without. */
+export function createRemedyActions(results: readonly { error?: { code: ErrorCode } }[]): NotificationAction[] {
+  const remedies: [ErrorCode, NotificationAction][] = [
+    ['keyRequired', createCommandAction(t('Add Private Key…'), 'addPrivateKey')],
+    ['storageDenied', createCommandAction(t('Update Credentials…'), 'updateLocationCredentials')],
+  ];
+  return remedies.filter(([code]) => results.some(({ error }) => error?.code === code)).map(([, action]) => action);
 }

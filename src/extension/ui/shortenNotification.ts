@@ -1,23 +1,48 @@
 import { t } from './l10n';
 
-/**
- * Maximum length of a notification. VS Code truncates longer text at an arbitrary point, without saying where to find
- * the rest.
- */
-const maxNotificationLength = 1000;
-/** Target length of a shortened message, about twelve lines of a notification. */
-const shortenedLength = 600;
+const maxSentences = 2;
+const maxSentenceLength = 320;
+/** Maximum length of the text in a dialog, which does not scroll on every platform. */
+const maxDetailsLength = 1500;
 
 /**
- * Shortens a message to fit a notification. A message that is too long keeps only its first sentences, so the most
- * important information must come first.
+ * Shortens a message to its first two sentences, and each absolute path in them to its last two parts. The most
+ * important information must therefore come first.
  */
 export function shortenNotification(message: string): string {
-  if (message.length <= maxNotificationLength) return message;
-  const sentenceEnds = [...message.slice(0, maxNotificationLength - 100).matchAll(/[.!?](?= )/g)].map(
-    ({ index }) => index + 1,
+  return splitSentences(shortenPaths(message))
+    .slice(0, maxSentences)
+    .map((sentence) => truncate(sentence, maxSentenceLength))
+    .join(' ');
+}
+
+/** Arranges a message for a dialog: the first sentence as its title, and each further sentence as a paragraph. */
+export function arrangeDetails(message: string): { title: string; detail: string } {
+  const shown = truncate(message, maxDetailsLength);
+  const [title = '', ...others] = splitSentences(shown);
+  const logNote = shown === message ? [] : [t('See the log for the full message.')];
+  return { title, detail: [...others, ...logNote].join('\n\n') };
+}
+
+/** Splits a text into sentences. Punctuation inside a quoted name or value does not end a sentence. */
+export function splitSentences(text: string): string[] {
+  const ends = [...text.matchAll(/"[^"]*"|([.!?](?= )|[。！？])/g)].flatMap(({ index, 1: end }) =>
+    end === undefined ? [] : index + 1,
   );
-  const end = sentenceEnds.findLast((each) => each <= shortenedLength) ?? sentenceEnds[0];
-  const shortenedText = end === undefined ? `${message.slice(0, shortenedLength)}…` : message.slice(0, end);
-  return t('{0} See the log for the full message.', shortenedText);
+  return [0, ...ends].map((start, index) => text.slice(start, ends[index]).trim()).filter(Boolean);
+}
+
+/** Quoted values are unchanged, because the name of a key or an object can look like a path. */
+function shortenPaths(text: string): string {
+  return text.replaceAll(
+    /"[^"]*"|(?<![^\s('])(s3:\/\/[^\s/]+\/|\/|[a-z]:[\\/]|\\\\)((?:[^\s\\/]+[\\/]){2,}[^\s\\/]+)/gi,
+    (match, root?: string, path?: string) => {
+      if (root === undefined || path === undefined) return match;
+      return `${root.startsWith('s3:') ? root : ''}…${path.replace(/^.*(?=(?:[\\/][^\\/]+){2}$)/, '')}`;
+    },
+  );
+}
+
+function truncate(text: string, maxLength: number): string {
+  return text.length <= maxLength ? text : `${text.slice(0, maxLength)}…`;
 }

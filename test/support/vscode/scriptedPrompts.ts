@@ -52,6 +52,7 @@ export class ScriptedPrompts {
   private inputs: FakeInput[] = [];
   private reviews: ScriptedReview[] = [];
   private readonly messages = new Set<PendingMessage>();
+  private readonly notificationProblems: string[] = [];
 
   /**
    * Runs `jetstream.<command>` on the given rows, with the clicked row first. Without rows, runs it as the Command
@@ -133,6 +134,12 @@ export class ScriptedPrompts {
     await this.answer('notification', text, button);
   }
 
+  /** Clicks _Show Details_ in the notification that matches `text`, closes the dialog, and returns its text in one line. */
+  async readDetails(text: RegExp): Promise<string> {
+    await this.notification(text, 'Show Details');
+    return (await this.answerDialog(/^/)).replaceAll(/\n+/g, ' ').trim();
+  }
+
   /** Chooses a folder in the open folder dialog. */
   async chooseFolder(path: string): Promise<void> {
     (await this.takeMessage('folder', /^/)).answer(path);
@@ -152,10 +159,12 @@ export class ScriptedPrompts {
     };
     const show = (message: Omit<PendingMessage, 'answer'>) =>
       new Promise<string | undefined>((answer) => this.messages.add({ ...message, answer }));
-    const showMessage = (message: string, ...rest: (string | vscode.MessageOptions)[]) => {
+    const showMessage = (needsButton: boolean, message: string, ...rest: (string | vscode.MessageOptions)[]) => {
       const { modal = false, detail } = rest.find((each) => typeof each !== 'string') ?? {};
       const buttons = rest.filter((each) => typeof each === 'string');
       const text = detail === undefined ? message : `${message}\n${detail}`;
+      if (!modal)
+        this.notificationProblems.push(...findNotificationProblems(text, needsButton && buttons.length === 0));
       return show({ kind: modal ? 'dialog' : 'notification', text, buttons });
     };
     return {
@@ -166,9 +175,9 @@ export class ScriptedPrompts {
         this.reviews.push(review);
         return review;
       },
-      showInformationMessage: showMessage,
-      showWarningMessage: showMessage,
-      showErrorMessage: showMessage,
+      showInformationMessage: showMessage.bind(undefined, false),
+      showWarningMessage: showMessage.bind(undefined, true),
+      showErrorMessage: showMessage.bind(undefined, true),
       showSaveDialog: async ({ title = '' }: vscode.SaveDialogOptions) => {
         const path = await show({ kind: 'save', text: title, buttons: [] });
         return path === undefined ? undefined : vscode.Uri.file(path);
@@ -188,6 +197,11 @@ export class ScriptedPrompts {
     this.reviews = [];
     for (const message of this.messages) message.answer(undefined);
     this.messages.clear();
+  }
+
+  /** Fails if a notification since the last call broke the rule for notifications in CONTRIBUTING.md. */
+  assertShortNotifications(): void {
+    assert.deepEqual(this.notificationProblems.splice(0), []);
   }
 
   private async answer(kind: PendingMessage['kind'], text: RegExp, button: string | undefined): Promise<string> {
@@ -228,6 +242,15 @@ export class ScriptedPrompts {
   }
 }
 
+function findNotificationProblems(text: string, lacksButton: boolean): string[] {
+  const unquoted = text.replaceAll(/"[^"]*"/g, '""');
+  return [
+    ...(unquoted.split(/[.!?] /).length > 2 ? ['more than two sentences'] : []),
+    ...(/(?:^|[\s('])(?:[a-z]:)?(?:[\\/][^\s\\/]+){3}/i.test(unquoted) ? ['a full path'] : []),
+    ...(lacksButton ? ['no button'] : []),
+  ].map((problem) => `${problem}: ${text}`);
+}
+
 function isMatch(text: string, expected: string | RegExp): boolean {
   return expected instanceof RegExp ? expected.test(text) : expected === text;
 }
@@ -260,6 +283,7 @@ export function useScriptedPrompts(): ScriptedPrompts {
     prompts.dismissAll();
     await vscode.commands.executeCommand('workbench.action.closeAllEditors');
     restore?.();
+    prompts.assertShortNotifications();
   });
   return prompts;
 }

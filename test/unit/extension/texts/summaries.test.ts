@@ -4,7 +4,6 @@ import type { BackupResult, StreamBackupResult, StreamRestoreResult } from '../.
 import { createEmptyStreamResult } from '../../../../src/engine/jobs/backup/common/backupStreams';
 import { summarizeBackup } from '../../../../src/extension/commands/backup/summarizeBackup';
 import { summarizeRestore } from '../../../../src/extension/commands/restore/summarizeRestore';
-import { shortenNotification } from '../../../../src/extension/ui/shortenNotification';
 
 const displayPath = (path: string) => path;
 const createMany = <T>(count: number, create: (name: string) => T) =>
@@ -24,7 +23,7 @@ describe('the notification after a backup', () => {
     streams,
   });
   const formatNotification = (streams: StreamBackupResult[]) =>
-    shortenNotification(summarizeBackup(createBackupResult(streams), displayPath).text);
+    summarizeBackup(createBackupResult(streams), displayPath).text;
 
   it('shows the statistics of a complete backup', () => {
     assert.equal(
@@ -47,7 +46,7 @@ describe('the notification after a backup', () => {
     );
   });
 
-  it('reports an incomplete backup first and refers to the log for most of the errors', () => {
+  it('reports an incomplete backup first, and then the errors', () => {
     const failed = createMany(200, (name) => ({
       ...createEmptyStreamResult(name),
       outcome: 'failed' as const,
@@ -55,8 +54,6 @@ describe('the notification after a backup', () => {
     }));
     const text = formatNotification([...createMany(100, backedUpStream), ...failed]);
     assert.match(text, /^The backup is incomplete\. Backed up and verified 100 of 300 streams.* S0 lost its server\./);
-    assert.match(text, /its server\. See the log for the full message\.$/);
-    assert.ok(text.length < 650, text);
   });
 
   it('shows a stream that cannot be restored, regardless of how many other notes there are', () => {
@@ -87,7 +84,7 @@ describe('the notification after a restore', () => {
     }) as StreamRestoreResult;
   const restored = createMany(71, (name) => stream(name, { outcome: 'restored', compared: 'equal' }));
   const formatNotification = (streams: StreamRestoreResult[]) =>
-    shortenNotification(summarizeRestore('prod', { streams, seconds: 2 }, displayPath).text);
+    summarizeRestore('prod', { streams, seconds: 2 }, displayPath).text;
 
   it('states how many messages had expired, and does not claim that the stream matches', () => {
     const expired = { messages: 3, exact: true };
@@ -144,12 +141,5 @@ describe('the notification after a restore', () => {
       text,
       /^The restore is incomplete\..* GONE was deleted and could not be rolled back\. Restore it from safe\..* an incomplete copy of stream HALF/,
     );
-  });
-});
-
-describe('a notification that is too long', () => {
-  it('is truncated mid-sentence if it has no sentence boundary', () => {
-    assert.equal(shortenNotification('a'.repeat(1001)), `${'a'.repeat(600)}… See the log for the full message.`);
-    assert.equal(shortenNotification('a'.repeat(1000)), 'a'.repeat(1000));
   });
 });
