@@ -64,8 +64,7 @@ export const messagesCommandNames = [
 export type MessagesCommandName = (typeof messagesCommandNames)[number];
 
 /**
- * Commands of the account row in the Recovery view. They are also available in the Command Palette, because the view
- * has at most one such row.
+ * Commands of the account row in the Recovery view. They need no selection, because the view has at most one such row.
  */
 export const recoveryRowCommandNames = [
   'chooseSystemContext',
@@ -228,6 +227,7 @@ export const titleCommandNames = [
   'addBackupLocation',
   'addContext',
   'assessRecovery',
+  'backupAccountConfiguration',
   'openBackupFolder',
   'pruneBackups',
   'refresh',
@@ -354,6 +354,12 @@ export const contextKeys = {
   running: 'jetstream.running',
   /** Mode of the Recovery view: `is` for the actual state, or `supposed` for a simulation. */
   recovery: 'jetstream.recoveryShown',
+  /** Whether any known context has a data loss that is neither restored nor accepted. */
+  hasDataLoss: 'jetstream.hasDataLoss',
+  /** Whether this window has connected to a cluster. */
+  hasCluster: 'jetstream.hasCluster',
+  /** Whether an interrupted operation can be finished or rolled back. */
+  hasUnfinishedOperations: 'jetstream.hasUnfinishedOperations',
   /** Whether the Bucket view has anything to show. */
   bucketShown: 'jetstream.bucketShown',
   /** URIs of the plans that await a decision. */

@@ -5,6 +5,7 @@ import type { JetStreamBackupApi } from './api';
 import { registerTools } from './agents/registerTools';
 import { OperationPrompts } from './commands/operations/operationPrompts';
 import { createApi, registerCommands, type LoadCommands } from './commands/register';
+import { trackPaletteConditions } from './commands/trackPaletteConditions';
 import { createServices, type Services } from './createServices';
 import { registerDraftLenses } from './editors/draftLenses';
 import { registerConfigurationDocuments } from './editors/configurationDocuments';
@@ -41,6 +42,7 @@ export function wire(context: ExtensionContext): RunningExtension {
   const api = createApi(loadCommands, services.log);
   context.subscriptions.push(
     registerCommands(loadCommands, services),
+    trackPaletteConditions(services),
     operations.watchInterruptedOperations(),
     warnOfIgnoredSettings(context.globalStorageUri, services.notifier),
 

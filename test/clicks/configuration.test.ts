@@ -65,7 +65,7 @@ describe('a draft of a stream change', () => {
     await vscode.openWithoutFolder();
     await vscode.openContainer('JetStream');
     await vscode.treeRow('Contexts', /^local/);
-    for (const name of ['Open Folder', 'Open Backup Folder']) {
+    for (const name of ['Open Folder', 'Add Backup Location']) {
       await vscode.view('Backups').getByRole('button', { name, exact: true }).waitFor();
     }
     await vscode.screenshot('no-folder');

@@ -38,11 +38,16 @@ describe('configuration drift', () => {
   });
 
   async function backUpConfiguration(): Promise<void> {
-    await vscode.runCommand('JetStream: Back Up Configuration…');
+    await vscode.runCommand('JetStream: Save Configuration…');
     await vscode.waitForNotification(/Configuration of local: 5 files written/);
     await vscode.treeRow('Backups', /^Configuration files3 streams, 2 consumers/);
     const menu = await vscode.readMenuEntries('Backups', /^Configuration files/);
-    for (const entry of ['Compare with Server', 'Restore Configuration…', 'Reveal in Explorer View', 'Copy Path']) {
+    for (const entry of [
+      'Diff Configuration with Server',
+      'Apply Configuration…',
+      'Reveal in Explorer View',
+      'Copy Path',
+    ]) {
       assert.ok(menu.includes(entry), `"${entry}" is not among: ${menu.join(', ')}`);
     }
   }
@@ -54,7 +59,10 @@ describe('configuration drift', () => {
     await vscode.screenshotInBothThemes('backups-configuration');
     const orders = file('stream_ORDERS.json');
     writeFileSync(orders, readFileSync(orders, 'utf8').replace('"max_msgs": -1', '"max_msgs": 9007199254740993'));
-    await vscode.page.locator('.editor-actions').getByRole('button', { name: 'Compare with Server' }).click();
+    await vscode.page
+      .locator('.editor-actions')
+      .getByRole('button', { name: 'Diff Configuration with Server' })
+      .click();
     await waitForDiff();
     await vscode.screenshotInBothThemes('compare-one');
     await vscode.runCommand('View: Close All Editors');
@@ -86,11 +94,11 @@ describe('configuration drift', () => {
 
   async function createMissingStream(): Promise<void> {
     assert.deepEqual(await vscode.readMenuEntries('Contexts', /^RETURNSnot/), [
-      'Restore Configuration…',
+      'Apply Configuration…',
       'Reveal in Explorer View',
       'Copy Path',
     ]);
-    await vscode.clickRowButton('Contexts', /^RETURNSnot/, 'Restore Configuration…');
+    await vscode.clickRowButton('Contexts', /^RETURNSnot/, 'Apply Configuration…');
     await eventually(async () => assert.match(await vscode.editorText(), /stream RETURNS/));
     await locatePageButton(vscode, 'Apply (1)').click();
     await vscode.answerDialog('Apply');
@@ -104,7 +112,7 @@ describe('configuration drift', () => {
     await waitForDiff();
     // The notification offers "Show Source Control" only after VS Code has opened the repository.
     await vscode.page.locator('.statusbar-item[id^="status.scm"]').first().waitFor();
-    await vscode.runContextMenuEntry('Contexts', /^ORDERSmax_msgs/, 'Back Up Configuration…');
+    await vscode.runContextMenuEntry('Contexts', /^ORDERSmax_msgs/, 'Save Configuration…');
     await vscode.treeRow('Contexts', /^Configuration files1 without a file · 1 not on the server/);
     await vscode.clickNotification(/2 files written/, 'Show Source Control');
     await vscode.page.locator('.scm-view .monaco-list-row').filter({ hasText: 'stream_ORDERS.json' }).first().waitFor();

@@ -134,7 +134,7 @@ describe('the steps of the README in a new profile', () => {
 
   async function checkLossReport(): Promise<void> {
     const map = new RecoveryMapPage(vscode.page);
-    await vscode.runContextMenuEntry('Contexts', /^prod/, 'Show Recovery Map');
+    await vscode.runContextMenuEntry('Contexts', /^prod/, 'Assess Recovery…');
     await map.waitFor(/connection refused/);
     await vscode.treeRow('Contexts', /^prod.*not connected/);
     await vscode.screenshot('first-walk-loss');

@@ -83,7 +83,7 @@ describe('a new installation', () => {
     await returnToWalkthrough(5);
 
     // With a single server, the simulation does not prompt for the server to remove.
-    await vscode.runCommand('JetStream Recovery: Simulate Server Loss…');
+    await vscode.runCommand('JetStream: Simulate Server Loss…');
     await vscode.treeRow('Recovery', /^ORDERS_restoredunrecoverable/);
     await vscode.screenshot('walkthrough-done');
   });

@@ -45,11 +45,11 @@ describe('the buttons and colors of text pages', () => {
   }
 
   async function openPlan(maxMessages: number): Promise<void> {
-    await vscode.runCommand('JetStream: Back Up Configuration…');
+    await vscode.runCommand('JetStream: Save Configuration…');
     await vscode.waitForNotification(/Configuration of shop/);
     const file = temp('workspace', 'jetstream-backups', 'shop', 'config', 'stream_ORDERS.json');
     writeFileSync(file, readFileSync(file, 'utf8').replace('"max_msgs": -1', `"max_msgs": ${maxMessages}`));
-    await vscode.runCommand('JetStream: Restore Configuration…');
+    await vscode.runCommand('JetStream: Apply Configuration…');
     await vscode.pickQuickPick('Configuration files of shop');
     await vscode.page.locator('.monaco-diff-editor').waitFor();
     await expectInEditor(/^Plan for context shop/);

@@ -55,7 +55,7 @@ async function showRestore(vscode: VscodePage): Promise<void> {
 
 async function showPlan(vscode: VscodePage, workspace: string): Promise<void> {
   await vscode.runCommand('View: Close All Editors');
-  await vscode.runContextMenuEntry('Contexts', /^shop/, 'Back Up Configuration…');
+  await vscode.runContextMenuEntry('Contexts', /^shop/, 'Save Configuration…');
   await planOrdersLimitChange(vscode, workspace);
   await retryInputUntil(
     () => vscode.page.locator('.activitybar').getByRole('tab', { name: 'JetStream' }).click(),
@@ -75,8 +75,10 @@ async function showRecovery(vscode: VscodePage, cluster: Cluster): Promise<void>
   });
   await vscode.runCommand('View: Close All Editors');
   await vscode.page.setViewportSize({ width: 1100, height: 760 });
-  await vscode.runCommand('JetStream: Show Recovery Map');
+  await vscode.runCommand('JetStream: Assess Recovery…');
   const map = new RecoveryMapPage(vscode.page);
+  await map.server(lostServer).waitFor();
+  await vscode.runCommand('View: Close Primary Side Bar');
   await map.server(lostServer).click();
   await map.row('RETURNS').filter({ hasText: 'unrecoverable' }).waitFor();
 }

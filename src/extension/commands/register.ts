@@ -52,10 +52,12 @@ export function registerCommands(load: LoadCommands, ui: { log: Log; notifier: N
     registrations.add(commands.registerCommand(commandId(commandName), handler));
   }
   for (const commandName of titleCommandNames) {
-    const run = async () =>
-      commandName === 'addBackupLocation' || commandName === 'showBackupHistory'
-        ? (await load()).rows[commandName](emptySelection)
-        : (await load()).table[commandName].prompt(emptySelection);
+    const run = async () => {
+      const { table, rows } = await load();
+      return await (isApiCommand(commandName)
+        ? table[commandName].prompt(emptySelection)
+        : rows[commandName](emptySelection));
+    };
     const handler = () => runInteractively(commandName, ui.notifier, run);
     registrations.add(commands.registerCommand(titleCommandId(commandName), handler));
   }
@@ -79,6 +81,10 @@ export function registerCommands(load: LoadCommands, ui: { log: Log; notifier: N
     registrations.add(commands.registerCommand(commandId(commandName), handler));
   }
   return registrations;
+}
+
+function isApiCommand(commandName: string): commandName is ApiCommandName {
+  return apiCommandNames.some((name) => name === commandName);
 }
 
 /** Exposes the commands as functions for the extension's API. */

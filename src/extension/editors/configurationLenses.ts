@@ -30,7 +30,7 @@ export function registerConfigurationLenses(contexts: FileContexts): Disposable 
 async function buildLenses(document: TextDocument, contexts: FileContexts): Promise<CodeLens[]> {
   // The commands read the saved file, not the editor's contents.
   if (document.isDirty) {
-    const title = t('Save to Compare or Apply');
+    const title = t('Save to Diff or Apply');
     return [new CodeLens(firstLine, { title, command: 'workbench.action.files.save' })];
   }
   const found = await contexts.of(document.fileName);
@@ -44,7 +44,7 @@ async function buildLenses(document: TextDocument, contexts: FileContexts): Prom
       arguments: target,
     }),
     new CodeLens(firstLine, {
-      title: isBackup ? t('Restore Configuration…') : escapeIcons(sanitizeLine(formatApplyTitle(found))),
+      title: isBackup ? t('Apply Configuration…') : escapeIcons(sanitizeLine(formatApplyTitle(found))),
       command: commandId('restoreConfiguration'),
       arguments: target,
     }),
@@ -52,7 +52,7 @@ async function buildLenses(document: TextDocument, contexts: FileContexts): Prom
 }
 
 function formatCompareTitle({ context }: ContextOfFile): string {
-  return context === undefined ? t('Compare with Server…') : t('Compare with Server');
+  return context === undefined ? t('Diff with Server…') : t('Diff with Server');
 }
 
 function formatApplyTitle({ context, missing }: ContextOfFile): string {

@@ -45,7 +45,7 @@ function formatTitle({ id, targets }: RunbookCommand): string {
     case 'cleanUpRestore':
       return t('Clean Up {0}…', streamsLabel);
     case 'compareWithLive':
-      return t('Compare with Server…');
+      return t('Diff with Server…');
     case 'openBackupFolder':
       return t('Open Backup Folder…');
   }

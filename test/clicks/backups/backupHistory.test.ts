@@ -69,7 +69,7 @@ describe('the backup history screen', () => {
     assert.doesNotMatch(await vscode.editorText(), /second order/);
 
     await vscode.runCommand(command);
-    await history.press('Compare with Server');
+    await history.press('Diff with Server');
     await vscode.waitForNotification(/No difference in configuration/);
     assert.equal(await page.getByRole('tab', { name: /^History of/ }).count(), 1);
 

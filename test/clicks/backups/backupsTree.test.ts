@@ -20,7 +20,7 @@ import type { VscodePage } from '../../support/vscode/vscodePage';
 import { startSampleSet } from '../../unit/backupSet/sampleSet';
 
 const dataMenu = ['Restore Streams…', 'Verify Backup…', 'Run Restore Drill…'];
-const configurationMenu = ['Compare with Server', 'Compare Backup Configurations…', 'Restore Configuration…'];
+const configurationMenu = ['Diff Configuration with Server', 'Diff Backup Configurations…', 'Apply Configuration…'];
 const exportMenu = ['Export as .tgz…', 'Extract to Server Data Directory…'];
 const backupMenu = [...dataMenu, ...configurationMenu, ...exportMenu, 'Open File…'];
 const fileMenu = ['Reveal in Explorer View', 'Copy Path'];
@@ -83,7 +83,7 @@ describe('the Backups view in the workbench', () => {
     await vscode.collapseTreeRow('Backups', oldRow);
 
     // Opening a backup that is already listed reveals its row instead of adding a second one.
-    await vscode.runCommand('JetStream: Open Backup Folder…');
+    await vscode.runTitleMenuEntry('Backups', 'Open Backup Folder…');
     await vscode.chooseFolder(set);
     await vscode.view('Backups').locator('.monaco-list-row.focused').filter({ hasText: setRow }).waitFor();
     assert.equal(await vscode.view('Backups').locator('.monaco-list-row').filter({ hasText: setRow }).count(), 1);
@@ -103,8 +103,8 @@ describe('the Backups view in the workbench', () => {
     await vscode.screenshotInBothThemes('backups');
     await vscode.collapseTreeRow('Backups', setRow);
 
-    // The title button ignores the focused row. Its dialog starts in the workspace, not in the backup of the open file.
-    await vscode.clickTitleButton('Backups', 'Open Backup Folder…');
+    // The view's menu ignores the focused row. Its dialog starts in the workspace, not in the backup of the open file.
+    await vscode.runTitleMenuEntry('Backups', 'Open Backup Folder…');
     const folderInput = vscode.page.locator('input.input[placeholder="Folder path"]');
     await eventually(async () => assert.equal(await folderInput.inputValue(), `${temp('workspace')}/`));
     await vscode.chooseFolder(account);
@@ -133,8 +133,8 @@ describe('the Backups view in the workbench', () => {
 
   it('removes an abandoned set with its button, deletes a damaged set with Delete, and renames a set with F2', async () => {
     const vscode = await openBackupsView();
-    for (const name of ['Back Up Account', 'Open Backup Folder']) {
-      await vscode.view('Backups').getByRole('button', { name }).waitFor();
+    for (const name of ['Back Up Account', 'Add Backup Location']) {
+      await vscode.view('Backups').getByRole('button', { name, exact: true }).waitFor();
     }
 
     const damaged = backdateSet(await createSampleSet(backups(), ['EVENTS']), '2026-01-02');

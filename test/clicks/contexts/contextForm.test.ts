@@ -49,6 +49,11 @@ describe('the context form', () => {
     await vscode.page.keyboard.press('Enter');
   }
 
+  async function testConnection(): Promise<void> {
+    await vscode.openContainer('JetStream');
+    await vscode.runContextMenuEntry('Contexts', /^local/, 'Test Connection');
+  }
+
   it('saves nothing until a wrong password is corrected, when adding and when editing', async () => {
     await vscode.runCommand('JetStream: Add Context…');
     await answer(/^Server URLs/, server.url);
@@ -77,7 +82,7 @@ describe('the context form', () => {
     await enterCredentials(wrongPassword);
     await vscode.waitForDialog(/the server rejected the user name or password/);
     await vscode.answerDialog('Cancel');
-    await vscode.runCommand('JetStream: Test Connection');
+    await testConnection();
     await vscode.waitForNotification(/Context "local" works/);
     assert.equal(readContext().password, password);
 
@@ -134,7 +139,7 @@ describe('the context form', () => {
     await addContext();
     await vscode.answerDialog('Allow');
     await vscode.waitForNotification(/Context "local" was saved and works/);
-    await vscode.runCommand('JetStream: Test Connection');
+    await testConnection();
     await vscode.waitForNotification(/Context "local" works/);
   });
 });

@@ -101,9 +101,8 @@ describe('Contexts view in the workbench', () => {
       'Restore Streams…',
       'Schedule Backups…',
       'Show Backup History',
-      'Show Recovery Map',
-      ...['Back Up Configuration…', 'Compare with Server', 'Back Up Account (Configuration Only)'],
-      ...['Assess Recovery…', 'Open Runbook'],
+      'Assess Recovery…',
+      ...['Save Configuration…', 'Diff Configuration with Server', 'Apply Configuration…'],
       ...['Select Context', 'Edit Context…', 'Test Connection', 'Refresh', 'Remove Context…'],
     ];
     assert.deepEqual(await vscode.readMenuEntries('Contexts', /^clicked/), entries);
@@ -181,8 +180,8 @@ describe('Contexts view in the workbench', () => {
     await vscode.pickNewestBackup();
     await expectInEditor(/ORDERS in Backup [^]*1199 /);
     await eventually(async () => {
-      const offered = (await vscode.findMatchingCommands('JetStream: Delete')).join();
-      assert.match(offered, /Delete Stream/);
+      const offered = (await vscode.findMatchingCommands('JetStream: Message')).join();
+      assert.match(offered, /Go to Message/);
       assert.doesNotMatch(offered, /Delete Message/);
     });
 

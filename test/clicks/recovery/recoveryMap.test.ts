@@ -101,7 +101,7 @@ describe('the Recovery map', () => {
     await (await vscode.treeRow('Recovery', /^shop/)).locator('.label-name').click();
     await map.waitForRows(degradedRows);
     assert.equal(await page.getByRole('tab', { name: /^Recovery: shop/ }).count(), 1);
-    await vscode.runCommand('JetStream Recovery: Stop Simulation');
+    await vscode.runCommand('JetStream: Stop Simulation');
     await map.waitForRows(healthyRows);
     assert.equal(await map.server(markupServer).isChecked(), false);
   });
@@ -110,10 +110,11 @@ describe('the Recovery map', () => {
     const { cluster, contexts } = await startShop();
     const settings = { 'jetstream.systemContexts': { shop: 'system' } };
     const { vscode, map } = await open(contexts, { settings, theme: 'highContrast' });
-    // The Recovery view stays collapsed, so only the map causes the refreshes.
-    await vscode.runCommand('JetStream: Show Recovery Map');
+    await vscode.runCommand('JetStream: Assess Recovery…');
     await vscode.pickQuickPick('shop');
     await map.waitFor(/The meta group \(3 servers, 2 required\) has quorum/);
+    // Collapse the Recovery view, so that only the map causes the refreshes.
+    await vscode.view('Recovery').locator('.pane-header .twisty-container').click();
     await map.server('n1').check();
     await map.waitFor('If n1 were lost');
     await vscode.screenshot('map-simulation-high-contrast');

@@ -69,7 +69,7 @@ describe('Stream resets and pruning in the workbench', () => {
     assert.equal((await readPayloads(url, 'ORDERS')).length, 500);
     await vscode.treeRow('Backups', /safety backup before a replacement/);
 
-    await vscode.clickRowButton('Recovery', /^EVENTS/, 'Accept Reset…');
+    await vscode.clickRowButton('Recovery', /^EVENTS/, 'Accept Data Loss…');
     await vscode.waitForDialog(/Accept the reset of EVENTS\?.*20 messages/);
     await vscode.screenshot('reset-accept');
     await vscode.answerDialog('Accept Reset');
@@ -105,7 +105,7 @@ describe('Stream resets and pruning in the workbench', () => {
     await vscode.screenshot('reset-several');
     await vscode.page.keyboard.press('Escape');
 
-    await vscode.clickRowButton('Recovery', /^ORDERS/, 'Accept Reset…');
+    await vscode.clickRowButton('Recovery', /^ORDERS/, 'Accept Data Loss…');
     await vscode.answerDialog('Accept Reset');
     await vscode.waitForTreeRowRemoval('Recovery', /^ORDERS.*lost/);
     await vscode.treeRow('Recovery', /^PAYMENTS.*lost/);

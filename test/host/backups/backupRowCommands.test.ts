@@ -75,7 +75,7 @@ describe('commands on the rows of the Backups view', () => {
       const document = window.activeTextEditor?.document;
       assert.ok(document, 'no editor is active');
       assert.match(document.getText(), /"name": "ORDERS"/);
-      assert.deepEqual(await readLensTitles(document.uri), ['Compare with Server', 'Restore Configuration…']);
+      assert.deepEqual(await readLensTitles(document.uri), ['Diff with Server', 'Apply Configuration…']);
     });
   });
 

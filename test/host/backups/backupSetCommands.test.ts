@@ -66,7 +66,7 @@ describe('the backup set commands', () => {
     // edited.
     const document = await workspace.openTextDocument(join(directory, 'config', 'stream_ORDERS.json'));
     const titles = await readLensTitles(document.uri);
-    assert.ok(titles.includes('Restore Configuration…'), titles.join());
+    assert.ok(titles.includes('Apply Configuration…'), titles.join());
     await window.showTextDocument(document);
     await eventually(async () => {
       // Text typed before the editor becomes read-only is kept, but it affects only this copy.

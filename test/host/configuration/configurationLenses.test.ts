@@ -54,7 +54,7 @@ describe('the CodeLenses of configuration files', () => {
       return [command?.title, command?.command, target?.context, target?.source];
     });
   const expectedLenses = (source: string, context: string) => [
-    ['Compare with Server', 'jetstream.compareWithLive', context, source],
+    ['Diff with Server', 'jetstream.compareWithLive', context, source],
     [`Apply to ${context}`, 'jetstream.restoreConfiguration', context, source],
   ];
 
@@ -80,8 +80,8 @@ describe('the CodeLenses of configuration files', () => {
     // A file in a backup is not editable, so it offers a restore instead of Apply.
     await eventually(async () =>
       assert.deepEqual(await readLensSummaries(Uri.file(file)), [
-        ['Compare with Server', 'jetstream.compareWithLive', 'lens one', file],
-        ['Restore Configuration…', 'jetstream.restoreConfiguration', 'lens one', file],
+        ['Diff with Server', 'jetstream.compareWithLive', 'lens one', file],
+        ['Apply Configuration…', 'jetstream.restoreConfiguration', 'lens one', file],
       ]),
     );
   });
@@ -89,7 +89,7 @@ describe('the CodeLenses of configuration files', () => {
   it('prompt for a context if the file is in the folder of a context that does not exist', async () => {
     const file = await writeAndOpen(['gone', 'config', 'stream_ORDERS.json'], stream);
     assert.deepEqual(await readLensSummaries(file.uri), [
-      ['Compare with Server…', 'jetstream.compareWithLive', undefined, file.fileName],
+      ['Diff with Server…', 'jetstream.compareWithLive', undefined, file.fileName],
       ['Apply to… (context gone does not exist)', 'jetstream.restoreConfiguration', undefined, file.fileName],
     ]);
   });
@@ -114,7 +114,7 @@ describe('the CodeLenses of configuration files', () => {
     const edit = new WorkspaceEdit();
     edit.insert(document.uri, new Position(1, 0), '\n');
     await workspace.applyEdit(edit);
-    const saveLens = ['Save to Compare or Apply', 'workbench.action.files.save', undefined, undefined];
+    const saveLens = ['Save to Diff or Apply', 'workbench.action.files.save', undefined, undefined];
     assert.deepEqual(await readLensSummaries(document.uri), [saveLens]);
     await commands.executeCommand('workbench.action.files.save');
     await eventually(async () =>

@@ -126,7 +126,7 @@ describe('configuration drift in the Contexts tree', () => {
     replaceInFile(join(config, 'stream_ORDERS.json'), '"max_msgs": -1', '"max_msgs": 5');
     await eventually(async () => assert.equal(await tree.readFilesSummary(), '1 differs'));
     const tooltip = (await tree.row('ORDERS')).tooltip()?.value ?? '';
-    assert.match(tooltip, /Differs from stream\\_ORDERS\.json in 1 field\. Run Compare with Server/);
+    assert.match(tooltip, /Differs from stream\\_ORDERS\.json in 1 field\. Run Diff Configuration with Server/);
     assert.match(tooltip, /max\\_msgs: 5&nbsp;→&nbsp;-1/);
     replaceInFile(join(config, 'stream_ORDERS_consumer_NEW.json'), '"max_ack_pending": 1000', '"max_ack_pending": 7');
     rmSync(join(config, 'stream_ORDERS_consumer_DISPATCH.json'));

@@ -15,8 +15,8 @@ import { EntryRestorePrompts } from './entryRestorePrompts';
 import { withLeafNodeConsent } from './withLeafNodeConsent';
 
 /**
- * Creates the commands for keys and objects. Rows and documents have their own commands, because the titles in the
- * Command Palette would be too long for a menu.
+ * Creates the commands for keys and objects. The commands in `table` prompt for an entry, and those in `rows` act on the
+ * selected one.
  */
 export function createBucketCommands(
   services: EntryServices & { backupSets: BackupSets; guard: ContextGuard; log: Log },
@@ -35,8 +35,10 @@ export function createBucketCommands(
     (action: (entry: EntryTarget) => Promise<void>): RowCommand =>
     (selection) =>
       ifChosen(entriesOf(selection)[0], action);
-  const chooseEntry = async (title: string, canBeDeleted?: boolean) => {
-    const bucket = await prompts.chooseBucket(title);
+  const chooseBucket = async (selection: Selection, title: string) =>
+    findSelectedBucket(selection) ?? (await prompts.chooseBucket(title));
+  const chooseEntry = async (selection: Selection, title: string, canBeDeleted?: boolean) => {
+    const bucket = await chooseBucket(selection, title);
     return bucket && (await prompts.chooseEntry(bucket, title, canBeDeleted));
   };
 
@@ -44,16 +46,18 @@ export function createBucketCommands(
     table: {
       listEntries: {
         run: api.listEntries,
-        prompt: async () =>
-          ifChosen(await prompts.chooseBucket(t('Browse Bucket')), (bucket) => actions.browseBucket(bucket)),
+        prompt: async (selection) =>
+          ifChosen(await chooseBucket(selection, t('Browse Bucket')), (bucket) => actions.browseBucket(bucket)),
       },
       getEntry: {
         run: api.getEntry,
-        prompt: async () => ifChosen(await chooseEntry(t('Open Key or Object')), (entry) => actions.open(entry)),
+        prompt: async (selection) =>
+          ifChosen(await chooseEntry(selection, t('Open Key or Object')), (entry) => actions.open(entry)),
       },
       getEntryHistory: {
         run: api.getEntryHistory,
-        prompt: async () => ifChosen(await chooseEntry(t('Show History'), true), (entry) => actions.showHistory(entry)),
+        prompt: async (selection) =>
+          ifChosen(await chooseEntry(selection, t('Show History'), true), (entry) => actions.showHistory(entry)),
       },
       compareBucket: {
         run: api.compareBucket,

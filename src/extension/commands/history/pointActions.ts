@@ -6,9 +6,9 @@ import type { SelectedPoint } from './historyState';
 
 export const actions: Readonly<Record<ActionName, { command: ApiCommandName; label: () => string }>> = {
   restore: { command: 'restoreStream', label: () => t('Restore…') },
-  restoreConfiguration: { command: 'restoreConfiguration', label: () => t('Restore Configuration…') },
+  restoreConfiguration: { command: 'restoreConfiguration', label: () => t('Apply Configuration…') },
   browse: { command: 'showMessages', label: () => t('Browse Messages') },
-  compareWithLive: { command: 'compareWithLive', label: () => t('Compare with Server') },
+  compareWithLive: { command: 'compareWithLive', label: () => t('Diff with Server') },
   compareBackups: { command: 'compareBackups', label: () => t('Compare with Backup…') },
   verify: { command: 'verifyBackup', label: () => t('Verify') },
 };

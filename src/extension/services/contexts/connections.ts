@@ -24,6 +24,9 @@ export class Connections implements Disposable {
   private readonly owned = new Disposables();
   private readonly changes = this.owned.add(new EventEmitter<ConnectionChange>());
   readonly onDidChangeState: Event<ConnectionChange> = this.changes.event;
+  private readonly clusterUses = this.owned.add(new EventEmitter<void>());
+  /** Fires before each request to a context whose JetStream is clustered. */
+  readonly onDidUseCluster: Event<void> = this.clusterUses.event;
   private isDisposed = false;
   private readonly connectionsByContext = new Map<string, SharedConnection>();
   /** Last connection error by context, so that the same error is logged only once across retries. */
@@ -115,7 +118,9 @@ export class Connections implements Disposable {
       for (;;) {
         const { timesClosed } = shared;
         try {
-          return await request(await shared.api(quietly));
+          const api = await shared.api(quietly);
+          if (api.clustered) this.clusterUses.fire();
+          return await request(api);
         } catch (error) {
           if (shared.timesClosed === timesClosed || this.isDisposed) throw error;
           assertMayConnect();

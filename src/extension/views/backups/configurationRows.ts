@@ -137,7 +137,7 @@ class SavedConfigurationRow extends Row {
 
   override tooltip(): MarkdownString {
     return buildTooltip(this.label, [
-      [t('To undo the change'), t('Run Restore Configuration with updates enabled')],
+      [t('To undo the change'), t('Run Apply Configuration with updates enabled')],
       [t('Folder'), this.path],
     ]);
   }

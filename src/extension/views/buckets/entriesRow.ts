@@ -49,7 +49,7 @@ export class EntriesRow extends Row implements EntryListTarget {
       this.place,
     );
     item.iconPath = new ThemeIcon(filter === '' ? 'list-unordered' : 'filter-filled');
-    item.contextValue = `bucketList filter compare refresh${parent === undefined ? ' close' : ''}`;
+    item.contextValue = `bucketList filter compare refresh ${parent === undefined ? 'close' : 'find'}`;
     return item;
   }
 

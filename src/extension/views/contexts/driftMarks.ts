@@ -47,10 +47,10 @@ export const onlyInFilesMark: DriftMark = {
 };
 
 const nextSteps: Readonly<Record<DriftMarkKind, string>> = {
-  differs: t('Run Compare with Server to see the differences, or Back Up Configuration to update the file.'),
-  withoutFile: t('Run Back Up Configuration to create the file.'),
-  onlyInFiles: t('Run Restore Configuration to create it.'),
-  unreadable: t('Fix the file, or run Back Up Configuration to recreate it.'),
+  differs: t('Run Diff Configuration with Server to see the differences, or Save Configuration to update the file.'),
+  withoutFile: t('Run Save Configuration to create the file.'),
+  onlyInFiles: t('Run Apply Configuration to create it.'),
+  unreadable: t('Fix the file, or run Save Configuration to recreate it.'),
 };
 
 /** Returns a sentence that explains how to resolve the drift. */

@@ -105,7 +105,7 @@ class DifferenceRow extends Row {
     item.description = joinWithDots(consumer === undefined ? '' : t('consumer of {0}', stream), fields);
     item.iconPath = new ThemeIcon('diff');
     item.contextValue = 'file differs';
-    item.command = { command: commandId('compareWithLive'), title: t('Compare with Server'), arguments: [this] };
+    item.command = { command: commandId('compareWithLive'), title: t('Diff with Server'), arguments: [this] };
     const mark = driftMarkOf(state);
     if (mark !== undefined) item.resourceUri = createMarkUri(mark, item.id);
     return item;

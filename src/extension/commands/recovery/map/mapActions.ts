@@ -49,7 +49,11 @@ export function listStreamActions(entry: MapEntry, isSimulated: boolean): MapAct
     command?.id === 'promoteMirror' && { name: 'promoteMirror', label: t('Promote Mirror…'), target: { stream } },
     command?.id === 'removePeer' && { name: 'removePeer', label: t('Remove Peer…'), target: { stream } },
     verdict === 'leftByRestore' && { name: 'cleanUpRestore', label: t('Clean Up Failed Restore…'), target: { stream } },
-    lastVerifiedBackup?.reset !== undefined && { name: 'acceptReset', label: t('Accept Reset…'), target: { stream } },
+    lastVerifiedBackup?.reset !== undefined && {
+      name: 'acceptReset',
+      label: t('Accept Data Loss…'),
+      target: { stream },
+    },
     live !== undefined && verdict !== 'healthy' && runbookAction,
   ];
   const recommended = live === undefined && backup?.reset !== undefined ? 'restoreStream' : command?.id;

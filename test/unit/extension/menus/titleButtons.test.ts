@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { titleCommandId, titleCommandNames } from '../../../src/extension/ids';
-import { repositoryRoot } from '../../support/servers/tools';
+import { titleCommandId, titleCommandNames } from '../../../../src/extension/ids';
+import { repositoryRoot } from '../../../support/servers/tools';
 
 interface Manifest {
   contributes: { menus: Record<string, { command: string; when?: string }[]> };
@@ -14,7 +14,11 @@ describe('view title buttons', () => {
 
   it('use dedicated commands, because VS Code passes them the focused row', () => {
     const commands = new Set(menus['view/title']?.map(({ command }) => command));
-    const commandsThatIgnoreRows = ['jetstream.hideBackupFiles', 'jetstream.showBackupFiles'];
+    const commandsThatIgnoreRows = [
+      'jetstream.forgetPrivateKeys',
+      'jetstream.hideBackupFiles',
+      'jetstream.showBackupFiles',
+    ];
     assert.deepEqual([...commands].sort(), [...titleCommands, ...commandsThatIgnoreRows].sort());
   });
 

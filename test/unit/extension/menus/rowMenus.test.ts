@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { viewIds } from '../../../src/extension/ids';
-import { allRowCommands, buildRowMenu, listCommands, type RowMenu } from '../../support/vscode/trees/rowMenu';
+import { viewIds } from '../../../../src/extension/ids';
+import { allRowCommands, buildRowMenu, listCommands, type RowMenu } from '../../../support/vscode/trees/rowMenu';
 
 const maxTopLevelCommands = 6;
 const maxTopLevelEntries = 8;
@@ -17,6 +17,7 @@ const bucketRows = [
   'entry open compare history restore',
   'entryGroup restore',
   'bucketList filter compare refresh close',
+  'bucketList filter compare refresh find',
 ];
 
 /** The context values that the rows of each view can have. */
