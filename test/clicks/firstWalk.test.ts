@@ -148,9 +148,7 @@ describe('the steps of the README in a new profile', () => {
     await answer(/^Server URLs/, url);
     await vscode.pickQuickPick('None');
     await vscode.waitForNotification(/Context "prod" was saved and works.* 0 streams/);
-    await eventually(async () =>
-      assert.match(await vscode.editorText(), /Restore EVENTS.*ORDERS, or accept the reset/),
-    );
+    await eventually(async () => assert.match(await vscode.editorText(), /Restore EVENTS.*ORDERS, or accept the loss/));
     await vscode.runContextMenuEntry('Backups', /3 streams · .*encrypted/, 'Restore Streams…');
     await vscode.review.waitFor(/3 streams will be restored: 561 messages/);
     await vscode.screenshot('first-walk-review');

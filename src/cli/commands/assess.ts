@@ -55,7 +55,7 @@ function formatStreamTable({ streams, onlyInBackups = [] }: RecoveryReport): str
   ];
   const savedRows = onlyInBackups.map((stream) => [
     stream.name,
-    riskOf(stream) === undefined ? 'only in backups' : 'lost',
+    riskOf(stream) === undefined ? 'only in backups' : 'data loss',
     '0',
     formatTime(stream.lastVerifiedBackup),
   ]);

@@ -86,7 +86,7 @@ function toRestorePointRow(point: ListedRestorePoint): string[] {
   const { stream, directory, contents, consumers, condition, safety } = point;
   const notes = [
     point.isLatest && (point.isMissing ? 'latest, stream no longer exists' : 'latest'),
-    point.isBeforeReset && 'last before a reset',
+    point.isBeforeReset && 'last before a data loss',
     point.isIncrement === true && 'increment',
     contents === undefined && 'configuration only',
     safety !== undefined && describeSafety(safety),

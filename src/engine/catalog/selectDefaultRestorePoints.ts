@@ -180,11 +180,11 @@ function assertUnambiguous(catalog: Catalog, streams: readonly string[]): void {
     const reset = history && selectReset(history);
     if (history?.latest === undefined || history.latest.sample.messages === 0 || reset === undefined) continue;
     const earlier = history.resets.flatMap(({ before }) => (before === undefined ? [] : describePoint(before)));
-    const candidates = `After the reset: ${describePoint(history.latest)}. Before it: ${joinNames(earlier.reverse())}.`;
-    choices.set(stream, `Stream ${stream} was reset: ${reset.reason}. ${candidates}`);
+    const candidates = `After the loss: ${describePoint(history.latest)}. Before it: ${joinNames(earlier.reverse())}.`;
+    choices.set(stream, `Stream ${stream} lost data: ${reset.reason}. ${candidates}`);
   }
   if (choices.size === 0) return;
-  const advice = 'Specify the backup to restore as the source, exclude the stream, or accept the reset.';
+  const advice = 'Specify the backup to restore as the source, exclude the stream, or accept the loss.';
   throw new AmbiguousRestoreError([...choices.values(), advice].join(' '), [
     ...listLossAlternatives(findLatestLoss(catalog, streams)),
     ...(choices.size < streams.length ? [{ exclude: [...choices.keys()] }] : []),
@@ -206,7 +206,7 @@ function explainChoice(choice: Choice, { notes, omissions, alternatives }: Defau
   const ownReset = history.resets.find(({ lost }) => lost.includes(point));
   if (ownReset?.kind === 'lost') notes.push(`Stream ${stream} was lost, and is restored from before the loss.`);
   else if (ownReset !== undefined)
-    notes.push(`Stream ${stream} is restored from before its reset: ${ownReset.reason}.`);
+    notes.push(`Stream ${stream} is restored from before it lost data: ${ownReset.reason}.`);
 
   const newer = listRegularPoints(history).filter((each) => each.time > time);
   for (const [reason, group] of groupBy(newer, (each) => explainPassingOver(choice, each, ownReset))) {
@@ -223,10 +223,10 @@ function explainChoice(choice: Choice, { notes, omissions, alternatives }: Defau
 
   for (const { lost, before: last, hadMessages, reason, seenAt } of history.resets) {
     if (lost.includes(point) || !hadMessages || seenAt > before) continue;
-    const opening = `Stream ${stream} was also reset at ${new Date(seenAt).toISOString()}: ${reason}.`;
+    const opening = `Stream ${stream} also lost data at ${new Date(seenAt).toISOString()}: ${reason}.`;
     const text =
       last === undefined
-        ? `Stream ${stream} was reset: ${reason}. It has no good backup from before the reset.`
+        ? `Stream ${stream} lost data: ${reason}. It has no good backup from before the loss.`
         : `${opening} The last good backup before that is not restored: ${describePoint(last)}.`;
     const isIntended = before < Infinity && sample.messages > 0;
     (isIntended ? notes : omissions).push(text);
@@ -244,7 +244,7 @@ const passReasons = {
   failedDrill: { one: 'failed a drill', many: 'failed a drill', isIntended: false },
   damaged: { one: 'is damaged', many: 'are damaged', isIntended: false },
   incomplete: { one: 'is incomplete', many: 'are incomplete', isIntended: false },
-  afterReset: { one: 'is from after the reset', many: 'are from after the reset', isIntended: false },
+  afterReset: { one: 'is from after the loss', many: 'are from after the loss', isIntended: false },
   noConsumers: {
     one: 'has the same messages but no consumers',
     many: 'have the same messages but no consumers',
@@ -336,7 +336,7 @@ function noRestorePointError(catalog: Catalog, stream: string, before = Infinity
       'notABackup',
       `Stream ${stream} has no backup from before ${new Date(before).toISOString()}.`,
     );
-  const reset = resets.map(({ reason }) => `Stream ${stream} was reset: ${reason}. `).at(-1) ?? '';
+  const reset = resets.map(({ reason }) => `Stream ${stream} lost data: ${reason}. `).at(-1) ?? '';
   const withData = points.findLast(({ sample }) => sample !== undefined);
   if (withData !== undefined) {
     const missing = catalog.findMissingAncestor(withData);

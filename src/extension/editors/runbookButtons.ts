@@ -37,7 +37,7 @@ function formatTitle({ id, targets }: RunbookCommand): string {
         ? t('Remove {0} from the Cluster…', server)
         : t('Remove {0} from {1}…', server, streamsLabel);
     case 'acceptReset':
-      return t('Accept Reset of {0}…', streamsLabel);
+      return t('Accept Data Loss of {0}…', streamsLabel);
     case 'addContext':
       return t('Add Context…');
     case 'chooseSystemContext':

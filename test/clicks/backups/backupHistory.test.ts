@@ -114,7 +114,7 @@ describe('the backup history screen', () => {
       await history.waitForHeadline('The last backup succeeded 7 h ago, but ORDERS lost messages.');
       await history.cell(/^ORDERS, .*, Damaged/).waitFor();
       await history.cell(/^ORDERS, .*, Reset$/).click();
-      await history.waitForDetails(/Last good backup before the reset: 28,800 messages/);
+      await history.waitForDetails(/Last good backup before the loss: 28,800 messages/);
       for (const width of [1280, 720]) {
         await vscode.page.setViewportSize({ width, height: 800 });
         await eventually(async () => {

@@ -88,7 +88,7 @@ describe('the restore command', () => {
     await createStream('ORDERS', 'recreated');
     const after = await backUp();
     const { log } = await run(2, ...replaceOrders, '--yes', '--confirm', 'ORDERS');
-    assert.ok(log.includes(`After the reset: ${after}`) && log.includes(`Before it: ${before}`), log);
+    assert.ok(log.includes(`After the loss: ${after}`) && log.includes(`Before it: ${before}`), log);
   });
 
   it('replaces only empty streams with replace-empty, and exits with 3 for the others', async () => {

@@ -64,7 +64,7 @@ describe('the commands that read a backup location', () => {
     for (const name of ['ORDERS', 'PAY', 'JOBS']) await deleteStream(server.url, name);
     await createQueue();
     await backUp();
-    assert.match((await run(7, 'status')).out, /ORDERS: It was reset: it no longer exists/);
+    assert.match((await run(7, 'status')).out, /ORDERS: It lost data: it no longer exists/);
   });
 
   it('warn about a status pattern that selects no stream', async () => {

@@ -91,8 +91,8 @@ describe('a restore without a source', () => {
 
     it('is incomplete and reports the reset, as status does', async () => {
       await site.wipe();
-      assert.match((await site.startTool('status').ended).output, /ORDERS: It was reset/);
-      assert.match(await site.run(3, 'restore', '--yes'), /ORDERS was reset.* no good backup from before the reset/);
+      assert.match((await site.startTool('status').ended).output, /ORDERS: It lost data/);
+      assert.match(await site.run(3, 'restore', '--yes'), /ORDERS lost data.* no good backup from before the loss/);
     });
 
     it('is preceded by an assessment that reports the reset', async () => {

@@ -65,6 +65,6 @@ describe('an off-site copy of a location', () => {
     await site.wipe();
     await site.startTool('backup').ended;
     await copyWithTool(set);
-    assert.match(await site.run(7, 'status', ...offSite), /2 streams with an open reset/);
+    assert.match(await site.run(7, 'status', ...offSite), /2 streams with data loss/);
   });
 });

@@ -33,7 +33,7 @@ describe('the effect of a restore on the status of its location', () => {
     await site.run(0, 'restore', '--server', (await site.startScratchServer()).url, '--yes');
     await site.run(7, 'status');
     await site.backUp();
-    assert.match(await site.run(7, 'status'), /2 streams with an open reset/);
+    assert.match(await site.run(7, 'status'), /2 streams with data loss/);
   });
 
   it('opens no reset if an older set is restored to another server', async () => {

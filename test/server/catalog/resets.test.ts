@@ -76,7 +76,7 @@ eachServerTiered('the catalog of real backups', (server, version) => {
     const third = await backUp();
     const { status: backupStatus, details } = assessBackup(first);
     assert.equal(backupStatus, 'ok');
-    assert.match(details[0] ?? '', /^Stream ORDERS was reset: it ends at sequence 0, .* has 500 messages/);
+    assert.match(details[0] ?? '', /^Stream ORDERS lost data: it ends at sequence 0, .* has 500 messages/);
     assert.deepEqual([first.resets?.[0]?.directory, second.resets], [goodBackup.directory, undefined]);
     assert.deepEqual(await readRecoveryStatus(), ['behindBackup', goodBackup.directory]);
     assert.deepEqual(deletedSetDirectories(await runPrune(temp(), { keepLast: 3 })), []);
@@ -92,7 +92,7 @@ eachServerTiered('the catalog of real backups', (server, version) => {
     appendFileSync(join(directory, 'config', 'stream_ORDERS.json'), '\n');
     await withClient(server().url, (_, jsm) => jsm.streams.purge('ORDERS'));
     const afterPurge = await backUp();
-    assert.match(assessBackup(afterPurge).details[0] ?? '', /^Stream ORDERS was reset: .* is damaged or unverified/);
+    assert.match(assessBackup(afterPurge).details[0] ?? '', /^Stream ORDERS lost data: .* is damaged or unverified/);
     assert.deepEqual([afterPurge.resets?.[0]?.directory, afterPurge.resets?.[0]?.isVerified], [directory, false]);
     assert.deepEqual(deletedSetDirectories(await runPrune(temp(), { keepLast: 1 })), []);
   });

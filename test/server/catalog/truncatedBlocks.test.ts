@@ -29,9 +29,9 @@ describe(`the command-line tool after nats-server ${version} has lost a part of 
       await site.backUp();
       await prune();
       assert.equal(site.listSets()[0], complete);
-      assert.match(warnings, /ORDERS was reset/);
+      assert.match(warnings, /ORDERS lost data/);
       const status = await site.run(7, 'status');
-      assert.match(status, new RegExp(`^  ${basename(complete)} \\(\\d.*B\\): .*ORDERS before a reset`, 'm'));
+      assert.match(status, new RegExp(`^  ${basename(complete)} \\(\\d.*B\\): .*ORDERS before a data loss`, 'm'));
       await site.runPrinted(0, status, '--stream ORDERS', '--confirm', 'ORDERS');
       assert.deepEqual(await site.countMessages(), { ORDERS: total });
       await site.run(0, 'status');

@@ -35,7 +35,7 @@ describe('the command-line tool after a server has lost its disk', () => {
       await createDrainedQueue(count);
       await site.backUp();
       const status = await site.run(7, 'status');
-      assert.match(status, /^ORDERS: It was reset[^]*^PAYMENTS: It was reset/m);
+      assert.match(status, /^ORDERS: It lost data[^]*^PAYMENTS: It lost data/m);
       await prune('--keep-deleted', '1ms');
       await site.run(0, 'restore', '--existing', 'skip', '--yes');
       assert.deepEqual(await site.countMessages(), { JOBS: 0, ORDERS: 30, PAYMENTS: 20 });

@@ -30,7 +30,7 @@ for (const { folder, record } of readFixtures()) {
       const name = ['--name', context];
       await site.run(0, 'restore', ...name, '--yes');
       assert.deepEqual(await site.countMessages(), { [stream]: 2 });
-      assert.doesNotMatch(await site.run(0, 'backup', ...name), /was reset|lost messages/);
+      assert.doesNotMatch(await site.run(0, 'backup', ...name), /lost data|lost messages/);
       await site.run(0, 'status', ...name);
       rmSync(join(copy, '.catalog'), { recursive: true });
       await site.run(0, 'status', ...name);
@@ -73,7 +73,7 @@ describe(`a location that release ${commit} shares with the current code @quick`
     await backUpWithRelease();
     assert.equal(await checkWithRelease(['ORDERS']), 'ok');
     await site.run(0, 'status');
-    assert.doesNotMatch(await site.run(0, 'backup'), /was reset|no longer exist/);
+    assert.doesNotMatch(await site.run(0, 'backup'), /lost data|no longer exist/);
     await site.run(0, 'prune', '--keep-last', '1', '--yes');
     assert.match(await site.run(0, 'status'), /^IMPORT: The stream no longer exists/m);
   });

@@ -128,7 +128,7 @@ export class ToolDriver implements HistoryDriver {
   async acceptReset(stream: string): Promise<boolean> {
     const { out, output } = await this.site.startTool('status', '--accept-reset', stream, '--json').ended;
     const { result } = JSON.parse(out) as { result?: BackupStatus };
-    if (result === undefined) assert.match(output, /no open reset/);
+    if (result === undefined) assert.match(output, /no open data loss/);
     return result !== undefined;
   }
 

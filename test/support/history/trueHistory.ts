@@ -369,7 +369,7 @@ export class TrueHistory {
     for (const [, set = '', stream = ''] of printed.join('\n').matchAll(/restore \S*\/(\S+) --stream (\S+)/g))
       offers.push({ stream, set });
     for (const [, stream = '', candidates = ''] of output.matchAll(
-      /Stream (\S+) was reset: .*?After the reset: (.*?messages?\)\. Before it: .*?\))\./g,
+      /Stream (\S+) lost data: .*?After the loss: (.*?messages?\)\. Before it: .*?\))\./g,
     ))
       for (const [, set = ''] of candidates.matchAll(/\/([^/\s]+) \(/g)) offers.push({ stream, set });
     return offers;

@@ -138,7 +138,7 @@ describe('retention', () => {
       [
         'The newest verified backup of A and B.',
         'The last backup of OLD before a deletion.',
-        'The last good backup of A before a reset that is still open.',
+        'The last good backup of A before a data loss that is still open.',
         'Newer verified backups replace everything in it.',
         'A safety backup that is the only copy of GONE.',
       ],

@@ -14,17 +14,17 @@ describe('the choice of a backup after a reset', () => {
   it('offers the backups from after and before each reset, newest first', () => {
     const others = [backupOn(3), backupOn(1)];
     assert.deepEqual(listChoices({ ...backupOn(2), reset: { ...reset, count: 3, latest: backupOn(4), others } }), [
-      'After the latest reset /4',
-      'Before the latest reset /3',
-      'Before an earlier reset /2',
-      'Before an earlier reset /1',
+      'After the latest loss /4',
+      'Before the latest loss /3',
+      'Before an earlier loss /2',
+      'Before an earlier loss /1',
     ]);
   });
 
   it('places the latest backup before a reset that only the live state shows', () => {
     assert.deepEqual(listChoices({ ...backupOn(1), reset: { ...reset, latest: backupOn(2) } }, '/2'), [
-      'Before the latest reset /2',
-      'Before an earlier reset /1',
+      'Before the latest loss /2',
+      'Before an earlier loss /1',
     ]);
   });
 

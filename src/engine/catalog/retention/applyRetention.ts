@@ -32,7 +32,7 @@ export type KeepReason =
  * reported.
  */
 const explanations: Readonly<Record<KeepReason, (streams: string, rule: RetentionRule) => string>> = {
-  beforeReset: (streams) => `The last good backup of ${streams} before a reset that is still open.`,
+  beforeReset: (streams) => `The last good backup of ${streams} before a data loss that is still open.`,
   newest: (streams) => `The newest verified backup of ${streams}.`,
   newestPartial: (streams) => `The newest partial backup of ${streams}. It lacks messages or consumers.`,
   onlyCopy: (streams) => `A safety backup that is the only copy of ${streams}.`,
@@ -44,7 +44,7 @@ const explanations: Readonly<Record<KeepReason, (streams: string, rule: Retentio
   lastReady: (streams) => `The newest backup of ${streams} that can be restored without a thaw.`,
   beforePartialLoss: (streams) => `The last good backup of ${streams} before a loss of messages in the last 30 days.`,
   deleted: (streams) => `The last backup of ${streams} before a deletion.`,
-  afterReset: (streams) => `The backup of ${streams} that revealed a reset that is still open.`,
+  afterReset: (streams) => `The backup of ${streams} that revealed a data loss that is still open.`,
   recentSafety: (streams) => `A safety backup of ${streams} that is less than 30 days old.`,
   neededSafety: (streams) => `A safety backup of ${streams} that no later good backup replaces.`,
   beforeKeyChange: (streams) =>

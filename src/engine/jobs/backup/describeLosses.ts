@@ -17,9 +17,9 @@ export function describeLosses({
   const resetStreams = new Set(resets.map(({ stream }) => stream));
   const missing = missingStreams.filter((stream) => !resetStreams.has(stream));
   const warnings = resets.slice(0, maxListedStreams).map(describeReset);
-  if (resets.length > maxListedStreams) warnings.push(`In total, ${countOf(resets.length, 'stream')} were reset.`);
+  if (resets.length > maxListedStreams) warnings.push(`In total, ${countOf(resets.length, 'stream')} lost data.`);
   if (resets.length > 0)
-    warnings.push('The backups from before a reset are kept until you restore the data or accept the reset.');
+    warnings.push('The backups from before the loss are kept until you restore the data or accept the loss.');
   for (const { stream, reason, directory } of partialLosses.slice(0, maxListedStreams))
     warnings.push(`Stream ${stream} lost messages: ${reason}. Its backup in ${directory} is kept for 30 days.`);
   if (partialLosses.length > maxListedStreams)
@@ -54,13 +54,13 @@ export function describeDeletedConsumers(deleted: readonly DeletedConsumers[] = 
 export function describeExpectedResets(patterns: readonly string[] = [], streams: readonly StreamInfo[]): string[] {
   const isExpected = ({ config }: StreamInfo) => isStreamSelected(config.name, { streams: patterns });
   if (streams.length === 0 || !streams.every(isExpected)) return [];
-  return ['This backup cannot detect a wiped server, because resets are expected in all of its streams.'];
+  return ['This backup cannot detect a wiped server, because data loss is expected in all of its streams.'];
 }
 
 function describeReset({ stream, reason, messages, directory, isVerified }: FoundReset): string {
   const count = countOf(messages, 'message');
   const backup = isVerified
-    ? `Its last good backup before the reset has ${count}`
-    : `Its last backup before the reset has ${count}, but is damaged or unverified`;
-  return `Stream ${stream} was reset: ${reason}. ${backup}: ${directory}.`;
+    ? `Its last good backup before the loss has ${count}`
+    : `Its last backup before the loss has ${count}, but is damaged or unverified`;
+  return `Stream ${stream} lost data: ${reason}. ${backup}: ${directory}.`;
 }

@@ -36,7 +36,7 @@ export async function buildTimelines(
     if (event.before !== directory) event.before = undefined;
     event.streams.push(stream);
     resets.set(id, event);
-    addPoint(stream, toPoint(id, 'reset', before, `It was reset: ${reason}.`));
+    addPoint(stream, toPoint(id, 'reset', before, `It lost data: ${reason}.`));
   }
   return { pointsByStream, resets: [...resets.values()] };
 }

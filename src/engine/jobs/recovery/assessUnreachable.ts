@@ -129,5 +129,5 @@ function describeBackupCaveat({ safety, reset, withoutConsumers }: VerifiedBacku
   if (safety !== undefined) return ' It is a safety backup, and the only copy of the stream.';
   if (reset?.latest === undefined) return withoutConsumers ? ' That backup has no consumers.' : '';
   const { takenAt, messages } = reset.latest;
-  return ` The stream was reset after that backup. The backup from ${takenAt} has ${countOf(messages, 'later message')}.`;
+  return ` The stream lost data after that backup. The backup from ${takenAt} has ${countOf(messages, 'later message')}.`;
 }

@@ -57,7 +57,7 @@ type AccountResult = Partial<AccountBackup>;
 
 function findLosses(account: AccountResult): Finding[] {
   const { context, expectedResets } = account;
-  const accepted = expectedResets && `Accepted the expected reset of ${joinFirstNames(expectedResets, 5)}.`;
+  const accepted = expectedResets && `Accepted the expected data loss of ${joinFirstNames(expectedResets, 5)}.`;
   return [
     ...toFindings('urgent', describeLosses(account), { kind: 'loss', context }),
     ...toFindings('warning', describeDeletedConsumers(account.deletedConsumers), { context }),

@@ -89,7 +89,7 @@ function describeLostSet({ scope, lastSet }: JobRecord): string {
 function describeReset({ reason, before }: Reset): string {
   const backup =
     before === undefined
-      ? 'It has no good backup from before the reset.'
-      : `Its last good backup before the reset has ${countOf(before.sample.messages, 'message')}: ${before.set.directory}`;
-  return `It was reset: ${reason}. ${backup}`;
+      ? 'It has no good backup from before the loss.'
+      : `Its last good backup before the loss has ${countOf(before.sample.messages, 'message')}: ${before.set.directory}`;
+  return `It lost data: ${reason}. ${backup}`;
 }

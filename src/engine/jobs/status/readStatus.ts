@@ -28,7 +28,7 @@ import { assessStream } from './assessStream';
 import type { BackupStatus, StreamStatus, HeldSet } from './backupStatus';
 import { findOpenJobs } from './findOpenJobs';
 
-const resolveReset = 'Restore the lost messages or accept the reset.';
+const resolveReset = 'Restore the lost messages or accept the loss.';
 const releaseSafetyBackup = 'Back up the stream or, if it was deleted, prune with --keep-deleted.';
 
 /** The action that releases a set, for each reason that does not depend on the retention rule. */
@@ -188,12 +188,12 @@ async function acceptRequestedResets(
   const open = [...catalog.histories].filter(([, { resets }]) => resets.length > 0).map(([name]) => name);
   const unmatched = patterns.find((pattern) => !open.some((name) => isStreamSelected(name, { streams: [pattern] })));
   if (unmatched !== undefined) {
-    const hint = open.length === 0 ? 'No stream has one.' : `Streams with an open reset: ${joinNames(open)}.`;
-    throw new BackupError('invalidOption', `Nothing was accepted, because ${unmatched} has no open reset. ${hint}`);
+    const hint = open.length === 0 ? 'No stream has one.' : `Streams with an open data loss: ${joinNames(open)}.`;
+    throw new BackupError('invalidOption', `Nothing was accepted, because ${unmatched} has no open data loss. ${hint}`);
   }
   const names = open.filter((name) => isStreamSelected(name, { streams: patterns }));
   await acceptResets(catalog, new Map(names.map((name) => [name, undefined])));
-  return [`Accepted the reset of ${joinNames(names)}. Prune may now delete the backups from before it.`];
+  return [`Accepted the data loss of ${joinNames(names)}. Prune may now delete the backups from before it.`];
 }
 
 /** Returns the sets with selected streams that prune keeps under every rule, apart from the latest backups. */

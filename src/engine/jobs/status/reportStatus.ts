@@ -51,7 +51,7 @@ export function reportStatus(status: BackupStatus): RunReport {
         'without a readable manifest',
       ),
     ],
-    ['reset', describeCount(countIn('reset'), 'stream', 'with an open reset')],
+    ['reset', describeCount(countIn('reset'), 'stream', 'with data loss')],
     ['overdue', current.length + archivedCount === 0 ? 'no backup of an existing stream' : undefined],
     ['overdue', describeCount(countIn('overdue'), 'stream', 'overdue')],
     ['incomplete', describeCount(countIn('failed'), 'stream', 'with a failed backup')],

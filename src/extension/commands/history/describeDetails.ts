@@ -47,9 +47,9 @@ function describeEvent(event: HistoryEvent, absentStream: StreamTimeline | undef
   if (event.kind === 'reset') {
     const backup =
       event.before === undefined
-        ? t('Select a stream to see its last good backup from before the reset.')
-        : t('Last good backup before the reset: {0}', event.before);
-    return { lines: [t('{0} lost messages.', formatFirstNames(event.streams, maxNames)), backup], problems: [] };
+        ? t('Select a stream to see its last good backup from before the loss.')
+        : t('Last good backup before the loss: {0}', event.before);
+    return { lines: [t('{0} lost data.', formatFirstNames(event.streams, maxNames)), backup], problems: [] };
   }
   if (absentStream !== undefined) return { lines: [event.directory], problems: [] };
   const { count, examples } = event.affected;
@@ -67,7 +67,7 @@ function describeEvent(event: HistoryEvent, absentStream: StreamTimeline | undef
 function describePoint(event: HistoryEvent, { directory, contents, problem }: StreamPoint): Description {
   const problems = problem === undefined ? [] : [problem];
   if (directory === undefined)
-    return { lines: event.kind === 'reset' ? [t('There is no good backup from before the reset.')] : [], problems };
+    return { lines: event.kind === 'reset' ? [t('There is no good backup from before the loss.')] : [], problems };
   const facts =
     contents === undefined
       ? t('configuration only')
@@ -77,7 +77,7 @@ function describePoint(event: HistoryEvent, { directory, contents, problem }: St
           contents.messages === 0 ? '' : t('sequences {0} to {1}', contents.firstSeq, contents.lastSeq),
         );
   return {
-    lines: [event.kind === 'reset' ? t('Last good backup before the reset: {0}', facts) : facts, directory],
+    lines: [event.kind === 'reset' ? t('Last good backup before the loss: {0}', facts) : facts, directory],
     problems,
   };
 }

@@ -26,8 +26,8 @@ export function labelOf(mark: Mark): string {
     failed: () => t('Failed'),
     damaged: () => t('Damaged'),
     safety: () => t('Safety backup or salvage'),
-    reset: () => t('Reset'),
-    acceptedReset: () => t('Accepted reset'),
+    reset: () => t('Data loss'),
+    acceptedReset: () => t('Accepted data loss'),
     drillPassed: () => t('Drill passed'),
     drillFailed: () => t('Drill failed'),
     drillInconclusive: () => t('Drill inconclusive'),
@@ -38,7 +38,7 @@ export function labelOf(mark: Mark): string {
 export function summarizeEvent(event: HistoryEvent): string {
   if (event.kind === 'failure') return event.problem;
   if (event.kind === 'drill') return event.summary;
-  if (event.kind === 'reset') return t('{0} lost messages.', formatStreamNameOrCount(event.streams));
+  if (event.kind === 'reset') return t('{0} lost data.', formatStreamNameOrCount(event.streams));
   const [example] = event.affected.examples;
   const problem = example === undefined ? event.problems[0] : `${example.stream}: ${example.problem}`;
   return joinWithDots(describeContents(event), problem);

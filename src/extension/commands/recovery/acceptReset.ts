@@ -40,13 +40,16 @@ export function createAcceptResetCommand(
       return await resets.accept(unresolvedResets, streams);
     },
     prompt: async (selection) => {
-      const title = t('Accept resets');
+      const title = t('Accept data loss');
       const context = await contexts.chooseContextToConnect(getSingleContext(selection), title);
       if (context === undefined) return;
       const selected = selection.contexts[0]?.streams;
-      const unresolvedResets = await withWaitingIndicator(t('Checking {0} for resets', context), resets.find(context));
+      const unresolvedResets = await withWaitingIndicator(
+        t('Checking {0} for data loss', context),
+        resets.find(context),
+      );
       const resetStreams = unresolvedResets.streams.filter(({ name }) => selected?.includes(name) ?? true);
-      if (resetStreams.length === 0) return notifier.info(t('There is no open reset to accept in {0}.', context));
+      if (resetStreams.length === 0) return notifier.info(t('There is no data loss to accept in {0}.', context));
       const choices = resetStreams.map((stream) => ({
         label: escapeInvisible(stream.name),
         detail: describeReset(stream),
@@ -60,15 +63,16 @@ export function createAcceptResetCommand(
       const names = chosen.map(({ name }) => name);
       if (
         !(await confirm(
-          t('Accept the reset of {0}?', formatStreamNameOrCount(names)),
+          t('Accept the data loss of {0}?', formatStreamNameOrCount(names)),
           describeAcceptance(chosen),
-          t('Accept Reset'),
+          t('Accept Data Loss'),
         ))
       )
         return;
       const { streams } = await resets.accept(unresolvedResets, names);
-      if (streams.length === 0) throw new BackupError('changedMeanwhile', t('The resets are no longer open.'));
-      notifier.info(t('Accepted the reset of {0}.', formatStreamNameOrCount(streams)));
+      if (streams.length === 0)
+        throw new BackupError('changedMeanwhile', t('The data loss was already repaired or accepted.'));
+      notifier.info(t('Accepted the data loss of {0}.', formatStreamNameOrCount(streams)));
     },
   };
 }
@@ -80,14 +84,14 @@ function describeAcceptance(streams: readonly SavedStream[]): string {
   const overflowNote =
     streams.length > maxDescribedStreams ? [t('And {0} more.', streams.length - maxDescribedStreams)] : [];
   const effect = t(
-    'Nothing is deleted now. The loss is no longer reported, and a prune can remove the backups from before the reset.',
+    'Nothing is deleted now. The loss is no longer reported, and a prune can remove the backups from before it.',
   );
   return [...lines, ...overflowNote, '', effect].join('\n');
 }
 
 function describeReset({ lastVerifiedBackup: { takenAt, messages, isDamaged, reset } }: SavedStream): string {
   const text = t(
-    'The last backup before the reset is from {0} and has {1}.',
+    'The last backup before the loss is from {0} and has {1}.',
     describeTime(Date.parse(takenAt)),
     countOf(messages, 'message'),
   );
@@ -95,6 +99,6 @@ function describeReset({ lastVerifiedBackup: { takenAt, messages, isDamaged, res
   return [
     text,
     ...(isDamaged ? [t('It is damaged or unverified.')] : []),
-    ...(count === 1 ? [] : [t('All {0} open resets of this stream are included.', count)]),
+    ...(count === 1 ? [] : [t('All {0} losses of this stream are included.', count)]),
   ].join(' ');
 }

@@ -51,14 +51,14 @@ export async function recommendSets(
   );
   addNotes((names) => t('latest backup of {0}', names), latestBackupOf);
   addNotes(
-    (names) => t('after the reset of {0}', names),
+    (names) => t('after the data loss of {0}', names),
     ({ reset }) => reset?.latest,
   );
   addNotes(
-    (names) => t('damaged or unverified, before the reset of {0}', names),
+    (names) => t('damaged or unverified, before the data loss of {0}', names),
     (backup) => backup.isDamaged && backup,
   );
-  addNotes((names) => t('before the reset of {0}', names), listBackupsBeforeResets);
+  addNotes((names) => t('before the data loss of {0}', names), listBackupsBeforeResets);
   const reset = entries.filter(([, backup]) => backup.reset !== undefined).map(([name]) => name);
   if (reset.length > 0) return { notes, warning: formatResetWarning(reset) };
   const [newest] = entries

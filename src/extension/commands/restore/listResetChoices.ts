@@ -34,9 +34,9 @@ export function listResetChoices(proposed: readonly ProposedRestore[]): ResetCho
   const streamCount = new Set(candidates.map(({ stream }) => stream)).size;
   const hasSeveralResets = candidates.some(({ depth }) => depth > 1);
   const formatLabel = (depth: number) => {
-    if (depth > 1) return t('Before an earlier reset');
-    if (depth === 1) return hasSeveralResets ? t('Before the latest reset') : t('Before the reset');
-    return hasSeveralResets ? t('After the latest reset') : t('After the reset');
+    if (depth > 1) return t('Before an earlier loss');
+    if (depth === 1) return hasSeveralResets ? t('Before the latest loss') : t('Before the loss');
+    return hasSeveralResets ? t('After the latest loss') : t('After the loss');
   };
   return [...groupBy(candidates, ({ depth }) => depth)]
     .sort(([a], [b]) => a - b)

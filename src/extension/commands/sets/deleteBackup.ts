@@ -128,7 +128,7 @@ function describeDeletionImpact(sets: readonly SetDeletionImpact[], now: number)
       ? t('This is the last verified backup of {0}.', lastBackupStreams)
       : t('These include the last verified backup of {0}.', lastBackupStreams);
   const resetWarning = t(
-    'You are deleting the last backup of {0} from before an open reset. No later backup has its messages.',
+    'You are deleting the last backup of {0} from before its data loss. No later backup has its messages.',
     preResetStreams,
   );
   const preKeyChangeStreams = listStreams(sets, 'beforeKeyChangeOf');

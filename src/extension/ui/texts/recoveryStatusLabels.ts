@@ -5,7 +5,7 @@ import { newestBackupOf } from './recoveryTexts';
 /** Display text of each recovery status, most severe first. */
 export const recoveryStatusLabels: Readonly<Record<RecoveryVerdict, string>> = {
   noWayBack: t('unrecoverable'),
-  behindBackup: t('messages lost'),
+  behindBackup: t('data loss'),
   leftByRestore: t('possibly left by a failed restore'),
   restoreFromBackup: t('restore from backup'),
   restoreFromMirror: t('restore from a mirror'),

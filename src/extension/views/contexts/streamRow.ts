@@ -66,7 +66,7 @@ export class StreamRow extends Row {
     // A narrow view truncates the end of the description, so warnings go first.
     const isReset = backup?.reset !== undefined;
     const parts = this.isOverdue ? [age, description] : [description, age];
-    item.description = joinWithDots(isReset ? t('reset') : '', ...parts);
+    item.description = joinWithDots(isReset ? t('data loss') : '', ...parts);
     item.iconPath = info === undefined ? kindIcons.plain : iconOf(info);
     item.contextValue = info === undefined ? 'stream unanswered' : contextValueOf(info, isReset);
     if (mark !== undefined) item.resourceUri = createMarkUri(mark, item.id);

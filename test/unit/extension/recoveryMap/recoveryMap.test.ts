@@ -55,7 +55,7 @@ describe('the Recovery map', () => {
       { name: 'WIPED', lastVerifiedBackup: { ...sampleBackup, reset } },
     ];
     const { map, readRows } = await openMap(() => buildShop('n3-', { onlyInBackups }));
-    assert.deepEqual(readRows(), ['WIPED: lost', ...rowsWithoutN3, 'DELETED: only in backups']);
+    assert.deepEqual(readRows(), ['WIPED: data loss', ...rowsWithoutN3, 'DELETED: only in backups']);
     assert.equal(map.buildView().headline.text, '4 of 5 streams at risk');
   });
 

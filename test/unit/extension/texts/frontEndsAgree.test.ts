@@ -74,7 +74,7 @@ describe('the front ends, given the same backup,', () => {
     ['with a failed stream', backup({ outcome: 'failed', error }), 3, 1, /No reply came/],
     ['with consumers at their ack floor', backup({ rolledBackConsumers: ['C'] }), 0, 2, /ack floor.*: C/],
     ['with consumers outside the archive', backup({ missingConsumers: ['C'] }), 0, 2, /not in the archive: C/],
-    ['that found a reset', backup({}, { resets: [reset] }), 0, 2, /B was reset/],
+    ['that found a reset', backup({}, { resets: [reset] }), 0, 2, /B lost data/],
     ['of an account that may lack a stream', { accounts, seconds: 1, streams: backup({}).streams }, 3, 2, /may be/],
   ];
 

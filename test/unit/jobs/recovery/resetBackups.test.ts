@@ -27,14 +27,14 @@ describe('recovery advice for a stream that was reset', () => {
     const lastVerifiedBackup = { ...later, reset: { ...reset, count: 3, others: [sampleBackup] } };
     const { stream, steps } = await assess([createStream('n1', { lastVerifiedBackup })]);
     assert.equal(stream?.verdict, 'behindBackup');
-    assert.match(stream.why, /with 3 messages, or accept.* 3 open resets.* with 10 messages.* before 1 other reset\./);
+    assert.match(stream.why, /with 3 messages, or accept.* data 3 times.* with 10 messages.* before 1 other loss\./);
     assert.deepEqual(listSources(steps), ['/later']);
   });
 
   it('reports the reset without recommending a damaged backup', async () => {
     const { stream, steps } = await assess([createStream('n1', { lastVerifiedBackup: damaged })]);
     assert.deepEqual([stream?.verdict, stream?.command, listSources(steps)], ['behindBackup', undefined, []]);
-    assert.match(stream?.why ?? '', /was reset: it was emptied\. It has no good backup from before the reset/);
+    assert.match(stream?.why ?? '', /lost data: it was emptied\. It has no good backup from before the loss/);
     assert.match(steps.find(({ kind }) => kind === 'replaceEmptied')?.why ?? '', /only damaged or unverified backups/);
   });
 

@@ -34,11 +34,11 @@ export const replaceResetStreamsRule: StepRule = {
     return {
       text:
         restorable.length === 0
-          ? `Look for another copy of ${formatNamesOrCount(names)}, or accept the reset.`
-          : `Restore ${formatNamesOrCount(restorable)} from before the reset, or accept the reset.`,
+          ? `Look for another copy of ${formatNamesOrCount(names)}, or accept the loss.`
+          : `Restore ${formatNamesOrCount(restorable)} from before the loss, or accept the loss.`,
       why:
         `${singularOrPlural(names, 'The stream is', 'The streams are')} available but no longer ${singularOrPlural(names, 'holds', 'hold')} the messages that were backed up. ` +
-        'A restore first takes a safety backup of the messages that were published since. Accept the reset if the loss was intended.' +
+        'A restore first takes a safety backup of any messages that were published since. Accept the loss if it was intended.' +
         describeResetCaveats(found) +
         describeSalvagedSets(found) +
         describeMirrorsAhead(names, runbookState),
@@ -49,8 +49,7 @@ export const replaceResetStreamsRule: StepRule = {
       ],
     };
   },
-  describeDone: (names) =>
-    `${formatNamesOrCount(names)} ${singularOrPlural(names, 'has', 'have')} no unresolved reset.`,
+  describeDone: (names) => `${formatNamesOrCount(names)} ${singularOrPlural(names, 'has', 'have')} no open data loss.`,
 };
 
 /** Step that replaces the leftover of a failed restore from a backup, or deletes it if there is no backup. */

@@ -21,14 +21,14 @@ export const restoreMissingStreamsRule: StepRule = {
     });
     const targets = restorable.map(({ name, backup }) => ({ stream: name, source: backup.directory }));
     const times = describeBackupTimes(restorable.map(({ backup }) => backup));
-    const alternative = `accept the reset if ${singularOrPlural(names, 'it was', 'they were')} deleted on purpose`;
+    const alternative = `accept the loss if ${singularOrPlural(names, 'it was', 'they were')} deleted on purpose`;
     return {
       text:
         targets.length === 0
           ? `Look for another copy of ${formatNamesOrCount(names)}, or ${alternative}.`
           : `Restore ${formatNamesOrCount(names)}, or ${alternative}.`,
       why:
-        `${singularOrPlural(names, 'The stream exists', 'The streams exist')} only in backups.` +
+        `${singularOrPlural(names, 'The stream no longer exists', 'The streams no longer exist')} on the server.` +
         (targets.length === 0 ? '' : ` Backed up ${times}. ${copyStoreAdvice}`) +
         describeResetCaveats(lost) +
         describeSalvagedSets(lost),

@@ -41,10 +41,10 @@ export function describeResetCaveats(streams: readonly Pick<SeenStream, 'name' |
   return (
     (damaged.length === 0
       ? ''
-      : ` ${formatSubject(damaged)} only damaged or unverified backups from before the reset.`) +
+      : ` ${formatSubject(damaged)} only damaged or unverified backups from before the loss.`) +
     (repeated.length === 0
       ? ''
-      : ` ${formatSubject(repeated)} several open resets. A restore brings back the messages from before only one of them.`)
+      : ` ${formatSubject(repeated)} lost data several times. A restore brings back the messages from before only one loss.`)
   );
 }
 

@@ -117,8 +117,8 @@ function listCopies(entry: MapEntry, report: RecoveryReport): DetailLine[] {
         );
   return [
     { term: t('Last verified backup'), text: describeBackup(newest) },
-    { term: t('Before the reset'), text: backup === newest ? '' : describeBackup(backup) },
-    ...(backup?.reset?.others ?? []).map((each) => ({ term: t('Before another reset'), text: describeBackup(each) })),
+    { term: t('Before the loss'), text: backup === newest ? '' : describeBackup(backup) },
+    ...(backup?.reset?.others ?? []).map((each) => ({ term: t('Before another loss'), text: describeBackup(each) })),
     { term: t('Mirrors'), text: mirrors.join(', ') },
     { term: t('Sourced by'), text: sourcedBy.join(', ') },
   ].filter(({ text }) => text !== '');

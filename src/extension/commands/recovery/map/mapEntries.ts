@@ -38,7 +38,7 @@ function buildGroups({ streams, onlyInBackups = [] }: RecoveryReport): StatusGro
   const lost = onlyInBackups.filter(riskOf);
   const deleted = onlyInBackups.filter((stream) => riskOf(stream) === undefined);
   const groups: StatusGroup[] = [
-    { status: { shape: 'error', text: t('lost') }, isAtRisk: true, entries: lost },
+    { status: { shape: 'error', text: t('data loss') }, isAtRisk: true, entries: lost },
     ...live,
     // Most of these were deleted on purpose.
     { status: { shape: 'unknown', text: t('only in backups') }, isAtRisk: false, entries: deleted },
