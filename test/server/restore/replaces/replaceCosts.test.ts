@@ -78,7 +78,19 @@ eachServerTiered('the plan of a replace', (server) => {
     });
     const { warnings, replaces } = (await plan()).planned;
     assert.match(warnings[1] ?? '', /STUCK keeps ack floor 0, but up to 20 acknowledged messages above it/);
-    assert.equal(replaces?.changedConsumers, 1);
+    assert.deepEqual([replaces?.changedConsumers, replaces?.rewoundConsumers], [1, 1]);
+  });
+
+  it('does not count a consumer that moves forward or is deleted as rewound', async () => {
+    const plan = await backUp();
+    await withClient(server().url, async (_, jsm) => {
+      await jsm.consumers.delete('ORDERS', 'BILLING');
+      for (const name of ['BILLING', 'NEW'])
+        await jsm.consumers.add('ORDERS', { durable_name: name, ack_policy: AckPolicy.Explicit });
+    });
+    const { warnings, replaces } = (await plan()).planned;
+    assert.match(warnings[1] ?? '', /BILLING moves forward from ack floor 0 to 150/);
+    assert.deepEqual([replaces?.changedConsumers, replaces?.rewoundConsumers], [2, 0]);
   });
 
   it('warns that the existing stream is a different one if the backup is of an unrelated stream with the same name', async () => {

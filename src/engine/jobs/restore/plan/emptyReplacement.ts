@@ -54,7 +54,12 @@ export async function planEmptyReplacement(
     });
   });
   return {
-    replaces: { state: live.state, lostMessages: 0, changedConsumers: deleted.length + consumerChanges.length },
+    replaces: {
+      state: live.state,
+      lostMessages: 0,
+      changedConsumers: deleted.length + consumerChanges.length,
+      rewoundConsumers: 0,
+    },
     emptyOriginal: {
       fingerprint: toFingerprint(live, listing),
       consumers: listing.consumers.flatMap((each) => (each.config.durable_name === undefined ? [] : [each.config])),

@@ -93,6 +93,7 @@ export async function planReplacement(
       state,
       lostMessages: newerMessages.hasReusedSequences && newerMessages.count === 0 ? state.messages : lostMessages,
       changedConsumers: consumerChanges.count,
+      rewoundConsumers: consumerChanges.rewoundCount,
     },
     warnings: [...deletionWarnings, ...consumerChanges.warnings, ...publisherWarnings, ...planned.warnings],
   };

@@ -144,6 +144,8 @@ interface ReplacementEffect {
   lostMessages: number;
   /** Number of existing consumers that are moved or deleted. */
   changedConsumers: number;
+  /** Number of those consumers that move back, and can deliver acknowledged messages again. */
+  rewoundConsumers: number;
 }
 
 /** An existing stream that had never held a message when the plan was created. */

@@ -123,10 +123,14 @@ function describeCosts({ action, request }: RowChoice, planned: PlannedStream | 
   if (planned === undefined || !isRestorable(planned)) return both({ text: action === 'skip' ? '' : '–' });
   if (planned.action === 'restore') return both({ text: t('None') });
   if (planned.replaces === undefined) return both({ text: t('Unknown'), isWarning: true });
-  const { lostMessages: lost, changedConsumers: consumers } = planned.replaces;
+  const { lostMessages: lost, changedConsumers: changed, rewoundConsumers: rewound } = planned.replaces;
   return [
     lost === 0 ? { text: t('None') } : { text: t('Up to {0}', groupDigits(lost)), isWarning: true },
-    consumers === 0 ? { text: t('None') } : { text: groupDigits(consumers), isWarning: true },
+    {
+      text: rewound === 0 ? t('None') : groupDigits(rewound),
+      ...(changed > rewound && { detail: countOf(changed - rewound, 'other change') }),
+      ...(changed > 0 && { isWarning: true }),
+    },
   ];
 }
 

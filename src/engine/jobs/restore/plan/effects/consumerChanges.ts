@@ -6,8 +6,8 @@ import type { PlannedUpload } from '../restorePlan';
 const maxListedConsumers = 5;
 
 /**
- * Returns the plan's warnings about how a replace affects the consumers of the existing stream, and the number of
- * consumers that it moves or deletes.
+ * Returns the plan's warnings about how a replace affects the consumers of the existing stream, the number of
+ * consumers that it moves or deletes, and how many of those it rewinds.
  *
  * @param hasReusedSequences Whether the same sequence refers to different messages in the stream and in the backup.
  */
@@ -15,7 +15,7 @@ export function describeConsumerChanges(
   { consumers, missing }: ConsumerListing,
   { summary, source, rewritten }: PlannedUpload,
   hasReusedSequences: boolean,
-): { warnings: string[]; count: number } {
+): { warnings: string[]; count: number; rewoundCount: number } {
   // A filter removes dropped messages from the pending ones, which is not a move of the consumer.
   const { consumers: archived } = rewritten?.original ?? summary;
   const saved = new Map([...archived, ...source.missingConsumers].map((each) => [each.name, each]));
@@ -29,7 +29,7 @@ export function describeConsumerChanges(
   });
   const unlistedCount = moves.length - maxListedConsumers;
   const warnings = [
-    ...moves.slice(0, maxListedConsumers),
+    ...moves.slice(0, maxListedConsumers).map(({ text }) => text),
     ...(unlistedCount > 0 ? [`The position of ${countOf(unlistedCount, 'more consumer')} changes too.`] : []),
     ...(missing.length > 0
       ? [
@@ -40,7 +40,17 @@ export function describeConsumerChanges(
       ? [`Consumers that are not in the backup will be deleted: ${formatNameList(deleted)}.`]
       : []),
   ];
-  return { warnings, count: moves.length + deleted.length };
+  return {
+    warnings,
+    count: moves.length + deleted.length,
+    rewoundCount: moves.filter(({ isRewind }) => isRewind).length,
+  };
+}
+
+interface ConsumerMove {
+  text: string;
+  /** Whether the consumer moves back, so that it can deliver acknowledged messages again. */
+  isRewind: boolean;
 }
 
 type Archive = PlannedUpload['summary'];
@@ -49,7 +59,7 @@ function describeAckFloorMove(
   { name, position }: ConsumerInfo,
   backedUp: ConsumerSnapshot,
   archive: Archive,
-): string[] {
+): ConsumerMove[] {
   const saved = backedUp.position;
   const from = position.ackFloor.stream;
   const to = saved.ackFloor.stream;
@@ -57,17 +67,18 @@ function describeAckFloorMove(
   if (from < to) {
     const skipped = countMessagesBetween(archive, from, to);
     if (skipped === 0) return [];
-    return [`Consumer ${name} moves forward ${move} and skips up to ${countOf(skipped, 'unacknowledged message')}.`];
+    const text = `Consumer ${name} moves forward ${move} and skips up to ${countOf(skipped, 'unacknowledged message')}.`;
+    return [{ text, isRewind: false }];
   }
   const repeated = countMessagesBetween(archive, to, highestAckedSequenceOf(position));
   if (from === to) {
     const isSame = position.delivered.stream === saved.delivered.stream && position.ackPending === saved.ackPending;
     if (isSame || repeated === 0) return [];
     const effect = `up to ${countOf(repeated, 'acknowledged message')} above it will be delivered again`;
-    return [`Consumer ${name} keeps ack floor ${to}, but ${effect}.`];
+    return [{ text: `Consumer ${name} keeps ack floor ${to}, but ${effect}.`, isRewind: true }];
   }
   const effect = repeated === 0 ? '' : `: up to ${countOf(repeated, 'acknowledged message')} will be delivered again`;
-  return [`Consumer ${name} moves back ${move}${effect}.`];
+  return [{ text: `Consumer ${name} moves back ${move}${effect}.`, isRewind: true }];
 }
 
 /**
@@ -86,11 +97,12 @@ function describeConsumerReset(
   { name, position }: ConsumerInfo,
   backedUp: ConsumerSnapshot,
   archive: Archive,
-): string[] {
+): ConsumerMove[] {
   const to = backedUp.position.ackFloor.stream;
   const pending = countMessagesBetween(archive, to, archive.lastSeq);
   const effect = pending === 0 ? '' : `: up to ${countOf(pending, 'message')} of the backup may be delivered again`;
-  return [`Consumer ${name} is reset from ack floor ${position.ackFloor.stream} to ${to}${effect}.`];
+  const text = `Consumer ${name} is reset from ack floor ${position.ackFloor.stream} to ${to}${effect}.`;
+  return [{ text, isRewind: pending > 0 }];
 }
 
 /** Returns an upper bound for the archive's messages with a sequence above `after` and up to `last`. */
