@@ -64,7 +64,7 @@ function formatSets({ sets, unreadableSets }: BackupListing): string[] {
           : ['damaged', 'no readable manifest']),
     ]),
   ].sort(([a = ''], [b = '']) => (a < b ? -1 : 1));
-  return formatTable([['SET', 'STREAMS', 'MESSAGES', 'SIZE', 'STATE', 'NOTES'], ...rows]);
+  return formatTable([['SET', 'STREAMS', 'MESSAGES', 'STORED', 'STATE', 'NOTES'], ...rows]);
 }
 
 function toSetRow(set: ListedSet): string[] {

@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { HistoryReader } from '../../../src/engine';
+import { CatalogReader, HistoryReader } from '../../../src/engine';
 import { buildHistoryView } from '../../../src/extension/commands/history/buildHistoryView';
 import { HistoryState } from '../../../src/extension/commands/history/historyState';
 import { parseHistoryMessage } from '../../../src/extension/commands/history/parseHistoryMessage';
 import { findPointBackup, toCommandArguments } from '../../../src/extension/commands/history/pointActions';
 import { parseSelection } from '../../../src/extension/commands/options/selection';
+import { describeSet } from '../../../src/extension/views/backups/describeBackup';
 import { useTempDir } from '../../support/disk/tempDir';
 import { dayMs, writeSet } from '../catalog/catalogSets';
 import { daysAgo, recordRun, truncateArchive } from '../jobs/history/historyFixtures';
@@ -36,6 +37,14 @@ describe('the view model of the backup history', () => {
     await writeSet(temp(), daysAgo(0.25), { A });
     assert.deepEqual(await readHeadline(['Access denied.']), unknown);
     assert.deepEqual(await readHeadline(), ['good', 'The last backup succeeded 6 h ago.']);
+  });
+
+  it('gives a backup the same size as the Backups view', async () => {
+    const set = await writeSet(temp(), daysAgo(1), { A, B: A });
+    const summary = await new CatalogReader().sets.summaryOf(set);
+    const [contents = ''] = (await load()).view().details?.lines ?? [];
+    assert.ok(summary.bytes > 0);
+    assert.equal(contents, describeSet(summary));
   });
 
   describe('@full', () => {

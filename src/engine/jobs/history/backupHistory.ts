@@ -42,6 +42,7 @@ export interface SetEvent extends EventBase {
   /** `failed` means that the set has none of the requested streams. */
   condition: BackupCondition | 'failed';
   /** Undefined if the manifest cannot be read. */
+  /** `bytes` is the size of the messages, not of the files. */
   contents?: { streams: number; messages: number; bytes: number; hasMessages: boolean; isEncrypted: boolean };
   /** Whether the run was limited to selected streams. Undefined if the manifest cannot be read. */
   hasSelection?: boolean;

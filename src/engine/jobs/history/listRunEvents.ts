@@ -59,7 +59,8 @@ function outcomeOf({ exitCode }: DrillRecord): DrillEvent['outcome'] {
 }
 
 function toSetEvent(catalog: Catalog, set: CatalogSet): SetEvent {
-  const { directory, condition, streams, messages, bytes, isEncrypted, safety } = toListedSet(catalog, set);
+  const { directory, condition, streams, messages, isEncrypted, safety } = toListedSet(catalog, set);
+  const bytes = set.points.reduce((sum, { sample }) => sum + (sample?.bytes ?? 0), 0);
   const problems = new Map<string, string>();
   for (const point of set.points) {
     const problem = describePointProblem(catalog, point);

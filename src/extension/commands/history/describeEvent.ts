@@ -51,7 +51,7 @@ export function describeContents({ contents, safety, condition, directory }: Set
     safetyLabel(safety),
     countOf(contents.streams, 'stream'),
     contents.hasMessages ? countOf(contents.messages, 'message') : t('configuration only'),
-    formatBytes(contents.bytes),
+    contents.hasMessages ? formatBytes(contents.bytes) : undefined,
     contents.isEncrypted ? t('encrypted') : undefined,
     traitsOf(directory).isOnDisk ? undefined : t('in a bucket'),
     condition === 'archived' ? t('archived, and must be thawed before a restore') : undefined,

@@ -39,7 +39,10 @@ export function describeSource({ path, set }: IdentifiedSource, shorten: (path: 
   return pathInSet === '' ? name : `${name}, ${pathInSet}`;
 }
 
-/** Formats the size of a backup's files: `1.2 MiB on disk`, or only the size for a backup in a bucket. */
+/**
+ * Formats the space that a backup's files use: `1.2 MiB on disk` or `1.2 MiB in the bucket`. A size without such a label
+ * is always the size of the messages.
+ */
 export function describeStoredSize(path: string, bytes: number): string {
-  return traitsOf(path).isOnDisk ? t('{0} on disk', formatBytes(bytes)) : formatBytes(bytes);
+  return traitsOf(path).isOnDisk ? t('{0} on disk', formatBytes(bytes)) : t('{0} in the bucket', formatBytes(bytes));
 }
