@@ -184,7 +184,7 @@ export {
 export { parseMessageFilter } from './jobs/restore/rewrite/messageFilter';
 export { runOperation, type OperationContext } from './jobs/run/operationContext';
 export { deploymentOf, describeKnownServer, identifyServer } from './jobs/run/knownServer';
-export { minRetryDelayMs, type BackupSchedule } from './jobs/schedule/nextBackup';
+export { computeNextBackup, minRetryDelayMs, type BackupSchedule } from './jobs/schedule/nextBackup';
 export { ScheduledBackup, type ScheduledReport } from './jobs/schedule/scheduledBackup';
 export { canHaveTimeOfDay, isTimeOfDay } from './jobs/schedule/timeOfDay';
 export {

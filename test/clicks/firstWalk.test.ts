@@ -88,6 +88,7 @@ describe('the steps of the README in a new profile', () => {
 
   async function addLocation(location: string): Promise<void> {
     await vscode.runCommand('JetStream: Add Backup Location…');
+    await vscode.pickQuickPick('Bucket…');
     await answer(/Address of the bucket/, location);
     await answer(/URL of the S3-compatible service/, s3.endpoint);
     await vscode.pickQuickPick('Access keys');
@@ -108,7 +109,9 @@ describe('the steps of the README in a new profile', () => {
     await vscode.pickQuickPick('Delete old backups using a retention rule…');
     await vscode.pickQuickPick('Daily for a week, weekly for a month, monthly for a year');
     await vscode.pickQuickPick(location);
-    await vscode.waitForNotification(/Backups of prod are scheduled.*saved in s3:.*daily 7/);
+    await vscode.waitForNotification(
+      /Backups of prod are scheduled, with a run now .* They are encrypted and saved in s3:/,
+    );
     await vscode.treeRow('Backups', /3 streams · .*encrypted/);
     await vscode.treeRow('Contexts', new RegExp(`^prod.*next backup .*${time}`));
     await vscode.screenshot('first-walk-schedule');

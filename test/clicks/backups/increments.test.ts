@@ -52,6 +52,7 @@ describe('incremental backups in the workbench', () => {
     await vscode.screenshot('increment-schedule');
     await vscode.pickQuickPick('Only what has changed');
     await vscode.pickQuickPick('Keep all backups');
+    await vscode.pickQuickPick('Local backup folder');
     await vscode.waitForNotification(/Backups of prod are scheduled/);
     assert.match(await vscode.readRowTooltip('Contexts', /^prod.*next backup/), /Incremental backups/);
   });

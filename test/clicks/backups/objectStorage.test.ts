@@ -30,6 +30,7 @@ async function addLocation(
   { endpoint, credentials }: Pick<S3Server, 'endpoint' | 'credentials'>,
 ) {
   await vscode.runCommand('JetStream: Add Backup Location…');
+  await vscode.pickQuickPick('Bucket…');
   await answer(vscode, /Address of the bucket/, url);
   await answer(vscode, /URL of the S3-compatible service/, endpoint);
   await vscode.pickQuickPick('Access keys');
@@ -65,6 +66,7 @@ describe('an encrypted backup in a bucket', () => {
     await vscode.openContainer('JetStream');
     await vscode.widenSideBar(520);
     await vscode.clickTitleButton('Backups', 'Add Backup Location…');
+    await vscode.pickQuickPick('Bucket…');
     await answer(vscode, /Address of the bucket/, url);
     await answer(vscode, /URL of the S3-compatible service/, `${s3.endpoint}/mistyped`);
     await vscode.quickPickRow('Access keys').waitFor();

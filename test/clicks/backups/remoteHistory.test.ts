@@ -36,6 +36,7 @@ describe('the backup history of a bucket', () => {
     };
     await vscode.openContainer('JetStream');
     await vscode.runCommand('JetStream: Add Backup Location…');
+    await vscode.pickQuickPick('Bucket…');
     await answer(/Address of the bucket/, url);
     await answer(/URL of the S3-compatible service/, `http://${new URL(relay.url).host}`);
     await vscode.pickQuickPick('Access keys');

@@ -4,6 +4,7 @@ import { startNatsServer } from '../../support/servers/natsServer';
 import { natsServerVersions } from '../../support/servers/tools';
 import { createSampleStreams } from '../../support/streams/sampleStreams';
 import { openWithContexts } from '../../support/vscode/openWithContexts';
+import { HistoryPage } from '../../support/vscode/pages/historyPage';
 
 describe('a failed scheduled backup', () => {
   // Register cleanup first. Hooks run in registration order, so VS Code closes before its folder is removed.
@@ -30,8 +31,16 @@ describe('a failed scheduled backup', () => {
     await vscode.screenshot('schedule-retention');
     await vscode.pickQuickPick('Delete old backups using a retention rule…');
     await vscode.pickQuickPick('The last 10');
+    await vscode.quickPickRow('Choose a Folder…').waitFor();
+    await vscode.screenshot('schedule-location');
+    await vscode.pickQuickPick('Local backup folder');
+    await vscode.waitForNotification(/with a run now and the next at .*02:30\. They are not encrypted/);
     await vscode.waitForNotification(/scheduled backup of prod did not succeed/);
     await Promise.all([icon.waitFor(), badge.waitFor()]);
+    await vscode.screenshot('schedule-notifications');
+    await vscode.clickNotification(/are scheduled/, 'Show Details');
+    await vscode.waitForDialog(/are saved in .*workspace.jetstream-backups.*"last 10"/s);
+    await vscode.screenshot('notification-details');
 
     await vscode.open();
     await badge.waitFor();
@@ -44,5 +53,9 @@ describe('a failed scheduled backup', () => {
     await vscode.runContextMenuEntry('Contexts', /^prod/, 'Back Up Account');
     await vscode.treeRow('Contexts', /^prod.*next backup .*02:30/);
     await Promise.all([icon.waitFor({ state: 'hidden' }), badge.waitFor({ state: 'hidden' })]);
+
+    await vscode.runCommand('JetStream: Show Backup History');
+    await new HistoryPage(vscode.page).frame.getByRole('button', { name: /Next run.*02:30 · not encrypted/ }).waitFor();
+    await vscode.screenshot('schedule-history');
   });
 });

@@ -63,6 +63,7 @@ describe('protected and read-only contexts', () => {
     await vscode.page.keyboard.press('Enter');
     await vscode.pickQuickPick('Configuration and data');
     await vscode.pickQuickPick('Keep all backups');
+    await vscode.pickQuickPick('Local backup folder');
     await vscode.treeRow('Contexts', /^archive.*backup due/);
     assertNoTraffic(archiveRelay);
     await vscode.clickNotification(/scheduled backup of archive is due/, 'Back Up Now');

@@ -1,7 +1,9 @@
-import { rmSync } from 'node:fs';
+import assert from 'node:assert/strict';
+import { cpSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { commands, workspace } from 'vscode';
 import { useCleanUp } from '../../support/disk/cleanUp';
+import { useTempDir } from '../../support/disk/tempDir';
 import { startNatsServer } from '../../support/servers/natsServer';
 import { natsServerVersions } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
@@ -12,6 +14,7 @@ describe('the prompts of a backup', () => {
   const backups = join(workspace.workspaceFolders?.[0]?.uri.fsPath ?? '', 'jetstream-backups');
   const streamsByContext = { east: ['A'], west: ['A', 'B'] };
   const prompts = useScriptedPrompts();
+  const temp = useTempDir();
   const cleanUp = useCleanUp();
 
   beforeEach(async () => {
@@ -35,6 +38,35 @@ describe('the prompts of a backup', () => {
     await prompts.pick('east', 'west');
     await prompts.notification(/Backed up and verified 3 streams/);
     await command;
+  });
+
+  it('offer a folder that was added as a location, but not a backup that was added', async () => {
+    const add = async (path: string, confirmation: RegExp) => {
+      const command = prompts.run('addBackupLocation');
+      await prompts.pick('Folder…');
+      await prompts.chooseFolder(path);
+      await prompts.notification(confirmation);
+      await command;
+    };
+    const [location, set] = [temp('nas'), temp('single')];
+    mkdirSync(location);
+    try {
+      await add(location, /^Added nas as a backup location/);
+      const backup = prompts.run('backupAccount', { context: 'east' });
+      await prompts.pick(location);
+      await backup;
+      const name = readdirSync(join(location, 'east')).find((each) => /^\d/.test(each)) ?? assert.fail('no backup');
+
+      cpSync(join(location, 'east', name), set, { recursive: true });
+      await add(set, /^Added single to the Backups view\. It cannot receive backups/);
+      const next = prompts.run('backupAccount', { context: 'east' });
+      const labels = (await prompts.itemsIncluding(location)).map(({ label }) => label);
+      assert.deepEqual(labels, ['Local backup folder', location]);
+      prompts.escape();
+      await next;
+    } finally {
+      for (const path of [location, set]) await prompts.run('closeBackupFolder', { path });
+    }
   });
 
   it('back up the streams that the user selects from the chosen context', async () => {

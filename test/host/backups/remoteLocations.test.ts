@@ -74,6 +74,7 @@ describe('a remote backup location', () => {
   describe('in the settings', () => {
     it('is saved only after a passed test, without its access keys', async () => {
       const command = prompts.run('addBackupLocation');
+      await prompts.pick('Bucket…');
       await prompts.typeInvalid(/Address of the bucket/, 'https://bucket', /must start with s3:\/\//);
       await prompts.type(/Address of the bucket/, `${url}/`);
       await prompts.typeInvalid(/URL of the S3/, s3.endpoint.replace('//', '//joe:pw@'), /Remove the credentials/);
@@ -94,6 +95,7 @@ describe('a remote backup location', () => {
 
     it('is saved with a warning if its credentials cannot delete, and receives backups', async () => {
       const command = prompts.run('addBackupLocation');
+      await prompts.pick('Bucket…');
       await prompts.type(/Address of the bucket/, url);
       await prompts.type(/URL of the S3/, s3.endpoint);
       await enterAccessKeys(prompts, s3.credentialsWithoutDelete);

@@ -129,10 +129,40 @@ describe('backup schedules', () => {
     await prompts.pick(/^Configuration and data/);
     await prompts.pick(/^Delete old backups/);
     await prompts.pick('The last 10');
+    await prompts.pick(temp());
+    await prompts.notification(/are scheduled, with the next run at .*02:30\. They are not encrypted/);
     await done;
+    await prompts.run('closeBackupFolder', { path: temp() });
     assert.deepEqual(readSchedules().schedules, [
       { context, hours: 24, directory: temp(), data: true, timeOfDay: '02:30', retention: { keepLast: 10 } },
     ]);
+  });
+
+  it('start with a backup into a folder that the user chooses, even if it has a recent backup', async () => {
+    await addStream();
+    const existing = await createBackup(server.url, context, temp());
+    const chooseFolder = async (folder: string) => {
+      const done = prompts.run('scheduleBackups', { context });
+      await prompts.pick('Every 24 hours');
+      await prompts.type(/Local time/, '');
+      await prompts.pick(/^Configuration and data/);
+      await prompts.pick('Keep all backups');
+      await prompts.pick('Choose a Folder…');
+      await prompts.chooseFolder(folder);
+      await done;
+    };
+    for (const folder of [existing, temp(context)]) {
+      await chooseFolder(folder);
+      await prompts.notification(/cannot receive backups/);
+      assert.deepEqual(readSchedules().schedules, []);
+    }
+
+    await chooseFolder(temp());
+    const details = await prompts.readDetails(/are scheduled, with a run now and the next at /);
+    assert.ok(details.includes(`They are not encrypted, and are saved in ${temp()}.`), details);
+    const countSets = () => readdirSync(temp(context)).filter((name) => /^\d[^.]*$/.test(name)).length;
+    await eventually(() => assert.equal(countSets(), 2));
+    await prompts.run('closeBackupFolder', { path: temp() });
   });
 
   it('reject an invalid time of day, retention rule or stream pattern', async () => {

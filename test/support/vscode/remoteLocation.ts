@@ -29,6 +29,7 @@ export async function addLocation(
   { endpoint, credentials }: { endpoint: string; credentials: S3Credentials },
 ): Promise<void> {
   const command = prompts.run('addBackupLocation');
+  await prompts.pick('Bucket…');
   await prompts.type(/Address of the bucket/, url);
   await prompts.type(/URL of the S3-compatible service/, endpoint);
   await enterAccessKeys(prompts, credentials);

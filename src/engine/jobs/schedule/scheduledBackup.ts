@@ -33,6 +33,7 @@ export class ScheduledBackup {
   private readonly lockPath: string;
   private readonly attemptFile: string;
   private readonly location: LocationStateReader;
+  private requestedAt = 0;
 
   /**
    * Creates a schedule without accessing the disk.
@@ -47,6 +48,15 @@ export class ScheduledBackup {
     this.lockPath = join(stateFolder, key);
     this.attemptFile = `${this.lockPath}.json`;
     this.location = new LocationStateReader(schedule, `${this.lockPath}.location.json`);
+  }
+
+  /**
+   * Makes a backup due in this process, regardless of the earlier backups, until any process attempts one.
+   *
+   * @param time Time of the request, in milliseconds since 1970. A backup or attempt since then fulfills it.
+   */
+  requestBackup(time: number): void {
+    this.requestedAt = time;
   }
 
   /**
@@ -117,9 +127,13 @@ export class ScheduledBackup {
   }
 
   private async computeNextBackup(state: LocationState): Promise<NextBackup> {
-    const next = computeNextBackup(this.schedule, state.lastBackupTime, await this.readLastAttempt(), Date.now());
+    const { lastBackupTime } = state;
+    const attempt = await this.readLastAttempt();
+    const next = computeNextBackup(this.schedule, lastBackupTime, attempt, Date.now());
+    const isRequested = this.requestedAt > Math.max(lastBackupTime ?? 0, attempt?.ended ?? 0);
+    const due = isRequested ? Math.min(next.due, this.requestedAt) : next.due;
     const problem = next.attempt?.problem ?? state.problem;
-    return problem === undefined ? next : { ...next, problem };
+    return problem === undefined ? { ...next, due } : { ...next, due, problem };
   }
 
   private async applyRetention(prune: PruneFunction | undefined): Promise<Pick<ScheduledReport, 'prune'>> {

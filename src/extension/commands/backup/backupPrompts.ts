@@ -1,5 +1,5 @@
 import { commands, Uri, workspace } from 'vscode';
-import type { BackupRequest, BackupResult } from '../../../engine';
+import { BackupError, type BackupRequest, type BackupResult } from '../../../engine';
 import { traitsOf } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { Transfers } from '../../services/runs/transfers';
@@ -11,6 +11,8 @@ import type { SelectedContext, Selection } from '../options/selection';
 import type { ContextRequest } from '../../services/runs/contextRequest';
 import { joinWithAnd, formatStreamNameOrCount } from '../../ui/format';
 import { chooseLocation } from '../storage/chooseLocation';
+import { canReceiveBackups, listFolderLocations } from '../storage/folderLocations';
+import { chooseFolder } from './chooseBackup';
 import { summarizeBackup } from './summarizeBackup';
 
 /** The parts of a backup request that the user chooses. */
@@ -18,14 +20,14 @@ type BackupChoice = Pick<ContextRequest<BackupRequest>, 'context' | 'streams' | 
 
 /** Prompts the user before a backup and reports the result afterward. */
 export class BackupPrompts {
-  /** The remote location of the last backup in this window. Undefined if that backup was local. */
-  private lastRemoteLocation: string | undefined;
+  /** The location of the last backup in this window. */
+  private lastLocation: string | undefined;
 
   constructor(
     private readonly transfers: Transfers,
     private readonly contexts: ContextPrompts,
     private readonly notifier: Notifier,
-    private readonly sets: Pick<BackupSets, 'isEncrypted' | 'keep' | 'show'>,
+    private readonly sets: Pick<BackupSets, 'isEncrypted' | 'keep' | 'show' | 'folders' | 'list'>,
   ) {}
 
   /**
@@ -82,9 +84,9 @@ export class BackupPrompts {
 
   /** Backs up one or more contexts in a single operation, each into its own backup set. */
   async backUpEach(choices: readonly BackupChoice[]): Promise<void> {
-    const backupFolder = await this.chooseDestination(this.lastRemoteLocation);
+    const backupFolder = await this.chooseDestination(this.lastLocation);
     if (backupFolder === undefined) return;
-    this.lastRemoteLocation = traitsOf(backupFolder).isOnDisk ? undefined : backupFolder;
+    this.lastLocation = backupFolder;
     const [first, ...others] = choices;
     if (first === undefined) return;
     if (others.length === 0) return void (await this.backUpInto(backupFolder, first));
@@ -109,17 +111,45 @@ export class BackupPrompts {
   }
 
   /**
-   * Returns the location for new backups. Prompts like {@link chooseFolder} if the user has no remote location.
+   * Returns the location for new backups. Prompts like {@link chooseFolder} if the user has added no location.
    *
    * @param current The location to preselect.
    */
   async chooseDestination(current?: string): Promise<string | undefined> {
-    const isLocal = current !== undefined && traitsOf(current).isOnDisk;
     return await chooseLocation(t('Where should the backups be saved?'), {
       current,
-      localLabel: isLocal ? current : t('Local backup folder'),
-      chooseLocal: async () => (isLocal ? current : await this.chooseFolder()),
+      localLabel: t('Local backup folder'),
+      chooseLocal: () => this.chooseFolder(),
+      folders: await listFolderLocations(this.sets),
     });
+  }
+
+  /**
+   * Prompts for the location of a schedule, which can be any folder. The Backups view then includes that folder.
+   *
+   * @param current The location to preselect.
+   * @throws BackupError `invalidOption` if the chosen folder cannot receive backups.
+   */
+  async chooseScheduleLocation(current: string | undefined): Promise<string | undefined> {
+    const isOwnFolder = this.sets.folders().some(({ path, opened }) => path === current && !opened);
+    const currentFolders = current === undefined || isOwnFolder || !traitsOf(current).isOnDisk ? [] : [current];
+    const location = await chooseLocation(t('Where should the backups be saved?'), {
+      current,
+      localLabel: t('Local backup folder'),
+      chooseLocal: async () => (isOwnFolder ? current : await this.chooseFolder()),
+      folders: [...new Set([...currentFolders, ...(await listFolderLocations(this.sets))])],
+      browse: async () => {
+        const folder = await chooseFolder(t('Select a folder for the scheduled backups'), t('Back Up Here'));
+        if (folder === undefined || (await canReceiveBackups(this.sets, folder))) return folder;
+        const text = t(
+          '{0} cannot receive backups, because it is read-only, a backup, or the folder of a context. Choose another folder.',
+          folder,
+        );
+        throw new BackupError('invalidOption', text);
+      },
+    });
+    if (location !== undefined) await this.sets.keep(location);
+    return location;
   }
 
   /**

@@ -14,6 +14,7 @@ import { commandId } from '../../ids';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { ListedBackup } from '../../services/backups/listedBackup';
 import { Disposables } from '../../services/disposables';
+import type { Schedules } from '../../services/schedules/schedules';
 import type { Settings } from '../../services/settings';
 import { t } from '../../ui/l10n';
 import { openWebviewPanel, type WebviewHandle } from '../../ui/webviewPanel';
@@ -21,6 +22,7 @@ import { buildHistoryView, type Reading } from './buildHistoryView';
 import { HistoryState } from './historyState';
 import { parseHistoryMessage } from './parseHistoryMessage';
 import { actions, findPointBackup, toCommandArguments } from './pointActions';
+import { withNextBackup } from './withNextBackup';
 
 type FoundLocations = Required<Pick<HistoryRequest, 'locations' | 'otherSets'>> & { errors: string[] };
 
@@ -44,13 +46,15 @@ export class HistoryScreen {
     private readonly context: string,
     private readonly sets: BackupSets,
     private readonly settings: Settings,
+    schedules: Schedules | undefined,
     onClose: () => void,
   ) {
     this.reader = new HistoryReader(context, sets.catalog);
     this.panel = openWebviewPanel({
       page: 'backupHistory',
       title: t('History of {0}', context),
-      buildView: () => buildHistoryView(context, this.state, this.reading, Date.now()),
+      buildView: () =>
+        withNextBackup(buildHistoryView(context, this.state, this.reading, Date.now()), schedules?.stateOf(context)),
       onMessage: (message) => this.handleMessage(message),
       onViewState: ({ visible }) => {
         if (visible === this.isVisible) return;
@@ -67,6 +71,7 @@ export class HistoryScreen {
     const timer = setInterval(() => this.panel.render(), ageIntervalMs);
     this.owned.add({ dispose: () => clearInterval(timer) });
     this.owned.add(sets.onDidChange(() => this.update()));
+    if (schedules !== undefined) this.owned.add(schedules.onDidChange(() => this.panel.render()));
   }
 
   /** Shows the tab, and reads all locations again, because another machine may have written to them. */

@@ -3,6 +3,7 @@ import { BackupError, contextFolderName, identifySource } from '../../../engine'
 import { escapeInvisible, isWithin } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { ContextAccess } from '../../services/runs/contextAccess';
+import type { Schedules } from '../../services/schedules/schedules';
 import type { Settings } from '../../services/settings';
 import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
@@ -16,6 +17,7 @@ interface HistoryServices {
   backupSets: BackupSets;
   access: ContextAccess;
   settings: Settings;
+  schedules?: Schedules;
 }
 
 /** Creates the command that opens the backup history of a context, or reveals it if it is open. */
@@ -26,7 +28,9 @@ export function createShowBackupHistoryCommand(services: HistoryServices): RowCo
     if (context === undefined) return;
     const screen =
       screens.get(context) ??
-      new HistoryScreen(context, services.backupSets, services.settings, () => screens.delete(context));
+      new HistoryScreen(context, services.backupSets, services.settings, services.schedules, () =>
+        screens.delete(context),
+      );
     screens.set(context, screen);
     screen.show();
   };

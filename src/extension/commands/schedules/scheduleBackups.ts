@@ -1,4 +1,4 @@
-import { canHaveTimeOfDay, isTimeOfDay, type BackupSchedule } from '../../../engine';
+import { canHaveTimeOfDay, computeNextBackup, isTimeOfDay, type BackupSchedule } from '../../../engine';
 import type { Contexts } from '../../services/contexts/contexts';
 import type { Transfers } from '../../services/runs/transfers';
 import {
@@ -8,9 +8,11 @@ import {
   readSchedules,
   writeSchedule,
 } from '../../services/schedules/scheduleSetting';
+import type { Schedules } from '../../services/schedules/schedules';
+import { joinSentences } from '../../ui/describeFindings';
 import { t } from '../../ui/l10n';
-import type { Notifier } from '../../ui/notify';
-import { describeRetention } from '../../ui/texts/scheduleText';
+import { createCommandAction, type Notifier } from '../../ui/notify';
+import { describeRetention, formatDueTime, type ScheduleState } from '../../ui/texts/scheduleText';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import {
   assertSavesMessages,
@@ -38,9 +40,16 @@ import {
   promptForTimeOfDay,
 } from './schedulePrompts';
 
+interface ScheduleCommandServices {
+  contexts: Contexts;
+  transfers: Transfers;
+  notifier: Notifier;
+  schedules?: Schedules;
+}
+
 /** Creates the command that sets, changes or removes the backup schedule of a context. */
 export function createScheduleBackupsCommand(
-  { contexts, transfers, notifier }: { contexts: Contexts; transfers: Transfers; notifier: Notifier },
+  { contexts, transfers, notifier, schedules }: ScheduleCommandServices,
   contextPrompts: ContextPrompts,
   backupPrompts: BackupPrompts,
 ): Command<'scheduleBackups'> {
@@ -90,24 +99,42 @@ export function createScheduleBackupsCommand(
       if (contents === undefined) return;
       const retentionChoice = await promptForScheduleRetention(title, existingSchedule?.retention);
       if (retentionChoice === undefined) return;
-      const directory = await backupPrompts.chooseDestination(existingSchedule?.directory);
+      const directory = await backupPrompts.chooseScheduleLocation(existingSchedule?.directory);
       if (directory === undefined) return;
       // Keep `expectResets`, which has no prompt.
       const declared = existingSchedule?.expectResets && { expectResets: existingSchedule.expectResets };
-      await writeSchedule(context, { hours, directory, ...contents, ...time, ...retentionChoice, ...declared });
-      notifier.info(
-        retentionChoice.retention === undefined
-          ? t('Backups of {0} are scheduled. They are saved in {1} and kept until you prune them.', context, directory)
-          : t(
-              'Backups of {0} are scheduled. They are saved in {1} and pruned with the rule "{2}".',
-              context,
-              directory,
-              describeRetention(retentionChoice.retention),
-            ),
-        notifier.showLogAction(),
-      );
+      const schedule = { context, hours, directory, ...contents, ...time, ...retentionChoice, ...declared };
+      const state = await schedules?.save(schedule);
+      if (state !== undefined) confirmSchedule(state, notifier);
     },
   };
+}
+
+/** Shows when the backups run, where they are saved, and whether they are encrypted. */
+function confirmSchedule(state: ScheduleState, notifier: Notifier): void {
+  const { context, due, directory, data, isEncrypted, retention } = state;
+  const now = Date.now();
+  const timing =
+    due > now
+      ? t('Backups of {0} are scheduled, with the next run at {1}.', context, formatDueTime(due))
+      : t(
+          'Backups of {0} are scheduled, with a run now and the next at {1}.',
+          context,
+          formatDueTime(computeNextBackup(state, now, undefined, now).due),
+        );
+  const storage = isEncrypted
+    ? t('They are encrypted and saved in {0}.', directory)
+    : t('They are not encrypted, and are saved in {0}.', directory);
+  const pruning =
+    retention === undefined
+      ? t('They are kept until you prune them.')
+      : t('They are pruned with the rule "{0}".', describeRetention(retention));
+  notifier.info(
+    joinSentences([timing, storage, pruning]),
+    data && !isEncrypted
+      ? createCommandAction(t('Set Up Encryption…'), 'setUpEncryption')
+      : createCommandAction(t('Show Backup History'), 'showBackupHistory', { context }),
+  );
 }
 
 function readTimeOfDay({ timeOfDay }: RawOptions, hours: number): Pick<BackupSchedule, 'timeOfDay'> {

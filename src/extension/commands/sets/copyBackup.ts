@@ -14,6 +14,7 @@ import { asRawOptions, readBooleanOption, rejectUnknownOptions, readRequiredStri
 import { resolveBackupPath } from '../options/pathOptions';
 import { readSourceDisplayName } from '../options/sourceNames';
 import { chooseLocation } from '../storage/chooseLocation';
+import { listFolderLocations } from '../storage/folderLocations';
 import { chooseSets } from './chooseSets';
 
 /** Creates the command that copies backup sets to another location and verifies the copies. */
@@ -37,6 +38,7 @@ export function createCopyBackupCommand(
       const target = await chooseLocation(t('Where should the copy be saved?'), {
         localLabel: t('Choose a Folder…'),
         chooseLocal: () => chooseFolder(t('Select the destination folder'), t('Copy Here')),
+        folders: await listFolderLocations(sets),
       });
       if (target === undefined) return;
       const copies: CopyBackupResult[] = [];

@@ -6,21 +6,30 @@ interface LocationQuestion<Local> {
   /** Label of the item for local folders. */
   localLabel: string;
   chooseLocal: () => Promise<Local | undefined>;
+  /** Absolute paths of other folders to offer. Default: none. */
+  folders?: readonly string[];
+  /** Prompts for any folder. If it is given, the last item calls it. */
+  browse?: () => Promise<string | undefined>;
   /** The location to preselect. Default: the item for local folders. */
   current?: string | undefined;
 }
 
 /**
- * Prompts for a remote location or the local alternative. Without remote locations, only calls `chooseLocal`.
+ * Prompts for one of the user's locations or the local alternative. If there is nothing else, only calls `chooseLocal`.
  *
- * @returns The address of a remote location, the result of `chooseLocal`, or undefined if the user cancels.
+ * @returns The path or address of a location, the result of `chooseLocal`, or undefined if the user cancels.
  */
 export async function chooseLocation<Local>(
   question: string,
-  { localLabel, chooseLocal, current }: LocationQuestion<Local>,
+  { localLabel, chooseLocal, folders = [], browse, current }: LocationQuestion<Local>,
 ): Promise<string | Local | undefined> {
-  const remote = readLocations().map(({ url }) => ({ label: url, value: url }));
-  if (remote.length === 0) return await chooseLocal();
-  const chosen = await pickOne(t('Backup Location'), question, [{ label: localLabel, value: '' }, ...remote], current);
+  const others = [
+    ...[...folders, ...readLocations().map(({ url }) => url)].map((value) => ({ label: value, value })),
+    ...(browse === undefined ? [] : [{ label: t('Choose a Folder…'), value: null }]),
+  ];
+  if (others.length === 0) return await chooseLocal();
+  const choices = [{ label: localLabel, value: '' }, ...others];
+  const chosen = await pickOne<string | null>(t('Backup Location'), question, choices, current);
+  if (chosen === null) return await browse?.();
   return chosen === '' ? await chooseLocal() : chosen;
 }

@@ -1,3 +1,4 @@
+import { basename } from 'node:path';
 import { isBackupError, isCancelled, toBackupError, type LocationTestResult } from '../../../engine';
 import { escapeInvisible, parseMessagePosition, withAsOf } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
@@ -8,12 +9,13 @@ import type { RemoteLocations } from '../../services/storage/remoteLocations';
 import { joinNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { Log } from '../../ui/log';
-import type { Notifier } from '../../ui/notify';
+import { createCommandAction, type NotificationAction, type Notifier } from '../../ui/notify';
 import { withCancelableIndicator } from '../../ui/progress';
 import { confirm, pickOne, runPromptSteps } from '../../ui/questions/ask';
 import { endBackNavigation } from '../../ui/questions/backNavigation';
-import { showModal } from '../../ui/questions/dialogs';
+import { showModal, showOpenDialog } from '../../ui/questions/dialogs';
 import type { Selection } from '../options/selection';
+import { canReceiveBackups } from './folderLocations';
 import { LocationForm } from './locationForm';
 
 export interface LocationServices {
@@ -23,22 +25,27 @@ export interface LocationServices {
   log: Log;
 }
 
-/** Prompts that add, change and remove remote backup locations. */
+/** Prompts that add backup locations, and that change and remove remote ones. */
 export class LocationPrompts {
   constructor(private readonly services: LocationServices) {}
 
   async add(): Promise<void> {
-    await this.testAndSave(t('Add Backup Location'), new LocationForm());
+    const add = await pickOne(t('Add Backup Location'), t('Where are the backups kept?'), [
+      { label: t('Folder…'), detail: t('On this computer, an external disk or a network share.'), value: 'folder' },
+      { label: t('Bucket…'), detail: t('In Amazon S3 or a compatible service.'), value: 'bucket' },
+    ]);
+    if (add === 'folder') await this.addFolder();
+    else if (add === 'bucket') await this.addBucket();
   }
 
   async updateCredentials(selection: Selection): Promise<void> {
-    if (readLocations().length === 0) return await this.add();
+    if (readLocations().length === 0) return await this.addBucket();
     const location = await chooseRemoteLocation(selection, t('Update the credentials of which location?'));
     if (location !== undefined) await this.testAndSave(location.url, new LocationForm(location));
   }
 
   async remove(selection: Selection): Promise<void> {
-    if (readLocations().length === 0) return this.services.notifier.info(t('You have no remote backup locations.'));
+    if (readLocations().length === 0) return this.reportNoBuckets();
     const { url } = (await chooseRemoteLocation(selection, t('Remove which location?'))) ?? {};
     if (url === undefined) return;
     const scheduled = readSchedules().schedules.filter(({ directory }) => findLocation(directory)?.url === url);
@@ -53,7 +60,7 @@ export class LocationPrompts {
 
   /** Adds a read-only row with the object versions that were current at a time, until the window is closed. */
   async showAsOf(selection: Selection): Promise<void> {
-    if (readLocations().length === 0) return this.services.notifier.info(t('You have no remote backup locations.'));
+    if (readLocations().length === 0) return this.reportNoBuckets();
     const { url } = (await chooseRemoteLocation(selection, t('Show which location?'))) ?? {};
     if (url === undefined) return;
     let time: number | undefined;
@@ -69,6 +76,37 @@ export class LocationPrompts {
     ]);
     if (time === undefined) return;
     this.services.backupSets.show(await this.services.backupSets.openFolder(withAsOf(url, time)));
+  }
+
+  private async addFolder(): Promise<void> {
+    const { backupSets, notifier } = this.services;
+    const chosen = await showOpenDialog({
+      title: t('Select a folder for backups, or one that has backups'),
+      openLabel: t('Add Location'),
+      canSelectFiles: false,
+      canSelectFolders: true,
+    });
+    if (chosen === undefined) return;
+    const folder = await backupSets.openFolder(chosen);
+    backupSets.show(folder);
+    if (await canReceiveBackups(backupSets, folder))
+      notifier.info(t('Added {0} as a backup location of this workspace.', basename(folder)), createScheduleAction());
+    else
+      notifier.info(
+        t(
+          'Added {0} to the Backups view. It cannot receive backups, because it is read-only, a backup, or the folder of a context.',
+          basename(folder),
+        ),
+      );
+  }
+
+  private async addBucket(): Promise<void> {
+    await this.testAndSave(t('Add Backup Location'), new LocationForm());
+  }
+
+  private reportNoBuckets(): void {
+    const add = createCommandAction(t('Add Backup Location…'), 'addBackupLocation');
+    this.services.notifier.info(t('You have no remote backup locations.'), add);
   }
 
   /** Shows the form until the connection test passes or the user cancels. Saves only a location that passed. */
@@ -104,19 +142,23 @@ export class LocationPrompts {
   private reportSaved(url: string, { writeError, deleteError }: LocationTestResult): void {
     const { backupSets, notifier } = this.services;
     backupSets.show(url);
-    if (writeError !== undefined) {
+    const update = createCommandAction(t('Update Credentials…'), 'updateLocationCredentials', { path: url });
+    if (writeError !== undefined)
       notifier.warn(
         t('Saved {0}, but the write test failed, so backups there will fail. {1}', url, writeError.message),
+        update,
       );
-    } else if (deleteError !== undefined) {
-      const text = t(
-        'Saved {0}. Backups work, but the delete test failed, so pruning will fail. {1}',
-        url,
-        deleteError.message,
+    else if (deleteError !== undefined)
+      notifier.warn(
+        t('Saved {0} for backups, but the delete test failed, so pruning will fail. {1}', url, deleteError.message),
+        update,
       );
-      notifier.warn(text);
-    } else notifier.info(t('Connected to {0} and saved the location.', url));
+    else notifier.info(t('Connected to {0} and saved the location.', url), createScheduleAction());
   }
+}
+
+function createScheduleAction(): NotificationAction {
+  return createCommandAction(t('Schedule Backups…'), 'scheduleBackups');
 }
 
 /** Returns a time that the user typed in milliseconds since 1970, or undefined if it is invalid or in the future. */

@@ -23,6 +23,7 @@ import type { Contexts } from '../contexts/contexts';
 import type { Runner } from '../runs/runner';
 import type { Transfers } from '../runs/transfers';
 import type { BackupDestinations } from '../runs/undoFolders';
+import { isEncryptionOn } from '../storage/encryptionKeys';
 import { writeSchedule } from './scheduleSetting';
 
 /** Services that are needed to run a schedule. */
@@ -66,6 +67,11 @@ export class ScheduleRunner implements Disposable {
       .catch((error: unknown) => this.services.log.error('schedule', error));
   }
 
+  /** See `ScheduledBackup.requestBackup`. */
+  requestBackup(time: number): void {
+    this.scheduledBackup.requestBackup(time);
+  }
+
   /** Stops the schedule. A backup in progress continues. */
   dispose(): void {
     this.abortController.abort();
@@ -90,11 +96,12 @@ export class ScheduleRunner implements Disposable {
     if (report?.prune !== undefined) this.showPruneReport(report.prune);
   }
 
-  private async readState(): Promise<ScheduleState> {
+  /** Reads the state from disk, as if no backup were in progress. */
+  async readState(): Promise<ScheduleState> {
     const { due, problem, overdueSince } = await this.scheduledBackup.getNextBackup();
     const { schedule, unrecordedFailure: unrecorded } = this;
     const next = unrecorded !== undefined && unrecorded.due > due ? unrecorded : { due, problem };
-    return { ...schedule, ...next, overdueSince, phase: 'waiting' };
+    return { ...schedule, ...next, overdueSince, isEncrypted: schedule.data && isEncryptionOn(), phase: 'waiting' };
   }
 
   private async run(): Promise<ScheduledReport | undefined> {

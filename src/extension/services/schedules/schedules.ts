@@ -1,12 +1,15 @@
 import { isDeepStrictEqual } from 'node:util';
-import { EventEmitter, workspace, type Disposable, type Event } from 'vscode';
+import { commands, EventEmitter, workspace, type Disposable, type Event } from 'vscode';
+import type { BackupSchedule } from '../../../engine';
+import type { Summary } from '../../ui/describeFindings';
 import { joinNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { hasScheduleWarning, type ScheduleState } from '../../ui/texts/scheduleText';
 import { Disposables } from '../disposables';
 import type { RefreshRequests } from '../refreshRequests';
+import { recipientsSettingKey } from '../storage/encryptionKeys';
 import { ScheduleRunner, type ScheduleServices } from './scheduleRunner';
-import { maxIntervalHours, readSchedules, scheduleSettingKey } from './scheduleSetting';
+import { maxIntervalHours, readSchedules, scheduleSettingKey, writeSchedule } from './scheduleSetting';
 
 /**
  * Interval between checks for due backups. Polling is used instead of one long timer, because timers pause while the
@@ -31,9 +34,10 @@ export class Schedules implements Disposable {
   ) {
     this.owned.add(requests.onDidRequest(() => this.checkAll()));
     this.owned.add(
-      workspace.onDidChangeConfiguration(
-        (event) => event.affectsConfiguration(scheduleSettingKey) && this.syncWithSetting(),
-      ),
+      workspace.onDidChangeConfiguration((event) => {
+        if (event.affectsConfiguration(scheduleSettingKey)) this.syncWithSetting();
+        else if (event.affectsConfiguration(recipientsSettingKey)) this.checkAll();
+      }),
     );
     this.syncWithSetting();
   }
@@ -41,6 +45,23 @@ export class Schedules implements Disposable {
   /** Returns the state of a context's schedule. Undefined if it has no schedule or the state has not been read yet. */
   stateOf(context: string): ScheduleState | undefined {
     return this.schedulesByContext.get(context)?.state;
+  }
+
+  /**
+   * Saves a schedule and returns its state. If the schedule is new or has a new location, its first backup is due
+   * immediately, even if that location has a recent backup.
+   */
+  async save(schedule: BackupSchedule): Promise<ScheduleState> {
+    const { context, ...entry } = schedule;
+    const isNew = this.schedulesByContext.get(context)?.schedule.directory !== schedule.directory;
+    const savedAt = Date.now();
+    await writeSchedule(context, entry);
+    const runner = this.runnerOf(schedule);
+    if (isNew) runner.requestBackup(savedAt);
+    const state = await runner.readState();
+    runner.check();
+    // The backup may have started already, which the state on disk shows as a later retry.
+    return isNew ? { ...state, due: savedAt } : state;
   }
 
   /** Returns the contexts whose scheduled backup failed or is overdue. */
@@ -58,21 +79,31 @@ export class Schedules implements Disposable {
 
   private syncWithSetting(): void {
     const { schedules, invalid } = readSchedules();
-    for (const [context, each] of this.schedulesByContext) {
-      if (schedules.some((schedule) => isDeepStrictEqual(schedule, each.schedule))) continue;
-      each.dispose();
-      this.schedulesByContext.delete(context);
-      this.changes.fire(context);
+    for (const context of this.schedulesByContext.keys())
+      if (!schedules.some((schedule) => schedule.context === context)) this.stop(context);
+    for (const schedule of schedules) this.runnerOf(schedule);
+    if (invalid.length > 0) {
+      const run = () =>
+        commands.executeCommand('workbench.action.openSettingsJson', { revealSetting: { key: scheduleSettingKey } });
+      this.services.notifier.warn(describeInvalidSchedules(invalid), { title: t('Open Settings'), run });
     }
-    for (const schedule of schedules.filter(({ context }) => !this.schedulesByContext.has(context))) {
-      const notifyStateChanged = () => this.changes.fire(schedule.context);
-      this.schedulesByContext.set(
-        schedule.context,
-        new ScheduleRunner(schedule, this.stateFolder, this.services, notifyStateChanged),
-      );
-    }
-    if (invalid.length > 0) this.services.notifier.warn(describeInvalidSchedules(invalid));
     this.checkAll();
+  }
+
+  /** Returns the runner of a schedule. Replaces the context's runner if its schedule is different. */
+  private runnerOf(schedule: BackupSchedule): ScheduleRunner {
+    const { context } = schedule;
+    const existing = this.schedulesByContext.get(context);
+    if (existing !== undefined && isDeepStrictEqual(schedule, existing.schedule)) return existing;
+    this.stop(context);
+    const runner = new ScheduleRunner(schedule, this.stateFolder, this.services, () => this.changes.fire(context));
+    this.schedulesByContext.set(context, runner);
+    return runner;
+  }
+
+  private stop(context: string): void {
+    this.schedulesByContext.get(context)?.dispose();
+    if (this.schedulesByContext.delete(context)) this.changes.fire(context);
   }
 
   private checkAll(): void {
@@ -80,11 +111,15 @@ export class Schedules implements Disposable {
   }
 }
 
-function describeInvalidSchedules(contexts: readonly string[]): string {
-  return t(
-    'No backups of {0} are scheduled because the setting "{1}" is invalid. In each entry, "hours" must be an integer from 1 to {2} and "directory" must be an absolute path or the address of a backup location. The optional "timeOfDay" must be HH:MM, with "hours" a divisor or a multiple of 24. The optional "retention" must have a positive "keepLast", "daily", "weekly" or "monthly", and can have a positive "keepDeletedDays". The optional "expectResets" must be a list of stream names or patterns.',
+function describeInvalidSchedules(contexts: readonly string[]): Pick<Summary, 'text' | 'headline'> {
+  const headline = t(
+    'No backups of {0} are scheduled because the setting "{1}" is invalid.',
     joinNames(contexts),
     scheduleSettingKey,
+  );
+  const rules = t(
+    'In each entry, "hours" must be an integer from 1 to {0} and "directory" must be an absolute path or the address of a backup location. The optional "timeOfDay" must be HH:MM, with "hours" a divisor or a multiple of 24. The optional "retention" must have a positive "keepLast", "daily", "weekly" or "monthly", and can have a positive "keepDeletedDays". The optional "expectResets" must be a list of stream names or patterns.',
     maxIntervalHours,
   );
+  return { headline, text: `${headline} ${rules}` };
 }

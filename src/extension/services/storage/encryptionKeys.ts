@@ -120,6 +120,15 @@ export class EncryptionKeys implements Keyring {
   }
 }
 
+/** Returns whether new backups with messages are encrypted. With an invalid setting, they fail instead. */
+export function isEncryptionOn(): boolean {
+  try {
+    return readRecipients().length > 0;
+  } catch {
+    return false;
+  }
+}
+
 /** @throws BackupError `invalidOption` */
 function readRecipients(): string[] {
   const value = readUserSetting(recipientsSettingKey) ?? [];

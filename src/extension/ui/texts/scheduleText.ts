@@ -1,5 +1,5 @@
 import type { BackupSchedule, RetentionRule } from '../../../engine';
-import { describeTime } from '../format';
+import { describeTime, joinWithDots } from '../format';
 import { t } from '../l10n';
 import { sanitizeLine } from '../sanitize';
 
@@ -16,6 +16,8 @@ export interface ScheduleState extends BackupSchedule {
   problem: string | undefined;
   /** Time at which the overdue backup was due, in milliseconds since the epoch. Undefined if no backup is overdue. */
   overdueSince: number | undefined;
+  /** Whether the next backup will have encrypted archives. */
+  isEncrypted: boolean;
 }
 
 /** Returns whether the scheduled backup failed or is overdue. A first backup that waits for permission counts as overdue. */
@@ -43,6 +45,10 @@ export function describeNextBackup({ phase, due, problem, overdueSince }: Schedu
   const time = formatDueTime(due);
   if (problem !== undefined) return t('backup failed, next {0}', time);
   return overdueSince === undefined ? t('next backup {0}', time) : t('backup overdue, next {0}', time);
+}
+
+export function describeEncryption({ isEncrypted }: ScheduleState): string {
+  return isEncrypted ? t('encrypted') : t('not encrypted');
 }
 
 /** Formats an interval, such as `Every 6 hours`. */
@@ -84,7 +90,10 @@ export function buildScheduleTooltipLines(state: ScheduleState | undefined): [st
     running: t('in progress'),
   };
   return [
-    [data ? dataLabel : t('Configuration backups'), describeIntervalHours(hours)],
+    [
+      data ? dataLabel : t('Configuration backups'),
+      joinWithDots(describeIntervalHours(hours), describeEncryption(state)),
+    ],
     [t('Time of day'), timeOfDay ?? ''],
     [t('Retention'), retention === undefined ? t('all backups are kept') : describeRetention(retention)],
     [t('Expected resets'), state.expectResets?.join(', ') ?? ''],
