@@ -26,7 +26,7 @@ export function arrangeDetails(message: string): { title: string; detail: string
 
 /** Splits a text into sentences. Punctuation inside a quoted name or value does not end a sentence. */
 export function splitSentences(text: string): string[] {
-  const ends = [...text.matchAll(/"[^"]*"|([.!?](?= )|[。！？])/g)].flatMap(({ index, 1: end }) =>
+  const ends = [...text.matchAll(/"[^"]*"|([.!?](?= )|[\u3002\uff01\uff1f])/g)].flatMap(({ index, 1: end }) =>
     end === undefined ? [] : index + 1,
   );
   return [0, ...ends].map((start, index) => text.slice(start, ends[index]).trim()).filter(Boolean);
