@@ -2,7 +2,7 @@ import { needsAttention, sortBySeverity, type Finding, type Judgement } from '..
 import { withFinalPeriod } from '../../engine/helpers';
 import { countOf } from './format';
 import { t } from './l10n';
-import { splitSentences } from './shortenNotification';
+import { splitSentences, withoutFinalPeriod } from './shortenNotification';
 
 /** A sentence or several. Values that are not strings are skipped. */
 type OptionalText = string | false | undefined;
@@ -33,7 +33,7 @@ export function buildHeadline(judgement: Judgement, ...done: OptionalText[]): st
   const counted =
     others.length === 0
       ? problem
-      : t('{0} (and {1}).', problem.replace(/\.$/, ''), countOf(others.length, 'more problem'));
+      : t('{0} (and {1}).', withoutFinalPeriod(problem), countOf(others.length, 'more problem'));
   const sentences = worst.isUrgent
     ? [counted, ...explanation, ...outcome]
     : [...outcome.slice(0, 1), counted, ...explanation];
@@ -45,11 +45,18 @@ function describeProblems({ findings }: Judgement): { text: string; isUrgent: bo
   const problems = sortBySeverity(findings.filter(({ severity }) => severity !== 'note'))
     .sort((a, b) => Number(b.kind === 'loss') - Number(a.kind === 'loss'))
     .map((finding) => ({
-      text: joinSentences(describeFindings([finding])),
+      text: joinSentences(describeFindings([withStreamName(finding)])),
       isUrgent: finding.kind === 'loss' || finding.severity === 'urgent',
     }));
   const seen = new Set<string>();
   return problems.filter(({ text }) => !seen.has(text) && seen.add(text));
+}
+
+/** The error of a failed stream can be about a file or a connection, and not name the stream. */
+function withStreamName(finding: Finding): Finding {
+  const { kind, stream, text } = finding;
+  const lacksName = kind === 'failed' && stream !== undefined && !text.includes(stream);
+  return lacksName ? { ...finding, text: `${stream}: ${text}` } : finding;
 }
 
 /** Joins the sentences that are present. */

@@ -6,7 +6,7 @@ import type { Summary } from './describeFindings';
 import { withLocalTimes } from './format';
 import { t } from './l10n';
 import type { Log } from './log';
-import { arrangeDetails, shortenNotification } from './shortenNotification';
+import { arrangeDetails, condenseError, shortenNotification } from './shortenNotification';
 import { sanitizeLine } from './sanitize';
 
 /** A notification button and its action. */
@@ -44,7 +44,8 @@ export class Notifier {
         ? [createCommandAction(t('Add Context'), 'addContext')]
         : [];
     const remedies = createRemedyActions(isBackupError(error) ? [{ error }] : []);
-    this.showNotification(window.showErrorMessage, messageOf(error), [
+    const text = messageOf(error);
+    this.showNotification(window.showErrorMessage, { text, headline: condenseError(text) }, [
       ...actions,
       ...editActions,
       ...addActions,

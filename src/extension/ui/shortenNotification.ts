@@ -1,7 +1,7 @@
 import { t } from './l10n';
 
 const maxSentences = 2;
-const maxSentenceLength = 320;
+const maxSentenceLength = 400;
 /** Maximum length of the text in a dialog, which does not scroll on every platform. */
 const maxDetailsLength = 1500;
 
@@ -14,6 +14,22 @@ export function shortenNotification(message: string): string {
     .slice(0, maxSentences)
     .map((sentence) => truncate(sentence, maxSentenceLength))
     .join(' ');
+}
+
+/**
+ * Fits an error into two sentences. An error states what failed, then why, and ends with the next step, so the second
+ * sentence moves into the first one, in parentheses, and the last sentence follows.
+ */
+export function condenseError(message: string): string {
+  const [failure = '', cause = '', ...rest] = splitSentences(message);
+  if (rest.length === 0) return message;
+  // Any other first word can be a name, which must keep its case.
+  const aside = withoutFinalPeriod(cause).replace(/^(?:The|It|Its|This|They) /, (word) => word.toLowerCase());
+  return `${withoutFinalPeriod(failure)} (${aside}). ${rest.at(-1)}`;
+}
+
+export function withoutFinalPeriod(sentence: string): string {
+  return sentence.replace(/\.$/, '');
 }
 
 /** Arranges a message for a dialog: the first sentence as its title, and each further sentence as a paragraph. */

@@ -29,7 +29,7 @@ describe('a store directory in the Explorer', () => {
     await vscode.waitForInputPrompt(/Name of the backups/);
     await vscode.typeInput('local');
 
-    const result = /Salvaged 3 streams .* ORDERS: Lost 1 sequence: 250\./;
+    const result = /Salvaged 3 streams .* ORDERS: Lost 1 sequence: 250\b/;
     await vscode.waitForNotification(result);
     await vscode.treeRow('Backups', /salvage/i);
     await vscode.screenshot('salvage-result');

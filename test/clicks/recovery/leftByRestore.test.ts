@@ -37,7 +37,7 @@ describe('Leftovers of failed restores in the workbench', () => {
     await vscode.waitForInputPrompt(/^The name NAME is in use/);
     await vscode.typeInput('NAME');
     await vscode.waitForNotification(
-      /Deleted the leftovers of a failed restore of EMPTY.*restore of NAME\. The name is available again/,
+      /Deleted the leftovers of failed restores of EMPTY.*NAME\. The names are available again/,
     );
     await vscode.treeRow('Recovery', /^shopat risk: 1 · healthy: 1/);
 

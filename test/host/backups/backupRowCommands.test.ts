@@ -50,7 +50,7 @@ describe('commands on the rows of the Backups view', () => {
     const command = prompts.run('verifyBackup');
     await prompts.pick(/^2026-01-0/);
     await prompts.notification(
-      /backup of rows taken at 2026-01-0.* failed verification\. data\/EVENTS\/stream\.\w+\.s2: /,
+      /backup of rows taken at 2026-01-0.* failed verification(?: with \d problems)?(?:\. | \()data\/EVENTS\/stream\.\w+\.s2: /,
     );
     await command;
   });

@@ -71,7 +71,10 @@ describe('a salvage in VS Code', () => {
     await prompts.chooseFolder(folder('volume.tgz'));
     await prompts.typeInvalid(/Name of the backups/, 'a/b', /^The name /);
     await prompts.type(/Name of the backups/, 'packed');
-    await prompts.notification(/^Salvaged 3 streams .* ORDERS: Lost 1 sequence: 250\./, 'Show Report');
+    await prompts.notification(
+      /^Salvaged 3 streams .* ORDERS: Lost 1 sequence: 250 \(and 1 more problem\)\./,
+      'Show Report',
+    );
     await command;
     await eventually(() => {
       const report = workspace.textDocuments.find(({ uri }) => basename(uri.path) === 'Salvage.md');

@@ -43,6 +43,7 @@ describe('backup schedules', () => {
     await commands.executeCommand('jetstream.scheduleBackups', { context, hours: 24, directory: temp(), ...options });
   const addStream = () => withClient(server.url, (_, jsm) => jsm.streams.add({ name: 'ORDERS' }));
   const createOldSet = async (day: string) => backdateSet(await createBackup(server.url, context, temp()), day);
+  const countSets = () => readdirSync(temp(context)).filter((name) => /^\d[^.]*$/.test(name)).length;
   const assertOneFailedRun = () =>
     assert.equal(
       readdirSync(temp(context, '.catalog', 'failed-runs')).filter((name) => name.endsWith('.json')).length,
@@ -86,6 +87,14 @@ describe('backup schedules', () => {
       const { isWarned, badge } = await readWarningState();
       assert.deepEqual([isWarned, badge], [false, undefined]);
     });
+  });
+
+  it('repeat a failed backup immediately from its notification', async () => {
+    await schedule({});
+    await prompts.waitFor('notification', /did not succeed/);
+    await addStream();
+    await prompts.notification(/did not succeed; the next attempt is at .*The account has no streams\.$/, 'Try Again');
+    await eventually(() => assert.equal(countSets(), 1));
   });
 
   it('warn about an overdue backup', async () => {
@@ -160,7 +169,6 @@ describe('backup schedules', () => {
     await chooseFolder(temp());
     const details = await prompts.readDetails(/are scheduled, with a run now and the next at /);
     assert.ok(details.includes(`They are not encrypted, and are saved in ${temp()}.`), details);
-    const countSets = () => readdirSync(temp(context)).filter((name) => /^\d[^.]*$/.test(name)).length;
     await eventually(() => assert.equal(countSets(), 2));
     await prompts.run('closeBackupFolder', { path: temp() });
   });

@@ -1,5 +1,5 @@
-import { assessVerification, BackupError, needsAttention, type VerifyResult } from '../../../engine';
-import { describeFindings, joinSentences, type Summary } from '../../ui/describeFindings';
+import { assessVerification, BackupError, type VerifyResult } from '../../../engine';
+import { summarizeJudgement, type Summary } from '../../ui/describeFindings';
 import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
 
@@ -17,10 +17,16 @@ export function summarizeVerification(result: VerifyResult, name: string): Summa
     return new BackupError(cause.code, t('{0} could not be verified. {1}', name, cause.message));
   if (cause !== undefined) {
     const otherCount = findings.filter(({ kind }) => kind === 'damage').length - 1;
-    const text = joinSentences([
-      t('{0} failed verification. {1}: {2}', name, cause.file, cause.message),
-      otherCount > 0 && t('Not shown: {0}.', countOf(otherCount, 'more problem')),
-    ]);
+    const text =
+      otherCount === 0
+        ? t('{0} failed verification. {1}: {2}', name, cause.file, cause.message)
+        : t(
+            '{0} failed verification with {3}. {1}: {2}',
+            name,
+            cause.file,
+            cause.message,
+            countOf(otherCount + 1, 'problem'),
+          );
     return new BackupError(cause.code, text);
   }
   const { archives } = result;
@@ -29,12 +35,12 @@ export function summarizeVerification(result: VerifyResult, name: string): Summa
     archives.length === 0
       ? t('configuration files only')
       : `${countOf(archives.length, 'stream')}, ${countOf(messages, 'message')}`;
-  const text = joinSentences([
+  if (status === 'incomplete')
+    return summarizeJudgement(assessment, t('{0} has no damaged files, but is incomplete.', name));
+  return summarizeJudgement(
+    assessment,
     findings.some(({ kind }) => kind === 'notDecrypted')
       ? t('{0} has no damaged files.', name)
       : t('{0} is intact: {1}.', name, statistics),
-    status === 'incomplete' && t('The backup is incomplete.'),
-    ...describeFindings(findings),
-  ]);
-  return { text, needsAttention: needsAttention(assessment) };
+  );
 }

@@ -6,7 +6,7 @@ import type { BackupVerifier } from '../../services/backups/verifier';
 import { runSequentially } from '../../services/runs/cancellation';
 import type { EncryptionKeys } from '../../services/storage/encryptionKeys';
 import { t } from '../../ui/l10n';
-import type { Notifier } from '../../ui/notify';
+import { createCommandAction, type Notifier } from '../../ui/notify';
 import { readToken } from '../options/backupOptions';
 import { chooseBackup } from './chooseBackup';
 import type { Command } from '../options/command';
@@ -32,11 +32,12 @@ export function createVerifyBackupCommand(
     };
     // Not translated: capitalizes only a leading English "the", which is known not to be part of a name.
     const summary = summarizeVerification(result, (await describeVerifiedBackup(result)).replace(/^the /, 'The '));
+    const findOther = createCommandAction(t('Show Backup History'), 'showBackupHistory', { source });
     if (isBackupError(summary))
-      notifier.error('verifyBackup', summary, ...(summary.code === 'keyRequired' ? [addKey] : []));
+      notifier.error('verifyBackup', summary, summary.code === 'keyRequired' ? addKey : findOther);
     else if (summary !== undefined) {
       const lacksKey = result.archives.some(({ notDecrypted }) => notDecrypted);
-      notifier.report(summary, ...(lacksKey ? [addKey] : []), notifier.showLogAction());
+      notifier.report(summary, ...(lacksKey ? [addKey] : summary.needsAttention ? [findOther] : []));
     }
   };
   return {

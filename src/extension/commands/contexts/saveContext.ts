@@ -3,7 +3,7 @@ import { BackupError, listCredentialCommands } from '../../../engine';
 import type { ContextEditor } from '../../services/contexts/contextEditor';
 import type { Contexts } from '../../services/contexts/contexts';
 import { t } from '../../ui/l10n';
-import type { Notifier } from '../../ui/notify';
+import { createCommandAction, type Notifier } from '../../ui/notify';
 import type { Command } from '../options/command';
 import { completeContextForm } from './completeContextForm';
 import type { ContextConnectionPrompts } from './contextConnection';
@@ -82,7 +82,11 @@ async function completeAndSave(
     const testAction = { title: t('Test Connection'), run: () => connection.test(name) };
     notifier.info(t('Context "{0}" was saved without a successful connection test.', name), testAction);
   } else {
-    notifier.info(t('Context "{0}" was saved and works: {1}.', name, outcome.server));
+    const backUpAction = createCommandAction(t('Back Up Account'), 'backupAccount', { context: name });
+    notifier.info(
+      t('Context "{0}" was saved and works: {1}.', name, outcome.server),
+      ...(mustBeNew ? [backUpAction] : []),
+    );
   }
   return true;
 }

@@ -3,7 +3,7 @@ import type { Connections } from '../../services/contexts/connections';
 import type { BackupDestinations } from '../../services/runs/undoFolders';
 import { runPromptSteps, pickOne, type TextStep } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
-import { createRemedyActions, type Notifier } from '../../ui/notify';
+import { createCommandAction, createRemedyActions, type Notifier } from '../../ui/notify';
 import { createTypedConfirmationSteps } from '../../ui/questions/typedName';
 import type { WritePrompts } from '../contexts/writePrompts';
 import { listPlanWarnings, titleOfRemoval, describePendingRemoval, summarizeRemoval } from './removalTexts';
@@ -50,8 +50,10 @@ export class DeletePrompts {
     const permit = await this.writes.requestPermit(context, title);
     if (permit === undefined) return false;
     const result = await runRemoval(this.services, permit, { streams, removal, backUpFirst, server: plan.server });
-    const actions = [...createRemedyActions(result.streams), this.notifier.showLogAction()];
-    this.notifier.report(summarizeRemoval(removal, result), ...actions);
+    const source = result.streams.find(({ savedIn }) => savedIn !== undefined)?.savedIn;
+    const showBackup =
+      source === undefined ? [] : [createCommandAction(t('Show Safety Backup'), 'openBackupFolder', { source })];
+    this.notifier.report(summarizeRemoval(removal, result), ...createRemedyActions(result.streams), ...showBackup);
     return result.streams.some(({ outcome }) => outcome === 'removed');
   }
 }

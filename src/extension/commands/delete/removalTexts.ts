@@ -1,5 +1,5 @@
-import { assessRemoval, needsAttention, type Removal, type RemovalPlan, type RemoveResult } from '../../../engine';
-import { describeFindings, joinSentences, type Summary } from '../../ui/describeFindings';
+import { assessRemoval, type Removal, type RemovalPlan, type RemoveResult } from '../../../engine';
+import { summarizeJudgement, type Summary } from '../../ui/describeFindings';
 import { countOf, formatFirstNames, joinNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
 
@@ -51,8 +51,8 @@ export function listPlanWarnings({ warnings }: RemovalPlan, streams: readonly st
 }
 
 /**
- * Summarizes a deletion: what was deleted, why any other items were not, and where to find the backups of the data that
- * was or may have been deleted.
+ * Summarizes a deletion: what was deleted, where to find the backups of the data that was or may have been deleted,
+ * and why any other items were not deleted.
  */
 export function summarizeRemoval(removal: Removal, { streams }: RemoveResult): Summary {
   const judgement = assessRemoval({ streams });
@@ -61,12 +61,11 @@ export function summarizeRemoval(removal: Removal, { streams }: RemoveResult): S
   const unknownOutcomes = streams.filter(({ outcome }) => outcome === 'unknown');
   const folders = [...removed, ...unknownOutcomes].flatMap(({ savedIn }) => savedIn ?? []);
   const names = removed.map(({ name }) => name);
-  const text = joinSentences([
+  return summarizeJudgement(
+    judgement,
     removed.length > 0 && describeCompletedRemoval(removal, names, messages),
-    ...describeFindings(judgement.findings),
     folders.length > 0 && t('The original data was backed up to {0}.', formatNames(folders)),
-  ]);
-  return { text, needsAttention: needsAttention(judgement) };
+  );
 }
 
 /**

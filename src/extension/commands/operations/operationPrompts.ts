@@ -13,7 +13,7 @@ import type { ContextGuard } from '../../services/contexts/contextGuard';
 import type { Operations } from '../../services/runs/operations';
 import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import type { Notifier } from '../../ui/notify';
+import { createCommandAction, type Notifier } from '../../ui/notify';
 import { operationLabel } from '../../ui/texts/operationLabel';
 import { runPromptSteps, confirm, pickOne } from '../../ui/questions/ask';
 import { createTypedConfirmationStep } from '../../ui/questions/typedName';
@@ -109,7 +109,11 @@ export class OperationPrompts {
   }
 
   private reportResult(plan: ResolutionPlan, result: ResolutionResult): void {
-    this.notifier.report(summarizeResolution(plan, result, (path) => workspace.asRelativePath(path)));
+    const retry = createCommandAction(t('Resolve Unfinished Operation…'), 'resolveOperation', {
+      path: plan.operation.folder,
+    });
+    const summary = summarizeResolution(plan, result, (path) => workspace.asRelativePath(path));
+    this.notifier.report(summary, ...(result.isResolved ? [] : [retry]));
   }
 }
 

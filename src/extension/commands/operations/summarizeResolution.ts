@@ -1,5 +1,5 @@
 import { assessResolution, needsAttention, type ResolutionPlan, type ResolutionResult } from '../../../engine';
-import type { Summary } from '../../ui/describeFindings';
+import { buildHeadline, type Summary } from '../../ui/describeFindings';
 import { t } from '../../ui/l10n';
 import { summarizeRemoval } from '../delete/removalTexts';
 import { summarizeRestore } from '../restore/summarizeRestore';
@@ -16,5 +16,8 @@ export function summarizeResolution(
   const noChange = original
     ? t('Stream {0} has its original subjects and messages.', stream)
     : t('The deletion of stream {0} is complete.', stream);
-  return { text: change?.text ?? noChange, needsAttention: needsAttention(assessResolution(context, result)) };
+  const assessment = assessResolution(context, result);
+  const text = change?.text ?? noChange;
+  const headline = change?.headline ?? buildHeadline(assessment, text);
+  return { text, headline, needsAttention: needsAttention(assessment) };
 }

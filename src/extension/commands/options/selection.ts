@@ -78,7 +78,7 @@ export function parseSelection(args: readonly unknown[]): Selection {
   const rows = Array.isArray(selected) ? [clicked, ...(selected as unknown[])] : args.length > 1 ? [clicked] : [];
   if (rows.some((row) => row === undefined || row === null)) {
     const text = t(
-      'VS Code lost the selection because the view was refreshing. Nothing was changed. Select the items and try again.',
+      'VS Code lost the selection because the view was refreshing, so nothing was changed. Select the items and try again.',
     );
     throw new BackupError('changedMeanwhile', text);
   }

@@ -8,7 +8,7 @@ import { summarizeJudgement } from '../../ui/describeFindings';
 import { runPromptSteps, pickMany } from '../../ui/questions/ask';
 import { countOf, joinNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import type { Notifier } from '../../ui/notify';
+import { createCommandAction, type Notifier } from '../../ui/notify';
 import { withViewProgress } from '../../ui/progress';
 import { createTypedConfirmationSteps } from '../../ui/questions/typedName';
 import type { ContextPrompts } from '../contexts/contextPrompts';
@@ -84,8 +84,12 @@ async function promptAndCleanUp(
   if (permit === undefined) return undefined;
   const names = chosen.map(({ name }) => name);
   const { streams: cleaned } = await cleanUps.cleanUp(permit, names, names);
-  const deleted = cleaned.filter(({ outcome }) => outcome === 'removed').map(describeDeletedLeftover);
-  notifier.report(summarizeJudgement(assessCleanUp(cleaned), ...deleted));
+  const deleted = cleaned.filter(({ outcome }) => outcome === 'removed').map(({ name }) => name);
+  const restore = createCommandAction(t('Restore Streams…'), 'restoreStream', { context });
+  notifier.report(
+    summarizeJudgement(assessCleanUp(cleaned), describeDeletedLeftovers(deleted)),
+    ...(deleted.length > 0 ? [restore] : []),
+  );
   return context;
 }
 
@@ -143,6 +147,9 @@ function describeLeftoverStream({ name, left }: CleanedUpStream): string {
   return left === undefined ? '' : describeRestoreLeftover(escapeInvisible(name), left);
 }
 
-function describeDeletedLeftover({ name }: CleanedUpStream): string {
-  return t('Deleted the leftovers of a failed restore of {0}. The name is available again.', escapeInvisible(name));
+function describeDeletedLeftovers(names: readonly string[]): string | undefined {
+  if (names.length === 0) return undefined;
+  return names.length === 1
+    ? t('Deleted the leftovers of a failed restore of {0}. The name is available again.', listFirstNames(names))
+    : t('Deleted the leftovers of failed restores of {0}. The names are available again.', listFirstNames(names));
 }

@@ -56,6 +56,6 @@ function reportExtractedStreams(
     names.length > 1 ? successMessages.several(countOf(names.length, 'stream')) : first && successMessages.one(first);
   const summary = summarizeJudgement(assessExtraction(streams), success);
   const cause = streams.find(({ outcome }) => outcome === 'failed')?.error;
-  if (success) notifier.report(summary, ...createRemedyActions(streams), notifier.showLogAction());
+  if (success) notifier.report(summary, ...createRemedyActions(streams));
   else if (cause !== undefined) notifier.error(commandName, new BackupError(cause.code, summary.text));
 }

@@ -1,6 +1,7 @@
-import { commands, workspace } from 'vscode';
+import { workspace } from 'vscode';
 import {
   assertCanRollBack,
+  assessRestore,
   BackupError,
   describeKnownServer,
   planPointInTime,
@@ -9,14 +10,13 @@ import {
   type StreamInfo,
 } from '../../../engine';
 import { bucketOf, escapeInvisible } from '../../../engine/helpers';
-import { commandId, type ApiCommandName } from '../../ids';
 import type { MessagePages, ShownMessages } from '../../services/documents/messagePages';
 import type { ContextAccess } from '../../services/runs/contextAccess';
 import type { Transfers } from '../../services/runs/transfers';
-import { createCommandTarget } from '../../ui/commandTarget';
+import { buildHeadline } from '../../ui/describeFindings';
 import { countOf, describeTimestamp } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import { createRemedyActions, type Notifier } from '../../ui/notify';
+import { createCommandAction, createRemedyActions, type Notifier } from '../../ui/notify';
 import { confirm, pickOne, runPromptSteps } from '../../ui/questions/ask';
 import { withBackNavigation } from '../../ui/questions/backNavigation';
 import { createTypedConfirmationStep } from '../../ui/questions/typedName';
@@ -101,18 +101,16 @@ export class RollbackPrompts {
     try {
       assertCanRollBack(config);
     } catch (error) {
-      const target = createCommandTarget({ context, stream: config.name });
-      const createAction = (title: string, command: ApiCommandName) => ({
-        title,
-        run: () => commands.executeCommand(commandId(command), target),
-      });
+      const target = { context, stream: config.name };
       const entryActions =
-        bucketOf(config.name) === undefined ? [] : [createAction(t('Restore Keys or Objects…'), 'compareBucket')];
+        bucketOf(config.name) === undefined
+          ? []
+          : [createCommandAction(t('Restore Keys or Objects…'), 'compareBucket', target)];
       this.services.notifier.error(
         'rollBackStream',
         error,
         ...entryActions,
-        createAction(t('Restore a Backup…'), 'restoreStream'),
+        createCommandAction(t('Restore a Backup…'), 'restoreStream', target),
       );
       return false;
     }
@@ -148,18 +146,22 @@ export class RollbackPrompts {
     const formatPath = (path: string) => workspace.asRelativePath(path);
     const [{ name = '', filtered, replaced, explained = [] } = {}] = result.streams;
     const summary = summarizeRestore(context, result, formatPath);
-    if (summary.needsAttention || explained.length > 0 || filtered === undefined || replaced?.savedIn === undefined)
-      return notifier.warn(summary.text, ...createRemedyActions(result.streams), notifier.showLogAction());
+    const source = replaced?.savedIn;
+    const undo =
+      source === undefined
+        ? []
+        : [createCommandAction(t('Restore Safety Backup…'), 'restoreStream', { source, context })];
+    if (summary.needsAttention || explained.length > 0 || filtered === undefined || source === undefined) {
+      const assessment = assessRestore(context, result, { formatPath });
+      const headline = buildHeadline(assessment, assessment.summary);
+      return notifier.warn({ ...summary, headline }, ...createRemedyActions(result.streams), ...undo);
+    }
     const kept = countOf(filtered.kept, 'message');
     const dropped = countOf(filtered.dropped, 'message');
-    const text = t(
-      'Rolled back {0}: kept {1} and dropped {2}. The safety backup in {3} has all of them.',
-      name,
-      kept,
-      dropped,
-      formatPath(replaced.savedIn),
+    notifier.info(
+      t('Rolled back {0}: kept {1} and dropped {2}. A safety backup has all of them.', name, kept, dropped),
+      ...undo,
     );
-    notifier.info(text, notifier.showLogAction());
   }
 }
 

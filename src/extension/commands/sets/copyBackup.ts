@@ -60,7 +60,6 @@ function reportCopies(copies: readonly CopyBackupResult[], target: string, sets:
     target,
     copies.reduce((sum, copy) => sum + copy.bytes, 0),
   );
-  const destination = copies.length === 1 ? first.directory : target;
   const showCopies = async () => {
     for (const { directory } of copies) await sets.keep(directory);
     sets.show(first.directory);
@@ -68,7 +67,7 @@ function reportCopies(copies: readonly CopyBackupResult[], target: string, sets:
   const text = t(
     'Copied {0} to {1} and verified every copied file: {2}.',
     countOf(copies.length, 'backup'),
-    destination,
+    target,
     size,
   );
   const ancestorCount = copies.flatMap(({ ancestors = [] }) => ancestors).length;

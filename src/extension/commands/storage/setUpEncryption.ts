@@ -1,15 +1,14 @@
 import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
-import { commands, Uri, workspace } from 'vscode';
+import { Uri, workspace } from 'vscode';
 import { messageOf, parseRecipients, readIdentityFile } from '../../../engine';
 import { escapeInvisible, isInsideFolder } from '../../../engine/helpers';
-import { commandId } from '../../ids';
 import type { BackupSets } from '../../services/backups/backupSets';
 import { readSchedules } from '../../services/schedules/scheduleSetting';
 import type { EncryptionKeys } from '../../services/storage/encryptionKeys';
 import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import type { Notifier } from '../../ui/notify';
+import { createCommandAction, type Notifier } from '../../ui/notify';
 import { confirm, pickOne, runPromptSteps, type TextStep } from '../../ui/questions/ask';
 import { endBackNavigation } from '../../ui/questions/backNavigation';
 import { showModal } from '../../ui/questions/dialogs';
@@ -37,9 +36,9 @@ export async function setUpEncryption(keys: EncryptionKeys, sets: BackupSets, no
   if (length > 1) return notifier.info(t('New backups are encrypted to {0} keys. Any one of them decrypts.', length));
   notifier.info(
     t(
-      'New backups are encrypted and cannot be restored without the private key. Keep a copy of it away from this computer, and add a second key. Existing backups are unchanged.',
+      'New backups are encrypted and cannot be restored without the private key; existing backups are unchanged. Keep a copy of the key away from this computer, and add a second key.',
     ),
-    { title: t('Add Second Key…'), run: () => commands.executeCommand(commandId('setUpEncryption')) },
+    createCommandAction(t('Add Second Key…'), 'setUpEncryption'),
   );
 }
 

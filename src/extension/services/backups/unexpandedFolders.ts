@@ -17,10 +17,11 @@ export function showUnexpandedFolders(settings: Settings, sets: BackupSets, noti
       await sets.keep(literal);
       notifier.warn(
         t(
-          'New backups are saved in {0}, but earlier ones are in {1}. The Backups view shows both. Move the earlier backups and configuration files, so that pruning, recovery and drift use them.',
+          'New backups are saved in {0}, but earlier ones are in {1}. Move the earlier backups and configuration files, so that pruning, recovery and drift use them.',
           settings.backupFolder(folder.uri),
           literal,
         ),
+        { title: t('Show Earlier Backups'), run: () => sets.show(literal) },
       );
     }
   };

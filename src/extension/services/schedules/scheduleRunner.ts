@@ -12,11 +12,11 @@ import {
   type RunReport,
   type ScheduledReport,
 } from '../../../engine';
-import { CoalescingRunner } from '../../../engine/helpers';
+import { CoalescingRunner, withFinalPeriod } from '../../../engine/helpers';
 import { countOf, formatStreamNameOrCount, joinNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { Log } from '../../ui/log';
-import type { Notifier } from '../../ui/notify';
+import { createCommandAction, type Notifier } from '../../ui/notify';
 import { listReleasedStreams } from '../../ui/texts/releasedStreams';
 import { formatDueTime, type ScheduleState } from '../../ui/texts/scheduleText';
 import type { Contexts } from '../contexts/contexts';
@@ -124,6 +124,7 @@ export class ScheduleRunner implements Disposable {
     const request = { context, backupFolder, ...contents, checkMessages: false, keepPartial: false };
     const { transfers, notifier } = this.services;
     const result = await transfers.backup(request, t('Scheduled backup of {0}', context));
+    const showHistory = createCommandAction(t('Show Backup History'), 'showBackupHistory', { context });
     const resets = result.resets?.length ?? 0;
     if (resets > 0)
       notifier.warn(
@@ -132,7 +133,7 @@ export class ScheduleRunner implements Disposable {
           context,
           countOf(resets, 'stream'),
         ),
-        notifier.showLogAction(),
+        showHistory,
       );
     const partialLosses = result.partialLosses?.map(({ stream }) => stream) ?? [];
     if (partialLosses.length > 0)
@@ -142,7 +143,7 @@ export class ScheduleRunner implements Disposable {
           formatStreamNameOrCount(partialLosses),
           context,
         ),
-        notifier.showLogAction(),
+        showHistory,
       );
     return result;
   }
@@ -167,10 +168,12 @@ export class ScheduleRunner implements Disposable {
 
   private showPruneReport({ status, summary, details }: RunReport): void {
     const { log, notifier } = this.services;
+    const { context, directory: path } = this.schedule;
     for (const line of details) log.info(line);
     if (status === 'ok' || status === 'cancelled') return log.info(summary);
     notifier.warn(
-      t('Could not apply the retention rule to the backups of {0}. {1}', this.schedule.context, summary),
+      t('Could not apply the retention rule to the backups of {0}. {1}', context, summary),
+      createCommandAction(t('Prune Backups…'), 'pruneBackups', { context, path }),
       notifier.showLogAction(),
     );
   }
@@ -179,13 +182,9 @@ export class ScheduleRunner implements Disposable {
     const { context, hours } = this.schedule;
     if (Date.now() - this.lastPromptedAt < hours * hourMs) return;
     this.lastPromptedAt = Date.now();
-    const allow = () => {
-      this.isAllowed = true;
-      this.check();
-    };
     this.services.notifier.warn(
       t('The scheduled backup of {0} is due. This context connects only on request.', context),
-      { title: t('Back Up Now'), run: allow },
+      { title: t('Back Up Now'), run: () => this.backUpNow() },
       this.createEndScheduleAction(),
     );
   }
@@ -195,7 +194,11 @@ export class ScheduleRunner implements Disposable {
     const { context } = this.schedule;
     for (const line of details) log.warn(line);
     if (status === 'ok' || status === 'cancelled') return log.info(summary);
-    const cause = [...details.slice(0, 1), summary].join(' ');
+    const cause = [...details, summary].map(withFinalPeriod).join(' ');
+    const retry = () => {
+      this.requestBackup(Date.now());
+      this.backUpNow();
+    };
     notifier.warn(
       t(
         'The scheduled backup of {0} did not succeed; the next attempt is at {1}. {2}',
@@ -203,9 +206,15 @@ export class ScheduleRunner implements Disposable {
         formatDueTime(due),
         cause,
       ),
-      notifier.showLogAction(),
+      { title: t('Try Again'), run: retry },
       this.createEndScheduleAction(),
     );
+  }
+
+  /** Starts a backup that is due, with the user's permission to connect. */
+  private backUpNow(): void {
+    this.isAllowed = true;
+    this.check();
   }
 
   private createEndScheduleAction() {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Finding } from '../../../../src/engine';
 import { summarizeJudgement } from '../../../../src/extension/ui/describeFindings';
-import { arrangeDetails, shortenNotification } from '../../../../src/extension/ui/shortenNotification';
+import { arrangeDetails, condenseError, shortenNotification } from '../../../../src/extension/ui/shortenNotification';
 
 describe('a notification', () => {
   it('keeps two sentences, whatever punctuation their names and numbers have', () => {
@@ -11,7 +11,15 @@ describe('a notification', () => {
   });
 
   it('keeps its second sentence if the first one is very long', () => {
-    assert.equal(shortenNotification(`${'a'.repeat(1000)}. Try again.`), `${'a'.repeat(320)}… Try again.`);
+    assert.equal(shortenNotification(`${'a'.repeat(1000)}. Try again.`), `${'a'.repeat(400)}… Try again.`);
+  });
+
+  it('keeps the thing, the cause and the next step of a long error', () => {
+    assert.equal(
+      condenseError('Could not read A. The disk is full. Nothing was changed. Free some space.'),
+      'Could not read A (the disk is full). Free some space.',
+    );
+    assert.equal(condenseError('A failed. Try again.'), 'A failed. Try again.');
   });
 
   it('shows only the end of a path', () => {
@@ -55,6 +63,11 @@ describe('the headline of a result', () => {
     const { headline, text } = summarize({ severity: 'warning', text: 'A caveat.' }, ...failures, ...failures);
     assert.equal(headline, 'Deleted A. S0 failed (and 200 more problems).');
     assert.match(text, /^Deleted A\. It has a backup\. S0 failed\..* S199 failed\. Try again\. A caveat\.$/);
+  });
+
+  it('names a failed stream whose error does not', () => {
+    const finding: Finding = { severity: 'error', kind: 'failed', stream: 'B', text: 'No reply came.' };
+    assert.equal(summarize(finding).headline, 'Deleted A. B: No reply came.');
   });
 
   it('opens with lost data, however many other problems there are', () => {

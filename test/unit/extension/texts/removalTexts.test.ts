@@ -16,7 +16,8 @@ describe('the messages for a deletion', () => {
       { name: 'B', outcome: 'unknown', savedIn: '/b', error: { code: 'timeout', message: 'No response.' } },
     ];
     assert.deepEqual(summarizeRemoval({ kind: 'messages' }, { streams, seconds: 1 }), {
-      text: 'Deleted 0 messages from A. No response. The original data was backed up to /a and /b.',
+      text: 'Deleted 0 messages from A. The original data was backed up to /a and /b. No response.',
+      headline: 'Deleted 0 messages from A. No response.',
       needsAttention: true,
     });
   });
