@@ -34,6 +34,14 @@ describe('system contexts', () => {
 
   const context = 'pairing-prod';
 
+  it('are not requested by the commands that need a cluster, if the server is standalone', async () => {
+    for (const command of ['stepDown', 'removePeer', 'scaleReplicas']) {
+      const done = prompts.run(command, { context });
+      await prompts.notification(/^pairing-prod is a standalone server, so /);
+      await done;
+    }
+  });
+
   it('are saved only if they connect to the same servers as the context they are paired with', async () => {
     const rejected = prompts.run('chooseSystemContext', { context });
     await prompts.pick('pairing-staging-sys');

@@ -57,6 +57,12 @@ export class ContextPrompts {
     return picked === undefined ? undefined : [picked];
   }
 
+  /** Returns whether a context is known to have a standalone server. A cluster without a leader may not respond. */
+  async isStandalone(context: string): Promise<boolean> {
+    const isClustered = this.access.isClustered(context).catch(() => true);
+    return !(await withWaitingIndicator(t('Connecting to {0}', context), isClustered));
+  }
+
   /**
    * Lists all streams of a context.
    *

@@ -1,10 +1,8 @@
-import { assessReplicas, type ReplicaOutcome, type ServerRemovalPlan, type StreamAtStake } from '../../../engine';
+import type { ServerRemovalPlan, StreamAtStake } from '../../../engine';
 import { escapeInvisible } from '../../../engine/helpers';
 import type { ServerRemovalReview } from '../../services/recovery/peers';
-import { summarizeJudgement } from '../../ui/describeFindings';
 import { appendOmittedCount, countOf, describeAge, joinNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import type { Notifier } from '../../ui/notify';
 
 /** Maximum number of streams that a dialog lists. The rest are only counted. */
 const maxListedStreams = 12;
@@ -65,17 +63,6 @@ export function formatRemovalDetail(
   ]
     .map(escapeInvisible)
     .join('\n');
-}
-
-/** Reports a replica change. Counts the streams whose replicas are current, and names the others with the reason. */
-export function reportReplicaOutcomes(notifier: Notifier, outcomes: readonly ReplicaOutcome[], before = ''): void {
-  const current = outcomes.filter(({ outcome }) => outcome === 'current');
-  const [first] = current;
-  const success =
-    current.length > 1
-      ? t('All replicas of {0} are current.', countOf(current.length, 'stream'))
-      : first && t('{0} has {1} and is fully up to date.', first.name, countOf(first.replicas, 'replica'));
-  notifier.report(summarizeJudgement(assessReplicas(outcomes), before, success));
 }
 
 function listStreamNames(names: readonly string[]): string {

@@ -22,8 +22,9 @@ import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { WritePrompts } from '../contexts/writePrompts';
 import { getSingleContext, type Selection } from '../options/selection';
 import type { RestorePrompts } from '../restore/restorePrompts';
-import { describeStreamsAtRisk, formatRemovalDetail, reportReplicaOutcomes } from './describeRemoval';
+import { describeStreamsAtRisk, formatRemovalDetail } from './describeRemoval';
 import { findRestorableSources } from './findRestorableSources';
+import { reportReplicaOutcomes } from './reportReplicaOutcomes';
 import type { SystemContexts } from './systemContexts';
 
 /** Prompts the user before a server is removed from streams or from the cluster. */
@@ -61,6 +62,8 @@ export class PeerRemovalPrompts {
   private async assess(context: string, server: string | undefined): Promise<RecoveryReport | undefined> {
     const inspect = () => withViewProgress(viewIds.recovery, () => this.recoveries.assess(context));
     const report = await inspect();
+    if (!report.clustered)
+      throw new BackupError('notSupported', t('{0} is a standalone server, so it has no peers to remove.', context));
     const isTargetServerKnown = server !== undefined || report.servers.some(({ online }) => !online);
     if (isTargetServerKnown || report.allServers) return report;
     return (await this.systemContexts.find(context)) === undefined ? undefined : await inspect();
@@ -92,7 +95,7 @@ export class PeerRemovalPrompts {
     if (!(await runPromptSteps(t('Remove {0} from {1}', peer, streamsLabel), () => [step]))) return;
     const permit = await this.writes.requestPermit(context, t('Remove {0} from {1}', peer, streamsLabel));
     if (permit === undefined) return;
-    this.reportResult((await this.peers.removeFromStreams(permit, { peer, streams })).streams, peer);
+    this.reportResult(context, (await this.peers.removeFromStreams(permit, { peer, streams })).streams, peer);
   }
 
   private async removeServer(context: string, peer: string): Promise<void> {
@@ -127,14 +130,15 @@ export class PeerRemovalPrompts {
     // Plan again, because the user can take minutes to confirm, during which another server may be lost.
     const currentPlan = await inspect({ confirmed: plan });
     this.reportResult(
+      context,
       (await this.peers.removeServer(contextPermit, systemPermit, otherPermits, currentPlan)).streams,
       peer,
     );
   }
 
-  private reportResult(outcomes: readonly ReplicaOutcome[], peer: string): void {
+  private reportResult(context: string, outcomes: readonly ReplicaOutcome[], peer: string): void {
     const wasRemoved = outcomes.length === 0 || outcomes.some(({ outcome }) => outcome !== 'failed');
-    reportReplicaOutcomes(this.notifier, outcomes, wasRemoved ? t('{0} was removed.', peer) : '');
+    reportReplicaOutcomes(this.notifier, context, outcomes, wasRemoved ? t('{0} was removed.', peer) : '');
   }
 }
 

@@ -1,4 +1,4 @@
-import type { RestoreConfigurationResult } from '../../../engine';
+import { BackupError, type RestoreConfigurationResult } from '../../../engine';
 import type { Configurations } from '../../services/configuration/configurations';
 import type { ContextGuard } from '../../services/contexts/contextGuard';
 import type { Peers } from '../../services/recovery/peers';
@@ -20,7 +20,7 @@ import { readPermit } from '../options/readPermit';
 import { getSingleContext } from '../options/selection';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { ConfigurationPrompts } from '../plan/configurationPrompts';
-import { reportReplicaOutcomes } from './describeRemoval';
+import { reportReplicaOutcomes } from './reportReplicaOutcomes';
 
 /**
  * Creates the command that changes the replica count of streams. It applies a plan, like any configuration change, and
@@ -51,6 +51,11 @@ export function createScaleReplicasCommand(
         t('Scale replicas in which context?'),
       );
       if (context === undefined) return;
+      if (await ui.contexts.isStandalone(context))
+        throw new BackupError(
+          'notSupported',
+          t('{0} is a standalone server, so each stream has one replica. More replicas require a cluster.', context),
+        );
       const chosen = selection.contexts[0]?.streams;
       const streams =
         chosen ?? (await ui.contexts.streams(context, t('Scale the replicas of which streams in {0}?', context)));
@@ -69,7 +74,7 @@ export function createScaleReplicasCommand(
       const changed = listChangedStreams(result);
       if (changed.length === 0) return;
       const { streams: outcomes } = await peers.awaitReplicas(context, changed);
-      reportReplicaOutcomes(ui.notifier, outcomes);
+      reportReplicaOutcomes(ui.notifier, context, outcomes);
     },
   };
 }

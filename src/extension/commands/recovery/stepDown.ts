@@ -2,7 +2,7 @@ import { BackupError } from '../../../engine';
 import type { ContextGuard } from '../../services/contexts/contextGuard';
 import type { Peers } from '../../services/recovery/peers';
 import { t } from '../../ui/l10n';
-import type { Notifier } from '../../ui/notify';
+import { createCommandAction, type Notifier } from '../../ui/notify';
 import { confirm } from '../../ui/questions/ask';
 import { readStreamNamesOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
@@ -60,6 +60,11 @@ export function createStepDownCommand(
         t('Step down a leader in which context?'),
       );
       if (context === undefined) return;
+      if (await ui.contexts.isStandalone(context))
+        throw new BackupError(
+          'notSupported',
+          t('{0} is a standalone server, so it has no leader that could step down.', context),
+        );
       const [stream, ...others] = selection.contexts[0]?.streams ?? [];
       if (others.length > 0)
         throw new BackupError('invalidOption', t('Select a single stream. Each stream has its own leader.'));
@@ -80,6 +85,7 @@ export function createStepDownCommand(
       if (to === undefined)
         ui.notifier.warn(
           t('{0} stepped down as the leader of {1}. No new leader has been elected yet.', from, groupLabel),
+          createCommandAction(t('Show Recovery Map'), 'showRecoveryMap', { context }),
         );
       else if (to === from) ui.notifier.info(t('{0} was reelected as the leader of {1}.', from, groupLabel));
       else ui.notifier.info(t('{0} is now the leader of {1}, replacing {2}.', to, groupLabel, from));

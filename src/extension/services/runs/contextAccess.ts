@@ -62,6 +62,10 @@ export class ContextAccess {
     return await this.withApi(context, (api) => api.listStreams());
   }
 
+  async isClustered(context: string): Promise<boolean> {
+    return await this.withApi(context, (api) => Promise.resolve(api.clustered));
+  }
+
   async readRestoredStream(context: string, stream: string): Promise<LiveStream> {
     return await this.withApi(context, async (api) => {
       const [info, consumers] = await Promise.all([api.streamInfo(stream), api.listConsumers(stream)]);
