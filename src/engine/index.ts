@@ -103,6 +103,7 @@ export type { NamedConfiguration } from './jobs/configuration/compare/comparison
 export { readServerDefaults } from './jobs/configuration/compare/readServerDefaults';
 export type { RestoreOverrides } from './jobs/configuration/plan/overrides';
 export {
+  createsEmptyStream,
   withUpdateStreams,
   type ConfigurationPlan,
   type ApplyRequest,

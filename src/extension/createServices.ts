@@ -153,7 +153,7 @@ export function createServices(context: ExtensionContext): Services {
   context.subscriptions.push(liveDocuments, log, requests, runner, contexts, connections, pages, plans, drafts, live);
   context.subscriptions.push(followedRecovery, recoveryLiveUpdates, messages, messageReading, schedules, operations);
   context.subscriptions.push(recoveries, runbooks, guard, fileContexts, drift, lastBackups, openedFolders, backupSets);
-  context.subscriptions.push(buckets, entryLists, bucketView, entryDocuments);
+  context.subscriptions.push(buckets, entryLists, bucketView, entryDocuments, comparisons);
   return {
     buckets,
     entryLists,

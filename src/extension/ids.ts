@@ -12,6 +12,7 @@ export type ResultOf<V extends ApiCommandName> = Awaited<ReturnType<JetStreamVer
 /** Commands that act on a row of a view. They are not part of the API. */
 export type RowCommandName =
   | 'allowProgram'
+  | 'applyComparison'
   | 'backupAccountConfiguration'
   | 'connectContext'
   | 'planChange'
@@ -163,6 +164,7 @@ const rowCommandEffects: Readonly<Record<RowCommandName | OperationCommandName, 
   addBackupLocation: 'local',
   addPrivateKey: 'local',
   allowProgram: 'reads',
+  applyComparison: 'destroys',
   applyPlan: 'destroys',
   applyPlanCreations: 'writes',
   backupAccountConfiguration: 'reads',
@@ -366,6 +368,8 @@ export const contextKeys = {
   openPlans: 'jetstream.openPlans',
   /** URIs of the open plans that have changes to apply. */
   applicablePlans: 'jetstream.applicablePlans',
+  /** Whether the active editor is a diff with the server that has changes to apply. */
+  canApplyComparison: 'jetstream.canApplyComparison',
   /** URIs of the drafts that can be planned. */
   drafts: 'jetstream.drafts',
   /** Paths of the known backups that contain messages. */

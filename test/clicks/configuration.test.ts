@@ -80,7 +80,6 @@ describe('a draft of a stream change', () => {
     await locatePageButton(vscode, 'Apply (2)').waitFor();
     await vscode.screenshotInBothThemes('change-streams-plan');
     await locatePageButton(vscode, 'Apply (2)').click();
-    await vscode.answerDialog('Apply');
 
     // `chooseFolder` needs a subfolder to detect that the dialog has listed the folder.
     mkdirSync(folder('chosen', 'other'), { recursive: true });

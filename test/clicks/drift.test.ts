@@ -86,7 +86,7 @@ describe('configuration drift', () => {
     });
     const tooltip = await vscode.readRowTooltip('Contexts', /^ORDERS500/, 'drift-tooltip');
     assert.match(tooltip, /Differs from stream_ORDERS\.json in 1 field/);
-    assert.match(tooltip, /max_msgs: 9007199254740993 → -1\n/);
+    assert.match(tooltip, /max_msgs: -1 → 9007199254740993\n/);
     const activity = vscode.page.locator('.activitybar').getByRole('tab', { name: 'JetStream' });
     await activity.locator('.badge-content').getByText('1', { exact: true }).waitFor();
     await vscode.screenshotInBothThemes('drift');
@@ -99,9 +99,8 @@ describe('configuration drift', () => {
       'Copy Path',
     ]);
     await vscode.clickRowButton('Contexts', /^RETURNSnot/, 'Apply Configuration…');
-    await eventually(async () => assert.match(await vscode.editorText(), /stream RETURNS/));
+    await eventually(async () => assert.match(await vscode.editorText(), /RETURNS\s+will\s+be\s+empty/));
     await locatePageButton(vscode, 'Apply (1)').click();
-    await vscode.answerDialog('Apply');
     await vscode.treeRow('Contexts', /^Configuration files1 differs · 2 without a file · 1 not on the server/);
     await vscode.treeRow('Contexts', /^RETURNS0 messages/);
     await withClient(server.url, (_, jsm) => jsm.streams.info('RETURNS'));
@@ -113,13 +112,16 @@ describe('configuration drift', () => {
     // The notification offers "Show Source Control" only after VS Code has opened the repository.
     await vscode.page.locator('.statusbar-item[id^="status.scm"]').first().waitFor();
     await vscode.runContextMenuEntry('Contexts', /^ORDERSmax_msgs/, 'Save Configuration…');
+    await vscode.waitForDialog('Overwrite 1 file with the configuration of local?');
+    await vscode.screenshot('configuration-overwrite');
+    await vscode.answerDialog('Overwrite');
     await vscode.treeRow('Contexts', /^Configuration files1 without a file · 1 not on the server/);
     await vscode.clickNotification(/2 files written/, 'Show Source Control');
     await vscode.page.locator('.scm-view .monaco-list-row').filter({ hasText: 'stream_ORDERS.json' }).first().waitFor();
     await vscode.screenshot('configuration-source-control');
   }
 
-  const diffTab = () => vscode.page.locator('.tab').filter({ hasText: 'stream_ORDERS.json ↔ live in local' });
+  const diffTab = () => vscode.page.locator('.tab').filter({ hasText: 'stream_ORDERS.json (live in local) ↔ file' });
 
   async function waitForDiff(): Promise<void> {
     await diffTab().waitFor();

@@ -6,7 +6,7 @@ import { useTempDir } from '../support/disk/tempDir';
 import { eventually } from '../support/eventually';
 import { startNatsServer, type NatsServer } from '../support/servers/natsServer';
 import { natsServerVersions } from '../support/servers/tools';
-import { createSampleStreams, withClient } from '../support/streams/sampleStreams';
+import { createSampleStreams, deleteStream, withClient } from '../support/streams/sampleStreams';
 import { locatePageButton } from '../support/vscode/pages/locatePageButton';
 import { openWithContexts } from '../support/vscode/openWithContexts';
 import type { VscodePage } from '../support/vscode/vscodePage';
@@ -44,18 +44,26 @@ describe('the buttons and colors of text pages', () => {
     });
   }
 
-  async function openPlan(maxMessages: number): Promise<void> {
+  async function saveConfiguration(): Promise<void> {
     await vscode.runCommand('JetStream: Save Configuration…');
     await vscode.waitForNotification(/Configuration of shop/);
-    const file = temp('workspace', 'jetstream-backups', 'shop', 'config', 'stream_ORDERS.json');
-    writeFileSync(file, readFileSync(file, 'utf8').replace('"max_msgs": -1', `"max_msgs": ${maxMessages}`));
+  }
+
+  function editFile(name: string, search: string, replacement: string): void {
+    const file = temp('workspace', 'jetstream-backups', 'shop', 'config', name);
+    writeFileSync(file, readFileSync(file, 'utf8').replace(search, replacement));
+  }
+
+  async function openPlan(maxMessages: number): Promise<void> {
+    await saveConfiguration();
+    editFile('stream_ORDERS.json', '"max_msgs": -1', `"max_msgs": ${maxMessages}`);
     await vscode.runCommand('JetStream: Apply Configuration…');
     await vscode.pickQuickPick('Configuration files of shop');
     await vscode.page.locator('.monaco-diff-editor').waitFor();
     await expectInEditor(/^Plan for context shop/);
   }
 
-  it('applies a plan only after a confirmed click, and undoes it by keyboard', async () => {
+  it('applies a harmless plan with one click, and undoes it by keyboard', async () => {
     await openPlan(100_000);
     const apply = locatePageButton(vscode, 'Apply (1)');
     await expectColor(apply, 'button.foreground');
@@ -65,17 +73,10 @@ describe('the buttons and colors of text pages', () => {
     await vscode.page.keyboard.press('Enter');
     const box = (await apply.boundingBox()) ?? assert.fail('the button is not visible');
     await vscode.page.mouse.click(box.x + 300, box.y + box.height / 2);
-    // The same spot must work twice in a row.
-    for (let attempt = 0; attempt < 2; attempt += 1) {
-      await apply.click();
-      await vscode.waitForDialog('Apply 1 change to context shop?');
-      await vscode.answerDialog('Cancel');
-    }
     await expectInEditor(/Nothing has been\s+sent/);
     assert.equal(await readMaxMessages(), -1);
 
     await apply.click();
-    await vscode.answerDialog('Apply');
     await expectColor(locateText(/^Applied:/), 'charts.green');
     assert.equal(await readMaxMessages(), 100_000);
 
@@ -87,6 +88,35 @@ describe('the buttons and colors of text pages', () => {
     await vscode.page.keyboard.press('Tab');
     await vscode.page.keyboard.press('Enter');
     await eventually(async () => assert.equal(await readMaxMessages(), -1));
+  });
+
+  it('applies a diff with the server, and confirms the click if the plan has a warning', async () => {
+    await saveConfiguration();
+    for (const word of ['Save', 'Diff', 'Apply']) {
+      const [first = ''] = await vscode.findMatchingCommands(`JetStream ${word.toLowerCase()}`);
+      assert.match(first, new RegExp(`^JetStream: ${word} Configuration`));
+    }
+    assert.match((await vscode.findMatchingCommands('JetStream'))[0] ?? '', /^JetStream: Add /);
+    await vscode.runCommand('JetStream: Back Up Account');
+    await vscode.waitForNotification(/Backed up/);
+    await deleteStream(server.url, 'EVENTS');
+    editFile('stream_ORDERS.json', '"max_msgs": -1', '"max_msgs": 100000');
+    await vscode.runCommand('JetStream: Diff Configuration with Server');
+    const applyDiff = vscode.page.locator('.editor-actions').getByRole('button', { name: 'Apply…' });
+    await applyDiff.waitFor();
+    await vscode.page.locator('.line-insert').first().waitFor();
+    await vscode.screenshot('compare-several');
+    await applyDiff.click();
+
+    // The same spot must work twice in a row.
+    for (const answer of ['Cancel', 'Apply']) {
+      await locatePageButton(vscode, 'Apply (2)').click();
+      await vscode.waitForDialog(/Apply 2 changes to context shop\?.*EVENTS: The stream will be empty, but a backup/s);
+      await vscode.screenshot('page-plan-warning');
+      assert.equal(await readMaxMessages(), -1);
+      await vscode.answerDialog(answer);
+    }
+    await eventually(async () => assert.equal(await readMaxMessages(), 100_000));
   });
 
   it('shows data loss in the error color, and the title in the text color', async () => {

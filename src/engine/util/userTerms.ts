@@ -30,6 +30,11 @@ export function salvageCommandName(): string {
   return readTerms() === undefined ? '"Salvage Store Directory…"' : '"jetstream-backup salvage"';
 }
 
+/** Returns the command that restores streams with their messages. */
+export function restoreCommandName(): string {
+  return readTerms() === undefined ? '"Restore Streams…"' : '"jetstream-backup restore"';
+}
+
 /** Returns the command that puts a consumer back at a position. A name that a shell would interpret is left to the user. */
 export function consumerRestoreCommandName(stream = '', consumer = ''): string {
   if (readTerms() === undefined) return '"Restore Consumer…"';

@@ -161,6 +161,7 @@ export function createCommands(services: CommandServices): {
   const sources = new ConfigurationSources(configurations, services.backupSets);
   const configurationPrompts = new ConfigurationPrompts(
     configurations,
+    services.comparisons,
     contextPrompts,
     sources,
     plans,
@@ -168,7 +169,7 @@ export function createCommands(services: CommandServices): {
     writePrompts,
     notifier,
   );
-  const configurationBackups = new ConfigurationBackupPrompts(configurations, backupPrompts, notifier);
+  const configurationBackups = new ConfigurationBackupPrompts(services, backupPrompts, configurationPrompts);
   const { backupSets, comparisons, fileContexts } = services;
   const comparisonPrompts = new ComparisonPrompts(comparisons, backupSets, contextPrompts, fileContexts, notifier);
   const restorePrompts = createRestorePrompts(services, {
@@ -271,6 +272,7 @@ export function createCommands(services: CommandServices): {
     ...createStorageCommands(services),
     showBackupHistory: createShowBackupHistoryCommand(services),
     showRecoveryMap: createShowRecoveryMapCommand(services, contextPrompts),
+    applyComparison: () => configurationPrompts.applyActiveDiff(),
     backupAccountConfiguration: createBackupAccountConfigurationCommand(backupPrompts),
     planChange: createPlanChangeCommand(drafts, createStreamChangePlanner(configurationPrompts)),
     allowProgram: createAllowProgramCommand(connection, retry),

@@ -66,6 +66,7 @@ export function registerCommands(load: LoadCommands, ui: { log: Log; notifier: N
     ...messagesCommandNames,
     ...screenCommandNames,
     ...storageCommandNames,
+    'applyComparison',
     'backupAccountConfiguration',
     'hideBackupFiles',
     'resolveOperation',

@@ -1,5 +1,5 @@
 import { workspace } from 'vscode';
-import { withUpdateStreams, type ConfigurationPlan, type PlanAction } from '../../engine';
+import { withUpdateStreams, type ConfigurationPlan, type PlanAction, type PlannedChange } from '../../engine';
 import { escapeInvisible } from '../../engine/helpers';
 import { commandId, type PlanCommandName } from '../ids';
 import { renderPlannedConfiguration, hasDiffs } from '../services/documents/planDiffs';
@@ -37,35 +37,48 @@ function buildDecisionButtons(page: PlanPage): PageButton[] {
     return [createButton(page, hasCreations ? t('Undo Updates') : t('Undo'), 'undoPlan')];
   }
   if (state !== 'open') return [];
-  const updates = plan.items.map(({ change }) => change).filter(({ action }) => action === 'update');
-  const applyCount = countActions(plan, 'create') + updates.length;
-  const createCount = countActions(withUpdateStreams(plan, false), 'create');
+  const updates = listChanges(plan, 'update');
+  const changes = [...listChanges(plan, 'create'), ...updates];
+  const creations = listChanges(withUpdateStreams(plan, false), 'create');
   const apply: PageButton = {
-    ...createButton(page, t('Apply ({0})', applyCount), 'applyPlan'),
+    ...createButton(page, t('Apply ({0})', changes.length), 'applyPlan'),
     isPrimary: true,
     // A plan that deletes messages has its own, stricter confirmation.
-    ...(sumLossesByStream(updates).length > 0 ? {} : buildClickConfirmation(plan, applyCount)),
+    ...(sumLossesByStream(updates).length > 0 ? {} : buildClickConfirmation(plan, changes)),
   };
   const createOnly: PageButton = {
-    ...createButton(page, t('Create Only ({0})', createCount), 'applyPlanCreations'),
-    ...buildClickConfirmation(plan, createCount),
+    ...createButton(page, t('Create Only ({0})', creations.length), 'applyPlanCreations'),
+    ...buildClickConfirmation(plan, creations),
   };
   return [
-    ...(applyCount > 0 ? [apply] : []),
-    ...(createCount > 0 && updates.length > 0 ? [createOnly] : []),
+    ...(changes.length > 0 ? [apply] : []),
+    ...(creations.length > 0 && updates.length > 0 ? [createOnly] : []),
     createButton(page, t('Cancel'), 'cancelPlan'),
   ];
 }
 
-function buildClickConfirmation({ context }: ConfigurationPlan, count: number): Pick<PageButton, 'clickConfirmation'> {
-  const question = t('Apply {0} to context {1}?', countOf(count, 'change'), escapeInvisible(context));
-  return { clickConfirmation: { question, detail: '', button: t('Apply') } };
+/** Builds the dialog for changes that have warnings. For harmless changes, the click is the confirmation. */
+function buildClickConfirmation(
+  { context }: ConfigurationPlan,
+  changes: readonly PlannedChange[],
+): Pick<PageButton, 'clickConfirmation'> {
+  const warnings = changes.flatMap(({ stream, consumer, warnings }) =>
+    warnings.map((text) => escapeInvisible(`${consumer ?? stream}: ${text}`)),
+  );
+  const [first] = warnings;
+  if (first === undefined) return {};
+  const question = t('Apply {0} to context {1}?', countOf(changes.length, 'change'), escapeInvisible(context));
+  const detail =
+    warnings.length === 1
+      ? first
+      : `${first}\n\n${t('The plan has {0}.', countOf(warnings.length - 1, 'more warning'))}`;
+  return { clickConfirmation: { question, detail, button: t('Apply') } };
 }
 
 /** Builds the buttons that change what the plan shows. */
 function buildReviewButtons(page: PlanPage): PageButton[] {
   const { plan, state } = page;
-  const canToggle = state === 'open' && countActions(plan, 'update') + countActions(plan, 'differs') > 0;
+  const canToggle = state === 'open' && listChanges(plan, 'update', 'differs').length > 0;
   const toggleTitle = plan.updateStreams
     ? t('Update Existing Streams: On (Turn Off)')
     : t('Update Existing Streams: Off (Turn On)');
@@ -79,6 +92,6 @@ function createButton({ uri }: PlanPage, title: string, commandName: PlanCommand
   return { title, command: commandId(commandName), targets: [createCommandTarget({ plan: uri.toString() })] };
 }
 
-function countActions({ items }: ConfigurationPlan, action: PlanAction): number {
-  return items.filter(({ change }) => change.action === action).length;
+function listChanges({ items }: ConfigurationPlan, ...actions: PlanAction[]): PlannedChange[] {
+  return items.map(({ change }) => change).filter(({ action }) => actions.includes(action));
 }

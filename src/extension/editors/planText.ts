@@ -1,8 +1,13 @@
-import { describeKnownServer, type PlannedChange, type RestoreConfigurationResult } from '../../engine';
+import {
+  createsEmptyStream,
+  describeKnownServer,
+  type PlannedChange,
+  type RestoreConfigurationResult,
+} from '../../engine';
 import { groupDigits } from '../../engine/helpers';
 import type { PlanPage } from '../services/documents/planPages';
 import { describeSources } from '../ui/texts/describeSource';
-import { countOf } from '../ui/format';
+import { countOf, formatFirstNames } from '../ui/format';
 import { t } from '../ui/l10n';
 import { sumLossesByStream } from '../ui/texts/sumLossesByStream';
 import { arrangeButtons, escapeLine, styled, type LineStyle, type PageButton, type PageLine } from './page/pageLine';
@@ -61,6 +66,7 @@ export function renderPlan(
     '',
     styled(selectSummaryStyle(page, entries), describePlanState(page, entries)),
     ...renderDeletionWarning(page, entries).map((text) => styled('error', text)),
+    ...renderEmptyStreamsNote(page),
     ...renderValidationStatus(page).map((text) => styled('detail', text)),
     ...(result?.saved === undefined
       ? []
@@ -160,6 +166,13 @@ function renderDeletionWarning({ state }: PlanPage, entries: readonly PlanEntry[
   return [t('⚠ DELETES {0}.', [...first, ...more].join(', '))];
 }
 
+/** Renders the note that the streams that a plan creates have no messages. */
+function renderEmptyStreamsNote({ state, plan }: PlanPage): string[] {
+  const names = plan.items.filter(createsEmptyStream).map(({ change }) => change.stream);
+  if (names.length === 0 || (state !== 'open' && state !== 'decided')) return [];
+  return [t('{0} will be empty, because a configuration has no messages.', formatFirstNames(names, 5))];
+}
+
 /**
  * Renders lines that state whether the server has validated the changes, and how many changes it can validate only when
  * they are sent.
@@ -169,12 +182,8 @@ function renderValidationStatus({ state, plan }: PlanPage): string[] {
   const { questions, unasked } = plan.asked;
   const itemsToSend = plan.items.filter(({ change }) => change.action === 'create' || change.action === 'update');
   const unvalidatedCount = itemsToSend.filter(({ change }) => change.judgedBy === 'unknown').length;
-  const validatedText = t(
-    'The server has validated the changes without applying them. Its statistics count those requests as {0}.',
-    countOf(questions, 'API error'),
-  );
   return [
-    ...(questions > unasked.length ? [validatedText] : []),
+    ...(questions > unasked.length ? [t('The server has validated the changes without applying them.')] : []),
     ...(unvalidatedCount === 0
       ? []
       : [

@@ -88,11 +88,11 @@ describe('the configuration comparison commands', () => {
       problems: [],
     });
     const { label, left, right } = await waitForDiff();
-    assert.equal(label, 'stream_ORDERS.json ↔ live in compared');
-    assert.equal(left.fsPath, file(name));
-    assert.equal(right.scheme, 'jetstream-live');
+    assert.equal(label, 'stream_ORDERS.json (live in compared) ↔ file');
+    assert.equal(right.fsPath, file(name));
+    assert.equal(left.scheme, 'jetstream-live');
     const live = readFileSync(file(name), 'utf8').replace('9007199254740993', '-1');
-    assert.equal(await readDocumentText(right), live);
+    assert.equal(await readDocumentText(left), live);
 
     await withClient(server.url, async (_, jsm) => {
       const { config } = await jsm.streams.info('ORDERS');
@@ -100,14 +100,14 @@ describe('the configuration comparison commands', () => {
     });
     // The live side refreshes automatically, because the diff is visible.
     await eventually(async () =>
-      assert.equal(await readDocumentText(right), live.replace('"max_msgs": -1', '"max_msgs": 1000')),
+      assert.equal(await readDocumentText(left), live.replace('"max_msgs": -1', '"max_msgs": 1000')),
     );
     await withClient(server.url, async (_, jsm) => {
       const { config } = await jsm.streams.info('ORDERS');
       await jsm.streams.update('ORDERS', { ...config, max_msgs: -1 });
     });
     await commands.executeCommand('jetstream.refresh', {});
-    await eventually(async () => assert.equal(await readDocumentText(right), live));
+    await eventually(async () => assert.equal(await readDocumentText(left), live));
   });
 
   it('open several differences in one editor, including streams that exist on only one side', async () => {
@@ -127,7 +127,7 @@ describe('the configuration comparison commands', () => {
     await eventually(() => {
       assert.deepEqual(
         tabs().map(({ label }) => label),
-        [`${folder} ↔ live in compared (3 files)`],
+        [`live in compared ↔ ${folder} (3 files)`],
       );
       const shown = window.visibleTextEditors.map(({ document }) => document.uri);
       const live = shown.filter(({ scheme }) => scheme === 'jetstream-live').map(({ path }) => path);
@@ -144,7 +144,7 @@ describe('the configuration comparison commands', () => {
     await eventually(() =>
       assert.deepEqual(
         tabs().map(({ label }) => label),
-        [`${folder} ↔ live in compared, the first 100 of 120 (100 files)`],
+        [`live in compared ↔ ${folder}, the first 100 of 120 (100 files)`],
       ),
     );
   });
@@ -166,9 +166,9 @@ describe('the configuration comparison commands', () => {
     await deleteStream(server.url, 'EVENTS');
     await compareWithLive({ source: set });
     const first = await waitForDiff();
-    assert.match(first.label, /^stream_EVENTS\.json \(backup \d{4}-\d\d-\d\d \d\d:\d\d\) ↔ live in compared$/);
-    assert.equal(first.left.fsPath, join(set, 'config', 'stream_EVENTS.json'));
-    assert.equal(await readDocumentText(first.right), '');
+    assert.match(first.label, /^stream_EVENTS\.json \(live in compared\) ↔ backup \d{4}-\d\d-\d\d \d\d:\d\d$/);
+    assert.equal(first.right.fsPath, join(set, 'config', 'stream_EVENTS.json'));
+    assert.equal(await readDocumentText(first.left), '');
     await commands.executeCommand('workbench.action.closeAllEditors');
     edit('stream_EVENTS.json', '"max_age": 0', '"max_age": 5000000000');
     const { compared } = await compareBackups(set, folder);

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
-import { existsSync, readdirSync, rmSync } from 'node:fs';
+import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { commands, TabInputTextDiff, window, workspace } from 'vscode';
+import { commands, Range, TabInputTextDiff, Uri, window, workspace, WorkspaceEdit } from 'vscode';
 import { findNewestSet } from '../../../src/engine';
 import type { BackupResult } from '../../../src/extension/api';
 import { eventually } from '../../support/eventually';
-import { deleteStream } from '../../support/streams/sampleStreams';
+import { deleteStream, withClient } from '../../support/streams/sampleStreams';
 import { pressPageButton } from '../../support/vscode/pages/pageButtons';
 import { useSampleContext } from '../../support/vscode/sampleContext';
 import { useScriptedPrompts } from '../../support/vscode/scriptedPrompts';
@@ -35,11 +35,59 @@ describe('interactive configuration commands', () => {
       await writeFiles();
       await sample.updateOrders({ max_msgs: 5000 });
       rmSync(sample.path('config', 'stream_ORDERS_consumer_NEW.json'));
-      await prompts.run('backupConfiguration', { context });
-      await prompts.notification(/2 files written, 3 unchanged/, 'Open Changed Files');
+      const running = prompts.run('backupConfiguration', { context });
+      await prompts.answerDialog(/^Overwrite 1 file/, 'Overwrite');
+      await running;
+      await commands.executeCommand('workbench.action.closeAllEditors');
+      const summary = /2 files written, 3 unchanged.* The previous files are saved in jetstream-backups.prompted.undo/;
+      await prompts.notification(summary, 'Open Changed Files');
       await eventually(() =>
         assert.deepEqual(tabLabels().sort(), ['stream_ORDERS.json', 'stream_ORDERS_consumer_NEW.json']),
       );
+    });
+
+    it('shows the diff of an edit that was not applied, and keeps the edit if the user cancels', async () => {
+      await writeFiles();
+      sample.editFile('stream_ORDERS.json', '"max_msgs": -1', '"max_msgs": 100000');
+      const running = prompts.run('backupConfiguration', { context });
+      const text = await prompts.answerDialog(/^Overwrite 1 file with the configuration of prompted\?/);
+      await running;
+      assert.match(text, /ORDERS: max_msgs is 100000 in the file and -1 on the server\.[^]*"undo" folder/);
+      assert.equal((await readDiff()).label, 'stream_ORDERS.json (live in prompted) ↔ file');
+      assert.match(readFileSync(sample.path('config', 'stream_ORDERS.json'), 'utf8'), /"max_msgs": 100000/);
+    });
+
+    it('applies the edit instead of overwriting it on request', async () => {
+      await writeFiles();
+      sample.editFile('stream_ORDERS.json', '"max_msgs": -1', '"max_msgs": 100000');
+      const running = prompts.run('backupConfiguration', { context });
+      await prompts.answerDialog(/^Overwrite 1 file/, 'Apply Instead…');
+      await pressPageButton('Apply (1)');
+      await running;
+      assert.equal((await sample.readOrders()).config.max_msgs, 100_000);
+    });
+
+    it('asks before it overwrites a field that the server does not know', async () => {
+      await writeFiles();
+      sample.editFile('stream_ORDERS.json', '"max_msgs": -1', '"max_msgs": -1, "max_mesages": 5');
+      const running = prompts.run('backupConfiguration', { context });
+      assert.match(await prompts.answerDialog(/^Overwrite 1 file/), /max_mesages is 5 in the file/);
+      await running;
+    });
+
+    it('asks before it overwrites one of two files that define a stream differently', async () => {
+      await writeFiles();
+      copyFileSync(sample.path('config', 'stream_EVENTS.json'), sample.path('config', 'stream_copy.json'));
+      sample.editFile('stream_EVENTS.json', '"max_age": 0', '"max_age": 86400000000000');
+      const running = prompts.run('backupConfiguration', { context });
+      assert.match(await prompts.answerDialog(/^Overwrite the files/), /could not be compared/);
+      await running;
+    });
+
+    it('writes into an empty folder without asking', async () => {
+      mkdirSync(sample.path('config'), { recursive: true });
+      await prompts.run('backupConfiguration', { context });
+      await prompts.notification(/5 files written/);
     });
 
     it('shows an error if a changed file was deleted before it is opened', async () => {
@@ -79,6 +127,24 @@ describe('interactive configuration commands', () => {
       await pressPageButton('Update Existing Streams: Off (Turn On)');
       await pressPageButton('Apply (2)');
       await prompts.notification(/Configuration of prompted: 1 created, 1 updated/);
+      await running;
+    });
+
+    it('warns that a missing stream will be empty, and names the backup that has its messages', async () => {
+      await writeFiles();
+      const backup = await backUp('backupAccount');
+      await deleteStream(sample.url(), 'EVENTS');
+      // The stream is missing from the latest backup.
+      await backUp('backupAccount');
+      const running = prompts.run('restoreConfiguration', { context, source: sample.path('config') });
+      const text = await eventually(
+        () =>
+          window.visibleTextEditors.map(({ document }) => document.getText()).find((each) => /^Plan for/.test(each)) ??
+          assert.fail('no plan is visible'),
+      );
+      assert.match(text, /EVENTS will be empty/);
+      assert.ok(text.includes(`run "Restore Streams…" instead, with the backup ${backup}`), text);
+      await pressPageButton('Cancel');
       await running;
     });
 
@@ -160,7 +226,7 @@ describe('interactive configuration commands', () => {
       await deleteStream(sample.url(), 'EVENTS');
       await prompts.run('compareWithLive', { context, stream: 'ORDERS' });
       const { label, right } = await readDiff();
-      assert.equal(label, 'stream_ORDERS.json ↔ live in prompted');
+      assert.equal(label, 'stream_ORDERS.json (live in prompted) ↔ file');
       assert.match(right, /"ORDERS"/);
     });
 
@@ -170,8 +236,30 @@ describe('interactive configuration commands', () => {
       await deleteStream(sample.url(), 'EVENTS');
       await prompts.run('compareWithLive', { context });
       await eventually(() =>
-        assert.deepEqual(tabLabels(), ['jetstream-backups/prompted/config ↔ live in prompted (3 files)']),
+        assert.deepEqual(tabLabels(), ['live in prompted ↔ jetstream-backups/prompted/config (3 files)']),
       );
+      const running = commands.executeCommand('jetstream.applyComparison');
+      await pressPageButton('Apply (3)');
+      await running;
+      assert.equal((await sample.readOrders()).config.max_age, 86_400_000_000_000);
+    });
+
+    it('applies only what the diff shows, including an edit that is not saved', async () => {
+      const name = 'stream_ORDERS_consumer_DISPATCH.json';
+      sample.editFile('stream_ORDERS.json', '"max_age": 0', '"max_age": 86400000000000');
+      sample.editFile(name, '"max_deliver": 5', '"max_deliver": 9');
+      await prompts.run('compareWithLive', { context, stream: 'ORDERS', consumer: 'DISPATCH' });
+      await readDiff();
+      const document = await workspace.openTextDocument(Uri.file(sample.path('config', name)));
+      const edit = new WorkspaceEdit();
+      const text = document.getText().replace('"max_deliver": 9', '"max_deliver": 11');
+      edit.replace(document.uri, new Range(0, 0, document.lineCount, 0), text);
+      await workspace.applyEdit(edit);
+      const running = prompts.run('restoreConfiguration');
+      await pressPageButton('Apply (1)');
+      await running;
+      const consumer = await withClient(sample.url(), (_, jsm) => jsm.consumers.info('ORDERS', 'DISPATCH'));
+      assert.deepEqual([consumer.config.max_deliver, (await sample.readOrders()).config.max_age], [11, 0]);
     });
   });
 

@@ -1,15 +1,27 @@
-import { join } from 'node:path';
+import { existsSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import { commands, extensions, Uri, window, workspace, type CancellationToken } from 'vscode';
-import { assessExport, needsAttention, type BackupConfigurationResult, type GoneFile } from '../../../engine';
+import {
+  assessExport,
+  isBackupError,
+  type BackupConfigurationResult,
+  type ComparisonProblem,
+  type GoneFile,
+  type LiveComparison,
+} from '../../../engine';
 import { groupDigits, escapeInvisible } from '../../../engine/helpers';
+import { formatPlanValue } from '../../editors/planValues';
+import type { Comparisons } from '../../services/configuration/comparisons';
 import type { Configurations } from '../../services/configuration/configurations';
 import { runSequentially } from '../../services/runs/cancellation';
 import { confirm } from '../../ui/questions/ask';
 import { countOf, formatFirstNames } from '../../ui/format';
-import { describeFindings, joinSentences, type Summary } from '../../ui/describeFindings';
+import { summarizeJudgement, type Summary } from '../../ui/describeFindings';
 import { t } from '../../ui/l10n';
-import type { NotificationAction, Notifier } from '../../ui/notify';
+import { showModal } from '../../ui/questions/dialogs';
+import { createCommandAction, type NotificationAction, type Notifier } from '../../ui/notify';
 import type { BackupPrompts } from './backupPrompts';
+import type { ConfigurationPrompts } from '../plan/configurationPrompts';
 import type { Selection } from '../options/selection';
 
 /**
@@ -18,14 +30,17 @@ import type { Selection } from '../options/selection';
  */
 const maxEditors = 20;
 
+/** Maximum number of differences that the dialog lists. */
+const maxListedChanges = 8;
+
 type FolderBackupRequest = Omit<Parameters<Configurations['backUp']>[0], 'removeGone'>;
 
 /** Prompts the user before a configuration backup and reports the result afterward. */
 export class ConfigurationBackupPrompts {
   constructor(
-    private readonly configurations: Configurations,
+    private readonly services: { configurations: Configurations; comparisons: Comparisons; notifier: Notifier },
     private readonly backups: BackupPrompts,
-    private readonly notifier: Notifier,
+    private readonly plans: ConfigurationPrompts,
   ) {}
 
   /** Backs up the selected contexts sequentially, each into its own folder. */
@@ -34,7 +49,7 @@ export class ConfigurationBackupPrompts {
     const backupFolder = selected && (await this.backups.chooseFolder());
     if (backupFolder === undefined) return;
     await runSequentially(selected ?? [], async (each, token) => {
-      const directory = this.configurations.folderOf(each.context, backupFolder);
+      const directory = this.services.configurations.folderOf(each.context, backupFolder);
       await this.backUpContext({ ...each, directory }, [], token);
     });
   }
@@ -44,8 +59,39 @@ export class ConfigurationBackupPrompts {
     removeGone: readonly GoneFile[],
     token?: CancellationToken,
   ): Promise<void> {
-    const result = await this.configurations.backUp({ ...request, removeGone }, token);
+    if (!(await this.confirmOverwrite(request, token))) return;
+    const result = await this.services.configurations.backUp({ ...request, removeGone }, token);
     this.reportResult(request.context, result, () => this.removeObsoleteFiles(request, result.gone));
+  }
+
+  /**
+   * Shows the diffs of the files that differ from the server, because they may have edits that were not applied.
+   *
+   * @returns Whether the files may be written.
+   */
+  private async confirmOverwrite(
+    { context, directory, streams }: FolderBackupRequest,
+    token?: CancellationToken,
+  ): Promise<boolean> {
+    const { comparisons } = this.services;
+    if (!existsSync(directory)) return true;
+    const request = { context, source: directory, ...(streams && { streams }) };
+    const comparison = await comparisons.compareWithLive(request, token, false).catch((error: unknown) => {
+      // The folder has no configuration files.
+      if (isBackupError(error) && error.code === 'notABackup') return undefined;
+      throw error;
+    });
+    if (comparison === undefined) return true;
+    const pairs = comparison.pairs.filter(({ compared }) => compared.state === 'differs');
+    const fileProblems = comparison.problems.filter(({ file }) => file !== undefined);
+    if (pairs.length + fileProblems.length === 0) return true;
+    await comparisons.openLiveDiffs(request, { ...comparison, pairs });
+    const { question, detail } = buildOverwriteQuestion(context, pairs, fileProblems);
+    const overwrite = t('Overwrite');
+    const apply = t('Apply Instead…');
+    const answer = await showModal('warning', question, detail, overwrite, ...(pairs.length > 0 ? [apply] : []));
+    if (answer === apply) await this.plans.review({ ...request, updateStreams: true, confirmed: [] });
+    return answer === overwrite;
   }
 
   /**
@@ -66,22 +112,61 @@ export class ConfigurationBackupPrompts {
   private reportResult(context: string, result: BackupConfigurationResult, removeGone: () => unknown): void {
     const { directory, written, gone: staleFiles } = result;
     const actions: NotificationAction[] = [
-      ...(written.length === 0 ? [] : [{ title: t('Open Changed Files'), run: () => openFiles(directory, written) }]),
+      written.length === 0
+        ? createCommandAction(t('Show Folder'), 'revealBackup', { path: directory })
+        : { title: t('Open Changed Files'), run: () => openFiles(directory, written) },
       ...(hasOpenGitRepository() && written.length + result.removed.length > 0
         ? [{ title: t('Show Source Control'), run: () => commands.executeCommand('workbench.view.scm') }]
         : []),
       ...(staleFiles.length === 0 ? [] : [{ title: t('Remove Obsolete Files…'), run: removeGone }]),
     ];
-    this.notifier.report(summarizeConfigurationBackup(context, result), ...actions);
+    this.services.notifier.report(summarizeConfigurationBackup(context, result), ...actions);
   }
 }
 
-/** Summarizes the written files, the files of deleted streams and consumers, and the causes of failures. */
+/** Builds the dialog that lists the values that would be overwritten, because it covers their diffs. */
+function buildOverwriteQuestion(
+  context: string,
+  pairs: LiveComparison['pairs'],
+  problems: readonly ComparisonProblem[],
+) {
+  const lines = [
+    ...pairs.flatMap(({ compared: { stream, consumer, changes } }) => {
+      const name = consumer === undefined ? stream : t('{0} of {1}', consumer, stream);
+      return changes.map(({ field, from, to }) =>
+        t(
+          '{0}: {1} is {2} in the file and {3} on the server.',
+          name,
+          field,
+          formatPlanValue(from),
+          formatPlanValue(to),
+        ),
+      );
+    }),
+    ...problems.map(({ file = '' }) => t('{0} could not be compared with the server.', basename(file))),
+  ];
+  const omitted = lines.length - maxListedChanges;
+  return {
+    question:
+      pairs.length === 0
+        ? t('Overwrite the files with the configuration of {0}?', context)
+        : t('Overwrite {0} with the configuration of {1}?', countOf(pairs.length, 'file'), context),
+    detail: [
+      ...lines.slice(0, maxListedChanges).map(escapeInvisible),
+      ...(omitted > 0 ? [t('… and {0} more', omitted)] : []),
+      '',
+      t('Edits that were not applied are replaced. A copy of each overwritten file is kept in the "undo" folder.'),
+    ].join('\n'),
+  };
+}
+
+/** Summarizes the written files, the copies of replaced files, the obsolete files, and the causes of failures. */
 function summarizeConfigurationBackup(context: string, result: BackupConfigurationResult): Summary {
-  const assessment = assessExport(result);
-  const { directory, written, unchanged, removed, gone: staleFiles } = result;
+  const { directory, written, unchanged, removed, replaced, gone: staleFiles } = result;
   const folder = workspace.asRelativePath(directory);
-  const parts = [
+  const copies = replaced === undefined ? '' : workspace.asRelativePath(replaced);
+  return summarizeJudgement(
+    assessExport(result),
     written.length === 0
       ? t('The configuration of {0} is unchanged: {1} in {2}.', context, countOf(unchanged.length, 'file'), folder)
       : t(
@@ -91,17 +176,15 @@ function summarizeConfigurationBackup(context: string, result: BackupConfigurati
           groupDigits(unchanged.length),
           folder,
         ),
-    removed.length === 0 ? '' : t('Removed {0} for deleted streams or consumers.', countOf(removed.length, 'file')),
-    staleFiles.length === 0
-      ? ''
-      : t(
-          'Found {0} for streams or consumers that no longer exist on the server: {1}.',
-          countOf(staleFiles.length, 'file'),
-          formatFirstFileNames(staleFiles),
-        ),
-    ...describeFindings(assessment.findings.filter(({ severity }) => severity !== 'note')),
-  ];
-  return { text: joinSentences(parts), needsAttention: needsAttention(assessment) };
+    removed.length > 0 && t('Removed {0} for deleted streams or consumers.', countOf(removed.length, 'file')),
+    staleFiles.length > 0 &&
+      t(
+        'Found {0} for streams or consumers that no longer exist on the server: {1}.',
+        countOf(staleFiles.length, 'file'),
+        formatFirstFileNames(staleFiles),
+      ),
+    replaced !== undefined && t('The previous files are saved in {0}.', copies),
+  );
 }
 
 function formatFirstFileNames(files: readonly GoneFile[]): string {

@@ -7,7 +7,7 @@ import { readBooleanOption, asRawOptions, rejectUnknownOptions, readRequiredStri
 import { resolveBackupPath } from '../options/pathOptions';
 import type { ContextRequest } from '../../services/runs/contextRequest';
 
-/** Creates the command that opens the differences between a backup (left) and the server (right) as diffs. */
+/** Creates the command that opens the differences between the server (left) and a backup (right) as diffs. */
 export function createCompareWithLiveCommand(
   comparisons: Comparisons,
   prompts: ComparisonPrompts,

@@ -108,12 +108,14 @@ export class ComparisonPrompts {
   }
 
   /**
-   * Returns the source to compare: the configuration folder of `context`, or the open configuration file if no context
-   * is given. If there is none, prompts the user for a backup.
+   * Returns the source to compare: the configuration folder of `context`, or without a context the open configuration
+   * file or the only configuration folder. If there is none, prompts the user for a backup.
    */
   private async chooseSource(context: string | undefined): Promise<string | undefined> {
     const implicitSource =
-      context === undefined ? findActiveConfigurationFile() : await this.findConfigurationFolder(context);
+      context === undefined
+        ? (findActiveConfigurationFile() ?? (await this.findOnlyConfigurationFolder()))
+        : await this.findConfigurationFolder(context);
     return (
       implicitSource ??
       (await chooseBackup(
@@ -122,6 +124,11 @@ export class ComparisonPrompts {
         'configuration',
       ))
     );
+  }
+
+  private async findOnlyConfigurationFolder(): Promise<string | undefined> {
+    const [only, ...others] = (await this.sets.listAll()).filter(({ kind }) => kind === 'configurationFolder');
+    return others.length === 0 ? only?.path : undefined;
   }
 
   private async findConfigurationFolder(context: string): Promise<string | undefined> {

@@ -2,7 +2,6 @@ import { workspace } from 'vscode';
 import {
   assessApply,
   BackupError,
-  needsAttention,
   withUpdateStreams,
   type ConfigurationPlan,
   type RestoreConfigurationResult,
@@ -10,26 +9,28 @@ import {
   type ConfigurationRequest,
   type StreamChangeRequest,
 } from '../../../engine';
+import type { Comparisons } from '../../services/configuration/comparisons';
 import type { Configurations } from '../../services/configuration/configurations';
 import type { WritePermit } from '../../services/contexts/contextGuard';
 import type { PlanPage, PlanPages } from '../../services/documents/planPages';
 import { showOpenDialog } from '../../ui/questions/dialogs';
 import { describeSources } from '../../ui/texts/describeSource';
 import { countOf } from '../../ui/format';
-import { describeFindings, joinSentences, type Summary } from '../../ui/describeFindings';
+import { summarizeJudgement, type Summary } from '../../ui/describeFindings';
 import { t } from '../../ui/l10n';
 import type { NotificationAction, Notifier } from '../../ui/notify';
 import type { ConfigurationSources } from './configurationSources';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { WritePrompts } from '../contexts/writePrompts';
 import type { MessageLossPrompts } from './messageLossPrompts';
-import { getSingleContext, type SelectedSource, type Selection } from '../options/selection';
+import { emptySelection, getSingleContext, type SelectedSource, type Selection } from '../options/selection';
 import type { ContextRequest } from '../../services/runs/contextRequest';
 
 /** Prompts the user while configuration files are applied to a server, and reports the result. */
 export class ConfigurationPrompts {
   constructor(
     private readonly configurations: Configurations,
+    private readonly comparisons: Comparisons,
     private readonly contexts: ContextPrompts,
     private readonly sources: ConfigurationSources,
     private readonly pages: PlanPages,
@@ -39,19 +40,31 @@ export class ConfigurationPrompts {
   ) {}
 
   /**
-   * Restores the selected configuration. Selections from several backups are combined into one plan that names each
-   * backup.
+   * Applies the selected configuration, or else the active diff with the server. Selections from several backups are
+   * combined into one plan that names each backup.
    */
   async restore(selection: Selection): Promise<void> {
-    const title = t('Restore configuration to which context?');
+    if (selection === emptySelection && this.comparisons.activeDiff !== undefined) return await this.applyActiveDiff();
+    const title = t('Apply configuration to which context?');
     const context = await this.contexts.chooseContextToConnect(getSingleContext(selection), title);
     if (context === undefined) return;
     const [first, ...additionalSources] = selection.sources.map(toSourceRequest);
     const source =
-      first?.source ?? (await this.sources.choose(context, t('Restore which configuration to {0}?', context)));
+      first?.source ?? (await this.sources.choose(context, t('Apply which configuration to {0}?', context)));
     if (source === undefined) return;
     const request = { context, ...first, source, updateStreams: false, confirmed: [] };
     await this.review(additionalSources.length === 0 ? request : { ...request, also: additionalSources });
+  }
+
+  /** Opens the plan for the active diff with the server. Saves the edits in that diff first, because a plan reads files. */
+  async applyActiveDiff(): Promise<void> {
+    const { activeDiff } = this.comparisons;
+    if (activeDiff === undefined) return;
+    for (const document of workspace.textDocuments) {
+      const isEdited = document.isDirty && activeDiff.files.includes(document.fileName);
+      if (isEdited && !(await document.save())) return;
+    }
+    await this.review({ ...activeDiff.request, confirmed: [] });
   }
 
   /** Restores the configuration of the given streams and their consumers from a source that the user chooses. */
@@ -220,16 +233,14 @@ function filterPlanToCreations(plan: ConfigurationPlan): ConfigurationPlan {
 
 /** Summarizes what was created and updated, which fields the server stored differently, and the causes of failures. */
 function summarizeAppliedPlan(context: string, result: RestoreConfigurationResult): Summary {
-  const assessment = assessApply(result);
   const { applied } = result;
   const created = applied.filter(({ action }) => action === 'create').length;
   const updated = applied.length - created;
   const countTexts = [created > 0 ? t('{0} created', created) : '', updated > 0 ? t('{0} updated', updated) : ''];
-  const text = joinSentences([
+  return summarizeJudgement(
+    assessApply(result),
     applied.length === 0
       ? t('Nothing was changed in {0}.', context)
       : t('Configuration of {0}: {1}.', context, countTexts.filter((part) => part !== '').join(', ')),
-    ...describeFindings(assessment.findings.filter(({ severity }) => severity !== 'note')),
-  ]);
-  return { text, needsAttention: needsAttention(assessment) };
+  );
 }

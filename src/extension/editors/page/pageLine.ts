@@ -13,8 +13,8 @@ export interface PageButton {
   /** Whether this is a main action, which is shown as a filled button. */
   isPrimary?: boolean;
   /**
-   * Dialog that confirms a click. Required if the command writes to a server without a prompt of its own, because a
-   * text editor reports the press of a mouse button, which may also be the start of a selection.
+   * Dialog that confirms a click. Required if the command can do harm without a prompt of its own, because a text
+   * editor reports the press of a mouse button, which may also be the start of a selection.
    */
   clickConfirmation?: { question: string; detail: string; button: string };
 }

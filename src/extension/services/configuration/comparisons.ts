@@ -1,5 +1,5 @@
 import { basename, dirname } from 'node:path';
-import { workspace, type CancellationToken, type Uri } from 'vscode';
+import { commands, window, workspace, type CancellationToken, type Disposable, type Uri } from 'vscode';
 import {
   compareBackups,
   compareConfiguration,
@@ -11,15 +11,18 @@ import {
   type CompareBackupsRequest,
   type ComparedConfiguration,
   type CompareConfigurationRequest,
+  type ConfigurationRequest,
   type ConfigurationSource,
   type LiveComparison,
   type NamedConfiguration,
   type SourceConfiguration,
 } from '../../../engine';
+import { contextKeys } from '../../ids';
 import { describeTime } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { BackupDocuments } from '../documents/backupDocuments';
-import { openDiffs, type ConfigurationDiff } from '../documents/openDiffs';
+import { Disposables } from '../disposables';
+import { keyOfDiffTab, openDiffs, type ConfigurationDiff } from '../documents/openDiffs';
 import { fileUriOf } from '../documents/remoteFiles';
 import { backupUri, liveUri, type BackupConfiguration } from '../documents/uris';
 import type { LiveDocuments } from '../documents/liveDocuments';
@@ -27,14 +30,35 @@ import type { Runner } from '../runs/runner';
 import type { ResolveSettings } from '../runs/transfers';
 import type { ContextRequest } from '../runs/contextRequest';
 
+/** The plan that applies what a diff with the server shows. */
+export interface ApplicableDiff {
+  request: ContextRequest<ConfigurationRequest>;
+  /** Absolute paths of the files in the diff. */
+  files: readonly string[];
+}
+
 /** Compares configurations while showing progress, and opens the differences as diffs. */
-export class Comparisons {
+export class Comparisons implements Disposable {
+  private readonly owned = new Disposables();
+  /** The diffs with the server that have changes to apply, by the key of their editor. */
+  private readonly applicableDiffs = new Map<string, ApplicableDiff>();
+  private canApply = false;
+
   constructor(
     private readonly runner: Runner,
     private readonly resolve: ResolveSettings,
     private readonly live: LiveDocuments,
     private readonly backups: BackupDocuments,
-  ) {}
+  ) {
+    this.owned.add(window.tabGroups.onDidChangeTabs(() => this.updateContextKey()));
+    this.owned.add(window.tabGroups.onDidChangeTabGroups(() => this.updateContextKey()));
+  }
+
+  /** The diff with the server in the active editor, if it has changes to apply. */
+  get activeDiff(): ApplicableDiff | undefined {
+    const { activeTab } = window.tabGroups.activeTabGroup;
+    return activeTab && this.applicableDiffs.get(keyOfDiffTab(activeTab));
+  }
 
   /**
    * Compares a backup with the server.
@@ -42,14 +66,15 @@ export class Comparisons {
    * @throws BackupError if nothing can be compared.
    */
   async compareWithLive(
-    { context, ...rest }: ContextRequest<CompareConfigurationRequest>,
+    compared: ContextRequest<CompareConfigurationRequest>,
     token?: CancellationToken,
     shouldOpenDiffs = true,
   ): Promise<LiveComparison> {
+    const { context, ...rest } = compared;
     const request = { ...rest, settings: await this.resolve(context) };
     const title = t('Comparing configuration with {0}', context);
     const comparison = await this.runner.run(title, (ctx) => compareConfiguration(request, ctx), token);
-    if (shouldOpenDiffs) await this.openLiveDiffs(context, comparison);
+    if (shouldOpenDiffs) await this.openLiveDiffs(compared, comparison);
     return comparison;
   }
 
@@ -73,21 +98,46 @@ export class Comparisons {
     return comparison;
   }
 
-  private async openLiveDiffs(context: string, { source, pairs }: LiveComparison): Promise<void> {
+  /** Opens the differences with the server on the left, as in a plan, so that green marks what Apply adds. */
+  async openLiveDiffs(
+    compared: ContextRequest<CompareConfigurationRequest>,
+    { source, pairs }: LiveComparison,
+  ): Promise<void> {
+    const { context } = compared;
     const differing = pairs.filter(({ compared }) => compared.state !== 'same');
     const side = await describeComparisonSide(source.path);
-    const diffs = differing.map(({ compared, left, right, server }): ConfigurationDiff => {
+    const diffs = differing.map(({ compared, left: saved, right: live, server }): ConfigurationDiff => {
       const { stream, consumer } = compared;
-      const name = fileNameOf(left ?? compared);
-      const leftUri = left && this.createSideUri(left, source.path, side);
-      const of = { context, stream, ...(consumer === undefined ? {} : { consumer }) };
-      const rightUri = liveUri(leftUri === undefined ? of : { ...of, form: leftUri }, undefined, name);
-      this.live.storePrefetched(rightUri, { ...server, ...(right === undefined ? {} : { config: right.config }) });
-      const emptyRight = right === undefined ? { rightIsEmpty: true } : {};
-      return { name, right: rightUri, ...emptyRight, ...(leftUri === undefined ? {} : { left: leftUri }) };
+      const name = fileNameOf(saved ?? compared);
+      const right = saved && this.createSideUri(saved, source.path, side);
+      const of = { context, stream, ...(consumer !== undefined && { consumer }), ...(right && { form: right }) };
+      const left = liveUri(of, undefined, name);
+      this.live.storePrefetched(left, { ...server, ...(live && { config: live.config }) });
+      return { name, left, leftIsEmpty: live === undefined, ...(right && { right }) };
     });
-    const left = await describeLeftSide(source.path, diffs.length === 1 && differing[0]?.left?.form === 'plain');
-    await openDiffs(diffs, { ...(left === undefined ? {} : { left }), right: t('live in {0}', context) });
+    const isWorkingFile = diffs.length === 1 && differing[0]?.left?.form === 'plain' && !(await isBackup(source.path));
+    const key = await openDiffs(diffs, { left: t('live in {0}', context), right: isWorkingFile ? t('file') : side });
+    if (key === undefined) return;
+    const files = differing.flatMap(({ left }) => left?.file ?? []);
+    const { consumer, ...request } = compared;
+    const [file] = files;
+    if (file === undefined) this.applicableDiffs.delete(key);
+    else {
+      const scope = consumer !== undefined && { file };
+      this.applicableDiffs.set(key, { request: { ...request, ...scope, updateStreams: true }, files });
+    }
+    this.updateContextKey();
+  }
+
+  dispose(): void {
+    this.owned.dispose();
+  }
+
+  private updateContextKey(): void {
+    const canApply = this.activeDiff !== undefined;
+    if (canApply !== this.canApply)
+      void commands.executeCommand('setContext', contextKeys.canApplyComparison, canApply);
+    this.canApply = canApply;
   }
 
   /**
@@ -161,10 +211,8 @@ export function parseFolderTimestamp(path: string): number | undefined {
   return undefined;
 }
 
-/** Returns the title of the left side, or undefined for a single file outside a backup, whose name is sufficient. */
-async function describeLeftSide(path: string, isFile: boolean): Promise<string | undefined> {
-  const isBackup = parseFolderTimestamp(path) !== undefined || (await identifySource(path)).set !== undefined;
-  return isFile && !isBackup ? undefined : await describeComparisonSide(path);
+async function isBackup(path: string): Promise<boolean> {
+  return parseFolderTimestamp(path) !== undefined || (await identifySource(path)).set !== undefined;
 }
 
 function fileNameOf(named: SourceConfiguration | NamedConfiguration | { stream: string; consumer?: string }): string {

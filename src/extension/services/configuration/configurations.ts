@@ -64,7 +64,7 @@ export class Configurations {
     token?: CancellationToken,
   ): Promise<BackupConfigurationResult> {
     const request = { ...rest, settings: await this.resolve(context) };
-    const title = t('Backing up the configuration of {0}', context);
+    const title = t('Saving the configuration of {0}', context);
     const result = await this.runner.run(title, (ctx) => backupConfiguration(request, ctx), token);
     this.requests.request();
     return result;

@@ -1,4 +1,4 @@
-import { commands, type Uri } from 'vscode';
+import { commands, TabInputTextDiff, type Tab, type Uri } from 'vscode';
 import { t } from '../../ui/l10n';
 import { emptyDocumentUri, withPathOf } from './uris';
 
@@ -14,16 +14,15 @@ export interface ConfigurationDiff {
   left?: Uri;
   right?: Uri;
   /**
-   * Whether the right document is currently empty. A multi-diff editor then shows the configuration as removed. A
+   * Whether the left document is currently empty. A multi-diff editor then shows the configuration as added. A
    * single diff still opens the document, so that later content appears.
    */
-  rightIsEmpty?: boolean;
+  leftIsEmpty?: boolean;
 }
 
 /** Names of the two sides in titles, such as `backup 2026-11-23 12:00` or `live in prod`. */
 interface DiffSides {
-  /** Name of the left side. Omitted if the file name is sufficient. */
-  left?: string;
+  left: string;
   right: string;
 }
 
@@ -41,25 +40,40 @@ interface DiffSides {
  * ```
  *
  * @param title Title of a multi-diff editor. Default: built from the names of the sides.
+ * @returns The key of the editor, as {@link keyOfDiffTab} returns it. Undefined if there are no diffs.
  */
-export async function openDiffs(diffs: readonly ConfigurationDiff[], sides: DiffSides, title?: string): Promise<void> {
+export async function openDiffs(
+  diffs: readonly ConfigurationDiff[],
+  sides: DiffSides,
+  title?: string,
+): Promise<string | undefined> {
   const [first] = diffs;
-  if (first === undefined) return;
+  if (first === undefined) return undefined;
   if (diffs.length === 1) {
     const { name } = first;
     const left = first.left ?? emptyDocumentUri(t('nothing'), name);
     const right = first.right ?? emptyDocumentUri(t('nothing'), name);
-    const leftTitle = sides.left === undefined ? name : `${name} (${sides.left})`;
-    await commands.executeCommand('vscode.diff', left, right, title ?? `${leftTitle} ↔ ${sides.right}`);
-    return;
+    const label = title ?? `${name} (${sides.left}) ↔ ${sides.right}`;
+    await commands.executeCommand('vscode.diff', left, right, label);
+    return keyOfDiff(label, left);
   }
-  const resources = diffs.slice(0, maxDiffs).map(({ left, right, rightIsEmpty }) => {
-    const shown = rightIsEmpty === true ? undefined : right;
-    const original = left && shown?.scheme === 'file' ? withPathOf(shown, left) : left;
-    return [shown ?? left, original, shown && withPathOf(original, shown)];
+  const resources = diffs.slice(0, maxDiffs).map(({ left, right, leftIsEmpty }) => {
+    const shown = leftIsEmpty === true ? undefined : left;
+    const original = shown && right?.scheme === 'file' ? withPathOf(right, shown) : shown;
+    return [right ?? shown, original, right && withPathOf(original, right)];
   });
-  // VS Code appends the number of files to the title.
   const truncationNote = diffs.length > maxDiffs ? `, ${t('the first {0} of {1}', maxDiffs, diffs.length)}` : '';
-  const defaultTitle = `${sides.left ?? t('files')} ↔ ${sides.right}`;
-  await commands.executeCommand('vscode.changes', `${title ?? defaultTitle}${truncationNote}`, resources);
+  const label = `${title ?? `${sides.left} ↔ ${sides.right}`}${truncationNote}`;
+  await commands.executeCommand('vscode.changes', label, resources);
+  return label;
+}
+
+/** Returns the key of an editor that {@link openDiffs} opened. */
+export function keyOfDiffTab({ input, label }: Tab): string {
+  // The API exposes only the label of a multi-diff editor, to which VS Code appends the number of files.
+  return input instanceof TabInputTextDiff ? keyOfDiff(label, input.original) : label.replace(/ ?[(（][^(（]*$/, '');
+}
+
+function keyOfDiff(label: string, left: Uri): string {
+  return `${label}\0${left.toString()}`;
 }

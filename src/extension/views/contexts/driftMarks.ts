@@ -58,7 +58,7 @@ export function nextStepOf({ kind }: DriftMark): string {
   return nextSteps[kind];
 }
 
-/** Formats the first differing fields, with the file's value first: `max_age: 0 → 3600000000000`. */
+/** Formats the first differing fields, with the server's value first, as in a diff: `max_age: 0 → 3600000000000`. */
 export function formatDriftLines(state: DriftState | undefined): TooltipLine[] {
   if (state?.kind !== 'differs') return [];
   const lines = state.changes.slice(0, maxFieldsShown).map(formatChangeLine);
@@ -67,7 +67,7 @@ export function formatDriftLines(state: DriftState | undefined): TooltipLine[] {
 }
 
 function formatChangeLine({ field, from, to }: FieldChange): TooltipLine {
-  return [field, `${formatValue(from)} → ${formatValue(to)}`];
+  return [field, `${formatValue(to)} → ${formatValue(from)}`];
 }
 
 function formatValue(value: PlainValue): string {

@@ -13,7 +13,7 @@ function change(stream: string, overrides: Partial<PlannedChange> = {}): Planned
 }
 
 function createPlanPage(changes: PlannedChange[], overrides: Partial<PlanPage> = {}): PlanPage {
-  const items = changes.map((each) => ({ change: each }));
+  const items = changes.map((each) => ({ change: each, wanted: { name: each.stream } }));
   const plan = {
     context: 'prod',
     serverVersion: '2.15.2',
@@ -107,15 +107,22 @@ describe('renderPlan', () => {
     const validationLines = (requests: number, overrides: Partial<PlannedChange>, reasons: string[] = []) => {
       const shown = createPlanPage([change('A', { action: 'create', ...overrides })]);
       const plan = { ...shown.plan, asked: { questions: requests, unasked: reasons } };
-      return renderLines({ ...shown, plan }).slice(4, -4);
+      return renderLines({ ...shown, plan }).slice(5, -4);
     };
     assert.deepEqual(validationLines(2, { judgedBy: 'server' }), [
-      'The server has validated the changes without applying them. Its statistics count those requests as 2 API errors.',
+      'The server has validated the changes without applying them.',
     ]);
     assert.deepEqual(validationLines(1, { judgedBy: 'unknown' }, failures), [
       'The server can validate 1 change only when it is sent.',
       '  Validating the configuration of stream A: no permission.',
     ]);
+  });
+
+  it('reports that created streams will be empty, unless an origin fills them', () => {
+    const shown = createPlanPage(['A', 'B', 'COPY'].map((name) => change(name, { action: 'create' })));
+    shown.plan.items[2]!.wanted = { name: 'COPY', mirror: { name: 'A' } };
+    assert.equal(renderLines(shown)[4], 'A and B will be empty, because a configuration has no messages.');
+    assert.doesNotMatch(renderLines({ ...shown, state: 'cancelled' }).join(), /empty/);
   });
 
   it('sums the messages deleted by the changes to a stream and its consumers', () => {

@@ -21,7 +21,7 @@ export interface ConfigurationRequest extends ConfigurationSourceRequest {
    * the account's statistics. Default: true.
    */
   askServer?: boolean;
-  /** The backups in which the position of a missing consumer is sought. Default: only the source. */
+  /** The backups that are searched for missing streams and for the positions of missing consumers. Default: only the source. */
   backups?: KnownBackups;
 }
 
@@ -97,4 +97,11 @@ export interface ConfigurationPlan {
 export function withUpdateStreams(plan: ConfigurationPlan, updateStreams: boolean): ConfigurationPlan {
   if (plan.updateStreams === updateStreams) return plan;
   return { ...plan, updateStreams, items: plan.switched, switched: plan.items };
+}
+
+/** Returns whether an item creates a stream that no origin fills with messages. */
+export function createsEmptyStream({ change, wanted }: PlannedConfiguration): boolean {
+  if (change.action !== 'create' || change.kind !== 'stream') return false;
+  const { mirror, sources } = wanted as StreamConfig;
+  return !mirror && !sources?.length;
 }

@@ -14,6 +14,7 @@ import { planWithAndWithoutUpdates } from './planWithAndWithoutUpdates';
 import { readLivePlanState } from './livePlanState';
 import { assertFieldSpelling, withOverrides } from './overrides';
 import { createRejectedItem, type PlannedServer } from './planner';
+import { warnOfEmptyStreams } from './warnOfEmptyStreams';
 import { sourceSelectionsOf, toSourceProblems, readConfigurationSource, requestedStreams } from '../read/readSource';
 import { assignedStreamsOf } from '../../run/streamAvailability';
 
@@ -47,14 +48,18 @@ export async function planConfiguration(
       })),
     );
     const starts = new ConsumerStarts(live.streams, sources, request.backups, signal);
+    const annotate = async (items: readonly PlannedConfiguration[]) => [
+      ...(await warnOfEmptyStreams(await starts.annotate(items), sources, request.backups, signal)),
+      ...absent,
+    ];
     return {
       context: request.settings.context,
       server: identifyServer(api, assignedStreamsOf(listing)),
       serverVersion: api.rules.version,
       sources,
       updateStreams: request.updateStreams,
-      items: [...(await starts.annotate(planned.items)), ...absent],
-      switched: [...(await starts.annotate(planned.switched)), ...absent],
+      items: await annotate(planned.items),
+      switched: await annotate(planned.switched),
       asked: planned.asked,
       problems: toSourceProblems(source),
     };

@@ -1,0 +1,46 @@
+import type { IdentifiedSource } from '../../../backupSet/manifest/identifySource';
+import { ManifestCache } from '../../../backupSet/manifest/manifestCache';
+import type { KnownBackups } from '../../../catalog/findConsumerBackups';
+import { isCancelled } from '../../../errors';
+import { restoreCommandName } from '../../../util/userTerms';
+import { createsEmptyStream, type PlannedConfiguration } from './plan';
+
+/**
+ * Adds a warning to each stream that would be created empty although a backup has its messages. Backups that cannot be
+ * read are skipped, because the plan does not depend on them.
+ *
+ * @throws BackupError `cancelled`
+ */
+export async function warnOfEmptyStreams(
+  items: readonly PlannedConfiguration[],
+  sources: readonly IdentifiedSource[],
+  backups: KnownBackups | undefined,
+  signal: AbortSignal,
+): Promise<readonly PlannedConfiguration[]> {
+  if (!items.some(createsEmptyStream)) return items;
+  const catalog = await backups?.readCatalog(signal).catch(skipUnlessCanceled);
+  const manifests = backups?.manifests ?? new ManifestCache();
+  const sourceSets = new Map<string, string>();
+  for (const { set } of sources) {
+    if (set === undefined) continue;
+    for (const { name, outcome, messages } of (await manifests.read(set.path).catch(skipUnlessCanceled))?.streams ?? [])
+      if (outcome === 'backedUp' && messages > 0) sourceSets.set(name, set.path);
+  }
+  const findBackup = ({ change: { stream }, source }: PlannedConfiguration) =>
+    catalog?.histories
+      .get(stream)
+      ?.points.findLast((point) => (point.sample?.messages ?? 0) > 0 && catalog.isGood(point))?.set.directory ??
+    sourceSets.get(stream) ??
+    (source.form === 'archive' ? source.file : undefined);
+  return items.map((item) => {
+    const backup = createsEmptyStream(item) ? findBackup(item) : undefined;
+    if (backup === undefined) return item;
+    const warning = `The stream will be empty, but a backup has its messages. To get them back, run ${restoreCommandName()} instead, with the backup ${backup}`;
+    return { ...item, change: { ...item.change, warnings: [...item.change.warnings, warning] } };
+  });
+}
+
+function skipUnlessCanceled(error: unknown): undefined {
+  if (isCancelled(error)) throw error;
+  return undefined;
+}
