@@ -95,6 +95,7 @@ export { formatUrlForDisplay } from './contexts/serverAddresses';
 export type { BackupRequest } from './jobs/backup/common/backupRequest';
 export { BucketClient } from './jobs/buckets/bucketClient';
 export type * from './jobs/buckets/bucketRequests';
+export { mergeRevisions, type KnownRevision } from './jobs/buckets/mergeRevisions';
 export { findBucketByName } from './jobs/buckets/findBucketArchive';
 export type { BackupConfigurationRequest } from './jobs/configuration/backupConfiguration';
 export type { BackupComparison, CompareBackupsRequest } from './jobs/configuration/compare/compareBackups';

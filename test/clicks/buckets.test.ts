@@ -50,8 +50,10 @@ describe('Keys and objects in the workbench', () => {
 
     await vscode.expandTreeRow('Contexts', /^shop/);
     await vscode.expandTreeRow('Contexts', /^KV_config/);
-    await vscode.clickRowButton('Contexts', /^feature\.flags/, 'Show History in Backups');
-    await vscode.clickRowButton('Revision History', /^Revision 1/, 'Restore…');
+    await vscode.clickRowButton('Contexts', /^feature\.flags/, 'Restore…');
+    await vscode.quickPickRow('Revision 1').waitFor();
+    await vscode.screenshot('bucket-key-revisions');
+    await vscode.pickQuickPick('Revision 1');
     await vscode.waitForDialog(/Restore "feature\.flags" into shop\?/);
     await vscode.screenshot('bucket-key-plan');
     await vscode.answerDialog('Overwrite');
@@ -60,6 +62,13 @@ describe('Keys and objects in the workbench', () => {
     assert.equal(await cli.getKey('feature.flags'), goodFlags);
     await vscode.treeRow('Contexts', new RegExp(`^feature\\.flags${goodFlags.length} B`));
     await vscode.screenshot('bucket-key-restored');
+    await vscode.runContextMenuEntry('Contexts', /^feature\.flags/, 'Show History');
+    await vscode.treeRow('Revision History', /^Revision \d+current/);
+    await vscode.clickRowButton('Contexts', /^Keys/, 'Restore…');
+    await vscode.quickPickRow('The whole bucket…').waitFor();
+    await vscode.screenshot('bucket-restore-choice');
+    await vscode.page.keyboard.press('Escape');
+    await vscode.clickRowButton('Revision History', /^feature\.flags/, 'Close');
     const menu = await vscode.readMenuEntries('Backups', /^Overwritten values/);
     const fileEntries = ['Open File…', 'Reveal in Explorer View', 'Copy Path'];
     assert.deepEqual(menu, fileEntries, 'the saved values are not a backup of the bucket');
@@ -90,7 +99,7 @@ describe('Keys and objects in the workbench', () => {
       await vscode.readRowTooltip('Backups', /notes/, 'bucket-tooltip'),
       /^\*\*notes\*\* \$\(bug\) \[a\] ?\(b\)\.md/,
     );
-    const entries = ['Open', 'Compare with Server', 'Show History in Backups', 'Save As…', 'Restore…'];
+    const entries = ['Open', 'Compare with Server', 'Show History', 'Save As…', 'Restore…'];
     assert.deepEqual(await vscode.readMenuEntries('Backups', /^reports/), entries);
     await (await vscode.treeRow('Backups', /^reports/)).locator('.label-name').click();
     await eventually(async () => assert.match(await vscode.editorText(), /The content is binary/));
@@ -142,9 +151,9 @@ describe('Keys and objects in the workbench', () => {
       const values = await Promise.all(['feature.flags', 'db.host', 'db.user'].map((key) => cli.getKey(key)));
       assert.deepEqual(values, [goodFlags, 'db1', 'app']);
 
-      await vscode.clickRowButton(view, /^db\.user/, 'Show History in Backups');
+      await vscode.clickRowButton(view, /^db\.user/, 'Show History');
       await vscode.treeRow('Revision History', /^No value was found/);
-      await vscode.clickRowButton('Backups', /^feature\.flags/, 'Show History in Backups');
+      await vscode.clickRowButton('Backups', /^feature\.flags/, 'Show History');
       await vscode.treeRow('Revision History', /^Revision 1/);
       await vscode.screenshot(`bucket-history-${theme}`);
       await vscode.clickRowButton('Revision History', /^feature\.flags/, 'Close');

@@ -26,19 +26,28 @@ export async function runBucketTask(task: Task, context: TaskContext): Promise<T
     });
   }
   if (task.kind === 'readEntry') return await withSource(task, context, (source) => readEntry(source, task, context));
-  const backup = await openBackup(bucket, task.from, context);
-  if (task.kind === 'listRevisions') return await listRevisions(backup, task.name);
+  if (task.kind === 'listRevisions')
+    return await withSource(task, context, (source) => listRevisions(source, task.name));
+  if (task.kind === 'compareBucket') {
+    const backup = await openBackup(bucket, task.from, context);
+    return await withServer(task, task.server, context, async (server) =>
+      compareBucket(backup, await server.withStoredSubjects(), task, context),
+    );
+  }
+  const backup = task.from && (await openBackup(bucket, task.from, context));
   return await withServer<TransferResult<Task>>(task, task.server, context, async (server) => {
-    if (task.kind === 'compareBucket')
-      return await compareBucket(backup, await server.withStoredSubjects(), task, context);
     const target = await WritableBucket.open(server, task.server.force);
     return await (task.kind === 'planEntries'
-      ? planEntries(backup, target, task.entries, context)
-      : restoreEntries(backup, target, task, context));
+      ? planEntries(backup ?? server, target, task.entries, context)
+      : restoreEntries(backup ?? server, target, task, context));
   });
 }
 
-async function withSource<T>(task: Task, context: TaskContext, body: (source: BucketSource) => Promise<T>): Promise<T> {
+async function withSource<T>(
+  task: Task & { from: object },
+  context: TaskContext,
+  body: (source: BucketSource) => Promise<T>,
+): Promise<T> {
   const { bucket, from } = task;
   if ('archive' in from) return await body(await openBackup(bucket, from, context));
   return await withServer(task, from, context, async (server) => await body(await server.withStoredSubjects()));

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { basename } from 'node:path';
 import { commands, TabInputTextDiff, window, workspace } from 'vscode';
 import type { EntryTarget } from '../../../src/extension/ids';
 import { useBucketServer } from '../../support/buckets/useBucketServer';
@@ -45,7 +46,7 @@ describe('the prompts and documents of keys and objects', () => {
     const plan = await prompts.answerDialog(/^Restore 1 key and 1 object into bucket-prompts\?/, 'Overwrite');
     assert.match(
       plan,
-      /Overwrite 1 key:\n• "mode"\n.*server: revision 3.*\n.*backup: revision 2.*Skip 1 key.*Recreate 1 object/s,
+      /Overwrite 1 key:\n• "mode"\n.*Now: revision 3.*\n.*Restored from: revision 2.*Skip 1 key.*Recreate 1 object/s,
     );
     await command;
     assert.deepEqual([await cli().getKey('mode'), String(await cli().getObject('report'))], ['good', 'figures']);
@@ -55,6 +56,70 @@ describe('the prompts and documents of keys and objects', () => {
     await prompts.answerDialog(/^Restore "mode"/, 'Overwrite');
     await prompts.notification(/^Restored "mode"/);
     assert.equal(await cli().getKey('mode'), 'bad');
+  });
+
+  it('restore a live key to a revision that only the server has', async () => {
+    await cli().run('kv', 'edit', 'config', '--history=2');
+    await cli().putKeys({ mode: 'stale' });
+    await backUp();
+    for (const mode of ['good', 'bad']) await cli().putKeys({ mode });
+    const command = prompts.run('restoreEntry', rowOf({ bucket: keys, name: 'mode', context }));
+    const labels = (await prompts.itemsIncluding('Show History')).map(({ label }) => label);
+    assert.deepEqual(labels, ['Revision 2', 'Revision 1', 'Show History']);
+    await prompts.pick('Revision 2');
+    assert.match(await prompts.answerDialog(/^Restore "mode"/, 'Overwrite'), /from its history on the server/);
+    await command;
+    assert.equal(await cli().getKey('mode'), 'good');
+  });
+
+  it('restore a deleted live object from its backup', async () => {
+    await cli().putObject('report', 'figures');
+    await backUp();
+    await cli().run('object', 'del', 'files', 'report', '--force');
+    const command = prompts.run('restoreEntry', rowOf({ bucket: objects, name: 'report', context }));
+    await prompts.pick((await prompts.itemsIncluding('Show History'))[0]?.label ?? '');
+    await prompts.answerDialog(/^Restore "report"/, 'Restore');
+    await command;
+    assert.equal(String(await cli().getObject('report')), 'figures');
+  });
+
+  it('report a live key that has no earlier value', async () => {
+    await cli().putKeys({ mode: 'only' });
+    await prompts.run('restoreEntry', rowOf({ bucket: keys, name: 'mode', context }));
+    await prompts.notification(/^Neither the server nor a backup has an earlier value of "mode"/);
+  });
+
+  async function pickBackup(source: string): Promise<void> {
+    const items = await prompts.itemsIncluding('Choose a Folder…');
+    await prompts.pick(items.find(({ detail }) => detail?.endsWith(basename(source)))?.label ?? '');
+  }
+
+  it('restore several live keys from one backup', async () => {
+    await cli().putKeys({ a: '1', b: '1' });
+    const source = await backUp();
+    await cli().putKeys({ a: '2', b: '2' });
+    const command = prompts.run('restoreEntry', ...['a', 'b'].map((name) => rowOf({ bucket: keys, name, context })));
+    await pickBackup(source);
+    await prompts.answerDialog(/^Restore 2 keys/, 'Overwrite');
+    await command;
+    assert.deepEqual([await cli().getKey('a'), await cli().getKey('b')], ['1', '1']);
+  });
+
+  it('restore only the chosen differences of a live bucket', async () => {
+    await cli().putKeys({ a: '1', b: '1', same: '1' });
+    const source = await backUp();
+    await cli().putKeys({ a: '2', b: '2', added: '2' });
+    const command = prompts.run('restoreEntry', { context, stream: 'KV_config' });
+    await prompts.pick('Deleted or changed keys…');
+    await pickBackup(source);
+    assert.deepEqual(
+      (await prompts.itemsIncluding('a')).map(({ label }) => label),
+      ['a', 'b'],
+    );
+    await prompts.pick('a');
+    await prompts.answerDialog(/^Restore "a"/, 'Overwrite');
+    await command;
+    assert.deepEqual([await cli().getKey('a'), await cli().getKey('b')], ['1', '2']);
   });
 
   it('keep a value that is written while the plan is shown', async () => {

@@ -74,7 +74,7 @@ describe('the rows of buckets', () => {
 
     await ((await findRow(tree, ...keysPath)) as EntriesRow).refresh();
     assert.deepEqual(await readRows(tree, ...keysPath), ['mode | deleted']);
-    assert.equal((await findRow(tree, ...keysPath, /^mode/)).item().contextValue, 'entry history');
+    assert.equal((await findRow(tree, ...keysPath, /^mode/)).item().contextValue, 'entry history restore');
   });
 
   it('show the history of a deleted key with the backup that still has its value', async () => {
@@ -84,10 +84,32 @@ describe('the rows of buckets', () => {
     await backUp();
     const { bucketView, bucketTree } = createTrees();
     await bucketView.show({ kind: 'history', origin: { bucket, context, name: 'mode' }, isContextChosen: true });
-    const revisions = ['Revision 2 | deleted · in 1 backup', 'Revision 1 | 4 B · in 1 backup'];
+    const revisions = ['Revision 2 | current · in 1 backup · deleted', 'Revision 1 | in 1 backup · 4 B'];
     assert.deepEqual(await readRows(bucketTree, /^mode/), revisions);
     const { entries } = await findRow(bucketTree, /^mode/, /^Revision 1/);
     assert.deepEqual(entries, [{ bucket, name: 'mode', revision: 1n, source, context }]);
+  });
+
+  it('list the revisions on the server and in backups together', async () => {
+    await cli().run('kv', 'edit', 'config', '--history=2');
+    await cli().putKeys({ mode: 'stale' });
+    await backUp();
+    for (const mode of ['good', 'bad']) await cli().putKeys({ mode });
+    const { bucketView, bucketTree } = createTrees();
+    await bucketView.show({ kind: 'history', origin: { bucket, context, name: 'mode' }, isContextChosen: true });
+    assert.deepEqual(await readRows(bucketTree, /^mode/), [
+      'Revision 3 | current · 3 B',
+      'Revision 2 | on the server · 4 B',
+      'Revision 1 | in 1 backup · 5 B',
+    ]);
+    const { entries } = await findRow(bucketTree, /^mode/, /^Revision 2/);
+    assert.deepEqual(entries, [{ bucket, name: 'mode', revision: 2n, context }]);
+
+    await cli().run('kv', 'del', 'config', '--force');
+    await bucketView.show({ kind: 'history', origin: { bucket, context, name: 'mode' }, isContextChosen: true });
+    const [problem = '', ...revisions] = await readRows(bucketTree, /^mode/);
+    assert.match(problem, /The revisions on the server are not listed/);
+    assert.deepEqual(revisions, ['Revision 1 | in 1 backup · 5 B']);
   });
 
   it('offer to restore a group of differences only if all of them are listed', async () => {

@@ -36,6 +36,24 @@ function defineTests(url: () => string, replicas: number): void {
     assert.equal(await getKey(bucket, 'db.url'), 'bad');
   });
 
+  it('restores the oldest revision on the server, although the write removes it from the history', async () => {
+    const { bucket, put } = await createBucket({ a: 'good' }, 2);
+    await put('a', 'bad');
+    const listed = await finishRun((ctx) => client.listLiveRevisions(live(bucket), 'a', ctx), signal);
+    assert.deepEqual(
+      listed.result.map(({ revision }) => revision),
+      [1n, 2n],
+    );
+    const request = { ...live(bucket), entries: [{ name: 'a', revision: 1n }] };
+    const planOf = async () => (await finishRun((ctx) => client.planRestore(request, ctx), signal)).result;
+    const { entries, savedIn = '' } = await restore(await planOf());
+    assert.deepEqual(entries, [{ name: 'a', outcome: 'restored', revision: 3n, overwritten: 2n }]);
+    assert.equal(await getKey(bucket, 'a'), 'good');
+    assert.equal((await planOf()).entries[0]?.action, 'reject');
+    await restore(await plan(savedIn, bucket, ['a']));
+    assert.equal(await getKey(bucket, 'a'), 'bad');
+  });
+
   it('gives each selected key its own result', async () => {
     const { bucket, put, remove } = await createBucket({
       same: '1',

@@ -5,6 +5,7 @@ import type { TransferProgress } from '../../progress';
 import {
   maxEntryBytesInMemory,
   type BucketComparison,
+  type BucketEntry,
   type EntryHistory,
   type EntryPage,
   type EntryQuery,
@@ -23,6 +24,7 @@ import type {
   EntryRestoreOptions,
   EntryRestorePlan,
   EntryRestoreRequest,
+  LiveBucket,
 } from './bucketRequests';
 import { resolveLocation, serverOf, taskBaseOf, type BucketRun } from './bucketRun';
 import { planEntryRestore, runEntryRestore } from './entryRestore';
@@ -90,6 +92,12 @@ export class BucketClient {
   /** Lists the revisions of a key or object in one backup, or in all backups of a context. */
   readHistory(request: EntryHistoryRequest, ctx: OperationContext): Promise<EntryHistory> {
     return this.start(request, ctx, (run) => readEntryHistory(request, this.revisions, run));
+  }
+
+  /** Lists the revisions of a key or object that a server still has, oldest first. */
+  listLiveRevisions(location: LiveBucket, name: string, ctx: OperationContext): Promise<BucketEntry[]> {
+    const task = { ...taskBaseOf(location.bucket), from: serverOf(location), name };
+    return this.start(location, ctx, (run) => run.runTask({ kind: 'listRevisions', ...task }));
   }
 
   /** Compares a bucket's backup with the server. */

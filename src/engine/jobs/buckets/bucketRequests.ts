@@ -45,8 +45,10 @@ export interface EntryToRestore extends EntrySelector {
   expectedRevision?: bigint;
 }
 
-/** A request to restore keys or objects from one backup into the bucket of the same name on a server. */
-export interface EntryRestoreRequest extends LiveBucket, BackedUpBucket {
+/** A request to restore keys or objects into a bucket on a server. */
+export interface EntryRestoreRequest extends LiveBucket {
+  /** Absolute path of a backup with a bucket of the same name. Default: the earlier revisions that the server still has. */
+  source?: string | undefined;
   entries: readonly EntryToRestore[];
 }
 

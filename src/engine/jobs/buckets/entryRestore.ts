@@ -16,9 +16,9 @@ import { overwrittenFolderOf } from './readEntryHistory';
 export async function planEntryRestore(request: EntryRestoreRequest, run: BucketRun): Promise<EntryRestorePlan> {
   const { bucket, entries } = request;
   assertDistinctNames(entries.map(({ name }) => name));
-  const from = await findBucketArchive(request, run);
+  const archive = await findArchive(request, run);
   const server = await identifyBucketServer(request, run.signal);
-  const task = { ...taskBaseOf(bucket), from, server: serverOf(request), entries };
+  const task = { ...taskBaseOf(bucket), ...archive, server: serverOf(request), entries };
   return { request, server, ...(await run.runTask({ kind: 'planEntries', ...task })) };
 }
 
@@ -32,13 +32,13 @@ export async function runEntryRestore(
   const startTime = performance.now();
   const { bucket, settings } = request;
   assertWritable(settings);
-  const from = await findBucketArchive(request, run);
+  const archive = await findArchive(request, run);
   // The worker has its own connection, on which it checks the stream's creation time again.
   await withApi({ settings, server }, signal, () => Promise.resolve());
   const base = taskBaseOf(bucket);
   const created = server.created.get(base.stream) ?? '';
   const overwrittenFolder = overwrittenFolderOf(safetyFolder, settings.context);
-  const task = { ...base, from, server: serverOf(request), created, entries, overwrittenFolder };
+  const task = { ...base, ...archive, server: serverOf(request), created, entries, overwrittenFolder };
   const result = await runTask({ kind: 'restoreEntries', ...task }).catch((thrown: unknown) => {
     const error = toBackupError(thrown);
     if (!isProcessFailure(error.code) && !(error.cause instanceof WorkerAbandonedError)) throw error;
@@ -51,6 +51,11 @@ export async function runEntryRestore(
   for (const text of result.entries.flatMap(({ warnings = [] }) => warnings))
     emit({ kind: 'message', level: 'warning', text });
   return { bucket, ...result, seconds: (performance.now() - startTime) / 1000 };
+}
+
+/** Returns the task's field for the archive to restore from, if the request has a backup. */
+async function findArchive({ source, bucket }: EntryRestoreRequest, run: BucketRun) {
+  return source === undefined ? {} : { from: await findBucketArchive({ source, bucket }, run) };
 }
 
 function assertDistinctNames(names: readonly string[]): void {

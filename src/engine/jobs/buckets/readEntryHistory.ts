@@ -7,7 +7,6 @@ import { CatalogReader } from '../../catalog/catalogReader';
 import { isDataRestorePoint } from '../../catalog/restorePoint';
 import { ifExists } from '../../disk/readJson';
 import { isCancelled, toPlainError } from '../../errors';
-import { compareNames } from '../../nats/api/jetstreamApi';
 import type { BackedUpRevision, EntryHistory } from '../../results/bucketResults';
 import { traitsOf } from '../../storage/traits';
 import { streamNameOf } from '../../util/bucketNames';
@@ -16,6 +15,7 @@ import { openBackup } from '../run/source/openBackup';
 import type { EntryHistoryRequest } from './bucketRequests';
 import { taskBaseOf, type BucketRun } from './bucketRun';
 import { fetchBucketArchive, findBucketStream } from './findBucketArchive';
+import { compareNewestFirst, keyOfRevision } from './mergeRevisions';
 import type { RevisionCache } from './revisionCache';
 import { isStorageFailure } from '../../storage/storage';
 import { buildVerifyTask } from '../verify/archiveStatistics';
@@ -58,8 +58,7 @@ export async function readEntryHistory(
     const backup = isBrowsed ? run.open(source) : openBackup(source);
     try {
       for (const entry of await backup.use(() => listRevisions(backup))) {
-        // A recreated bucket reuses revision numbers, but a restored one keeps the times.
-        const key = `${entry.time} ${entry.revision}`;
+        const key = keyOfRevision(entry);
         revisions.set(key, { ...entry, sources: [...(revisions.get(key)?.sources ?? []), source] });
       }
     } catch (error) {
@@ -71,7 +70,7 @@ export async function readEntryHistory(
     }
   }
   return {
-    revisions: [...revisions.values()].sort((a, b) => compareNames(b.time, a.time) || Number(b.revision - a.revision)),
+    revisions: [...revisions.values()].sort(compareNewestFirst),
     backups: sources.size - unreadable.length,
     unreadable,
   };

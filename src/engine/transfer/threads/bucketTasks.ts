@@ -35,17 +35,19 @@ type BucketOperation<Verification> =
       path?: string;
       maxBytes?: number;
     }
-  | { kind: 'listRevisions'; from: BucketArchive<Verification>; name: string }
+  | { kind: 'listRevisions'; from: BucketServer | BucketArchive<Verification>; name: string }
   | { kind: 'compareBucket'; from: BucketArchive<Verification>; server: BucketServer; filter?: string; limit: number }
   | {
       kind: 'planEntries';
-      from: BucketArchive<Verification>;
+      /** Default: the earlier revisions that the server still has. */
+      from?: BucketArchive<Verification>;
       server: BucketServer;
       entries: readonly (EntrySelector & { expectedRevision?: bigint })[];
     }
   | {
       kind: 'restoreEntries';
-      from: BucketArchive<Verification>;
+      /** Default: the earlier revisions that the server still has. */
+      from?: BucketArchive<Verification>;
       server: BucketServer;
       /** Creation time of the stream that the plan was created for. */
       created: string;

@@ -11,7 +11,8 @@ import type { Selection } from '../options/selection';
 import { createBucketApi, type BucketCommandName } from './bucketApi';
 import { BucketPrompts, promptForFilter } from './bucketPrompts';
 import { EntryActions, type EntryServices } from './entryActions';
-import { EntryRestorePrompts } from './entryRestorePrompts';
+import { EntryRestorePrompts, hasValueToRestore } from './entryRestorePrompts';
+import { LiveRestorePrompts, restoreStreams } from './liveRestorePrompts';
 import { withLeafNodeConsent } from './withLeafNodeConsent';
 
 /**
@@ -28,6 +29,7 @@ export function createBucketCommands(
   const prompts = new BucketPrompts(buckets, services.backupSets, contexts);
   const actions = new EntryActions(services, prompts);
   const restores = new EntryRestorePrompts(buckets, prompts, writes, services.notifier, services.log);
+  const liveRestores = new LiveRestorePrompts(buckets, prompts, actions, restores);
 
   const entriesOf = ({ entries = [], entryDocument }: Selection) =>
     entryDocument === undefined ? entries : [entryDocuments.findShownEntry(entryDocument)];
@@ -40,6 +42,19 @@ export function createBucketCommands(
   const chooseEntry = async (selection: Selection, title: string, canBeDeleted?: boolean) => {
     const bucket = await chooseBucket(selection, title);
     return bucket && (await prompts.chooseEntry(bucket, title, canBeDeleted));
+  };
+
+  const restore: RowCommand = async (selection) => {
+    const entries = entriesOf(selection);
+    const [first, ...others] = entries;
+    if (first === undefined) {
+      const { contexts, entryList } = selection;
+      const isOneBucket = entryList !== undefined || contexts.flatMap(({ streams = [] }) => streams).length === 1;
+      const bucket = isOneBucket ? findSelectedBucket(selection) : undefined;
+      if (bucket?.context !== undefined) await liveRestores.restoreBucket({ ...bucket, context: bucket.context });
+      else if (contexts.length > 0) await restoreStreams(contexts);
+    } else if (first.context === undefined || entries.some(hasValueToRestore)) await restores.restore(entries);
+    else await liveRestores.restoreEntries({ ...first, context: first.context }, others);
   };
 
   return {
@@ -83,7 +98,7 @@ export function createBucketCommands(
       compareEntry: onClickedEntry((entry) => actions.compare(entry)),
       saveEntry: onClickedEntry((entry) => actions.saveAs(entry)),
       showEntryHistory: onClickedEntry((entry) => actions.showHistory(entry)),
-      restoreEntry: (selection) => restores.restore(entriesOf(selection)),
+      restoreEntry: restore,
       filterEntries: ({ entryList }) =>
         ifChosen(entryList, async (list) => {
           const { bucket } = list.origin;

@@ -12,7 +12,7 @@ import type { ContextPrompts } from '../contexts/contextPrompts';
 import { withLeafNodeConsent } from './withLeafNodeConsent';
 
 /** Maximum number of entries in a quick pick. A larger bucket must be filtered first. */
-const maxEntryChoices = 1000;
+export const maxEntryChoices = 1000;
 
 /** Prompts for the buckets and entries that the selection does not specify. A canceled prompt returns undefined. */
 export class BucketPrompts {
@@ -45,13 +45,13 @@ export class BucketPrompts {
   }
 
   /** Prompts for a backup of a live bucket. Its latest good backup is preselected. */
-  async chooseBackupOf(context: string, bucket: Bucket): Promise<string | undefined> {
+  async chooseBackupOf(context: string, bucket: Bucket, question: string): Promise<string | undefined> {
     const stream = streamNameOf(bucket);
     this.sets.remote.reload();
     const latest = (await this.sets.readCatalog(context)).catalog.histories.get(stream)?.latest?.set.directory;
     const notes = new Map(latest === undefined ? [] : [[latest, t('latest backup of {0}', stream)]]);
     const recommendation = { notes, ...(latest !== undefined && { preselected: latest }) };
-    return await chooseBackup(this.sets, t('Compare {0} with which backup?', stream), 'data', {
+    return await chooseBackup(this.sets, question, 'data', {
       context,
       recommendation,
     });

@@ -1,5 +1,6 @@
+import { commands, Uri } from 'vscode';
 import { identifySource } from '../../../engine';
-import { formatBytes } from '../../../engine/helpers';
+import { formatBytes, streamNameOf } from '../../../engine/helpers';
 import type { BucketTarget, EntryTarget } from '../../ids';
 import type { BucketPair, Buckets } from '../../services/buckets/buckets';
 import { differencePageSize, type BucketViewState } from '../../services/buckets/bucketViewState';
@@ -40,7 +41,10 @@ export class EntryActions {
     if (path === undefined) return;
     const saved = await withLeafNodeConsent(entry, (target) => buckets.save(target, path));
     if (saved === undefined) return;
-    notifier.info(t('Saved {0} ({1}) as {2}.', name, formatBytes((saved.target ?? saved.entry).size), path));
+    notifier.info(t('Saved {0} ({1}) as {2}.', name, formatBytes((saved.target ?? saved.entry).size), path), {
+      title: t('Open'),
+      run: () => commands.executeCommand('vscode.open', Uri.file(path)),
+    });
   }
 
   async compare(entry: EntryTarget): Promise<void> {
@@ -50,10 +54,11 @@ export class EntryActions {
       this.services.entryDocuments.compare(target),
     );
     const note = sides && describeHiddenResult(quoteEntryName(entry.name), ...sides);
-    if (note !== undefined) this.services.notifier.info(note);
+    if (note === undefined) return;
+    this.services.notifier.info(note, { title: t('Compare Bucket'), run: () => this.compareBucket(pair) });
   }
 
-  /** Shows an entry's revisions in all backups of its context. For a backup set, that is the context that was backed up. */
+  /** Shows an entry's revisions on the server and in all backups of its context. For a backup set, that is the context that was backed up. */
   async showHistory(entry: EntryTarget): Promise<void> {
     const backedUp = entry.source === undefined ? undefined : (await identifySource(entry.source)).set?.context;
     const origin = entry.context === undefined && backedUp !== undefined ? { ...entry, context: backedUp } : entry;
@@ -74,8 +79,11 @@ export class EntryActions {
 
   /** Prompts for the missing side of a comparison. A backup in a context's folder is compared with that context. */
   private async choosePair(target: BucketTarget): Promise<BucketPair | undefined> {
+    const question = t('Compare {0} with which backup?', streamNameOf(target.bucket));
     const source =
-      target.source === undefined ? await this.prompts.chooseBackupOf(target.context, target.bucket) : target.source;
+      target.source === undefined
+        ? await this.prompts.chooseBackupOf(target.context, target.bucket, question)
+        : target.source;
     if (source === undefined) return undefined;
     const known = target.context ?? (await this.services.fileContexts.findContextByFolder(source));
     const backup = { ...target, source, ...(known !== undefined && { context: known }) };

@@ -16,7 +16,7 @@ import { SharedCancellationToken } from '../../services/runs/cancellation';
 import { quoteEntryName } from '../../ui/texts/describeEntry';
 import { t } from '../../ui/l10n';
 import type { Log } from '../../ui/log';
-import type { Notifier } from '../../ui/notify';
+import { createCommandAction, type NotificationAction, type Notifier } from '../../ui/notify';
 import { confirm } from '../../ui/questions/ask';
 import type { WritePrompts } from '../contexts/writePrompts';
 import { readSourceDisplayName } from '../options/sourceNames';
@@ -24,7 +24,6 @@ import type { BucketPrompts } from './bucketPrompts';
 import { buildEntryRestoreQuestion, isWrite, summarizeEntryRestore } from './entryRestoreTexts';
 import { withLeafNodeConsent } from './withLeafNodeConsent';
 
-type BackedUpEntry = EntryTarget & { source: string };
 type Outcome = Omit<EntryRestoreResult, 'seconds'>;
 
 /** Plans the restore of keys and objects, asks for confirmation, runs it and reports the result. */
@@ -37,9 +36,9 @@ export class EntryRestorePrompts {
     private readonly log: Log,
   ) {}
 
-  /** Restores the selected entries that are in a backup. They can be in several buckets and backups. */
+  /** Restores the selected entries that are in a backup or are earlier revisions. They can be in several buckets and backups. */
   async restore(selected: readonly EntryTarget[]): Promise<void> {
-    const entries = selectBackedUpEntries(selected);
+    const entries = selectValuesToRestore(selected);
     const [first] = entries;
     if (first === undefined) throw new BackupError('invalidOption', t('Select a key or object in a backup.'));
     const context = await this.prompts.chooseContext(first, t('Restore Keys or Objects'));
@@ -54,10 +53,10 @@ export class EntryRestorePrompts {
     if (permit !== undefined) this.report(context, await this.runPlans(permit, plans));
   }
 
-  private async plan(context: string, entries: readonly BackedUpEntry[]): Promise<EntryRestorePlan[] | undefined> {
+  private async plan(context: string, entries: readonly EntryTarget[]): Promise<EntryRestorePlan[] | undefined> {
     const plans: EntryRestorePlan[] = [];
     for (const group of groupBy(entries, ({ source, bucket }) => `${source}\0${streamNameOf(bucket)}`).values()) {
-      const [first] = group as [BackedUpEntry];
+      const [first] = group as [EntryTarget];
       const selectors = group.map(toEntryToRestore);
       const plan = await withLeafNodeConsent({ ...first, context }, (pair) =>
         this.buckets.planRestore(pair, selectors),
@@ -71,7 +70,7 @@ export class EntryRestorePrompts {
   private async confirmPlans(context: string, plans: readonly EntryRestorePlan[]): Promise<boolean> {
     const described = await Promise.all(
       plans.map(async ({ request: { bucket, source }, entries, warnings }) => {
-        return { bucket, entries, warnings, backupName: await readSourceDisplayName(source) };
+        return { bucket, entries, warnings, backupName: source && (await readSourceDisplayName(source)) };
       }),
     );
     const safetyFolder = workspace.asRelativePath(this.buckets.safetyFolder());
@@ -97,7 +96,7 @@ export class EntryRestorePrompts {
 
   private report(context: string, outcomes: readonly Outcome[]): void {
     const { notifier } = this;
-    const { text, isSuccess } = summarizeEntryRestore(context, outcomes, (path) => workspace.asRelativePath(path));
+    const summary = summarizeEntryRestore(context, outcomes, (path) => workspace.asRelativePath(path));
     const overwritten = outcomes.flatMap((outcome) => listOverwrittenEntries(context, outcome));
     // A restore never deletes, so the entries that it created cannot be undone.
     const hasCreated = outcomes.some(({ entries }) =>
@@ -107,23 +106,26 @@ export class EntryRestorePrompts {
       overwritten.length === 0
         ? []
         : [{ title: hasCreated ? t('Undo Overwrites…') : t('Undo…'), run: () => this.restore(overwritten) }];
-    if (isSuccess) return notifier.info(text, ...undo);
     // The summary has only the first reason of each kind.
     for (const { name, error } of outcomes.flatMap(({ entries }) => entries))
       if (error !== undefined) this.log.warn(`${quoteEntryName(name)}: ${error.message}`);
-    notifier.warn(text, ...undo, notifier.showLogAction());
+    notifier.report(summary, ...undo, ...buildHistoryActions(context, outcomes));
   }
 }
 
+/** Returns whether an entry specifies the value to restore, as opposed to the current value on a server. */
+export function hasValueToRestore({ source, revision }: EntryTarget): boolean {
+  return source !== undefined || revision !== undefined;
+}
+
 /**
- * Returns each selected entry of a backup once.
+ * Returns each selected entry that has a value to restore once.
  *
  * @throws BackupError `invalidOption` if different revisions of an entry are selected.
  */
-function selectBackedUpEntries(selected: readonly EntryTarget[]): BackedUpEntry[] {
-  const byName = new Map<string, BackedUpEntry>();
-  for (const entry of selected) {
-    if (entry.source === undefined) continue;
+function selectValuesToRestore(selected: readonly EntryTarget[]): EntryTarget[] {
+  const byName = new Map<string, EntryTarget>();
+  for (const entry of selected.filter(hasValueToRestore)) {
     const key = `${streamNameOf(entry.bucket)}\0${entry.name}`;
     const other = byName.get(key) ?? entry;
     if (other.source !== entry.source || other.revision !== entry.revision) {
@@ -151,6 +153,12 @@ function toOutcomeWithoutWrites({ request: { bucket }, entries }: EntryRestorePl
     return { name, outcome: action === 'none' ? 'unchanged' : 'failed', ...(error && { error }) };
   };
   return { bucket, entries: entries.map(toResult) };
+}
+
+/** Returns the button that shows the history, if the restore was for a single entry. */
+function buildHistoryActions(context: string, outcomes: readonly Outcome[]): NotificationAction[] {
+  const entries = outcomes.flatMap(({ bucket, entries }) => entries.map(({ name }) => ({ context, bucket, name })));
+  return entries.length === 1 ? [createCommandAction(t('Show History'), 'showEntryHistory', { entries })] : [];
 }
 
 /** Returns the saved values of a restore. Each can be put back only while the server has the restored revision. */

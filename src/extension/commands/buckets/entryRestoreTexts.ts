@@ -1,12 +1,15 @@
 import type { Bucket, EntryRestoreResult, PlannedEntry, RestoredEntry } from '../../../engine';
 import { escapeInvisible, streamNameOf } from '../../../engine/helpers';
 import { countEntries, describeRevision, quoteEntryName } from '../../ui/texts/describeEntry';
+import type { Summary } from '../../ui/describeFindings';
 import { t } from '../../ui/l10n';
+import { splitSentences } from '../../ui/shortenNotification';
 
 /** The plan for the entries of one bucket in one backup. */
 interface DescribedPlan {
   bucket: Bucket;
-  backupName: string;
+  /** Undefined if the values are earlier revisions on the server. */
+  backupName: string | undefined;
   entries: readonly PlannedEntry[];
   warnings: readonly string[];
 }
@@ -47,7 +50,9 @@ function describePlan({ bucket, backupName, entries, warnings }: DescribedPlan):
     return [[heading, ...lines, ...(omitted > 0 ? [t('… and {0} more', omitted)] : [])].join('\n')];
   };
   return [
-    t('{0}, from {1}.', streamNameOf(bucket), escapeInvisible(backupName)),
+    backupName === undefined
+      ? t('{0}, from its history on the server.', streamNameOf(bucket))
+      : t('{0}, from {1}.', streamNameOf(bucket), escapeInvisible(backupName)),
     ...section('reject', (count) => t('Cannot restore {0}:', count)),
     ...section('overwrite', (count) => t('Overwrite {0}:', count)),
     ...section('create', (count) => t('Recreate {0}:', count)),
@@ -60,37 +65,44 @@ function describePlannedEntry({ name, action, backup, server, error }: PlannedEn
   const quoted = quoteEntryName(name);
   if (error !== undefined) return `${quoted}: ${escapeInvisible(error.message)}`;
   if (action === 'none' || backup === undefined) return quoted;
-  const onServer = action === 'overwrite' && server ? [t('On the server: {0}', describeRevision(server))] : [];
-  return [quoted, ...onServer, t('In the backup: {0}', describeRevision(backup))].join('\n   ');
+  const onServer = action === 'overwrite' && server ? [t('Now: {0}', describeRevision(server))] : [];
+  return [quoted, ...onServer, t('Restored from: {0}', describeRevision(backup))].join('\n   ');
 }
 
-/** Summarizes restores, starting with the most serious outcome. `isSuccess` is false if anything needs attention. */
+/** Summarizes restores, starting with the most serious outcome. */
 export function summarizeEntryRestore(
   context: string,
   results: readonly Pick<EntryRestoreResult, 'bucket' | 'entries' | 'savedIn'>[],
   shortenPath: (path: string) => string,
-): { text: string; isSuccess: boolean } {
+): Summary {
   const all = results.flatMap(({ bucket, entries }) => entries.map((entry) => ({ ...entry, bucket })));
   const describe = (outcome: RestoredEntry['outcome'], format: (names: string, reason: string) => string) => {
     const matching = all.filter((entry) => entry.outcome === outcome);
     return matching.length === 0 ? [] : [format(nameOrCount(matching), matching[0]?.error?.message ?? '')];
   };
-  const problems = [
+  const failures = [
     ...describe('unknown', (names, reason) => t('Could not confirm that {0} reached the server. {1}', names, reason)),
     ...describe('failed', (names, reason) => t('Could not restore {0}. {1}', names, reason)),
     ...describe('cancelled', (names) => t('Canceled the restore of {0}.', names)),
   ];
   const warnings = all.flatMap((entry) => entry.warnings ?? []);
+  const restored = describe('restored', (names) => t('Restored {0} into {1}.', names, context));
   const sentences = [
-    ...problems,
-    ...describe('restored', (names) => t('Restored {0} into {1}.', names, context)),
+    ...failures,
+    ...restored,
+    ...warnings,
     ...results.flatMap(({ savedIn }) =>
       savedIn ? t('The previous values are saved in {0}.', shortenPath(savedIn)) : [],
     ),
     ...describe('unchanged', (names) => t('Skipped {0}: {1} already has the same content.', names, context)),
-    ...warnings,
   ];
-  return { text: sentences.join(' '), isSuccess: problems.length + warnings.length === 0 };
+  // With several outcomes, each is more important than the reason for the first.
+  const outcomes = [...failures, ...restored].flatMap((text) => splitSentences(text).slice(0, 1));
+  return {
+    text: sentences.join(' '),
+    ...(outcomes.length > 1 && { headline: outcomes.slice(0, 2).join(' ') }),
+    needsAttention: failures.length + warnings.length > 0,
+  };
 }
 
 /** Returns the name of a single entry, or the count of several: `2 keys and 1 object`. */

@@ -1,10 +1,10 @@
 import { EventEmitter, type Disposable, type Event } from 'vscode';
-import { toBackupError, type BackupError, type BucketComparison, type EntryHistory } from '../../../engine';
+import { toBackupError, type BackupError, type BucketComparison } from '../../../engine';
 import type { BucketTarget, EntryTarget } from '../../ids';
 import { Disposables } from '../disposables';
 import type { RefreshRequests } from '../refreshRequests';
 import { affectsBucket } from './affectsBucket';
-import type { BucketPair, Buckets, ReadOptions } from './buckets';
+import type { BucketPair, Buckets, FullEntryHistory, ReadOptions } from './buckets';
 import { EntryList } from './entryList';
 
 /** Number of differences that the view shows at first, and adds with each "Show More". */
@@ -20,13 +20,13 @@ interface ComparisonQuery {
 interface HistoryQuery {
   kind: 'history';
   origin: EntryTarget;
-  /** Whether restores go to the context of `origin`. Otherwise, the context only selects the backups to search. */
+  /** Whether restores go to the context of `origin`. Otherwise, the context only selects where to search. */
   isContextChosen: boolean;
 }
 
 type BucketViewQuery = ComparisonQuery | HistoryQuery | { kind: 'list'; origin: BucketTarget };
 export type ShownComparison = ComparisonQuery & { comparison: BucketComparison };
-export type ShownHistory = HistoryQuery & { history: EntryHistory };
+export type ShownHistory = HistoryQuery & { history: FullEntryHistory };
 export type ShownBucket = ShownComparison | ShownHistory | { kind: 'list'; origin: BucketTarget; list: EntryList };
 
 /** The content of the Bucket view: a comparison with the server, the history of an entry, or a list of entries. */
@@ -94,8 +94,11 @@ export class BucketViewState implements Disposable {
         await list.read();
         return { ...query, list };
       }
-      case 'history':
-        return { ...query, history: await this.buckets.readHistory(query.origin, options) };
+      case 'history': {
+        // A protected context that the user did not choose is read only if it is already connected.
+        const isAutomatic = options.isAutomatic === true || !query.isContextChosen;
+        return { ...query, history: await this.buckets.readFullHistory(query.origin, { isAutomatic }) };
+      }
       case 'comparison': {
         const { origin, filter, limit } = query;
         const comparison = await this.buckets.compare(origin, { limit, ...(filter !== '' && { filter }) }, options);

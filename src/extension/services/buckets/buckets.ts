@@ -1,7 +1,12 @@
 import type { CancellationToken, Disposable } from 'vscode';
 import {
   BucketClient,
+  isCancelled,
+  mergeRevisions,
+  toBackupError,
   toPlainError,
+  type BackupError,
+  type KnownRevision,
   type BucketComparison,
   type BucketEntry,
   type BucketLocation,
@@ -31,6 +36,13 @@ import type { BackupDestinations } from '../runs/undoFolders';
 
 /** A bucket in a backup, and the context that has the same bucket. */
 export type BucketPair = BucketTarget & { readonly source: string; readonly context: string };
+
+/** The revisions of an entry on the server and in backups. */
+export interface FullEntryHistory extends Omit<EntryHistory, 'revisions'> {
+  revisions: KnownRevision[];
+  /** The reason why the server's revisions are missing. */
+  serverError?: BackupError;
+}
 
 export interface ReadOptions {
   token?: CancellationToken | undefined;
@@ -98,6 +110,22 @@ export class Buckets implements Disposable {
     return { ...history, unreadable: [...history.unreadable, ...skipped] };
   }
 
+  /** Reads the revisions of an entry from its backups and from its context's server, which may be unreachable. */
+  async readFullHistory(entry: EntryTarget, options: ReadOptions = {}): Promise<FullEntryHistory> {
+    const { context, name } = entry;
+    const history = await this.readHistory(entry, options);
+    if (context === undefined) return history;
+    try {
+      const bucket = await this.connect({ ...entry, context }, options);
+      const read = (ctx: OperationContext) => this.client.listLiveRevisions(bucket, name, ctx);
+      const live = await this.run(t('Reading {0}', name), read, options);
+      return { ...history, revisions: mergeRevisions(history.revisions, live) };
+    } catch (error) {
+      if (isCancelled(error)) throw error;
+      return { ...history, serverError: toBackupError(error) };
+    }
+  }
+
   async compare(
     pair: BucketPair,
     query: { filter?: string; limit?: number },
@@ -108,8 +136,9 @@ export class Buckets implements Disposable {
     return await this.run(title, (ctx) => this.client.compare(request, ctx), options);
   }
 
+  /** Plans a restore from a backup or, without a `source`, from the earlier revisions on the server. */
   async planRestore(
-    pair: BucketPair,
+    pair: BucketTarget & { context: string },
     entries: readonly EntryToRestore[],
     options: ReadOptions = {},
   ): Promise<EntryRestorePlan> {

@@ -113,8 +113,8 @@ function requireEntry(uri: Uri): EntryTarget {
  */
 function createEntryUri({ bucket, name, source, context, revision }: EntryTarget): Uri {
   const stream = streamNameOf(bucket);
-  const version = revision === undefined ? t('backup') : t('backup, revision {0}', revision);
-  const label = `${shortenEntryName(name)} (${source === undefined ? escapeInvisible(context) : version})`;
+  const place = source === undefined ? escapeInvisible(context) : t('backup');
+  const label = `${shortenEntryName(name)} (${revision === undefined ? place : t('{0}, revision {1}', place, revision)})`;
   // The menus in `package.json` match the first segment.
   const path = `/${source === undefined ? 'server' : 'backup'}/${stream}/${label.replaceAll(/[/\\]/g, '∕')}`;
   const query = JSON.stringify({ stream, name, source, context, revision: revision?.toString() });

@@ -1,4 +1,4 @@
-import type { Bucket, BucketEntry, EntryState } from '../../../engine';
+import type { Bucket, BucketEntry, EntryState, KnownRevision } from '../../../engine';
 import { escapeInvisible, formatBytes } from '../../../engine/helpers';
 import { countOf, describeTimestamp, joinWithDots } from '../format';
 import { t } from '../l10n';
@@ -45,4 +45,14 @@ export function describeEntry(entry: BucketEntry): string {
 /** Describes a revision: `revision 3 (12 B · 2026-11-23 12:00:00)`. */
 export function describeRevision(entry: BucketEntry): string {
   return t('revision {0} ({1})', entry.revision, describeEntry(entry));
+}
+
+/** Describes a revision of a history: `on the server · in 2 backups · 12 B · 2026-11-23 12:00:00`. */
+export function describeKnownRevision(entry: KnownRevision): string {
+  const { onServer, sources } = entry;
+  return joinWithDots(
+    onServer && (onServer === 'current' ? t('current') : t('on the server')),
+    sources.length === 0 ? '' : t('in {0}', countOf(sources.length, 'backup')),
+    describeEntry(entry),
+  );
 }

@@ -5,11 +5,12 @@ import type { EntryListTarget, EntryTarget } from '../../ids';
 import type { BucketPair } from '../../services/buckets/buckets';
 import { differencePageSize, type BucketViewState, type ShownComparison } from '../../services/buckets/bucketViewState';
 import { countEntries, describeEntry, describeRevision } from '../../ui/texts/describeEntry';
+import { hasContent } from '../../services/buckets/revisionTargets';
 import { joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { InfoRow } from '../noteRows';
 import { Row } from '../row';
-import { EntryRow, hasContent, type EntryAction } from './entryRow';
+import { EntryRow, type EntryAction } from './entryRow';
 import { ShowMoreRow } from './showMoreRow';
 
 type Change = EntryDifference['change'];

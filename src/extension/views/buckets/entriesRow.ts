@@ -3,11 +3,12 @@ import type { BackupError, BucketEntry } from '../../../engine';
 import { streamNameOf } from '../../../engine/helpers';
 import { commandId, type BucketTarget, type EntryListTarget } from '../../ids';
 import type { EntryList } from '../../services/buckets/entryList';
+import { hasContent } from '../../services/buckets/revisionTargets';
 import { joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { ErrorRow, InfoRow } from '../noteRows';
 import { Row } from '../row';
-import { EntryRow, hasContent, type EntryAction } from './entryRow';
+import { EntryRow, type EntryAction } from './entryRow';
 import { ShowMoreRow } from './showMoreRow';
 
 /** The keys or objects of a bucket. A live bucket is listed again only on request, and is marked when it changes. */
@@ -49,7 +50,8 @@ export class EntriesRow extends Row implements EntryListTarget {
       this.place,
     );
     item.iconPath = new ThemeIcon(filter === '' ? 'list-unordered' : 'filter-filled');
-    item.contextValue = `bucketList filter compare refresh ${parent === undefined ? 'close' : 'find'}`;
+    const restore = this.origin.source === undefined ? ' restore' : '';
+    item.contextValue = `bucketList filter compare refresh ${parent === undefined ? 'close' : 'find'}${restore}`;
     return item;
   }
 
@@ -101,6 +103,7 @@ export class EntriesRow extends Row implements EntryListTarget {
     const isLive = origin.source === undefined;
     const contentActions: EntryAction[] = isLive ? ['open'] : ['open', 'compare', 'restore'];
     const actions: EntryAction[] = [...(hasContent(entry) ? contentActions : []), 'history'];
+    if (isLive) actions.push('restore');
     const target = { ...origin, name, ...(!isLive && { revision }) };
     return new EntryRow(this, target, entry, { id: `${this.id}\0${name}`, actions });
   }

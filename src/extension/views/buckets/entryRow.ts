@@ -57,7 +57,7 @@ export class EntryRow extends Row {
       entry.name,
       lines,
       entry.problem === undefined ? undefined : { text: t('The object is damaged: {0}.', entry.problem) },
-      hasHistory ? { text: t('Click to find earlier revisions in the backups.'), icon: 'info' } : undefined,
+      hasHistory ? { text: t('Click to find earlier revisions.'), icon: 'info' } : undefined,
     );
   }
 
@@ -77,9 +77,4 @@ export function buildRevisionLines(entry: BucketEntry): TooltipLine[] {
     [t('Content'), describeEntryContent(entry)],
     [t('Digest'), entry.digest],
   ];
-}
-
-/** Returns whether a revision has content that can be opened and restored. */
-export function hasContent(entry: BucketEntry | undefined): entry is BucketEntry {
-  return entry?.state === 'present' && entry.problem === undefined;
 }

@@ -1,19 +1,20 @@
 import { ThemeIcon, TreeItem, TreeItemCollapsibleState } from 'vscode';
-import { BackupError, type BackedUpRevision } from '../../../engine';
+import { BackupError, type KnownRevision } from '../../../engine';
 import { streamNameOf } from '../../../engine/helpers';
 import type { BucketTarget, EntryListTarget } from '../../ids';
 import type { BucketViewState, ShownHistory } from '../../services/buckets/bucketViewState';
-import { describeEntry } from '../../ui/texts/describeEntry';
+import { describeKnownRevision } from '../../ui/texts/describeEntry';
 import { countOf, formatFirstNames, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
+import { hasContent, targetOfRevision } from '../../services/buckets/revisionTargets';
 import { ErrorRow, InfoRow } from '../noteRows';
 import { Row } from '../row';
-import { buildRevisionLines, EntryRow, hasContent } from './entryRow';
+import { buildRevisionLines, EntryRow, type EntryAction } from './entryRow';
 
 /** Maximum number of backups that a tooltip names. */
 const maxNamedBackups = 3;
 
-/** The revisions of a key or object in the backups, newest first. */
+/** The revisions of a key or object on the server and in the backups, newest first. */
 export class HistoryRow extends Row implements EntryListTarget {
   override readonly entryList: EntryListTarget = this;
   readonly origin: BucketTarget;
@@ -43,29 +44,38 @@ export class HistoryRow extends Row implements EntryListTarget {
   }
 
   protected override load(): Promise<Row[]> {
-    const { revisions, unreadable, backups } = this.shown.history;
+    const { revisions, unreadable, backups, serverError } = this.shown.history;
     const problems = unreadable.map(({ source, error }) => {
       return new ErrorRow(this, new BackupError(error.code, t('Could not search {0}: {1}', source, error.message)));
     });
+    if (serverError !== undefined) {
+      const text = t('The revisions on the server are not listed. {0}', serverError.message);
+      problems.unshift(new ErrorRow(this, new BackupError(serverError.code, text)));
+    }
     const rows = revisions.map((revision, index) => this.createRevisionRow(revision, index));
     const emptyText =
       backups + unreadable.length === 0 ? t('This bucket has no backup') : t('No value was found in the backups');
-    const notes = revisions.some(hasContent) ? [] : [new InfoRow(this, emptyText)];
+    const notes = revisions.some((each) => each.sources.length > 0 && hasContent(each))
+      ? []
+      : [new InfoRow(this, emptyText)];
     return Promise.resolve([...problems, ...rows, ...notes]);
   }
 
-  private createRevisionRow(entry: BackedUpRevision, index: number): Row {
+  private createRevisionRow(entry: KnownRevision, index: number): Row {
     const { origin, isContextChosen } = this.shown;
-    const { bucket, name, context } = origin;
-    const { revision, sources, time } = entry;
-    const [source = ''] = sources;
-    const target = { bucket, name, revision, source, ...(isContextChosen && context !== undefined && { context }) };
-    return new EntryRow(this, target, entry, {
-      id: [this.id, revision, time, index].join('\0'),
-      actions: hasContent(entry) ? ['open', 'compare', 'restore'] : [],
-      label: t('Revision {0}', revision),
-      description: joinWithDots(describeEntry(entry), t('in {0}', countOf(sources.length, 'backup'))),
-      tooltipLines: [...buildRevisionLines(entry), [t('Backups'), formatFirstNames(sources, maxNamedBackups)]],
+    const { sources, onServer } = entry;
+    const actions: EntryAction[] = ['open'];
+    if (sources.length > 0) actions.push('compare');
+    if (onServer !== 'current') actions.push('restore');
+    return new EntryRow(this, targetOfRevision(origin, entry, isContextChosen), entry, {
+      id: [this.id, entry.revision, entry.time, index].join('\0'),
+      actions: hasContent(entry) ? actions : [],
+      label: t('Revision {0}', entry.revision),
+      description: describeKnownRevision(entry),
+      tooltipLines: [
+        ...buildRevisionLines(entry),
+        [t('Backups'), sources.length === 0 ? undefined : formatFirstNames(sources, maxNamedBackups)],
+      ],
     });
   }
 }

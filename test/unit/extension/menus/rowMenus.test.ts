@@ -16,15 +16,14 @@ const places = ['remote', 'onDisk', 'onDisk inside'];
 const bucketRows = [
   'entry open compare history restore',
   'entryGroup restore',
-  'bucketList filter compare refresh close',
-  'bucketList filter compare refresh find',
+  ...combine(['bucketList filter compare refresh'], ['close', 'find'], optional('restore')),
 ];
 
 /** The context values that the rows of each view can have. */
 const contextValuesByView = {
   [viewIds.contexts]: [
     ...combine(['context'], optional('damaged'), optional('selected')),
-    ...combine(['stream file'], ...['reset', 'left', 'clustered', 'mirror'].map(optional)),
+    ...combine(['stream file'], ...['bucket', 'reset', 'left', 'clustered', 'mirror'].map(optional)),
     ...combine(['consumer durable', 'consumer ephemeral'], optional('clustered')),
     ...['stream unanswered', 'files', 'file differs', 'file only', 'file unusable'],
     ...['error', 'error consent', 'connect', ...bucketRows],
@@ -92,6 +91,7 @@ describe('the context menus of rows', () => {
     const buttonsOf = (view: string, value: string) => buildRowMenu(view, value).buttons;
     assert.deepEqual(buttonsOf(viewIds.contexts, 'context selected'), ['backupAccount', 'restoreStream']);
     assert.deepEqual(buttonsOf(viewIds.contexts, 'stream file'), ['backupStream', 'restoreStream']);
+    assert.deepEqual(buttonsOf(viewIds.contexts, 'stream file bucket'), ['backupStream', 'restoreEntry']);
     assert.deepEqual(buttonsOf(viewIds.contexts, 'context damaged'), []);
     assert.deepEqual(buttonsOf(viewIds.backups, 'stream verified remote'), ['restoreStream']);
     assert.deepEqual(buttonsOf(viewIds.backups, 'contextGroup remote'), ['showBackupHistory']);

@@ -51,7 +51,8 @@ describe('the texts of a restore of entries', () => {
     ] as const;
     assert.deepEqual(summarizeEntryRestore('prod', [{ bucket, entries: [...entries], savedIn: '/saved' }], String), {
       text: 'Could not confirm that "b" reached the server. Timed out. Restored "a" into prod. The previous values are saved in /saved.',
-      isSuccess: false,
+      headline: 'Could not confirm that "b" reached the server. Restored "a" into prod.',
+      needsAttention: true,
     });
   });
 });

@@ -30,7 +30,7 @@ export async function restoreEntries(
   const run = new EntryRestore(backup, target, plan.entries, await findIds(backup, selectors), context);
   let remainderError: unknown = new BackupError(
     'changedMeanwhile',
-    'The backup has changed since the plan was created. Create the plan again.',
+    'The revision to restore was changed or removed after the plan was created. Create the plan again.',
   );
   try {
     await run.checkServer();
