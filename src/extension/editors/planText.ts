@@ -7,7 +7,7 @@ import {
 import { groupDigits } from '../../engine/helpers';
 import type { PlanPage } from '../services/documents/planPages';
 import { describeSources } from '../ui/texts/describeSource';
-import { countOf, formatFirstNames } from '../ui/format';
+import { countOf, joinWithAnd } from '../ui/format';
 import { t } from '../ui/l10n';
 import { sumLossesByStream } from '../ui/texts/sumLossesByStream';
 import { arrangeButtons, escapeLine, styled, type LineStyle, type PageButton, type PageLine } from './page/pageLine';
@@ -170,7 +170,8 @@ function renderDeletionWarning({ state }: PlanPage, entries: readonly PlanEntry[
 function renderEmptyStreamsNote({ state, plan }: PlanPage): string[] {
   const names = plan.items.filter(createsEmptyStream).map(({ change }) => change.stream);
   if (names.length === 0 || (state !== 'open' && state !== 'decided')) return [];
-  return [t('{0} will be empty, because a configuration has no messages.', formatFirstNames(names, 5))];
+  const label = names.length <= 5 ? joinWithAnd(names) : countOf(names.length, 'new stream');
+  return [t('{0} will be empty, because a configuration has no messages.', label)];
 }
 
 /**

@@ -71,7 +71,9 @@ export async function openDiffs(
 /** Returns the key of an editor that {@link openDiffs} opened. */
 export function keyOfDiffTab({ input, label }: Tab): string {
   // The API exposes only the label of a multi-diff editor, to which VS Code appends the number of files.
-  return input instanceof TabInputTextDiff ? keyOfDiff(label, input.original) : label.replace(/ ?[(（][^(（]*$/, '');
+  return input instanceof TabInputTextDiff
+    ? keyOfDiff(label, input.original)
+    : label.replace(/ ?[(\uff08][^(\uff08]*$/, '');
 }
 
 function keyOfDiff(label: string, left: Uri): string {

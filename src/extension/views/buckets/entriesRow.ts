@@ -50,8 +50,8 @@ export class EntriesRow extends Row implements EntryListTarget {
       this.place,
     );
     item.iconPath = new ThemeIcon(filter === '' ? 'list-unordered' : 'filter-filled');
-    const restore = this.origin.source === undefined ? ' restore' : '';
-    item.contextValue = `bucketList filter compare refresh ${parent === undefined ? 'close' : 'find'}${restore}`;
+    const place = parent === undefined ? 'close' : 'find';
+    item.contextValue = `bucketList filter compare refresh ${place}${this.origin.source === undefined ? ' restore' : ''}`;
     return item;
   }
 
