@@ -97,6 +97,7 @@ describe('the prompts and documents of keys and objects', () => {
   it('restore several live keys from one backup', async () => {
     await cli().putKeys({ a: '1', b: '1' });
     const source = await backUp();
+    await commands.executeCommand('jetstream.refresh', {});
     await cli().putKeys({ a: '2', b: '2' });
     const command = prompts.run('restoreEntry', ...['a', 'b'].map((name) => rowOf({ bucket: keys, name, context })));
     await pickBackup(source);
@@ -108,6 +109,7 @@ describe('the prompts and documents of keys and objects', () => {
   it('restore only the chosen differences of a live bucket', async () => {
     await cli().putKeys({ a: '1', b: '1', same: '1' });
     const source = await backUp();
+    await commands.executeCommand('jetstream.refresh', {});
     await cli().putKeys({ a: '2', b: '2', added: '2' });
     const command = prompts.run('restoreEntry', { context, stream: 'KV_config' });
     await prompts.pick('Deleted or changed keys…');

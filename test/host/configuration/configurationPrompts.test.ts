@@ -132,10 +132,10 @@ describe('interactive configuration commands', () => {
 
     it('warns that a missing stream will be empty, and names the backup that has its messages', async () => {
       await writeFiles();
-      const backup = await backUp('backupAccount');
+      const backup = await backUp('backupAccount', { data: true });
       await deleteStream(sample.url(), 'EVENTS');
       // The stream is missing from the latest backup.
-      await backUp('backupAccount');
+      await backUp('backupAccount', { data: true });
       const running = prompts.run('restoreConfiguration', { context, source: sample.path('config') });
       const text = await eventually(
         () =>

@@ -249,7 +249,7 @@ describe('renderPlan', () => {
     const file = '/w/config/x.json';
     const { code, message } = new ConfigurationError('notABackup', file, 'is not JSON.', 3);
     shown.plan.problems = [{ file, line: 3, code, message }];
-    assert.deepEqual(renderLines(shown).slice(5, 8), [
+    assert.deepEqual(renderLines(shown).slice(6, 9), [
       'Files that could not be used (1)',
       '  /w/config/x.json, line 3, is not JSON.',
       '',
