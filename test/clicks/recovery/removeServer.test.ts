@@ -74,7 +74,7 @@ describe('Removing a lost server in the workbench', () => {
     await vscode.typeInput('1');
     await vscode.waitForInputPrompt(/system is protected/);
     await vscode.typeInput('system');
-    await vscode.waitForNotification(/n3 was removed.*UNSAVED/);
+    await vscode.waitForNotification(/UNSAVED: Its messages .* are lost.* n3 was removed/);
     await vscode.screenshotInBothThemes('removed-server');
     assert.equal(await cluster.readMessageCount('SAVED'), messagesPerStream);
   });

@@ -67,7 +67,7 @@ async function hasLostAllMessages(api: JetStreamApi, stream: string, since: numb
 }
 
 function toEmptyOutcome({ name, replicas, current }: ReplicaOutcome): ReplicaOutcome {
-  const reason = 'Its messages existed only on the removed server and are lost. The stream starts again empty.';
+  const reason = 'Its messages existed only on the removed server and are lost, so the stream starts again empty.';
   return { name, outcome: 'empty', replicas, current, why: reason };
 }
 

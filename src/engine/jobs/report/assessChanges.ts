@@ -1,7 +1,7 @@
 import type { ReplicaOutcome } from '../../results/peerResults';
 import type { CleanedUpStream } from '../../results/recoveryResults';
 import type { ExtractedStream, RemoveResult, RestoreResult } from '../../results/runResults';
-import { createAssessment, toFindings, type Assessment, type Judgement } from './assessment';
+import { createAssessment, toFindings, type Assessment, type Finding, type Judgement } from './assessment';
 import { assessRestore } from './assessRestore';
 
 /** Assesses a deletion of streams, consumers or messages. Its warnings mean that a message may have been lost. */
@@ -30,8 +30,12 @@ export function assessExtraction(streams: readonly ExtractedStream[]): Judgement
 
 /** Assesses the streams after the removal of a peer or a change of their replica count. */
 export function assessReplicas(streams: readonly ReplicaOutcome[]): Judgement {
-  const behind = streams.filter(({ outcome }) => outcome !== 'current');
-  return judge(behind.map(({ name, why, error }) => error?.message ?? `${name}: ${why}`));
+  const findings = streams.flatMap(({ name, outcome, why, error }): Finding[] => {
+    const text = error?.message ?? `${name}: ${why}`;
+    if (outcome === 'current') return [];
+    return [outcome === 'empty' ? { severity: 'urgent', kind: 'loss', text } : { severity: 'error', text }];
+  });
+  return { status: findings.length > 0 ? 'incomplete' : 'ok', findings };
 }
 
 /** Assesses a confirmed deletion of the leftovers of failed restores. */
