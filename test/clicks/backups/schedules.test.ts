@@ -55,7 +55,7 @@ describe('a failed scheduled backup', () => {
     await Promise.all([icon.waitFor({ state: 'hidden' }), badge.waitFor({ state: 'hidden' })]);
 
     await vscode.runCommand('JetStream: Show Backup History');
-    await new HistoryPage(vscode.page).frame.getByRole('button', { name: /Next run.*02:30 · not encrypted/ }).waitFor();
+    await new HistoryPage(vscode.page).frame.getByRole('button', { name: /Next run.*02:30 · unencrypted/ }).waitFor();
     await vscode.screenshot('schedule-history');
   });
 });

@@ -48,7 +48,8 @@ describe('the prompts of a backup', () => {
       await prompts.notification(confirmation);
       await command;
     };
-    const [location, set] = [temp('nas'), temp('single')];
+    const location = temp('nas');
+    const set = temp('single');
     mkdirSync(location);
     try {
       await add(location, /^Added nas as a backup location/);

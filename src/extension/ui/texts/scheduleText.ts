@@ -48,7 +48,7 @@ export function describeNextBackup({ phase, due, problem, overdueSince }: Schedu
 }
 
 export function describeEncryption({ isEncrypted }: ScheduleState): string {
-  return isEncrypted ? t('encrypted') : t('not encrypted');
+  return isEncrypted ? t('encrypted') : t('unencrypted');
 }
 
 /** Formats an interval, such as `Every 6 hours`. */
