@@ -25,6 +25,19 @@ describe('an open reset', () => {
     assert.ok((await driver.listSets('main')).includes(complete));
   });
 
+  it('does not appear if the last backup is restored after a confirmed change and a wipe', async () => {
+    await driver.change({ kind: 'create', stream: 'A', streamKind: 'log' });
+    await publish(100);
+    const last = await backUp();
+    await publish(50);
+    await driver.purgeWithConfirmation('A');
+    await driver.change({ kind: 'wipe' });
+    await driver.restoreStream(last, 'A', 'production');
+    assert.equal((await driver.readStatus('main')).exitCode, 0);
+    await backUp();
+    assert.equal((await driver.readStatus('main')).exitCode, 0);
+  });
+
   it('closes if a drained queue that was lost comes back unchanged', async () => {
     await driver.change({ kind: 'create', stream: 'A', streamKind: 'queue' });
     await publish(10);

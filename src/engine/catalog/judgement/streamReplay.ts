@@ -230,8 +230,12 @@ export class StreamReplay {
 
   /** Returns whether the result of a restore is the last good state before a reset that is not yet repaired. */
   private isRestoredBy({ era, restoredAt }: Ending, result: StreamSample): boolean {
-    const lost = restoredAt === undefined ? this.findLastGoodPoint(era)?.sample : undefined;
-    return lost?.lastSeq === result.lastSeq && lost.lastTime === result.lastTime;
+    return restoredAt === undefined && this.isLastBackedUpState(era, result);
+  }
+
+  private isLastBackedUpState(era: Era, state: StreamSample): boolean {
+    const backedUp = this.findLastGoodPoint(era)?.sample;
+    return backedUp?.lastSeq === state.lastSeq && backedUp.lastTime === state.lastTime;
   }
 
   /** Ends the current era if a state reveals a reset, and resumes an earlier era if the state has its messages again. */
@@ -248,7 +252,10 @@ export class StreamReplay {
         hasRegainedMessages(lost, sample, this.findRemnant(ending, lost) ?? tip?.sample);
       return isBack && find(stream, lost, state)?.kind !== 'reset';
     });
-    const loss = change.isConfirmed || tip === undefined ? undefined : find(stream, tip.sample, state);
+    // A rollback or purge records a state that is later than the last backup. Restoring that backup is the best that
+    // the user can do after a loss, so it must not open a reset that asks for the same backup again.
+    const isIntended = change.isConfirmed || (change.isRestored && this.isLastBackedUpState(this.current, sample));
+    const loss = isIntended || tip === undefined ? undefined : find(stream, tip.sample, state);
     if (tip !== undefined && loss !== undefined) {
       const finding = this.createFinding(loss.kind, tip.time, time, change.isMissing ? missingReason : loss.reason);
       if (loss.kind === 'partialLoss') this.partialLosses.push(finding);
