@@ -195,6 +195,29 @@ describe('buildRunbook', () => {
     assert.deepEqual(healthy.steps, []);
   });
 
+  it('ticks off a lost stream only if the server has it without a loss', async () => {
+    const healthy = cluster('n1 n2 n3');
+    const missing = { ...buildReport(healthy), onlyInBackups: [{ name: 'S', ...withReset }] };
+    const recreated = buildReport(healthy, createStream('n1', emptied));
+    const states = [missing, recreated, missing, buildReport(healthy, createStream('n1', withBackup))];
+    const summaries: string[] = [];
+    let runbook: Runbook | undefined;
+    for (const report of states) {
+      runbook = await buildRunbook(report, runbook);
+      summaries.push(
+        summarizeSteps(runbook)
+          .filter((step) => !step.includes('compare'))
+          .join(', '),
+      );
+    }
+    assert.deepEqual(summaries, [
+      '1 restoreAnew S',
+      '1 replaceEmptied S',
+      '1 restoreAnew S',
+      '1 replaceEmptied +S, 2 restoreAnew +S',
+    ]);
+  });
+
   const oneServerLost = cluster('n1 n2 n3- n4');
   const emptied = { ...withReset, holds: { ...sampleStreamState, lastSeq: '0', messages: 0 } };
   /**

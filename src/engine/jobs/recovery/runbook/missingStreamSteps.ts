@@ -1,7 +1,13 @@
 import { restorableBackupOf } from '../../../catalog/recoveryBackups';
 import type { SavedStream } from '../../../results/recoveryResults';
 import { formatNamesOrCount, singularOrPlural, type RunbookState, type StepRule } from './step';
-import { describeAvailable, describeBackupTimes, describeResetCaveats, describeSalvagedSets } from './streamStepParts';
+import {
+  describeAvailable,
+  describeBackupTimes,
+  describeResetCaveats,
+  describeSalvagedSets,
+  settleWhenHealthy,
+} from './streamStepParts';
 
 const copyStoreAdvice =
   "Copy the server's data directory before you restore: if the server skipped a stream at startup, its files may hold " +
@@ -12,7 +18,7 @@ export const restoreMissingStreamsRule: StepRule = {
   kind: 'restoreAnew',
   phase: 'first',
   findAffected: (runbookState) => findLostStreams(runbookState).map(({ name }) => name),
-  getSettledState: (name, { streams }) => (streams.has(name) ? 'done' : undefined),
+  getSettledState: settleWhenHealthy,
   describe: (names, runbookState) => {
     const lost = findLostStreams(runbookState);
     const restorable = lost.flatMap(({ name, lastVerifiedBackup }) => {
@@ -46,7 +52,7 @@ export const restoreSalvagedStreamsRule: StepRule = {
   kind: 'restoreSalvaged',
   phase: 'first',
   findAffected: (runbookState) => findSalvagedStreams(runbookState).map(({ name }) => name),
-  getSettledState: (name, { streams }) => (streams.has(name) ? 'done' : undefined),
+  getSettledState: settleWhenHealthy,
   describe: (names, runbookState) => {
     const found = findSalvagedStreams(runbookState);
     const targets = found.map(({ name, lastVerifiedBackup }) => ({

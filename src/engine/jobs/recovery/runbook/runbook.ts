@@ -1,3 +1,4 @@
+import { findOpenResets } from '../../../catalog/recoveryBackups';
 import { serverRules } from '../../../nats/api/serverRules';
 import type { RecoveryReport, RecoveryServer, StreamRecovery } from '../../../results/recoveryResults';
 import { EventLoopYielder } from '../../../util/async/eventLoopYielder';
@@ -125,7 +126,9 @@ function buildRunbookState(report: RecoveryReport, memory: RunbookMemory): Runbo
   const { quorumOfMeta: meta, servers } = report;
   const hasMetaQuorum = meta?.held !== false;
   const streams = new Map(report.streams.map((stream) => [stream.name, stream]));
-  for (const stream of memory.streams) {
+  // The step for missing streams covers these, whatever their status was before.
+  const lost = new Set(findOpenResets(report).map(({ name }) => name));
+  for (const stream of memory.streams.filter(({ name }) => !lost.has(name))) {
     // Streams cannot be listed without a quorum, so an unlisted stream may still exist.
     if ((!hasMetaQuorum || recoverableStatuses.includes(stream.verdict)) && !streams.has(stream.name))
       streams.set(stream.name, stream);
