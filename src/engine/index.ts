@@ -50,7 +50,9 @@ export type { Catalog } from './catalog/catalog';
 export { CatalogReader, readCatalog } from './catalog/catalogReader';
 export { hasNoSoundSet, readLocation } from './catalog/readLocation';
 export type { Deployment } from './catalog/judgement/deployment';
-export { judgeLiveStream } from './catalog/liveState';
+export { findLostStreams, fingerprintLosses, type LostStream } from './catalog/findLostStreams';
+export { findOtherBackups, type OtherBackups } from './catalog/findOtherBackups';
+export { judgeLiveStream, toLiveAccount, type LiveAccount } from './catalog/liveState';
 export { findOpenResets, latestBackupOf, listBackupsBeforeResets, restorableBackupOf } from './catalog/recoveryBackups';
 export type { RetentionRule } from './catalog/retention/retentionSlots';
 export {

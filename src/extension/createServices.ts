@@ -3,6 +3,7 @@ import { workspace, type ExtensionContext } from 'vscode';
 import { ContextStore, WorkerThreads } from '../engine';
 import type { CommandServices } from './commands';
 import { BackupSets } from './services/backups/backupSets';
+import { DataLosses } from './services/backups/dataLosses';
 import { Drills } from './services/backups/drills';
 import { BackupVerifier } from './services/backups/verifier';
 import { BackupSetManager } from './services/backups/backupSetManager';
@@ -143,6 +144,7 @@ export function createServices(context: ExtensionContext): Services {
   const fileContexts = new FileContexts(contexts, backupSets);
   const drift = new DriftTracker(backupSets, requests, log);
   const lastBackups = new LastBackups(backupSets, settings, log);
+  const losses = new DataLosses({ contexts, connections, backupSets, lastBackups, runner, requests, notifier, log });
   const scheduleFolder = join(context.globalStorageUri.fsPath, 'schedules');
   const schedules = new Schedules(
     { contexts, transfers, undoFolders, runner, notifier, log },
@@ -153,7 +155,7 @@ export function createServices(context: ExtensionContext): Services {
   context.subscriptions.push(liveDocuments, log, requests, runner, contexts, connections, pages, plans, drafts, live);
   context.subscriptions.push(followedRecovery, recoveryLiveUpdates, messages, messageReading, schedules, operations);
   context.subscriptions.push(recoveries, runbooks, guard, fileContexts, drift, lastBackups, openedFolders, backupSets);
-  context.subscriptions.push(buckets, entryLists, bucketView, entryDocuments, comparisons);
+  context.subscriptions.push(buckets, entryLists, bucketView, entryDocuments, comparisons, losses);
   return {
     buckets,
     entryLists,
@@ -196,6 +198,7 @@ export function createServices(context: ExtensionContext): Services {
     fileContexts,
     drift,
     lastBackups,
+    losses,
     live,
     schedules,
   };

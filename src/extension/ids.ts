@@ -44,7 +44,7 @@ export const storageCommandNames = [
 export type StorageCommandName = (typeof storageCommandNames)[number];
 
 /** Commands that open a screen for the selected context, or prompt for one. */
-export const screenCommandNames = ['showBackupHistory', 'showRecoveryMap'] as const;
+export const screenCommandNames = ['restoreLostStreams', 'showBackupHistory', 'showRecoveryMap'] as const;
 type ScreenCommandName = (typeof screenCommandNames)[number];
 
 /** Commands of a plan document. */
@@ -192,13 +192,14 @@ const rowCommandEffects: Readonly<Record<RowCommandName | OperationCommandName, 
   showLocationAsOf: 'local',
   resolveOperation: 'destroys',
   restoreEntry: 'writes',
+  restoreLostStreams: 'destroys',
   retry: 'reads',
   revealBackup: 'local',
   revealBackupInOS: 'local',
   saveEntry: 'reads',
   setUpEncryption: 'local',
   showBackupFiles: 'local',
-  showBackupHistory: 'local',
+  showBackupHistory: 'reads',
   showEntryHistory: 'local',
   showMoreEntries: 'reads',
   showNewerMessages: 'reads',

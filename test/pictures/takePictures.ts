@@ -33,6 +33,8 @@ export async function takePictures(version: string, target: string): Promise<voi
     await saveScreenshot(vscode, join(target, 'plan.png'), '.part.editor', 470);
     await showRecovery(vscode, cluster);
     await saveScreenshot(vscode, join(target, 'recovery.png'), '.part.editor', 640);
+    await showLoss(vscode, cluster);
+    await saveScreenshot(vscode, join(target, 'loss.png'), '.monaco-workbench', 560);
     await showHistory(vscode, join(folder, 'workspace', 'jetstream-backups'));
     await saveScreenshot(vscode, join(target, 'history.png'), '.part.editor', 400);
   } finally {
@@ -57,6 +59,10 @@ async function showPlan(vscode: VscodePage, workspace: string): Promise<void> {
   await vscode.runCommand('View: Close All Editors');
   await vscode.runContextMenuEntry('Contexts', /^shop/, 'Save Configuration…');
   await planOrdersLimitChange(vscode, workspace);
+  await hideSideBar(vscode);
+}
+
+async function hideSideBar(vscode: VscodePage): Promise<void> {
   await retryInputUntil(
     () => vscode.page.locator('.activitybar').getByRole('tab', { name: 'JetStream' }).click(),
     () => vscode.page.locator('.sidebar').isHidden(),
@@ -83,6 +89,21 @@ async function showRecovery(vscode: VscodePage, cluster: Cluster): Promise<void>
   await map.row('RETURNS').filter({ hasText: 'unrecoverable' }).waitFor();
 }
 
+/** Deletes every stream, recreates one as an application would, and opens the review of the restore. */
+async function showLoss(vscode: VscodePage, cluster: Cluster): Promise<void> {
+  await vscode.runCommand('View: Close All Editors');
+  await vscode.page.setViewportSize({ width: 1280, height: 560 });
+  await withClient(cluster.url, async (_, jsm) => {
+    const { config } = await jsm.streams.info('ORDERS');
+    for (const name of await jsm.streams.names().next()) await jsm.streams.delete(name);
+    await jsm.streams.add(config);
+  });
+  await vscode.openContainer('JetStream');
+  await vscode.widenSideBar(360);
+  await (await vscode.treeRow('Contexts', /^3 streams lost data/)).click();
+  await vscode.review.waitFor(/3 streams will be restored/);
+}
+
 /** Shows a month of generated nightly backups, with one failed run and weekly drills. */
 async function showHistory(vscode: VscodePage, location: string): Promise<void> {
   const context = 'prod';
@@ -102,6 +123,8 @@ async function showHistory(vscode: VscodePage, location: string): Promise<void> 
     if (day % 7 === 2) await recordDrill(set, time + 60_000);
   }
   await vscode.runCommand('View: Close All Editors');
+  await hideSideBar(vscode);
+  await vscode.page.setViewportSize({ width: 1100, height: 760 });
   await vscode.runCommand('JetStream: Show Backup History');
   await vscode.pickQuickPick(context);
   await new HistoryPage(vscode.page).waitForHeadline(/^The last backup succeeded/);

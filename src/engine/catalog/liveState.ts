@@ -1,5 +1,5 @@
 /** Passes the live state of streams to the judgement that backups use, without storing it. */
-import type { StreamInfo } from '../model';
+import type { StreamInfo, StreamListing } from '../model';
 import type { VerifiedBackup } from '../results/recoveryResults';
 import { mapYielding } from '../util/async/eventLoopYielder';
 import { isStreamSelected } from '../util/streamSelection';
@@ -19,15 +19,38 @@ interface LiveReading {
   deployment: Deployment;
 }
 
-interface LiveAccount extends LiveReading {
+export interface LiveAccount extends LiveReading {
   /** The streams that exist, by name. The value is undefined if neither a leader nor a current replica responded. */
   streams: ReadonlyMap<string, StreamInfo | undefined>;
   /** Whether a stream that is not in `streams` is known not to exist. */
   isComplete: boolean;
 }
 
+/** Converts a listing of an account's streams. */
+export async function toLiveAccount(listing: StreamListing, reading: LiveReading): Promise<LiveAccount> {
+  const unresponsive = [...listing.missing, ...Object.keys(listing.keptOffline ?? {})];
+  const streams = new Map<string, StreamInfo | undefined>(unresponsive.map((name) => [name, undefined]));
+  await mapYielding(listing.streams, (info) => {
+    // Without a leader, a lagging replica may have responded.
+    streams.set(info.config.name, info.cluster === undefined || info.cluster.leader !== undefined ? info : undefined);
+  });
+  return { ...reading, streams, isComplete: listing.unsure !== true };
+}
+
 /** Selects the backup from which each stream should be recovered, with the resets that a backup would find now. */
 export async function judgeLiveAccount(catalog: Catalog, account: LiveAccount): Promise<Map<string, VerifiedBackup>> {
+  const { time, streams } = account;
+  const judged = await addLiveFindings(catalog, account);
+  const backups = new Map<string, VerifiedBackup>();
+  await mapYielding(judged.histories, ([name, history]) => {
+    const backup = selectLiveBackup(history, time, streams.get(name) !== undefined);
+    if (backup !== undefined) backups.set(name, backup);
+  });
+  return backups;
+}
+
+/** Returns the catalog with the findings that a backup would record now. */
+export async function addLiveFindings(catalog: Catalog, account: LiveAccount): Promise<Catalog> {
   const { time, deployment, streams, isComplete } = account;
   const { histories, input } = catalog;
   const sightings = new Map(
@@ -46,13 +69,7 @@ export async function judgeLiveAccount(catalog: Catalog, account: LiveAccount): 
     findings: [...input.log.findings, ...verdict.findings],
     acceptances: [...input.log.acceptances, ...verdict.acceptances],
   };
-  const judged = await Catalog.build({ ...input, log, now: Math.max(input.now, time) });
-  const backups = new Map<string, VerifiedBackup>();
-  await mapYielding(judged.histories, ([name, history]) => {
-    const backup = selectLiveBackup(history, time, streams.get(name) !== undefined);
-    if (backup !== undefined) backups.set(name, backup);
-  });
-  return backups;
+  return await Catalog.build({ ...input, log, now: Math.max(input.now, time) });
 }
 
 /**

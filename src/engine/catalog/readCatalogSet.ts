@@ -1,4 +1,5 @@
 import { dataFolder } from '../backupSet/layout/layout';
+import { isAfterLoss } from '../backupSet/manifest/isAfterLoss';
 import { isPartial } from '../backupSet/manifest/isPartial';
 import type { Manifest, ManifestStream } from '../backupSet/manifest/manifest';
 import { listChainPoints } from '../backupSet/read/ancestorFinder';
@@ -39,6 +40,7 @@ export async function readCatalogSet(directory: string, manifest: Manifest): Pro
     failures: new Map(manifest.streams.flatMap(({ name, error }) => (error === undefined ? [] : [[name, error]]))),
     ...(manifest.chain && { chainDepth: manifest.chain.depth }),
     ...(manifest.verdict && { verdict: decodeSetVerdict(manifest.verdict) }),
+    ...(isAfterLoss(manifest) && { isAfterLoss: true }),
     points: [],
   };
   const fileCounts = new Map<string, number>();

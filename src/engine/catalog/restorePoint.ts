@@ -35,6 +35,8 @@ export interface CatalogSet {
   failures: ReadonlyMap<string, PlainError>;
   /** Absent in a safety backup, and in the sets of release fe4dc63 and earlier. */
   verdict?: SetVerdict;
+  /** See `SetSummary.isAfterLoss`. */
+  isAfterLoss?: true;
   points: RestorePoint[];
 }
 

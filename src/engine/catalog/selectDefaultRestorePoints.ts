@@ -8,6 +8,7 @@ import { groupBy } from '../util/groupBy';
 import { joinFirstNames, joinNames } from '../util/text/joinNames';
 import { isStreamSelected, selectStreams, type StreamSelection } from '../util/streamSelection';
 import type { Catalog } from './catalog';
+import { findNewerSafetyBackup } from './findOtherBackups';
 import { isDeleted, selectReset, type Reset, type StreamHistory } from './judgement/streamHistory';
 import { findNewerSalvage } from './judgement/findNewerSalvage';
 import { selectLatestPoint } from './judgement/streamReplay';
@@ -232,6 +233,11 @@ function explainChoice(choice: Choice, { notes, omissions, alternatives }: Defau
     (isIntended ? notes : omissions).push(text);
     if (last !== undefined) alternatives.push({ stream, source: last.set.directory });
   }
+  const safety = findNewerSafetyBackup(catalog, history, point);
+  if (safety !== undefined)
+    notes.push(
+      `A safety backup has newer messages of stream ${stream}, up to sequence ${safety.sample.lastSeq}, and is not restored: ${describePoint(safety)}.`,
+    );
   for (const { reason, before: last } of history.partialLosses)
     if (last.time < time)
       notes.push(`Stream ${stream} lost messages before this backup: ${reason}. They are in ${last.set.directory}`);

@@ -1,6 +1,7 @@
 import type { RowCommandName } from '../ids';
 import type { BackupSets } from '../services/backups/backupSets';
 import type { BackupSetManager } from '../services/backups/backupSetManager';
+import { DataLosses } from '../services/backups/dataLosses';
 import type { Drills } from '../services/backups/drills';
 import type { BackupVerifier } from '../services/backups/verifier';
 import type { Buckets } from '../services/buckets/buckets';
@@ -43,6 +44,7 @@ import { createBackupConfigurationCommand } from './backup/backupConfiguration';
 import { createBackupRowCommands } from './backup/rowCommands';
 import { createBackupStreamCommand } from './backup/backupStream';
 import { createBucketCommands } from './buckets/bucketCommands';
+import { createRestoreLostStreamsCommand } from './restore/restoreLostStreams';
 import { createCopyBackupCommand } from './sets/copyBackup';
 import { createDeleteBackupCommand } from './sets/deleteBackup';
 import { createPruneBackupsCommand } from './sets/pruneBackups';
@@ -125,6 +127,7 @@ export interface CommandServices {
   reports: MarkdownReports;
   runbooks: Runbooks;
   resets: Resets;
+  losses: DataLosses;
   restoreCleanUps: RestoreCleanUps;
   peers: Peers;
   settings: Settings;
@@ -270,6 +273,7 @@ export function createCommands(services: CommandServices): {
     ...createMessagesCommands(services.messages),
     ...createRecoveryRowCommands(services, systemContexts),
     ...createStorageCommands(services),
+    restoreLostStreams: createRestoreLostStreamsCommand(services, contextPrompts, restorePrompts),
     showBackupHistory: createShowBackupHistoryCommand(services),
     showRecoveryMap: createShowRecoveryMapCommand(services, contextPrompts),
     applyComparison: () => configurationPrompts.applyActiveDiff(),

@@ -13,6 +13,11 @@ export function createCommandButton(command: RunbookCommand, context: string, is
   return { title: formatTitle(command), command: commandId(command.id), targets, isPrimary };
 }
 
+export function createRestoreLostButton(context: string): PageButton {
+  const targets = [createCommandTarget({ context })];
+  return { title: t('Restore Lost Streams…'), command: commandId('restoreLostStreams'), targets, isPrimary: true };
+}
+
 /** Creates the button that opens the runbook of a tab from a previous window. */
 export function createReopenButton(context: string): PageButton {
   const title = t('Open the Runbook for {0}', context);

@@ -1,4 +1,5 @@
 import {
+  findOpenResets,
   unknownServersPlaceholder,
   type RecoveryReport,
   type RecoveryVerdict,
@@ -7,11 +8,11 @@ import {
 } from '../../engine';
 import { groupDigits } from '../../engine/helpers';
 import type { RunbookPage } from '../services/recovery/runbooks';
-import { describeTime, joinNames, withLocalTimes } from '../ui/format';
+import { describeTime, formatLostCount, joinNames, withLocalTimes } from '../ui/format';
 import { t } from '../ui/l10n';
 import { groupByRecoveryStatus } from '../ui/texts/recoveryStatusLabels';
 import { arrangeButtons, escapeLine, styled, type PageLine } from './page/pageLine';
-import { createCommandButton } from './runbookButtons';
+import { createCommandButton, createRestoreLostButton } from './runbookButtons';
 
 /** Maximum number of names that a step includes in its own text. */
 const maxNamesInStep = 3;
@@ -20,13 +21,9 @@ const maxListedNames = 40;
 /** Indentation of the lines below the title of a step. */
 const stepIndent = 5;
 const phases: readonly RunbookPhase[] = ['first', 'ifGone', 'afterwards'];
-/** Recovery statuses of streams that are missing or incomplete. */
-const lostStatuses: readonly RecoveryVerdict[] = [
-  'noWayBack',
-  'behindBackup',
-  'restoreFromBackup',
-  'restoreFromMirror',
-];
+const lossStepKinds: readonly RunbookStep['kind'][] = ['replaceEmptied', 'restoreAnew'];
+/** Recovery statuses of streams that no server can provide. */
+const lostStatuses: readonly RecoveryVerdict[] = ['noWayBack', 'restoreFromBackup', 'restoreFromMirror'];
 
 /** Renders a runbook: the lost streams, the streams that are still available, and the recovery steps in order. */
 export function renderRunbook(page: RunbookPage): PageLine[] {
@@ -69,19 +66,43 @@ function renderAssessment({ context, runbook, offline }: RunbookPage): PageLine[
 
 function renderPhases({ context, runbook, offline }: RunbookPage): PageLine[] {
   const steps = offline?.steps ?? runbook?.steps ?? [];
-  if (steps.length === 0) return ['', styled('success', t('No action is needed.'))];
-  return phases.flatMap((phase) => {
+  const deleted = offline === undefined && runbook !== undefined ? renderDeletedStreams(runbook.report) : [];
+  if (steps.length === 0 && deleted.length === 0) return ['', styled('success', t('No action is needed.'))];
+  const stepLines = phases.flatMap((phase) => {
     const lines = steps.flatMap((step, index) =>
       step.phase === phase ? ['', ...renderStep(step, index + 1), ...renderStepButtons(step, context)] : [],
     );
     return lines.length === 0 ? [] : ['', styled('heading', formatPhaseTitle(phase, steps)), ...lines];
   });
+  return [...stepLines, ...deleted];
+}
+
+/** Names the missing streams that count as deleted, because some losses cannot be distinguished from a deletion. */
+function renderDeletedStreams({ context, onlyInBackups = [] }: RecoveryReport): PageLine[] {
+  const deleted = onlyInBackups.filter(({ lastVerifiedBackup: { reset, safety } }) => !reset && safety !== 'salvage');
+  if (deleted.length === 0) return [];
+  const targets = deleted.map(({ name, lastVerifiedBackup }) => ({
+    stream: name,
+    source: lastVerifiedBackup.directory,
+  }));
+  return [
+    '',
+    styled('heading', t('Only in backups')),
+    `  ${formatNames(deleted.map(({ name }) => name))}`,
+    styled('detail', `  ${t('These streams appear to have been deleted on purpose. If they were not, restore them.')}`),
+    ...arrangeButtons([createCommandButton({ id: 'restoreStream', targets }, context, false)], 2),
+  ];
 }
 
 /** Renders the buttons of a step that can be performed now. */
-function renderStepButtons({ state, commands = [] }: RunbookStep, context: string): PageLine[] {
+function renderStepButtons({ kind, state, commands = [] }: RunbookStep, context: string): PageLine[] {
   if (state !== 'open') return [];
-  const buttons = commands.map((command, index) => createCommandButton(command, context, index === 0));
+  const buttons = commands.map((command, index) =>
+    // The steps for emptied and for missing streams belong to one loss, which one restore repairs.
+    lossStepKinds.includes(kind) && command.id === 'restoreStream' && !command.elsewhere
+      ? createRestoreLostButton(context)
+      : createCommandButton(command, context, index === 0),
+  );
   return arrangeButtons(buttons, stepIndent);
 }
 
@@ -93,7 +114,10 @@ function formatPhaseTitle(phase: RunbookPhase, steps: readonly RunbookStep[]): s
   return t('If {0} cannot be restarted', formatNames(servers));
 }
 
-function renderStatus({ streams, servers, quorumOfMeta: meta }: RecoveryReport): PageLine[] {
+function renderStatus(report: RecoveryReport): PageLine[] {
+  const { servers, quorumOfMeta: meta } = report;
+  const lost = findOpenResets(report).map(({ name }) => name);
+  const streams = report.streams.filter(({ verdict }) => verdict !== 'behindBackup');
   const renderGroup = (title: string, isLost: boolean) => {
     const groups = groupByRecoveryStatus(streams.filter(({ verdict }) => lostStatuses.includes(verdict) === isLost));
     const lines = [...groups].map(([label, group]) => `  ${label}: ${formatNames(group.map(({ name }) => name))}`);
@@ -107,6 +131,9 @@ function renderStatus({ streams, servers, quorumOfMeta: meta }: RecoveryReport):
       ? t('{0} is not responding', name)
       : t('{0} has not responded since {1}', name, describeTime(Date.parse(since)));
   return [
+    ...(lost.length === 0
+      ? []
+      : [styled('heading', formatLostCount(lost.length)), styled('error', `  ${formatNames(lost)}`)]),
     ...renderGroup(t('Lost or unreachable'), true),
     ...renderGroup(t('Other streams'), false),
     styled('heading', t('Servers')),

@@ -7,6 +7,8 @@ export interface RefreshRequest {
   stream?: string;
   /** Whether messages in `context` may have been replaced, so that open messages documents must be reloaded. */
   hasChangedMessages?: true;
+  /** The contexts in which a backup has just found a data loss. */
+  lossContexts?: readonly string[];
 }
 
 /** Event channel through which operations ask views to refresh after a change. */

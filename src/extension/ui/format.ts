@@ -38,6 +38,11 @@ export function formatStreamNameOrCount(streams: readonly string[]): string {
   return streams.length === 1 ? streams.join('') : countOf(streams.length, 'stream');
 }
 
+/** Formats the headline of a data loss, which is the same in every view: `6 streams lost data`. */
+export function formatLostCount(count: number): string {
+  return t('{0} lost data', countOf(count, 'stream'));
+}
+
 /** Formats a stream count as `3 streams`, or as `498 of 500 streams` if it is not the total. */
 export function formatStreamCount(count: number, total: number): string {
   return count === total ? countOf(total, 'stream') : t('{0} of {1}', groupDigits(count), countOf(total, 'stream'));

@@ -19,10 +19,16 @@ export function createDetails(send: Send): Component<DetailsView | undefined> {
     actions,
     ({ name }) => name,
     ({ name }) => {
-      const button = element('button', { class: name.startsWith('restore') ? '' : 'secondary' });
+      const button = element('button');
       // The message names the displayed point, because the selection can change while the message is in flight.
       button.addEventListener('click', () => displayed && send({ kind: 'action', action: name, ...displayed.point }));
-      return { root: button, update: ({ label }) => setText(button, label) };
+      return {
+        root: button,
+        update({ label, isPrimary }) {
+          button.className = isPrimary ? '' : 'secondary';
+          setText(button, label);
+        },
+      };
     },
   );
 

@@ -17,6 +17,10 @@ const title = element('h1');
 const status = element('span', { class: 'status' });
 const refresh = element('button', { class: 'link' });
 const progress = element('div', { class: 'progress' });
+const lossTitle = element('strong');
+const lossStreams = element('span', { class: 'lines' });
+const restoreLost = element('button');
+const loss = element('section', { class: 'loss', role: 'alert' }, createMark('reset'), lossTitle, restoreLost, lossStreams);
 const headline = element('p', { class: 'headline', role: 'status' });
 const facts = element('div', { class: 'facts' });
 const notes = element('ul', { class: 'notes' });
@@ -40,6 +44,7 @@ const main = element(
   'main',
   {},
   element('div', { class: 'heading' }, title, status, refresh),
+  loss,
   headline,
   facts,
   notes,
@@ -60,6 +65,7 @@ const setLegend = bindChildren<TimelineView['legend']>(legend, (entries) =>
 );
 
 refresh.addEventListener('click', () => send({ kind: 'refresh' }));
+restoreLost.addEventListener('click', () => send({ kind: 'restoreLost' }));
 older.addEventListener('click', () => displayed?.hasOlder && turnPage(-1));
 newer.addEventListener('click', () => displayed?.hasNewer && turnPage(1));
 for (const { root } of [timeline, eventList]) root.addEventListener('keydown', focusFirstAction);
@@ -81,6 +87,10 @@ function render(view: HistoryView): void {
   setText(status, view.status.text);
   setText(refresh, view.refreshLabel);
   progress.hidden = !view.status.isBusy;
+  loss.hidden = view.loss === undefined;
+  setText(lossTitle, view.loss?.title ?? '');
+  setText(lossStreams, view.loss?.streams ?? '');
+  setText(restoreLost, view.loss?.button ?? '');
   setHeadline(view.headline);
   setFacts(view.facts);
   setNotes(view.notes);

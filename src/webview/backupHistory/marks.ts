@@ -12,6 +12,7 @@ const drop = 'M3 2.5h5v10M4.5 9.5L8 13l3.5-3.5';
 /** The paths of each symbol: a filled shape and the lines on it. Without a shape, the lines have the symbol's color. */
 const paths: Readonly<Record<MarkName, [shape: string, lines: string]>> = {
   good: [circle, check],
+  afterLoss: [circle, 'M8 4.8v6M5.5 8.5L8 11l2.5-2.5'],
   incomplete: ['M8 1l7.5 13.5H.5Z', 'M8 6v4M8 12.2v.1'],
   unverified: ['', circle + question],
   failed: ['', 'M3.5 3.5l9 9m0-9l-9 9'],

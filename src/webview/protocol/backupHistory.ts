@@ -5,6 +5,7 @@ import type { Note } from './note';
 /** The symbol of a state. Each has its own shape. */
 export type Mark =
   | 'good'
+  | 'afterLoss'
   | 'incomplete'
   | 'unverified'
   | 'failed'
@@ -33,12 +34,15 @@ export type HistoryMessage =
   | { kind: 'resize'; columns: number }
   | ({ kind: 'action'; action: ActionName } & Point)
   | { kind: 'refresh' }
+  | { kind: 'restoreLost' }
   | ListMessage;
 
 export interface HistoryView {
   title: string;
   status: { text: string; isBusy: boolean };
   refreshLabel: string;
+  /** The banner of an open data loss, with the label of the button that repairs it. */
+  loss?: { title: string; streams: string; button: string };
   /** The sentence that states whether the last backup worked. Absent until the backups have been read. */
   headline?: { mark: Mark; text: string };
   facts: FactView[];
@@ -110,5 +114,5 @@ export interface DetailsView {
   title: string;
   lines: string[];
   notes: Note[];
-  actions: { name: ActionName; label: string }[];
+  actions: { name: ActionName; label: string; isPrimary: boolean }[];
 }

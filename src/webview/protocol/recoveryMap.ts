@@ -33,6 +33,7 @@ export interface MapView {
   title: string;
   subtitle: string;
   isBusy: boolean;
+  /** The actions for the context. A primary one is shown next to the headline. */
   actions: Action[];
   /** The banner of a simulation. Absent if the page shows the actual state. */
   simulation?: { title: string; text: string; actions: Action[] };

@@ -17,6 +17,7 @@ const title = element('h1');
 const subtitle = element('p', { class: 'hint' });
 const actions = element('div', { class: 'actions' });
 const headline = createMark();
+const repairs = element('div', { class: 'actions' });
 const counts = element('ul', { class: 'marks counts' });
 const notes = element('ul', { class: 'notes' });
 const main = element(
@@ -26,7 +27,7 @@ const main = element(
   element(
     'section',
     { class: 'summary' },
-    element('p', { class: 'headline', role: 'status' }, headline.root),
+    element('div', { class: 'lead' }, element('p', { class: 'headline', role: 'status' }, headline.root), repairs),
     counts,
     notes,
   ),
@@ -35,6 +36,7 @@ document.body.append(progress, main, banner);
 
 const setSimulationActions = bindActions(simulationActions, 'secondary', run);
 const setActions = bindActions(actions, 'link', run);
+const setRepairs = bindActions(repairs, 'secondary', run);
 const setCounts = bindMarks(counts);
 const setNotes = bindNotes(notes);
 let grid: Component<GridView> | undefined;
@@ -50,7 +52,8 @@ function render(view: MapView): void {
   progress.hidden = !view.isBusy;
   setText(title, view.title);
   setText(subtitle, view.subtitle);
-  setActions(view.actions);
+  setActions(view.actions.filter(({ isPrimary }) => !isPrimary));
+  setRepairs(view.actions.filter(({ isPrimary }) => isPrimary));
   headline.update(view.headline);
   counts.hidden = view.counts.length === 0;
   setCounts(view.counts);

@@ -111,7 +111,7 @@ describe('the backup history screen', () => {
       const { vscode, history } = await open({}, { theme });
       await vscode.runCommand(command);
       await vscode.pickQuickPick('shop');
-      await history.waitForHeadline('The last backup succeeded 7 h ago, but ORDERS lost messages.');
+      await history.waitForHeadline('The last backup succeeded 7 h ago, but ORDERS lost data.');
       await history.cell(/^ORDERS, .*, Damaged/).waitFor();
       await history.cell(/^ORDERS, .*, Reset$/).click();
       await history.waitForDetails(/Last good backup before the loss: 28,800 messages/);

@@ -50,31 +50,31 @@ describe('Stream resets and pruning in the workbench', () => {
     await recreateStream('EVENTS', 1);
     await backUp();
     const vscode = await openWorkbench();
-    await vscode.treeRow('Contexts', /^ORDERS.*reset/);
-    assert.match(await vscode.readRowTooltip('Contexts', /^ORDERS/, 'reset-tooltip'), /was reset.*500 messages/s);
+    await vscode.treeRow('Contexts', /^ORDERS.*data loss/);
+    assert.match(await vscode.readRowTooltip('Contexts', /^ORDERS/, 'reset-tooltip'), /lost data.*500 messages/s);
     await vscode.runContextMenuEntry('Contexts', /^ORDERS/, 'Restore Streams…');
-    await vscode.quickPickRow('ORDERS was reset, so no backup is preselected. Choose a backup below.').waitFor();
+    await vscode.quickPickRow('Restore Lost Streams…').waitFor();
     await vscode.screenshot('reset-picker');
     await vscode.page.keyboard.press('Escape');
 
     await vscode.runContextMenuEntry('Contexts', /^shop/, 'Assess Recovery…');
-    await vscode.treeRow('Recovery', /^ORDERS.*messages lost/);
-    await vscode.clickRowButton('Recovery', /^ORDERS/, 'Restore Streams…');
-    await vscode.quickPickRow('After the reset').waitFor();
+    await vscode.treeRow('Recovery', /^ORDERS.*data loss/);
+    await vscode.runContextMenuEntry('Recovery', /^ORDERS/, 'Restore Streams…');
+    await vscode.quickPickRow('After the loss').waitFor();
     await vscode.screenshot('reset-choice');
-    await vscode.pickQuickPick('Before the reset');
+    await vscode.pickQuickPick('Before the loss');
     await vscode.review.replace('ORDERS', 'Replace', /ORDERS will be restored: 500 messages/);
     await vscode.typeInput('ORDERS');
     await vscode.treeRow('Recovery', /^ORDERS.*healthy/);
     assert.equal((await readPayloads(url, 'ORDERS')).length, 500);
-    await vscode.treeRow('Backups', /safety backup before a replacement/);
+    await vscode.treeRow('Backups', /^Safety backups1/);
 
     await vscode.clickRowButton('Recovery', /^EVENTS/, 'Accept Data Loss…');
-    await vscode.waitForDialog(/Accept the reset of EVENTS\?.*20 messages/);
+    await vscode.waitForDialog(/Accept the data loss of EVENTS\?.*20 messages/);
     await vscode.screenshot('reset-accept');
-    await vscode.answerDialog('Accept Reset');
+    await vscode.answerDialog('Accept Data Loss');
     await vscode.treeRow('Recovery', /^EVENTS.*healthy/);
-    await vscode.waitForTreeRowRemoval('Contexts', /reset/);
+    await vscode.waitForTreeRowRemoval('Contexts', /data loss|lost data/);
 
     await vscode.runContextMenuEntry('Contexts', /^ORDERS/, 'Restore Streams…');
     await eventually(async () => {
@@ -98,17 +98,17 @@ describe('Stream resets and pruning in the workbench', () => {
     await recreateStream('QUEUE', 0);
     const vscode = await openWorkbench();
     await vscode.runContextMenuEntry('Contexts', /^shop/, 'Assess Recovery…');
-    await vscode.treeRow('Recovery', /^PAYMENTS.*lost/);
+    await vscode.treeRow('Recovery', /^PAYMENTS.*data loss/);
     await vscode.screenshot('reset-wipe');
-    await vscode.clickRowButton('Recovery', /^ORDERS/, 'Restore Streams…');
-    await vscode.quickPickRow('Before an earlier reset').waitFor();
+    await vscode.runContextMenuEntry('Recovery', /^ORDERS/, 'Restore Streams…');
+    await vscode.quickPickRow('Before an earlier loss').waitFor();
     await vscode.screenshot('reset-several');
     await vscode.page.keyboard.press('Escape');
 
     await vscode.clickRowButton('Recovery', /^ORDERS/, 'Accept Data Loss…');
-    await vscode.answerDialog('Accept Reset');
-    await vscode.waitForTreeRowRemoval('Recovery', /^ORDERS.*lost/);
-    await vscode.treeRow('Recovery', /^PAYMENTS.*lost/);
+    await vscode.answerDialog('Accept Data Loss');
+    await vscode.waitForTreeRowRemoval('Recovery', /^ORDERS.*data loss/);
+    await vscode.treeRow('Recovery', /^PAYMENTS.*data loss/);
   });
 
   it('still treats a set as damaged after a reload, and keeps damaged, configuration-only and future-dated sets when it prunes a symlinked folder', async () => {

@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { CatalogReader, HistoryReader } from '../../../src/engine';
+import { readCatalog } from '../../../src/engine/catalog/catalogReader';
+import { findLostStreams } from '../../../src/engine/catalog/findLostStreams';
 import { buildHistoryView } from '../../../src/extension/commands/history/buildHistoryView';
 import { HistoryState } from '../../../src/extension/commands/history/historyState';
 import { parseHistoryMessage } from '../../../src/extension/commands/history/parseHistoryMessage';
@@ -10,7 +12,7 @@ import { parseSelection } from '../../../src/extension/commands/options/selectio
 import { describeSet } from '../../../src/extension/views/backups/describeBackup';
 import { useTempDir } from '../../support/disk/tempDir';
 import { dayMs, writeSet } from '../catalog/catalogSets';
-import { daysAgo, recordRun, truncateArchive } from '../jobs/history/historyFixtures';
+import { daysAgo, recordDrill, recordRun, truncateArchive } from '../jobs/history/historyFixtures';
 
 describe('the view model of the backup history', () => {
   const temp = useTempDir();
@@ -39,6 +41,26 @@ describe('the view model of the backup history', () => {
     assert.deepEqual(await readHeadline(), ['good', 'The last backup succeeded 6 h ago.']);
   });
 
+  it('shows a data loss, and selects the last backup from before it', async () => {
+    const before = await writeSet(temp(), daysAgo(2), { A });
+    await writeSet(temp(), daysAgo(0.5), { A: recreated });
+    const { state, view } = await load();
+    state.lost = await findLostStreams(await readCatalog(temp(), 'test'));
+    const { loss, facts, notes, details } = view();
+    assert.deepEqual(
+      [loss, notes],
+      [{ title: '1 stream lost data', streams: 'A', button: 'Restore Lost Streams…' }, []],
+    );
+    assert.deepEqual([facts[1]?.label, facts[1]?.event?.id], ['Last good backup before the loss', before]);
+    assert.deepEqual([details?.point.event, details?.actions.some(({ isPrimary }) => isPrimary)], [before, false]);
+  });
+
+  it('does not count the drill of a safety backup as the last drill', async () => {
+    await writeSet(temp(), daysAgo(2), { A });
+    await recordDrill(await writeSet(temp(), daysAgo(1), { A }, { safety: 'replace' }), daysAgo(0.5));
+    assert.equal((await load()).view().facts.find(({ label }) => label === 'Last drill')?.text, 'None');
+  });
+
   it('gives a backup the same size as the Backups view', async () => {
     const set = await writeSet(temp(), daysAgo(1), { A, B: A });
     const summary = await new CatalogReader().sets.summaryOf(set);
@@ -58,7 +80,7 @@ describe('the view model of the backup history', () => {
       await recordRun(temp(), daysAgo(4), 1, 'No connection.');
       assert.deepEqual(await readHeadline(), ['failed', 'The last backup failed 4 days ago.']);
       await writeSet(temp(), daysAgo(3), { A: recreated });
-      assert.deepEqual(await readHeadline(), ['reset', 'The last backup succeeded 3 days ago, but A lost messages.']);
+      assert.deepEqual(await readHeadline(), ['reset', 'The last backup succeeded 3 days ago, but A lost data.']);
       truncateArchive(await writeSet(temp(), daysAgo(2), { A: recreated }), 'A');
       assert.deepEqual(await readHeadline(), ['damaged', 'The last backup ran 2 days ago and is damaged.']);
     });

@@ -1,6 +1,12 @@
 import assert from 'node:assert/strict';
 import { setImmediate } from 'node:timers/promises';
-import { BackupError, type PlannedStream, type RestorePlan, type StreamConfig } from '../../../src/engine';
+import {
+  BackupError,
+  type LostStream,
+  type PlannedStream,
+  type RestorePlan,
+  type StreamConfig,
+} from '../../../src/engine';
 import { rememberSecrets } from '../../../src/engine/helpers';
 import { buildReviewView } from '../../../src/extension/commands/restore/review/buildReviewView';
 import { parseReviewMessage } from '../../../src/extension/commands/restore/review/parseReviewMessage';
@@ -13,13 +19,18 @@ import { eventually } from '../../support/eventually';
 interface Scenario {
   /** Streams that the listing reports. */
   existing?: string[];
+  /** The details of existing streams, by name. */
+  live?: Record<string, object>;
   preset?: RestorePreset;
   /** Changes the planned stream that the stand-in for the engine returns. */
   adjust?: (name: string, request: BatchRequest) => Partial<PlannedStream>;
 }
 
 /** Opens a review whose engine records its requests, and plans every stream as requested. */
-function openReview(streams: (string | StreamConfig)[], { existing = [], preset = {}, adjust }: Scenario = {}) {
+function openReview(
+  streams: (string | StreamConfig)[],
+  { existing = [], live = {}, preset = {}, adjust }: Scenario = {},
+) {
   const configs = streams.map((each) => (typeof each === 'string' ? { name: each, subjects: [`in.${each}`] } : each));
   const from = { source: '/backups/today', name: 'the backup of today' };
   const rows = configs.map((config, id) => {
@@ -28,7 +39,7 @@ function openReview(streams: (string | StreamConfig)[], { existing = [], preset 
   const calls: { request: BatchRequest; signal: AbortSignal }[] = [];
   const undiscarded = new Set<PlannedStream>();
   const readTarget = () => ({
-    streams: new Map(existing.map((name) => [name, {}])),
+    streams: new Map(existing.map((name) => [name, live[name] ?? {}])),
     clusters: [],
     unfinished: new Map(),
   });
@@ -38,7 +49,7 @@ function openReview(streams: (string | StreamConfig)[], { existing = [], preset 
       await setImmediate();
       const planned = (request.streams ?? []).map((stream): PlannedStream => {
         const name = (request.renameTo as Record<string, string> | undefined)?.[stream] ?? stream;
-        const exists = request.existing === 'replace';
+        const exists = request.existing !== 'fail';
         const expected = { messages: 1, bytes: 10, firstSeq: '1', lastSeq: '1', consumers: 0 };
         const renamed = name === stream ? {} : { renamedFrom: stream };
         const base = { name, ...renamed, exists, expected, warnings: [], trimmed: false };
@@ -68,6 +79,32 @@ function openReview(streams: (string | StreamConfig)[], { existing = [], preset 
 
 describe('the restore review', () => {
   const namesOf = (plan: RestorePlan | undefined) => plan?.streams.map(({ name }) => name);
+
+  it('repairs each lost stream by default, unless its loss is old or its servers may come back', async () => {
+    const withMessages = (messages: number) => ({
+      config: {},
+      state: { messages, bytes: 0, lastSeq: BigInt(messages) },
+    });
+    const live = { EMPTY: withMessages(0), USED: withMessages(2), OLD: withMessages(2), SILENT: { isLost: true } };
+    const restorable = ['MISSING', ...Object.keys(live)];
+    const toLoss = (name: string) =>
+      ({ name, seenAt: 0, isOld: name === 'OLD', lastVerifiedBackup: { isDamaged: name === 'BROKEN' } }) as LostStream;
+    const lost = new Map([...restorable, 'BROKEN'].map((name) => [name, toLoss(name)]));
+    const { review, settled } = openReview(restorable, { existing: Object.keys(live), live, preset: { lost } });
+    const { rows, notes } = await settled();
+    assert.deepEqual(
+      review.choices.map(({ action }) => action),
+      ['restore', 'replaceEmpty', 'replace', 'skip', 'skip'],
+    );
+    const notesOf = (name: string) =>
+      rows
+        .find((row) => row.name === name)
+        ?.notes.map(({ text }) => text)
+        .join(' ') ?? '';
+    assert.match(notesOf('USED'), /has 2 messages now, which Replace moves to a safety backup/);
+    assert.match(notesOf('OLD'), /earlier loss.* keeps its 2 messages/);
+    assert.match(notes[0]?.text ?? '', /backups of BROKEN from before the loss are damaged/);
+  });
 
   it('skips an existing stream by default, without verifying its backup', async () => {
     const { review, settled, plannedStreams } = openReview(['A', 'B'], { existing: ['A'] });

@@ -1,3 +1,4 @@
+import { isAfterLoss } from './isAfterLoss';
 import { isPartial } from './isPartial';
 import type { Manifest, StreamOutcome } from './manifest';
 
@@ -10,8 +11,12 @@ export interface SetSummary {
   serverVersion: string;
   /** Operation that triggered this safety backup. Undefined for an ordinary backup. */
   safety?: Manifest['safety'];
+  /** Name of the stream of a safety backup, if it has exactly one. */
+  safetyStream?: string;
   /** Present if the backup was taken without consumers. */
   withoutConsumers?: true;
+  /** Present if the backup was taken after a data loss, so that it lacks the lost messages. */
+  isAfterLoss?: true;
   /** Present if the archives are encrypted. */
   encryption?: Manifest['encryption'];
   /** Number of streams that were saved as increments, and the start times of their parents' sets. Absent if there are none. */
@@ -27,16 +32,8 @@ export interface SetSummary {
   archiveBytes: number;
 }
 
-export function summarizeManifest({
-  context,
-  started,
-  finished,
-  server,
-  streams,
-  safety,
-  options,
-  encryption,
-}: Manifest): SetSummary {
+export function summarizeManifest(manifest: Manifest): SetSummary {
+  const { context, started, finished, server, streams, safety, options, encryption } = manifest;
   const outcomes = { backedUp: 0, configurationOnly: 0, failed: 0, cancelled: 0 };
   const summary = { verified: 0, partial: 0, messages: 0, bytes: 0, archiveBytes: 0 };
   for (const stream of streams) {
@@ -58,6 +55,8 @@ export function summarizeManifest({
     ...summary,
     ...(parents.length > 0 && { increments: { count: parents.length, parents: [...new Set(parents)] } }),
     ...(safety && { safety }),
+    ...(safety && streams.length === 1 && streams[0] && { safetyStream: streams[0].name }),
+    ...(isAfterLoss(manifest) && { isAfterLoss: true }),
     ...(encryption && { encryption }),
     ...(options['consumers'] === false && { withoutConsumers: true }),
   };

@@ -22,6 +22,9 @@ export interface BackupHistory {
   lastRun: HistoryRun | undefined;
   /** The newest good regular backup, preferably one with messages. Undefined if there is none. */
   lastGoodBackup: SetEvent | undefined;
+  /** The same among the backups from before the latest data loss. Undefined if no loss is open. */
+  lastBackupBeforeLoss: SetEvent | undefined;
+  /** The last drill that tested more than safety backups. */
   lastDrill: DrillEvent | undefined;
 }
 
@@ -47,6 +50,8 @@ export interface SetEvent extends EventBase {
   /** Whether the run was limited to selected streams. Undefined if the manifest cannot be read. */
   hasSelection?: boolean;
   safety?: SafetyReason;
+  /** Present if the backup was taken after a data loss, so that it lacks the lost messages. */
+  isAfterLoss?: true;
   /** Problems that belong to no single stream. */
   problems: string[];
   /** Number of streams that have a problem in this set, and the first few of them. */

@@ -22,6 +22,8 @@ export async function buildBackupHistory(
   const regularRuns = runs.filter((run) => run.kind === 'failure' || (!run.safety && run.condition !== 'future'));
   const statusByName = new Map(status.streams.map((stream) => [stream.name, stream]));
   const names = [...new Set([...statusByName.keys(), ...pointsByStream.keys()])].sort();
+  const lossTime = catalog.findLatestLossTime(catalog.histories.keys()) ?? -Infinity;
+  const safetyBackups = new Set(runs.flatMap((run) => (run.kind === 'set' && run.safety ? run.directory : [])));
   return {
     context,
     status: reportStatus(status).status,
@@ -35,7 +37,11 @@ export async function buildBackupHistory(
     }),
     lastRun: findLastRun(regularRuns, catalog),
     lastGoodBackup: findLastGoodBackup(regularRuns, catalog),
-    lastDrill: drills.at(-1),
+    lastBackupBeforeLoss: findLastGoodBackup(
+      regularRuns.filter(({ time }) => time < lossTime),
+      catalog,
+    ),
+    lastDrill: drills.findLast(({ sets }) => sets.length === 0 || sets.some((set) => !safetyBackups.has(set))),
   };
 }
 

@@ -74,6 +74,7 @@ function toSetEvent(catalog: Catalog, set: CatalogSet): SetEvent {
     time: set.started,
     directory,
     ...(safety && { safety }),
+    ...(set.isAfterLoss && { isAfterLoss: true }),
     condition: streams === 0 && set.failures.size > 0 ? 'failed' : condition,
     contents: { streams, messages, bytes, isEncrypted, hasMessages: set.scope.data },
     hasSelection: set.scope.streams !== undefined || set.scope.exclude !== undefined,

@@ -1,8 +1,9 @@
 import { commands, Uri, workspace } from 'vscode';
-import { BackupError, type BackupRequest, type BackupResult } from '../../../engine';
+import { assessBackup, BackupError, type BackupRequest, type BackupResult } from '../../../engine';
 import { traitsOf } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { Transfers } from '../../services/runs/transfers';
+import { createDataLossActions, describeFoundLoss } from '../../ui/dataLoss';
 import { showOpenDialog, showWorkspaceFolderPick } from '../../ui/questions/dialogs';
 import { t } from '../../ui/l10n';
 import { createRemedyActions, type Notifier } from '../../ui/notify';
@@ -106,7 +107,7 @@ export class BackupPrompts {
       buildBackupRequest(backupFolder, choice),
       this.formatProgressTitle(choice),
     );
-    await this.reportResult(result);
+    await this.reportResult(result, choice.context);
     return result;
   }
 
@@ -183,17 +184,22 @@ export class BackupPrompts {
     else await commands.executeCommand('revealInExplorer', uri);
   }
 
-  private async reportResult(result: BackupResult): Promise<void> {
+  /** @param context The context of a backup of one account. */
+  private async reportResult(result: BackupResult, context = ''): Promise<void> {
     const { directory } = result;
     const title = traitsOf(directory ?? '').isOnDisk ? t('Open Folder') : t('Show in Backups');
     const openActions = directory === undefined ? [] : [{ title, run: () => this.reveal(directory) }];
     const remedies = createRemedyActions([...result.streams, ...(result.accounts ?? [])]);
-    const actions = [...remedies, ...openActions, this.notifier.showLogAction()];
     const isEncrypted = await this.areArchivesEncrypted(result);
-    this.notifier.report(
-      summarizeBackup(result, (path) => workspace.asRelativePath(path), isEncrypted),
-      ...actions,
+    const summary = summarizeBackup(result, (path) => workspace.asRelativePath(path), isEncrypted);
+    const [loss, ...otherLosses] = [{ ...result, context }, ...(result.accounts ?? [])].filter(
+      ({ resets }) => resets?.length,
     );
+    if (loss === undefined) return this.notifier.report(summary, ...remedies, ...openActions);
+    const headline = describeFoundLoss(loss.context, loss.resets ?? [], assessBackup(result).conclusion);
+    this.notifier.report({ ...summary, headline }, ...createDataLossActions(loss.context), ...remedies);
+    for (const { context: other, resets = [] } of otherLosses)
+      this.notifier.warn(describeFoundLoss(other, resets), ...createDataLossActions(other));
   }
 
   /** Checks the manifests of the new sets that have archives, because the recipients can change during a run. */

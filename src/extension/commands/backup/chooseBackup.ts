@@ -2,7 +2,7 @@ import { basename } from 'node:path';
 import { isSetFolderName } from '../../../engine';
 import { formatBytes, isWithin } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
-import type { ListedBackup, UnreadLocation } from '../../services/backups/listedBackup';
+import { isSafetyBackup, type ListedBackup, type UnreadLocation } from '../../services/backups/listedBackup';
 import { withWaitingIndicator } from '../../ui/progress';
 import { pickOne, type Choice } from '../../ui/questions/ask';
 import { nameOfConfigurationFolder } from '../../ui/texts/describeAccount';
@@ -20,11 +20,14 @@ export interface BackupRecommendation {
   notes: ReadonlyMap<string, string>;
   /** Directory of the default choice. */
   preselected?: string;
-  /**
-   * Explanation of why no backup is preselected. It is shown as the first quick pick item, and picking it selects no
-   * backup.
-   */
-  warning?: string;
+  /** The first item, which explains why no backup is preselected. Picking it runs `run`, or does nothing. */
+  warning?: Warning;
+}
+
+interface Warning {
+  label: string;
+  description?: string;
+  run?: () => unknown;
 }
 
 interface ChooseBackupOptions {
@@ -48,21 +51,28 @@ export async function chooseBackup(
   const { backups: all, unread } = await withWaitingIndicator(t('Reading the backups'), sets.listEverywhere());
   const listed = all.filter(({ path }) => without === undefined || !isWithin(without, path));
   const backups = context === undefined ? listed : listed.toSorted((a, b) => contextRank(a) - contextRank(b));
-  const choices = backups.flatMap((backup) =>
-    buildBackupChoices(backup, purpose, recommendation?.notes.get(backup.path)),
-  );
-  if (choices.length + unread.length === 0) return await chooseFolder(question, t('Choose'));
-  const { warning, preselected } = recommendation ?? {};
-  const allChoices: Choice<string | null>[] = [
+  const toChoices = (group: ListedBackup[]) =>
+    group.flatMap((backup) => buildBackupChoices(backup, purpose, recommendation?.notes.get(backup.path)));
+  const regular = toChoices(backups.filter((backup) => !isSafetyBackup(backup)));
+  const safety = toChoices(backups.filter(isSafetyBackup));
+  if (regular.length + safety.length + unread.length === 0) return await chooseFolder(question, t('Choose'));
+  // The first item is the default, which must never be a safety backup.
+  const onlySafety =
+    regular.length === 0 && safety.length > 0 ? { label: t('There are only safety backups.') } : undefined;
+  const { run, ...warning }: Warning = recommendation?.warning ?? onlySafety ?? { label: '' };
+  // Null selects nothing, and true selects the action of the warning.
+  const allChoices: Choice<string | null | true>[] = [
     ...unread.map(buildUnreadLocationChoice),
-    ...(warning === undefined ? [] : [{ label: warning, value: null }]),
-    ...choices,
+    ...(warning.label === '' ? [] : [{ ...warning, value: run === undefined ? null : (true as const) }]),
+    ...regular,
+    ...safety,
     { label: t('Choose a Folder…'), value: '' },
   ];
   // The latest backup may be in a location that could not be read.
-  const active = unread.length === 0 ? preselected : undefined;
-  let chosen: string | null | undefined = null;
+  const active = unread.length === 0 ? recommendation?.preselected : undefined;
+  let chosen: string | null | true | undefined = null;
   while (chosen === null) chosen = await pickOne(t('JetStream Backups'), question, allChoices, active);
+  if (chosen === true) return void (await run?.());
   return chosen === '' ? await chooseFolder(question, t('Choose')) : chosen;
 }
 
@@ -86,7 +96,9 @@ function buildBackupChoices(backup: ListedBackup, purpose: BackupPurpose, note =
         outcomes.failed + outcomes.cancelled + partial > 0 || backup.condition.gaps ? t('incomplete') : '',
         backup.summary.withoutConsumers ? t('without consumers') : '',
         backup.summary.encryption && t('encrypted'),
+        backup.summary.safetyStream,
         safetyLabel(safety),
+        backup.summary.isAfterLoss && note === '' ? t('after data loss') : '',
         note,
       );
       return [{ label: describeTime(backup.time), description, detail: backup.path, value: backup.path }];

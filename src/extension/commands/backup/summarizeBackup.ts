@@ -6,7 +6,7 @@ import {
   type StreamBackupResult,
 } from '../../../engine';
 import { formatBytes } from '../../../engine/helpers';
-import { describeFindings, joinSentences, type Summary } from '../../ui/describeFindings';
+import { buildHeadline, describeFindings, joinSentences, type Summary } from '../../ui/describeFindings';
 import { countOf, joinNames, joinWithAnd, formatStreamNameOrCount, formatStreamCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
 
@@ -24,18 +24,22 @@ export function summarizeBackup(
   const assessment = assessBackup(result);
   const { conclusion, directories, findings } = assessment;
   const configurationCount = result.streams.filter(({ outcome }) => outcome === 'configurationOnly').length;
-  const text = joinSentences([
-    conclusion,
-    ...describeFindings(findings.filter(({ kind }) => kind === 'loss')),
+  const saved = [
     describeBackedUpStreams(result),
     isEncrypted && t('The backup is encrypted.'),
     configurationCount > 0 && t('Saved the configuration of {0}.', countOf(configurationCount, 'stream')),
+  ];
+  const text = joinSentences([
+    conclusion,
+    ...describeFindings(findings.filter(({ kind }) => kind === 'loss')),
+    ...saved,
     describeUnsavedContexts(result),
     describeCanceledStreams(result.streams),
     directories.length > 0 && t('Written to {0}.', joinNames(directories.map(formatPath))),
     ...describeFindings(findings.filter(({ kind }) => kind !== 'loss' && kind !== 'canceled')),
   ]);
-  return { text, needsAttention: needsAttention(assessment) };
+  const headline = buildHeadline(assessment, conclusion, ...saved, describeCanceledStreams(result.streams));
+  return { text, headline, needsAttention: needsAttention(assessment) };
 }
 
 function describeBackedUpStreams({ streams, seconds }: BackupResult): string {

@@ -1,12 +1,14 @@
 import type { HistoryView } from '../../../webview/protocol/backupHistory';
 import { t } from '../../ui/l10n';
 import { sanitizeLine } from '../../ui/sanitize';
-import { describeTime } from '../../ui/format';
+import { describeTime, formatFirstNames, formatLostCount } from '../../ui/format';
 import { createNote } from '../../ui/texts/displayText';
 import { buildTimelineView } from './buildTimelineView';
 import { describeDetails } from './describeDetails';
 import type { HistoryState } from './historyState';
 import { summarizeHistory } from './summarizeHistory';
+
+const maxLostNames = 10;
 
 /** The state of the screen's reading of the backups. */
 export interface Reading {
@@ -19,7 +21,7 @@ export interface Reading {
 }
 
 export function buildHistoryView(context: string, state: HistoryState, reading: Reading, now: number): HistoryView {
-  const { history, selected } = state;
+  const { history, selected, lost } = state;
   const { phase, time, errors } = reading;
   const statusText = {
     reading: t('Reading the backups…'),
@@ -30,9 +32,18 @@ export function buildHistoryView(context: string, state: HistoryState, reading: 
     title: sanitizeLine(t('Backup history of {0}', context)),
     status: { text: statusText, isBusy: phase !== 'done' },
     refreshLabel: t('Refresh'),
+    ...(lost.length > 0 && { loss: describeLoss(lost.map(({ name }) => name)) }),
     ...(history === undefined
       ? { facts: [], notes: errors.map((error) => createNote('error', error)) }
-      : summarizeHistory(history, errors, now)),
-    ...(selected && { timeline: buildTimelineView(state), details: describeDetails(selected) }),
+      : summarizeHistory(history, state, errors, now)),
+    ...(selected && { timeline: buildTimelineView(state), details: describeDetails(selected, lost.length > 0) }),
+  };
+}
+
+function describeLoss(streams: readonly string[]): NonNullable<HistoryView['loss']> {
+  return {
+    title: formatLostCount(streams.length),
+    streams: sanitizeLine(formatFirstNames(streams, maxLostNames)),
+    button: t('Restore Lost Streams…'),
   };
 }

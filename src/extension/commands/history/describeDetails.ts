@@ -17,8 +17,12 @@ interface Description {
   problems: string[];
 }
 
-/** Builds the details of the selected point. */
-export function describeDetails(selected: SelectedPoint): DetailsView {
+/**
+ * Builds the details of the selected point.
+ *
+ * @param hasLoss Whether the page shows a data loss, whose button is then the only primary one.
+ */
+export function describeDetails(selected: SelectedPoint, hasLoss: boolean): DetailsView {
   const { event, stream } = selected;
   const point = stream?.points.find((each) => each.event === event.id);
   const isAbsent = stream !== undefined && point === undefined && event.kind === 'set';
@@ -36,7 +40,7 @@ export function describeDetails(selected: SelectedPoint): DetailsView {
     ),
     lines: lines.filter((line) => line !== '').map(toDisplayText),
     notes: problems.map((text) => createNote(severity, text)),
-    actions: (findPointBackup(selected)?.actions ?? []).map((each) => ({ name: each, label: actions[each].label() })),
+    actions: (findPointBackup(selected)?.actions ?? []).map((each) => ({ name: each, label: actions[each].label(), isPrimary: !hasLoss && each.startsWith('restore') })),
   };
 }
 
@@ -57,6 +61,7 @@ function describeEvent(event: HistoryEvent, absentStream: StreamTimeline | undef
   return {
     lines: [describeContents(event), event.directory],
     problems: [
+      ...(event.isAfterLoss ? [t('This backup was taken after a data loss, so it lacks the lost messages.')] : []),
       ...examples.map(({ stream, problem }) => `${stream}: ${problem}`),
       ...(omittedCount > 0 ? [t('Not shown: {0}.', countOf(omittedCount, 'more problem'))] : []),
       ...event.problems,

@@ -15,12 +15,15 @@ export function markOf(event: HistoryEvent, point?: StreamPoint): Mark {
     ];
   const { condition } = point ?? event;
   if (condition === 'future' || condition === 'archived') return 'unverified';
-  return condition === 'good' && event.safety !== undefined ? 'safety' : condition;
+  if (condition !== 'good') return condition;
+  if (event.safety !== undefined) return 'safety';
+  return event.isAfterLoss && point === undefined ? 'afterLoss' : 'good';
 }
 
 export function labelOf(mark: Mark): string {
   return {
     good: () => t('Good'),
+    afterLoss: () => t('After data loss'),
     incomplete: () => t('Incomplete'),
     unverified: () => t('Unverified'),
     failed: () => t('Failed'),

@@ -12,10 +12,12 @@ import {
 import { CoalescingRunner, dayMs, isWithin, parentOf, traitsOf } from '../../../engine/helpers';
 import { commandId } from '../../ids';
 import type { BackupSets } from '../../services/backups/backupSets';
+import { DataLosses } from '../../services/backups/dataLosses';
 import type { ListedBackup } from '../../services/backups/listedBackup';
 import { Disposables } from '../../services/disposables';
 import type { Schedules } from '../../services/schedules/schedules';
 import type { Settings } from '../../services/settings';
+import { createCommandTarget } from '../../ui/commandTarget';
 import { t } from '../../ui/l10n';
 import { openWebviewPanel, type WebviewHandle } from '../../ui/webviewPanel';
 import { buildHistoryView, type Reading } from './buildHistoryView';
@@ -25,6 +27,13 @@ import { actions, findPointBackup, toCommandArguments } from './pointActions';
 import { withNextBackup } from './withNextBackup';
 
 type FoundLocations = Required<Pick<HistoryRequest, 'locations' | 'otherSets'>> & { errors: string[] };
+
+export interface HistoryScreenServices {
+  backupSets: BackupSets;
+  settings: Settings;
+  losses: DataLosses;
+  schedules?: Schedules;
+}
 
 /** Interval between renderings that keep the displayed ages current. */
 const ageIntervalMs = 60_000;
@@ -44,11 +53,10 @@ export class HistoryScreen {
 
   constructor(
     private readonly context: string,
-    private readonly sets: BackupSets,
-    private readonly settings: Settings,
-    schedules: Schedules | undefined,
+    private readonly services: HistoryScreenServices,
     onClose: () => void,
   ) {
+    const { backupSets: sets, schedules, losses } = services;
     this.reader = new HistoryReader(context, sets.catalog);
     this.panel = openWebviewPanel({
       page: 'backupHistory',
@@ -72,19 +80,23 @@ export class HistoryScreen {
     this.owned.add({ dispose: () => clearInterval(timer) });
     this.owned.add(sets.onDidChange(() => this.update()));
     if (schedules !== undefined) this.owned.add(schedules.onDidChange(() => this.panel.render()));
+    this.owned.add(losses.onDidChange(() => this.showLoss()));
+    this.showLoss();
   }
 
   /** Shows the tab, and reads all locations again, because another machine may have written to them. */
   show(): void {
     this.panel.reveal();
-    this.sets.remote.reload();
-    this.sets.refresh();
+    this.services.backupSets.remote.reload();
+    this.services.backupSets.refresh();
   }
 
   private handleMessage(received: unknown): void {
     const message = parseHistoryMessage(received);
     if (message === undefined) return;
     if (message.kind === 'refresh') this.show();
+    else if (message.kind === 'restoreLost')
+      void commands.executeCommand(commandId('restoreLostStreams'), createCommandTarget({ context: this.context }));
     else if (message.kind === 'action') {
       const point = this.state.find(message);
       const backup = point && findPointBackup(point);
@@ -97,9 +109,16 @@ export class HistoryScreen {
     }
   }
 
+  private showLoss(): void {
+    this.state.lost = [...this.services.losses.of(this.context).values()];
+    this.panel.render();
+  }
+
   private update(): void {
     this.check.abort();
-    if (this.isVisible) void this.reads.run(() => this.read());
+    if (!this.isVisible) return;
+    this.services.losses.refresh(this.context);
+    void this.reads.run(() => this.read());
   }
 
   /** Shows what `status` reads first, and then the result of checking the files of all sets. Never throws. */
@@ -109,8 +128,8 @@ export class HistoryScreen {
     const { signal } = this.check;
     try {
       this.setReading({ phase: 'reading' });
-      const { errors, ...locations } = await findHistoryLocations(this.sets, this.context);
-      const request = { ...locations, maxAgeMs: this.settings.backupReminderDays() * dayMs || undefined };
+      const { errors, ...locations } = await findHistoryLocations(this.services.backupSets, this.context);
+      const request = { ...locations, maxAgeMs: this.services.settings.backupReminderDays() * dayMs || undefined };
       this.state.setHistory(await this.reader.read(request, this.closed.signal));
       this.setReading({ phase: 'checking', time: Date.now(), errors });
       if (signal.aborted) return;

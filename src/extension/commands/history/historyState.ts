@@ -1,4 +1,4 @@
-import type { BackupHistory, HistoryEvent, StreamTimeline } from '../../../engine';
+import type { BackupHistory, HistoryEvent, LostStream, SetEvent, StreamTimeline } from '../../../engine';
 import type { HistoryMessage, Point } from '../../../webview/protocol/backupHistory';
 import { clampPage } from '../../ui/listView';
 
@@ -18,13 +18,15 @@ export interface SelectedPoint {
  */
 export class HistoryState {
   history: BackupHistory | undefined;
+  /** The streams with an open data loss, including those that only the live server shows. */
+  lost: readonly LostStream[] = [];
   /** Number of events on a page. */
   columns = 30;
   query = '';
   hasOnlyProblems = false;
   /** The streams that match the filter, those with problems first. */
   streams: readonly StreamTimeline[] = [];
-  /** The user's selection. Until there is one, the last run is selected. */
+  /** The user's selection. Until there is one, the last run or the last backup before a loss is selected. */
   private chosen: Point | undefined;
   private chosenPage = 0;
 
@@ -33,10 +35,16 @@ export class HistoryState {
     this.filterStreams();
   }
 
+  /** The backup to restore after a recent data loss, if later backups exist. */
+  get backupBeforeLoss(): SetEvent | undefined {
+    return this.lost.some(({ isOld }) => !isOld) ? this.history?.lastBackupBeforeLoss : undefined;
+  }
+
   /** The selected point. Undefined if there are no events. */
   get selected(): SelectedPoint | undefined {
     const { events = [], lastRun } = this.history ?? {};
-    const event = events.find(({ id }) => id === this.chosen?.event) ?? lastRun ?? events.at(-1);
+    const event =
+      events.find(({ id }) => id === this.chosen?.event) ?? this.backupBeforeLoss ?? lastRun ?? events.at(-1);
     return event && { event, stream: this.streams.find(({ name }) => name === this.chosen?.stream) };
   }
 
@@ -62,7 +70,7 @@ export class HistoryState {
     return event && stream?.name === point.stream ? { event, stream } : undefined;
   }
 
-  apply(message: Exclude<HistoryMessage, { kind: 'action' | 'refresh' }>): void {
+  apply(message: Exclude<HistoryMessage, { kind: 'action' | 'refresh' | 'restoreLost' }>): void {
     this.chosenPage = this.page;
     if (message.kind === 'resize') this.columns = clamp(message.columns, minColumns, maxColumns);
     else if (message.kind === 'move') this.move(message.columns, message.rows);

@@ -7,7 +7,7 @@ import { actionNames } from './pointActions';
 export function parseHistoryMessage(message: unknown): HistoryMessage | undefined {
   if (!isObject(message)) return undefined;
   const { kind, event, stream, columns, rows } = message;
-  if (kind === 'refresh') return { kind };
+  if (kind === 'refresh' || kind === 'restoreLost') return { kind };
   if (kind === 'resize') return isInteger(columns) ? { kind, columns } : undefined;
   if (kind === 'move') return isInteger(columns) && isInteger(rows) ? { kind, columns, rows } : undefined;
   if (kind === 'list') return parseListMessage(message);

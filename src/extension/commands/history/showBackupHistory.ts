@@ -1,24 +1,16 @@
 import { basename, dirname } from 'node:path';
 import { BackupError, contextFolderName, identifySource } from '../../../engine';
 import { escapeInvisible, isWithin } from '../../../engine/helpers';
-import type { BackupSets } from '../../services/backups/backupSets';
 import type { ContextAccess } from '../../services/runs/contextAccess';
-import type { Schedules } from '../../services/schedules/schedules';
-import type { Settings } from '../../services/settings';
 import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { withWaitingIndicator } from '../../ui/progress';
 import { pickOne } from '../../ui/questions/ask';
 import type { RowCommand } from '../options/command';
 import { getSingleContext, type Selection } from '../options/selection';
-import { HistoryScreen } from './historyScreen';
+import { HistoryScreen, type HistoryScreenServices } from './historyScreen';
 
-interface HistoryServices {
-  backupSets: BackupSets;
-  access: ContextAccess;
-  settings: Settings;
-  schedules?: Schedules;
-}
+type HistoryServices = HistoryScreenServices & { access: ContextAccess };
 
 /** Creates the command that opens the backup history of a context, or reveals it if it is open. */
 export function createShowBackupHistoryCommand(services: HistoryServices): RowCommand {
@@ -26,11 +18,7 @@ export function createShowBackupHistoryCommand(services: HistoryServices): RowCo
   return async (selection) => {
     const context = getSingleContext(selection) ?? (await chooseContext(services, selection));
     if (context === undefined) return;
-    const screen =
-      screens.get(context) ??
-      new HistoryScreen(context, services.backupSets, services.settings, services.schedules, () =>
-        screens.delete(context),
-      );
+    const screen = screens.get(context) ?? new HistoryScreen(context, services, () => screens.delete(context));
     screens.set(context, screen);
     screen.show();
   };

@@ -6,6 +6,7 @@ import { t } from '../../ui/l10n';
 import { sanitizeLine } from '../../ui/sanitize';
 import { createNote } from '../../ui/texts/displayText';
 import { labelOf, markOf } from './describeEvent';
+import { HistoryState } from './historyState';
 
 const maxProblems = 4;
 
@@ -16,6 +17,7 @@ const maxProblems = 4;
  */
 export function summarizeHistory(
   history: BackupHistory,
+  { lost, backupBeforeLoss }: Pick<HistoryState, 'lost' | 'backupBeforeLoss'>,
   locationErrors: readonly string[],
   now: number,
 ): Pick<HistoryView, 'headline' | 'facts' | 'notes'> {
@@ -33,7 +35,9 @@ export function summarizeHistory(
   };
   const facts = [
     toFact(t('Last run'), lastRun),
-    toFact(t('Last good backup'), lastGoodBackup),
+    backupBeforeLoss === undefined
+      ? toFact(t('Last good backup'), lastGoodBackup)
+      : toFact(t('Last good backup before the loss'), backupBeforeLoss),
     toFact(t('Last drill'), lastDrill),
   ];
   return {
@@ -41,7 +45,7 @@ export function summarizeHistory(
     facts: events.length === 0 ? [] : facts,
     notes: [
       ...errors.map((error) => createNote('error', error)),
-      ...listProblems(history),
+      ...listProblems(history, new Set(lost.map(({ name }) => name))),
       ...notes.slice(0, maxProblems).map((note) => createNote('info', note)),
     ],
   };
@@ -69,9 +73,11 @@ function describeOutcome(history: BackupHistory, hasUnreadLocation: boolean, now
   const namesIn = (state: StreamTimeline['state']) =>
     streams.flatMap((each) => (each.state === state ? each.name : []));
   if (status === 'damaged') return [status, t('The last backup succeeded {0}, but another backup is damaged.', age)];
+  if (status === 'reset' && mark === 'afterLoss')
+    return [mark, t('The last backup ran {0}, after the data loss.', age)];
   if (status === 'reset') {
     const names = formatStreamNameOrCount(namesIn('reset'));
-    return [status, t('The last backup succeeded {0}, but {1} lost messages.', age, names)];
+    return [status, t('The last backup succeeded {0}, but {1} lost data.', age, names)];
   }
   if (status === 'overdue') {
     const overdue = namesIn('overdue');
@@ -92,10 +98,16 @@ function describeSuccess(run: HistoryEvent, age: string): string {
   return t('The last backup succeeded {0}.', age);
 }
 
-/** Lists the first problems, starting with damage and resets. */
-function listProblems({ streams, problems }: BackupHistory): Note[] {
+/**
+ * Lists the first problems, starting with damage and resets.
+ *
+ * @param lost The streams whose reset the banner reports.
+ */
+function listProblems({ streams, problems }: BackupHistory, lost: ReadonlySet<string>): Note[] {
   const isSevere = ({ state }: StreamTimeline) => state === 'damaged' || state === 'reset';
-  const affected = streams.filter((stream) => stream.problems.length > 0);
+  const affected = streams.filter(
+    ({ name, state, problems: texts }) => texts.length > 0 && !(state === 'reset' && lost.has(name)),
+  );
   const toEntries = (severity: Note['severity'], group: StreamTimeline[]) =>
     group.flatMap(({ name, problems: texts }) => texts.map((text) => [severity, `${name}: ${text}`] as const));
   const entries = [

@@ -1,7 +1,10 @@
+import { commands } from 'vscode';
 import { latestBackupOf, listBackupsBeforeResets, type VerifiedBackup } from '../../../engine';
 import { groupBy } from '../../../engine/helpers';
+import { commandId } from '../../ids';
 import type { BackupSets } from '../../services/backups/backupSets';
-import { formatStreamNameOrCount } from '../../ui/format';
+import { createCommandTarget } from '../../ui/commandTarget';
+import { formatLostCount, formatStreamNameOrCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { pickOne } from '../../ui/questions/ask';
 import type { BackupRecommendation } from '../backup/chooseBackup';
@@ -14,11 +17,13 @@ import type { RestoreSource } from './restoreSource';
  *
  * @param context Context whose backups are considered. Default: every context that has backups.
  * @param streams Streams whose backups are considered. Default: all streams.
+ * @param isRestore Whether to offer _Restore Lost Streams…_ after a data loss.
  */
 export async function recommendSets(
   sets: BackupSets,
   context?: string,
   streams?: readonly string[],
+  isRestore = false,
 ): Promise<BackupRecommendation> {
   sets.remote.reload();
   const contextsWithBackups = new Set(
@@ -60,14 +65,22 @@ export async function recommendSets(
   );
   addNotes((names) => t('before the data loss of {0}', names), listBackupsBeforeResets);
   const reset = entries.filter(([, backup]) => backup.reset !== undefined).map(([name]) => name);
-  if (reset.length > 0) return { notes, warning: formatResetWarning(reset) };
+  if (reset.length > 0 && !isRestore) return { notes, warning: { label: formatResetWarning(reset) } };
+  if (reset.length > 0) {
+    const targets = (streams ?? [undefined]).map((stream) => createCommandTarget({ context, stream }));
+    const run = () => commands.executeCommand(commandId('restoreLostStreams'), targets[0], targets);
+    return { notes, warning: { label: t('Restore Lost Streams…'), description: formatLostCount(reset.length), run } };
+  }
   const [newest] = entries
     .flatMap(([, backup]) => latestBackupOf(backup) ?? [])
     .sort((a, b) => b.takenAt.localeCompare(a.takenAt));
   if (newest !== undefined) return { notes, preselected: newest.directory };
   return notes.size === 0
     ? { notes }
-    : { notes, warning: t('Only a safety backup or a salvaged copy is left. Choose it below to restore it.') };
+    : {
+        notes,
+        warning: { label: t('Only a safety backup or a salvaged copy is left. Choose it below to restore it.') },
+      };
 }
 
 /**
@@ -106,7 +119,5 @@ export async function chooseBeforeOrAfterReset(
 }
 
 function formatResetWarning(streams: readonly string[]): string {
-  return streams.length === 1
-    ? t('{0} was reset, so no backup is preselected. Choose a backup below.', formatStreamNameOrCount(streams))
-    : t('{0} were reset, so no backup is preselected. Choose a backup below.', formatStreamNameOrCount(streams));
+  return t('{0} lost data, so no backup is preselected. Choose a backup below.', formatStreamNameOrCount(streams));
 }

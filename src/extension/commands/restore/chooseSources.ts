@@ -63,7 +63,7 @@ async function chooseSources(
   const pickBackup = async () => {
     const recommendation = await withWaitingIndicator(
       t('Reading the backups'),
-      recommendSets(sets, targetContext?.context, targetContext?.streams),
+      recommendSets(sets, targetContext?.context, targetContext?.streams, purpose === 'restore'),
     );
     return await chooseBackup(sets, question, 'data', { context: targetContext?.context, recommendation });
   };

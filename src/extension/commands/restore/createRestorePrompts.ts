@@ -22,6 +22,6 @@ export function createRestorePrompts(
   prompts: { contexts: ContextPrompts; configurations: ConfigurationPrompts; writes: WritePrompts },
 ): RestorePrompts {
   const { contexts, configurations, writes } = prompts;
-  const screen = new ReviewScreen(transfers, contexts, keys, notifier);
+  const screen = new ReviewScreen(transfers, backupSets, contexts, keys, notifier);
   return new RestorePrompts(transfers, backupSets, contexts, screen, configurations, writes, pages, notifier);
 }

@@ -157,12 +157,7 @@ export class RestorePrompts {
     const showResultActions =
       page === undefined ? [] : [{ title: t('Show Result'), run: async () => this.pages.show(await page) }];
     const summary = summarizeRestore(context, result, (path) => workspace.asRelativePath(path));
-    this.notifier.report(
-      summary,
-      ...createRemedyActions(result.streams),
-      ...showResultActions,
-      this.notifier.showLogAction(),
-    );
+    this.notifier.report(summary, ...createRemedyActions(result.streams), ...showResultActions);
     // The outcome of the restore has already been reported, even if the result document fails to open.
     await page?.catch((error: unknown) => this.notifier.error(t('showing the result of a restore'), error));
   }

@@ -1,6 +1,6 @@
 import { dirname } from 'node:path';
 import { assessRestore, needsAttention, type Finding, type RestoreResult } from '../../../engine';
-import { describeFindings, joinSentences, type Summary } from '../../ui/describeFindings';
+import { buildHeadline, describeFindings, joinSentences, type Summary } from '../../ui/describeFindings';
 import { countOf, formatStreamNameOrCount, formatStreamCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
 
@@ -33,7 +33,8 @@ export function summarizeRestore(
     emptied && t('Replaced {0}, which had never held a message.', emptied),
     replaced && t('The safety backups of {0} are in {1}.', replaced, formatPath(dirname(savedIn ?? ''))),
   ]);
-  return { text, needsAttention: needsAttention(assessment) };
+  const headline = buildHeadline(assessment, conclusion, ...describeRestoreOutcome(context, result));
+  return { text, headline, needsAttention: needsAttention(assessment) };
 }
 
 function describeRestoreOutcome(context: string, { streams, seconds }: RestoreResult): string[] {

@@ -128,6 +128,11 @@ export class LastBackups implements Disposable {
     return this.contexts.get(context)?.backups?.get(stream);
   }
 
+  /** Returns the catalog that was last read, if the context is tracked. */
+  catalogOf(context: string): Catalog | undefined {
+    return this.contexts.get(context)?.catalog;
+  }
+
   /**
    * Returns a stream's last verified backup, with the resets that its live state shows.
    *

@@ -61,6 +61,11 @@ export function compareListedBackups(a: ListedBackup, b: ListedBackup): number {
   return sortRankOf(a) - sortRankOf(b) || b.time - a.time;
 }
 
+/** Returns whether a set was taken automatically before a destructive operation. */
+export function isSafetyBackup(backup: ListedBackup): boolean {
+  return backup.kind === 'set' && backup.summary.safety !== undefined && backup.summary.safety !== 'salvage';
+}
+
 /** Returns the first problem that the inspection of a backup found. */
 export function firstProblemOf({ whole, conditions }: BackupContents): string | undefined {
   return whole ?? [...conditions.values()].find(({ state }) => state === 'damaged')?.reason;

@@ -85,15 +85,17 @@ export class Recoveries implements Disposable {
   }
 
   /**
-   * Returns the newest verified backup of each stream of a context, from all folders and remote locations. Does not
-   * query a server. `notes` describe the locations that could not be read.
+   * Returns the newest verified backup of each stream that was not deleted, from all folders and remote locations. Does
+   * not query a server. `notes` describe the locations that could not be read.
    */
   async readVerifiedBackups(
     context: string,
     token?: CancellationToken,
   ): Promise<{ backups: ReadonlyMap<string, VerifiedBackup>; notes: string[] }> {
     const { catalog, unread } = await this.sets.readCatalog(context, signalOf(token));
-    return { backups: await catalog.selectRecoveryBackups(), notes: unread.map(describeUnreadLocation) };
+    const backups = await catalog.selectRecoveryBackups();
+    for (const stream of catalog.listDeletedStreams()) backups.delete(stream);
+    return { backups, notes: unread.map(describeUnreadLocation) };
   }
 
   /** Returns the state of each context that is in the view or held. */

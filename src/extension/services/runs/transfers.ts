@@ -87,7 +87,7 @@ export class Transfers {
   ): Promise<BackupResult> {
     const request = await this.buildBackupRequest(requested);
     const result = await this.runner.run(title, (ctx) => backup(request, ctx), token);
-    this.notifyBackupFinished(result);
+    this.notifyBackupFinished(result, [{ ...result, context: requested.context }]);
     return result;
   }
 
@@ -107,7 +107,7 @@ export class Transfers {
       }
     }
     const result = await this.runner.run(title, (ctx) => backupAccounts(requests, ctx), token);
-    this.notifyBackupFinished(result);
+    this.notifyBackupFinished(result, result.accounts ?? []);
     return { ...result, accounts: [...(result.accounts ?? []), ...unresolved] };
   }
 
@@ -226,9 +226,9 @@ export class Transfers {
     return isAbsolute(path) || !traitsOf(path).isOnDisk;
   }
 
-  private notifyBackupFinished({ directory, accounts = [], streams }: BackupResult): void {
-    this.requests.request();
-    const wasSetWritten = directory !== undefined || accounts.some((account) => account.directory !== undefined);
+  private notifyBackupFinished({ streams }: BackupResult, accounts: readonly AccountBackup[]): void {
+    this.requests.request({ lossContexts: accounts.flatMap(({ context, resets }) => (resets?.length ? context : [])) });
+    const wasSetWritten = accounts.some(({ directory }) => directory !== undefined);
     if (wasSetWritten && streams.some(({ outcome }) => outcome === 'backedUp')) completeWalkthroughStep('backup');
   }
 

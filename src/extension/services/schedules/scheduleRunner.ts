@@ -13,7 +13,8 @@ import {
   type ScheduledReport,
 } from '../../../engine';
 import { CoalescingRunner, withFinalPeriod } from '../../../engine/helpers';
-import { countOf, formatStreamNameOrCount, joinNames } from '../../ui/format';
+import { createDataLossActions, describeFoundLoss } from '../../ui/dataLoss';
+import { formatStreamNameOrCount, joinNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { Log } from '../../ui/log';
 import { createCommandAction, type Notifier } from '../../ui/notify';
@@ -125,16 +126,8 @@ export class ScheduleRunner implements Disposable {
     const { transfers, notifier } = this.services;
     const result = await transfers.backup(request, t('Scheduled backup of {0}', context));
     const showHistory = createCommandAction(t('Show Backup History'), 'showBackupHistory', { context });
-    const resets = result.resets?.length ?? 0;
-    if (resets > 0)
-      notifier.warn(
-        t(
-          'Messages may have been lost: the scheduled backup of {0} detected a reset of {1}.',
-          context,
-          countOf(resets, 'stream'),
-        ),
-        showHistory,
-      );
+    if (result.resets?.length)
+      notifier.warn(describeFoundLoss(context, result.resets), ...createDataLossActions(context));
     const partialLosses = result.partialLosses?.map(({ stream }) => stream) ?? [];
     if (partialLosses.length > 0)
       notifier.warn(

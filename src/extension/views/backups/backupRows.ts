@@ -135,7 +135,9 @@ class SetRow extends BackupRow<Extract<ListedBackup, { kind: 'set' }>> {
       label: isRenamed ? basename(path) : this.time.label,
       description: joinWithDots(
         hasFailedDrill ? t('drill failed') : '',
+        summary.isAfterLoss && t('after data loss'),
         this.backup.condition.state === 'archived' ? stateNames.archived : '',
+        summary.safetyStream,
         safetyLabel(summary.safety),
         isRenamed ? this.time.label : this.time.age,
         this.parent?.isGroup ? '' : summary.context,
@@ -156,6 +158,7 @@ class SetRow extends BackupRow<Extract<ListedBackup, { kind: 'set' }>> {
     if (condition.state === 'damaged' || hasFailedDrill) return { icon: icons.damaged, state };
     if (failed + cancelled + summary.partial > 0 || condition.gaps !== undefined)
       return { icon: icons.incomplete, state: t('incomplete, {0}', state) };
+    if (summary.isAfterLoss) return { icon: icons.afterLoss, state };
     if (backedUp === 0) return { icon: icons.configuration, state: t('configuration only') };
     return { icon: (summary.encryption ? encryptedIcons : icons)[condition.state], state };
   }
@@ -172,6 +175,7 @@ class SetRow extends BackupRow<Extract<ListedBackup, { kind: 'set' }>> {
       [t('Started'), describeTime(Date.parse(started))],
       [t('Finished'), describeTime(Date.parse(finished))],
       [t('Contents'), describeSet(this.backup.summary)],
+      [t('Data loss'), this.backup.summary.isAfterLoss && t('Taken after a loss, so it lacks the lost messages')],
       [t('Increments, which need earlier backups'), increments && countOf(increments.count, 'stream')],
       [t('Encrypted to'), encryption?.recipients.join(', ')],
       [t('Partially backed up'), partial > 0 ? countOf(partial, 'stream') : ''],

@@ -14,7 +14,7 @@ import { ErrorRow } from '../noteRows';
 import type { Row } from '../row';
 import { createRowView, type RowTree } from '../rowTree';
 import { BackupsTree } from './backupsTree';
-import { buildLocationRows, ContextGroupRow } from './contextGroupRow';
+import { buildLocationRows, ContextGroupRow, SafetyBackupsRow } from './contextGroupRow';
 import { FolderRow } from './folderRow';
 import { LocationRow } from './locationRow';
 
@@ -83,6 +83,7 @@ async function findRow(rows: readonly Row[], path: string): Promise<Row | undefi
 }
 
 function mayContain(row: Row, path: string): boolean {
+  if (row instanceof SafetyBackupsRow) return row.backups.some((backup) => backup.path === path);
   return isAlwaysListed(row) || (row instanceof LocationRow && isWithin(path, row.path));
 }
 

@@ -1,7 +1,8 @@
 import type { MarkdownString, TreeItem } from 'vscode';
+import { groupDigits } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
-import type { ListedBackup } from '../../services/backups/listedBackup';
-import { countOf } from '../../ui/format';
+import { isSafetyBackup, type ListedBackup } from '../../services/backups/listedBackup';
+import { countOf, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { buildTooltip } from '../buildTooltip';
 import { Row } from '../row';
@@ -50,7 +51,9 @@ export class ContextGroupRow extends Row {
   }
 
   override item(): TreeItem {
-    const setCount = this.group.backups.filter(({ kind }) => kind === 'set' || kind === 'damaged').length;
+    const setCount = this.group.backups.filter(
+      (backup) => (backup.kind === 'set' || backup.kind === 'damaged') && !isSafetyBackup(backup),
+    ).length;
     return createTreeItem(this, {
       id: `context:${this.context}`,
       label: this.context,
@@ -65,7 +68,51 @@ export class ContextGroupRow extends Row {
     return buildTooltip(t('Backups of {0}', this.context), [[t('Folder'), this.path]]);
   }
 
+  protected override async load(): Promise<Row[]> {
+    const { sets } = this.inputs;
+    const { backups } = this.group;
+    const safety = backups.filter(isSafetyBackup);
+    const others = backups.filter((backup) => !isSafetyBackup(backup));
+    const rows = await buildBackupRows(sets, others, this);
+    return safety.length === 0 ? rows : [...rows, new SafetyBackupsRow(this, sets, safety)];
+  }
+}
+
+/** The safety backups of a context. Each has a single stream, so they must not be mistaken for the latest backup. */
+export class SafetyBackupsRow extends Row {
+  override readonly isGroup = true;
+  override readonly path: string;
+
+  constructor(
+    override readonly parent: ContextGroupRow,
+    private readonly sets: BackupSets,
+    readonly backups: readonly ListedBackup[],
+  ) {
+    super(parent);
+    this.path = parent.path;
+  }
+
+  override item(): TreeItem {
+    const damagedCount = this.backups.filter(({ condition }) => condition.state === 'damaged').length;
+    return createTreeItem(this, {
+      id: `safety:${this.parent.context}`,
+      label: t('Safety backups'),
+      description: joinWithDots(
+        groupDigits(this.backups.length),
+        damagedCount === 0 ? '' : t('{0} damaged', groupDigits(damagedCount)),
+      ),
+      icon: damagedCount === 0 ? icons.safety : icons.damaged,
+      contextValue: 'safetyBackups',
+      open: 'collapsed',
+    });
+  }
+
+  override tooltip(): MarkdownString {
+    const text = t('Each was taken automatically before a stream was replaced, purged, deleted or copied.');
+    return buildTooltip(t('Safety backups'), [], { text, icon: 'info' });
+  }
+
   protected override load(): Promise<Row[]> {
-    return buildBackupRows(this.inputs.sets, this.group.backups, this);
+    return buildBackupRows(this.sets, this.backups, this);
   }
 }

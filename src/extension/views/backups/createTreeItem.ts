@@ -61,6 +61,8 @@ export const icons = {
   notVerified: new ThemeIcon('circle-large-outline'),
   damaged: new ThemeIcon('error', new ThemeColor('list.errorForeground')),
   incomplete: new ThemeIcon('warning', new ThemeColor('list.warningForeground')),
+  afterLoss: new ThemeIcon('arrow-circle-down', new ThemeColor('list.warningForeground')),
+  safety: new ThemeIcon('shield'),
   configuration: new ThemeIcon('settings-gear'),
   configurationFiles: new ThemeIcon('files'),
   saved: new ThemeIcon('discard'),

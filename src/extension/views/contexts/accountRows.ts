@@ -40,6 +40,8 @@ export class AccountRows {
   /** Error row that explains why the streams could not be listed. */
   private listingErrorRow: Row | undefined;
   private isObsolete = false;
+  /** Time before the latest listing was requested, in milliseconds since 1970. */
+  private requestedAt = 0;
 
   constructor(
     private readonly parent: Row & { readonly context: string },
@@ -73,6 +75,7 @@ export class AccountRows {
   async read(api: JetStreamApi): Promise<void> {
     const { context } = this.parent;
     this.services.lastBackups.track(context);
+    this.requestedAt = Date.now();
     const { account, listing } = await this.reader.read(api, (first) => this.applyFirstPage(first));
     if (listing.status === 'rejected' && account.status === 'rejected') throw account.reason;
     if (this.isObsolete) return;
@@ -90,6 +93,7 @@ export class AccountRows {
    * @throws BackupError if the current state cannot be read.
    */
   async refresh(api: JetStreamApi, hasStreamChanges: boolean): Promise<Row[]> {
+    this.requestedAt = Date.now();
     const { account, listing } = await this.reader.refresh(api, hasStreamChanges);
     const problem = nonPermissionErrorOf(account) ?? nonPermissionErrorOf(listing);
     if (problem !== undefined) throw problem;
@@ -125,7 +129,7 @@ export class AccountRows {
     api: JetStreamApi,
   ): Promise<Row[]> {
     const { context } = this.parent;
-    const { drift, lastBackups } = this.services;
+    const { drift, lastBackups, losses } = this.services;
     lastBackups.recordDeployment(context, deploymentOf(identifyServer(api, [])));
     const before = this.streams;
     const changed: Row[] = [];
@@ -139,6 +143,7 @@ export class AccountRows {
     if (this.isObsolete) return [];
     const accountInfo = account.status === 'fulfilled' ? account.value : undefined;
     drift.recordStreamListing(context, listing, api, accountInfo);
+    void losses?.recordListing(context, listing, api, this.requestedAt);
     const isSame = rows.length === before.size && rows.every(([name]) => before.has(name));
     if (isSame && this.account !== undefined && this.listingErrorRow === undefined) {
       // Backup ages become outdated in all rows at the same time, so update only a batch of rows on each refresh.

@@ -12,7 +12,7 @@ import {
 import { commandId } from '../../ids';
 import type { Connections } from '../../services/contexts/connections';
 import type { Protection } from '../../services/contexts/contextGuard';
-import { joinWithDots } from '../../ui/format';
+import { formatLostCount, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import {
   describeNextBackup,
@@ -21,6 +21,7 @@ import {
   buildScheduleWarning,
 } from '../../ui/texts/scheduleText';
 import { buildTooltip, type TooltipLine } from '../buildTooltip';
+import { dataLossIcon, DataLossRow } from '../dataLossRow';
 import { ErrorRow } from '../noteRows';
 import { Row } from '../row';
 import { AccountRows } from './accountRows';
@@ -39,6 +40,7 @@ export class ContextRow extends Row {
   lacksConnection = false;
   /** Row that compares the streams with the configuration files in the workspace, if there are any. */
   readonly files: ConfigurationFilesRow;
+  private readonly loss: DataLossRow;
   private readonly connections: Connections;
   private account: AccountRows | undefined;
   /** Error that prevented the account and its streams from being loaded. */
@@ -58,7 +60,8 @@ export class ContextRow extends Row {
     super(undefined);
     this.context = entry.name;
     this.connections = services.connections;
-    this.files = new ConfigurationFilesRow(this, entry.name, services.drift);
+    this.files = new ConfigurationFilesRow(this, entry.name, services);
+    this.loss = new DataLossRow(this, entry.name, () => [...(services.losses?.of(entry.name).values() ?? [])]);
   }
 
   override item(): TreeItem {
@@ -74,18 +77,22 @@ export class ContextRow extends Row {
     const schedule = this.services.schedules?.stateOf(this.context);
     const nextBackupText = schedule && describeNextBackup(schedule);
     const hasWarning = file !== undefined && hasScheduleWarning(schedule);
-    item.iconPath = hasWarning ? warningIcon : rowAppearance.icon;
+    const { lostCount } = this;
+    const problemIcon = lostCount > 0 ? dataLossIcon : hasWarning ? warningIcon : undefined;
+    item.iconPath = problemIcon ?? rowAppearance.icon;
     item.description = joinWithDots(
+      lostCount > 0 ? formatLostCount(lostCount) : '',
       this.selected ? t('selected') : '',
       // The warning icon replaces the lock icon, so add "protected" as text. Put the warning first, so that a narrow
       // view shows it.
       hasWarning ? nextBackupText : '',
-      hasWarning && this.protection === 'protected' ? t('protected') : protectionNames[this.protection],
+      problemIcon && this.protection === 'protected' ? t('protected') : protectionNames[this.protection],
       state,
       hasWarning ? '' : nextBackupText,
       address,
     );
-    item.contextValue = `context${file === undefined ? ' damaged' : ''}${this.selected ? ' selected' : ''}`;
+    const flags = [file === undefined ? 'damaged' : lostCount > 0 && 'lost', this.selected && 'selected'];
+    item.contextValue = ['context', ...flags].filter(Boolean).join(' ');
     return item;
   }
 
@@ -120,7 +127,12 @@ export class ContextRow extends Row {
     const fallbackRows = await Promise.race(firstRowsPromise === undefined ? [loaded] : [loaded, firstRowsPromise]);
     const [first, ...others] = this.account?.rows ?? [];
     if (first === undefined) return fallbackRows;
-    return this.files.hasFolder ? [first, this.files, ...others] : [first, ...others];
+    return [
+      ...(this.lostCount > 0 ? [this.loss] : []),
+      first,
+      ...(this.files.hasFolder ? [this.files] : []),
+      ...others,
+    ];
   }
 
   /** Resolves when all streams are listed or listing fails. {@link children} may return the first streams earlier. */
@@ -186,6 +198,10 @@ export class ContextRow extends Row {
     if (this.listingError !== error) return;
     this.clearChildren();
     this.services.redraw(this);
+  }
+
+  private get lostCount(): number {
+    return this.services.losses?.of(this.context).size ?? 0;
   }
 
   private get protection(): Protection {

@@ -1,18 +1,26 @@
 import type { ViewBadge } from 'vscode';
-import { countOf, joinNames } from '../../ui/format';
+import { countOf, formatLostCount, joinNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { sanitizeLine } from '../../ui/sanitize';
 
 /**
- * Returns the badge of the Contexts view, which counts failed or overdue schedules and drifted configurations.
+ * Returns the badge of the Contexts view, which counts failed or overdue schedules and drifted configurations. A data
+ * loss takes their place, because a missing stream is also a drift.
  *
  * @param contextsWithWarnings contexts whose scheduled backup failed or is overdue
  * @param driftCounts number of drifted configurations by context
+ * @param lostCounts number of streams with a data loss by context
  */
 export function createContextsBadge(
   contextsWithWarnings: readonly string[],
   driftCounts: ReadonlyMap<string, number>,
+  lostCounts: ReadonlyMap<string, number> = new Map(),
 ): ViewBadge | undefined {
+  if (lostCounts.size > 0) {
+    const sentences = [...lostCounts].map(([context, count]) => t('{0} in {1}.', formatLostCount(count), context));
+    const value = [...lostCounts.values()].reduce((sum, count) => sum + count);
+    return { value, tooltip: sanitizeLine(sentences.join(' ')) };
+  }
   const drift = createDriftBadge(driftCounts);
   if (contextsWithWarnings.length === 0) return drift;
   const tooltip = sanitizeLine(t('Scheduled backup failed or overdue: {0}', joinNames(contextsWithWarnings)));

@@ -28,8 +28,9 @@ export class ContextsTree extends RowTree {
     requests: RefreshRequests,
   ) {
     super(() => this.loadContextRows());
-    const { connections, drift, lastBackups, schedules } = services;
-    if (schedules) this.listeners.add(schedules.onDidChange((context) => this.handleScheduleChange(context)));
+    const { connections, drift, lastBackups, losses, schedules } = services;
+    if (losses) this.listeners.add(losses.onDidChange(({ context }) => this.redrawContext(context)));
+    if (schedules) this.listeners.add(schedules.onDidChange((context) => this.redrawContext(context)));
     this.listeners.add(drift.onDidChange((change) => void this.handleDriftChange(change)));
     this.listeners.add(lastBackups.onDidChange((change) => this.handleBackupsChange(change)));
     this.listeners.add(contexts.onDidChange((change) => this.handleContextsChange(change)));
@@ -99,7 +100,7 @@ export class ContextsTree extends RowTree {
     }
   }
 
-  private handleScheduleChange(context: string): void {
+  private redrawContext(context: string): void {
     const row = this.rows.get(context);
     if (row !== undefined) this.redraw(row);
   }
@@ -151,7 +152,7 @@ export function createContextsView(
   services: ContextsViewServices & { live: LiveUpdates },
   requests: RefreshRequests,
 ): Disposable {
-  const { connections, drift, live, schedules } = services;
+  const { connections, drift, live, losses, schedules } = services;
   const owned = new Disposables();
   const tree = owned.add(new ContextsTree(contexts, services, requests));
   const view = owned.add(createRowView(viewIds.contexts, tree, new StreamDragging()));
@@ -164,8 +165,12 @@ export function createContextsView(
       drift.setVisible(visible);
     }),
   );
-  const updateBadge = () =>
-    (view.badge = createContextsBadge(schedules?.listContextsWithWarnings() ?? [], drift.countDriftByContext()));
+  const updateBadge = () => {
+    const lostCounts = new Map(losses?.listContexts().map((context) => [context, losses.of(context).size]));
+    const warnings = schedules?.listContextsWithWarnings() ?? [];
+    view.badge = createContextsBadge(warnings, drift.countDriftByContext(), lostCounts);
+  };
+  if (losses) owned.add(losses.onDidChange(updateBadge));
   owned.add(drift.onDidChange(updateBadge));
   if (schedules) owned.add(schedules.onDidChange(updateBadge));
   updateBadge();

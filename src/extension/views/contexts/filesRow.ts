@@ -1,11 +1,10 @@
 import { basename, dirname } from 'node:path';
 import { Range, ThemeColor, ThemeIcon, TreeItem, TreeItemCollapsibleState, Uri, type MarkdownString } from 'vscode';
-import type { ConfigurationProblem, SourceConfiguration } from '../../../engine';
+import type { ConfigurationProblem, LostStream, SourceConfiguration } from '../../../engine';
 import { groupDigits } from '../../../engine/helpers';
 import { commandId } from '../../ids';
 import type { DriftName, DriftReport, DriftState } from '../../services/configuration/contextDrift';
 import { parseDriftKey } from '../../services/configuration/contextDrift';
-import type { DriftTracker } from '../../services/configuration/drift';
 import { countOf, formatFirstNames, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { buildTooltip } from '../buildTooltip';
@@ -13,6 +12,8 @@ import { InfoRow } from '../noteRows';
 import { Row } from '../row';
 import { createMarkUri } from './decorations';
 import { formatDriftLines, onlyInFilesMark, driftMarkOf, nextStepOf, driftNoteOf } from './driftMarks';
+import type { ContextsViewServices } from './rowServices';
+import { createResetMark } from './tooltips';
 
 type DifferingState = Extract<DriftState, { kind: 'differs' }>;
 
@@ -25,7 +26,7 @@ export class ConfigurationFilesRow extends Row {
   constructor(
     parent: Row,
     override readonly context: string,
-    private readonly drift: DriftTracker,
+    private readonly services: Pick<ContextsViewServices, 'drift' | 'losses'>,
   ) {
     super(parent);
   }
@@ -40,7 +41,7 @@ export class ConfigurationFilesRow extends Row {
     const folder = this.report?.folders[0];
     if (folder !== undefined) this.source = this.path = folder;
     item.id = `${this.context}//files`;
-    item.description = this.report === undefined ? '' : summarizeDrift(this.report);
+    item.description = this.report === undefined ? '' : summarizeDrift(this.report, this.lost);
     item.iconPath = new ThemeIcon('files');
     item.contextValue = 'files';
     return item;
@@ -49,7 +50,7 @@ export class ConfigurationFilesRow extends Row {
   override tooltip(): MarkdownString {
     const { report } = this;
     return buildTooltip(t('Configuration files'), [
-      [t('State'), report && summarizeDrift(report)],
+      [t('State'), report && summarizeDrift(report, this.lost)],
       [t('Without a file'), report && formatNameList(findNamesWithoutFile(report))],
       [t('Folder'), report?.folders.join(', ')],
     ]);
@@ -64,7 +65,9 @@ export class ConfigurationFilesRow extends Row {
     );
     const rows: Row[] = [
       ...differing.sort((a, b) => compareRows(a, b)),
-      ...findFileOnlyConfigurations(report).map((file) => new FileOnlyRow(this, this.context, file)),
+      ...findFileOnlyConfigurations(report).map(
+        (file) => new FileOnlyRow(this, this.context, file, this.lost.get(file.stream)),
+      ),
       ...report.problems.map((problem) => new UnusableFileRow(this, this.context, problem)),
     ];
     const without = findNamesWithoutFile(report);
@@ -73,8 +76,12 @@ export class ConfigurationFilesRow extends Row {
     return Promise.resolve(rows.length > 0 ? rows : [new InfoRow(this, t('No file differs from the server'))]);
   }
 
+  private get lost(): ReadonlyMap<string, LostStream> {
+    return this.services.losses?.of(this.context) ?? new Map();
+  }
+
   private get report(): DriftReport | undefined {
-    return this.drift.reportOf(this.context);
+    return this.services.drift.reportOf(this.context);
   }
 }
 
@@ -124,10 +131,12 @@ export class FileOnlyRow extends Row {
   override readonly path: string;
   declare readonly consumer?: string;
 
+  /** @param loss The data loss of the file's stream. The file alone would create the stream without its messages. */
   constructor(
     parent: Row,
     override readonly context: string,
     file: SourceConfiguration,
+    private readonly loss?: LostStream,
   ) {
     super(parent);
     this.stream = file.stream;
@@ -143,17 +152,21 @@ export class FileOnlyRow extends Row {
     const item = new TreeItem(consumer ?? stream);
     item.id = `${this.context}/${isUnderFilesRow ? '/files' : stream}/only/${stream}/${consumer ?? ''}`;
     const consumerLabel = isUnderFilesRow && consumer !== undefined ? t('consumer of {0}', stream) : '';
-    item.description = joinWithDots(consumerLabel, t('not on the server'), basename(path));
+    item.description = joinWithDots(consumerLabel, this.loss ? t('data loss') : t('not on the server'), basename(path));
     item.iconPath = new ThemeIcon('json');
-    item.contextValue = 'file only';
-    item.resourceUri = createMarkUri(onlyInFilesMark, item.id);
+    item.contextValue = this.loss ? 'dataLoss' : 'file only';
+    item.resourceUri = createMarkUri(createResetMark(this.loss?.lastVerifiedBackup) ?? onlyInFilesMark, item.id);
     item.command = { command: 'vscode.open', title: t('Open'), arguments: [Uri.file(path), { preview: true }] };
     return item;
   }
 
   override tooltip(): MarkdownString {
     const note = { icon: 'git-compare', text: `${onlyInFilesMark.text}. ${nextStepOf(onlyInFilesMark)}` };
-    return buildTooltip(this.consumer ?? this.stream, [[t('File'), this.path]], note);
+    return buildTooltip(
+      this.consumer ?? this.stream,
+      [[t('File'), this.path]],
+      createResetMark(this.loss?.lastVerifiedBackup) ?? note,
+    );
   }
 }
 
@@ -191,15 +204,18 @@ class UnusableFileRow extends Row {
  * Summarizes the child rows, as in `3 differ · 2 without a file · 1 not on the server`, or reports that everything
  * matches.
  */
-function summarizeDrift(report: DriftReport): string {
+function summarizeDrift(report: DriftReport, lost: ReadonlyMap<string, LostStream>): string {
   const states = [...report.states.values()];
   const differing = states.filter(({ kind }) => kind === 'differs').length;
   const without = findNamesWithoutFile(report).length;
-  const onlyInFilesCount = findFileOnlyConfigurations(report).length;
+  const onlyInFiles = findFileOnlyConfigurations(report);
+  const lostCount = onlyInFiles.filter(({ stream }) => lost.has(stream)).length;
+  const onlyInFilesCount = onlyInFiles.length - lostCount;
   const unusable = report.problems.length;
   const text = joinWithDots(
     differing === 1 ? t('1 differs') : differing > 1 ? t('{0} differ', groupDigits(differing)) : '',
     without > 0 ? t('{0} without a file', groupDigits(without)) : '',
+    lostCount > 0 ? t('{0} with data loss', groupDigits(lostCount)) : '',
     onlyInFilesCount > 0 ? t('{0} not on the server', groupDigits(onlyInFilesCount)) : '',
     unusable > 0 ? t('{0} unusable', countOf(unusable, 'file')) : '',
     report.unlistedStreamCount > 0 ? describeUnlistedStreams(report) : '',

@@ -1,3 +1,4 @@
+import { DataLosses } from '../../services/backups/dataLosses';
 import type { Connections } from '../../services/contexts/connections';
 import type { LastBackups } from '../../services/backups/lastBackups';
 import type { EntryLists } from '../../services/buckets/entryLists';
@@ -13,6 +14,8 @@ export interface ContextsViewServices {
   connections: Connections;
   drift: DriftTracker;
   lastBackups: LastBackups;
+  /** Data losses. If undefined, only the rows of existing streams show a loss. */
+  losses?: DataLosses;
   /** Backup schedules. If undefined, rows show no schedule information. */
   schedules?: Schedules;
   /** Lists of keys and objects. If undefined, buckets are shown like other streams. */

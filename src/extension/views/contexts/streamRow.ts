@@ -162,7 +162,9 @@ export class StreamRow extends Row {
 
   private get backup(): VerifiedBackup | undefined {
     const { context, info } = this;
-    const { lastBackups } = this.services;
+    const { lastBackups, losses } = this.services;
+    const lost = losses?.of(context).get(this.stream);
+    if (lost !== undefined) return lost.lastVerifiedBackup;
     // Without a leader, a lagging replica may have responded.
     const isCurrent = info !== undefined && (info.cluster === undefined || info.cluster.leader !== undefined);
     return isCurrent ? lastBackups.compareWithLive(context, info, this.readAt) : lastBackups.of(context, this.stream);

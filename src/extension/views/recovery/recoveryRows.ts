@@ -1,5 +1,12 @@
 import { ThemeColor, ThemeIcon, TreeItem, TreeItemCollapsibleState, type MarkdownString } from 'vscode';
-import { fromPlainError, riskOf, type RecoveryReport, type RecoveryServer } from '../../../engine';
+import {
+  findOpenResets,
+  fromPlainError,
+  riskOf,
+  type RecoveryReport,
+  type RecoveryServer,
+  type SavedStream,
+} from '../../../engine';
 import { groupDigits } from '../../../engine/helpers';
 import type { ShownRecovery } from '../../services/recovery/contextRecovery';
 import { createCommandTarget } from '../../ui/commandTarget';
@@ -8,13 +15,14 @@ import { t } from '../../ui/l10n';
 import { formatRecoveryStatusCounts, streamComparators, type StreamOrder } from '../../ui/texts/recoveryStatusLabels';
 import { describeMetaGroup, describeOffline } from '../../ui/texts/recoveryTexts';
 import { buildTooltip } from '../buildTooltip';
+import { DataLossRow } from '../dataLossRow';
 import { ErrorRow, InfoRow } from '../noteRows';
 import { Row } from '../row';
 import { createShowMapCommand, createStateIcon, DetailRow } from './detailRow';
-import { BackupOnlyStreamsRow } from './savedRows';
+import { BackupOnlyStreamRow, BackupOnlyStreamsRow } from './savedRows';
 import { StreamRow } from './streamRow';
 
-/** Returns the account row, followed by a row for each stream. */
+/** Returns the account row and the row of a data loss, followed by a row for each stream. */
 export function buildRecoveryRows(shown: ShownRecovery | undefined, order: StreamOrder): Row[] {
   if (shown === undefined) return [];
   const { context, report, supposed, error } = shown;
@@ -32,7 +40,12 @@ export function buildRecoveryRows(shown: ShownRecovery | undefined, order: Strea
       : new ErrorRow(undefined, fromPlainError(reason), { path: location }),
   );
   const streamRows = streams.map((stream) => new StreamRow(report, stream, supposed.length > 0));
-  return [...failed, ...unread, new AccountRow(shown, report), ...streamRows];
+  const lost = findOpenResets(report);
+  const lossRows = lost.length === 0 || supposed.length > 0 ? [] : [new DataLossRow(undefined, context, () => lost)];
+  const missingRows = (report.onlyInBackups ?? [])
+    .filter(riskOf)
+    .map((each) => new BackupOnlyStreamRow(undefined, context, each));
+  return [...failed, ...unread, new AccountRow(shown, report), ...lossRows, ...missingRows, ...streamRows];
 }
 
 /**
@@ -56,13 +69,11 @@ class AccountRow extends Row {
     const { streams, onlyInBackups = [], quorumOfMeta } = this.report;
     // Without a quorum, the streams cannot be listed, so those in the report may not be all.
     const lacksQuorum = quorumOfMeta?.held === false;
-    const lostCount = onlyInBackups.filter(riskOf).length;
+    const deleted = this.listDeleted();
+    const lostCount = onlyInBackups.length - deleted.length;
     const atRiskCount = streams.filter(riskOf).length + lostCount;
     const healthyCount = streams.length + lostCount - atRiskCount;
-    const item = new TreeItem(
-      this.context,
-      lostCount > 0 ? TreeItemCollapsibleState.Expanded : TreeItemCollapsibleState.Collapsed,
-    );
+    const item = new TreeItem(this.context, TreeItemCollapsibleState.Collapsed);
     item.description = joinWithDots(
       this.isSimulated ? t('simulation') : '',
       this.shown.error === undefined ? '' : t('outdated'),
@@ -70,9 +81,7 @@ class AccountRow extends Row {
       lacksQuorum ? t('no quorum') : '',
       healthyCount === 0 || (this.isSimulated && atRiskCount > 0) ? '' : t('healthy: {0}', groupDigits(healthyCount)),
       streams.length === 0 && !lacksQuorum ? t('no streams') : '',
-      streams.length === 0 && onlyInBackups.length > 0
-        ? t('{0} only in backups', groupDigits(onlyInBackups.length))
-        : '',
+      streams.length === 0 && deleted.length > 0 ? t('{0} only in backups', groupDigits(deleted.length)) : '',
     );
     item.iconPath = this.isSimulated
       ? new ThemeIcon('beaker', new ThemeColor('charts.purple'))
@@ -83,13 +92,14 @@ class AccountRow extends Row {
   }
 
   override tooltip(): MarkdownString {
-    const { at, serverVersion, notKnown, streams, onlyInBackups = [] } = this.report;
+    const { at, serverVersion, notKnown, streams } = this.report;
+    const deleted = this.listDeleted();
     return buildTooltip(
       this.context,
       [
         [t('Simulated loss'), joinNames(this.shown.supposed)],
         [t('Streams'), formatRecoveryStatusCounts(streams)],
-        [t('Only in backups'), onlyInBackups.length === 0 ? undefined : countOf(onlyInBackups.length, 'stream')],
+        [t('Only in backups'), deleted.length === 0 ? undefined : countOf(deleted.length, 'stream')],
         [t('Checked'), at],
         ['nats-server', serverVersion],
       ],
@@ -99,7 +109,8 @@ class AccountRow extends Row {
   }
 
   protected override load(): Promise<readonly Row[]> {
-    const { servers, notKnown, onlyInBackups = [] } = this.report;
+    const { servers, notKnown } = this.report;
+    const deleted = this.listDeleted();
     const notes = new DetailRow(this, {
       label: t('Not determined'),
       description: countOf(notKnown.length, 'note'),
@@ -111,8 +122,13 @@ class AccountRow extends Row {
       this.createMetaGroupRow(),
       ...servers.map((server) => new ServerRow(this, server)),
       ...(notKnown.length === 0 ? [] : [notes]),
-      ...(onlyInBackups.length === 0 ? [] : [new BackupOnlyStreamsRow(this, this.context, onlyInBackups)]),
+      ...(deleted.length === 0 ? [] : [new BackupOnlyStreamsRow(this, this.context, deleted)]),
     ]);
+  }
+
+  /** Returns the streams that exist only in backups, and have not lost data. */
+  private listDeleted(): SavedStream[] {
+    return (this.report.onlyInBackups ?? []).filter((stream) => riskOf(stream) === undefined);
   }
 
   private createMetaGroupRow(): Row {

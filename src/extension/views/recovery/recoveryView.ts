@@ -1,6 +1,7 @@
 import { commands, ThemeColor, ThemeIcon, TreeItem, type Disposable, type MarkdownString } from 'vscode';
-import { describeOperation, type UnfinishedOperation } from '../../../engine';
+import { describeOperation, findOpenResets, type UnfinishedOperation } from '../../../engine';
 import { contextKeys, viewIds } from '../../ids';
+import { DataLosses } from '../../services/backups/dataLosses';
 import { Disposables } from '../../services/disposables';
 import type { LastBackups } from '../../services/backups/lastBackups';
 import type { ContextGuard } from '../../services/contexts/contextGuard';
@@ -23,6 +24,7 @@ interface RecoveryServices {
   recoveries: Recoveries;
   followedRecovery: RecoveryRefresher;
   lastBackups: LastBackups;
+  losses: DataLosses;
   operations: Operations;
   requests: RefreshRequests;
   guard: ContextGuard;
@@ -34,7 +36,7 @@ interface RecoveryServices {
  * backups change, and periodically while it is visible.
  */
 export function createRecoveryView(services: RecoveryServices): Disposable {
-  const { recoveries, followedRecovery, lastBackups, operations, requests, guard } = services;
+  const { recoveries, followedRecovery, lastBackups, losses, operations, requests, guard } = services;
   const owned = new Disposables();
   const rows = () => [...buildOperationRows(operations), ...buildRecoveryRows(recoveries.shown, recoveries.order)];
   const tree = owned.add(new RowTree(() => Promise.resolve(rows())));
@@ -57,6 +59,13 @@ export function createRecoveryView(services: RecoveryServices): Disposable {
       updateBadge();
       updateContextKey(recoveries.shown);
       tree.redraw();
+    }),
+  );
+  owned.add(
+    recoveries.onDidChange(({ context, isSignificant }) => {
+      // An assessment can find a loss while the context is collapsed in the tree.
+      const report = recoveries.find(context)?.shown.report;
+      if (isSignificant && report && findOpenResets(report).length !== losses.of(context).size) losses.refresh(context);
     }),
   );
   owned.add(

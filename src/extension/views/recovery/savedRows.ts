@@ -1,6 +1,5 @@
 import { ThemeIcon, TreeItem, TreeItemCollapsibleState, type MarkdownString } from 'vscode';
 import { restorableBackupOf, type SavedStream } from '../../../engine';
-import { groupDigits } from '../../../engine/helpers';
 import { formatBackupAge } from '../../ui/texts/formatBackupAge';
 import { countOf, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
@@ -16,7 +15,7 @@ import { recoveryStatusIcons } from './recoveryStatusIcons';
  */
 const maxExpandedStreams = 5;
 
-/** Groups the streams that exist only in backups, with the lost ones before those that were deleted. */
+/** Groups the streams that exist only in backups because they were deleted. */
 export class BackupOnlyStreamsRow extends Row {
   constructor(
     parent: Row,
@@ -29,33 +28,25 @@ export class BackupOnlyStreamsRow extends Row {
   override item(): TreeItem {
     const { Collapsed, Expanded } = TreeItemCollapsibleState;
     const item = new TreeItem(t('Only in backups'), this.streams.length > maxExpandedStreams ? Collapsed : Expanded);
-    const lostCount = this.streams.filter(isLost).length;
-    item.description = joinWithDots(
-      countOf(this.streams.length, 'stream'),
-      lostCount === 0 ? '' : t('{0} lost', groupDigits(lostCount)),
-    );
+    item.description = countOf(this.streams.length, 'stream');
     item.iconPath = new ThemeIcon('archive');
     item.contextValue = 'savedStreams';
     return item;
   }
 
   protected override load(): Promise<readonly Row[]> {
-    const sorted = this.streams.toSorted((a, b) => Number(isLost(b)) - Number(isLost(a)));
-    return Promise.resolve(sorted.map((stream) => new BackupOnlyStreamRow(this, this.contextName, stream)));
+    return Promise.resolve(this.streams.map((stream) => new BackupOnlyStreamRow(this, this.contextName, stream)));
   }
 }
 
-function isLost({ lastVerifiedBackup }: SavedStream): boolean {
-  return lastVerifiedBackup.reset !== undefined;
-}
-
-class BackupOnlyStreamRow extends Row {
+/** A stream that was deleted or lost. */
+export class BackupOnlyStreamRow extends Row {
   override readonly stream: string;
   /** Path of the backup to restore the stream from. Absent if no backup is good. */
   declare readonly source?: string;
 
   constructor(
-    parent: Row,
+    parent: Row | undefined,
     override readonly context: string,
     private readonly saved: SavedStream,
   ) {
@@ -69,7 +60,7 @@ class BackupOnlyStreamRow extends Row {
     const item = new TreeItem(this.stream);
     const { takenAt, reset, isDamaged } = this.saved.lastVerifiedBackup;
     item.description = joinWithDots(
-      reset === undefined ? '' : t('lost'),
+      reset === undefined ? '' : t('data loss'),
       isDamaged ? t('backup damaged') : formatBackupAge(takenAt),
     );
     item.iconPath = reset === undefined ? new ThemeIcon('archive') : recoveryStatusIcons.behindBackup;

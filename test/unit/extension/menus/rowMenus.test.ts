@@ -22,11 +22,11 @@ const bucketRows = [
 /** The context values that the rows of each view can have. */
 const contextValuesByView = {
   [viewIds.contexts]: [
-    ...combine(['context'], optional('damaged'), optional('selected')),
     ...combine(['stream file'], ...['bucket', 'reset', 'left', 'clustered', 'mirror'].map(optional)),
+    ...combine(['context'], ['', 'damaged', 'lost'], optional('selected')),
     ...combine(['consumer durable', 'consumer ephemeral'], optional('clustered')),
     ...['stream unanswered', 'files', 'file differs', 'file only', 'file unusable'],
-    ...['error', 'error consent', 'connect', ...bucketRows],
+    ...['dataLoss', 'error', 'error consent', 'connect', ...bucketRows],
   ],
   [viewIds.backups]: [
     ...combine(['backup set', 'backup damaged', 'backup accountFolder'], optional('opened'), places),
@@ -34,7 +34,10 @@ const contextValuesByView = {
     ...combine(['contextGroup'], optional('configured'), places),
     ...combine(['stream verified'], optional('bucket'), places),
     ...combine(['streamWithoutData configurationOnly', 'streamWithoutData failed', 'overwritten'], places),
-    ...combine(['configuration saved', 'configurationFile', 'file', 'undo', 'partial', 'partial abandoned'], places),
+    ...combine(
+      ['configuration saved', 'configurationFile', 'file', 'undo', 'safetyBackups', 'partial', 'partial abandoned'],
+      places,
+    ),
     ...['location remote', 'error storageUnavailable', 'error storageDenied', 'error keyRequired', ...bucketRows],
   ],
   [viewIds.bucket]: bucketRows,
@@ -45,7 +48,7 @@ const contextValuesByView = {
       ...['reset', 'left'].map(optional),
     ),
     ...['recovery', 'recovery supposed', 'savedStream', 'savedStream reset'],
-    ...['server offline', 'peer offline', 'unfinishedOperation'],
+    ...['dataLoss', 'server offline', 'peer offline', 'unfinishedOperation'],
   ],
 };
 
@@ -92,6 +95,7 @@ describe('the context menus of rows', () => {
     assert.deepEqual(buttonsOf(viewIds.contexts, 'context selected'), ['backupAccount', 'restoreStream']);
     assert.deepEqual(buttonsOf(viewIds.contexts, 'stream file'), ['backupStream', 'restoreStream']);
     assert.deepEqual(buttonsOf(viewIds.contexts, 'stream file bucket'), ['backupStream', 'restoreEntry']);
+    assert.deepEqual(buttonsOf(viewIds.contexts, 'context lost').sort(), ['backupAccount', 'restoreLostStreams']);
     assert.deepEqual(buttonsOf(viewIds.contexts, 'context damaged'), []);
     assert.deepEqual(buttonsOf(viewIds.backups, 'stream verified remote'), ['restoreStream']);
     assert.deepEqual(buttonsOf(viewIds.backups, 'contextGroup remote'), ['showBackupHistory']);

@@ -56,7 +56,9 @@ describe('the Recovery map', () => {
     ];
     const { map, readRows } = await openMap(() => buildShop('n3-', { onlyInBackups }));
     assert.deepEqual(readRows(), ['WIPED: data loss', ...rowsWithoutN3, 'DELETED: only in backups']);
-    assert.equal(map.buildView().headline.text, '4 of 5 streams at risk');
+    const { headline, actions } = map.buildView();
+    assert.equal(headline.text, '1 stream lost data, and 4 of 5 streams are at risk');
+    assert.deepEqual(actions[0], { name: 'restoreLostStreams', label: 'Restore Lost Streams…', isPrimary: true });
   });
 
   it('does not claim that a stream has no backup if a location could not be read', async () => {

@@ -262,7 +262,9 @@ describe('the front ends, given the same recovery report,', () => {
       const shown = { context: 'test', report, supposed: [] };
       const tool = printAsTool(assessRisks(report));
       const chat = presentRecovery(report, false);
-      const onMap = Number(/^(\d+) of .* at risk/.exec(summarizeMap(shown).headline.text)?.[1] ?? 0);
+      const onMap = Number(
+        /^(\d+) (of .* at risk|streams? lost data$)/.exec(summarizeMap(shown).headline.text)?.[1] ?? 0,
+      );
       assert.deepEqual([tool.details.length, chat.atRisk, onMap], [atRisk, atRisk, atRisk]);
       assert.equal(createRecoveryBadge(shown, new Map())?.value ?? 0, needingAction);
       assert.deepEqual([tool.exitCode, chat.status], needingAction > 0 ? [8, 'degraded'] : [0, 'ok']);

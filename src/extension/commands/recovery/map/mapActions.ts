@@ -1,4 +1,4 @@
-import { restorableBackupOf } from '../../../../engine';
+import { findOpenResets, restorableBackupOf } from '../../../../engine';
 import type { Action } from '../../../../webview/protocol/recoveryMap';
 import type { ApiCommandName, RowCommandName } from '../../../ids';
 import type { ShownRecovery } from '../../../services/recovery/contextRecovery';
@@ -19,7 +19,9 @@ const runbookAction: MapAction = { name: 'openRunbook', label: t('Open Runbook')
 /** Lists the actions for the whole context. A simulation has no runbook, because the runbook shows the actual state. */
 export function listContextActions({ report, supposed }: ShownRecovery): MapAction[] {
   const lacksSystemContext = report !== undefined && report.clustered && !report.allServers;
+  const hasLoss = report !== undefined && supposed.length === 0 && findOpenResets(report).length > 0;
   const actions: (MapAction | false)[] = [
+    hasLoss && { name: 'restoreLostStreams', label: t('Restore Lost Streams…'), isPrimary: true },
     { name: 'refresh', label: t('Refresh') },
     supposed.length === 0 && runbookAction,
     report !== undefined && { name: 'openRecoveryReport', label: t('Open Report…') },
@@ -43,8 +45,11 @@ export function listStreamActions(entry: MapEntry, isSimulated: boolean): MapAct
   // Without a source, the command prompts for the backup.
   const source = command?.id === 'restoreStream' ? command.options.source : live ? undefined : backup?.directory;
   const restoreTarget = { stream, ...(source !== undefined && { source }) };
+  const isAvailableOrMissing = live === undefined || verdict === 'behindBackup';
+  const canRepair = isAvailableOrMissing && lastVerifiedBackup?.reset !== undefined && !lastVerifiedBackup.isDamaged;
   const actions: (MapAction | false)[] = [
     backUp,
+    canRepair && { name: 'restoreLostStreams', label: t('Restore Lost Stream…'), target: { stream } },
     backup !== undefined && { name: 'restoreStream', label: t('Restore…'), target: restoreTarget },
     command?.id === 'promoteMirror' && { name: 'promoteMirror', label: t('Promote Mirror…'), target: { stream } },
     command?.id === 'removePeer' && { name: 'removePeer', label: t('Remove Peer…'), target: { stream } },
@@ -56,7 +61,7 @@ export function listStreamActions(entry: MapEntry, isSimulated: boolean): MapAct
     },
     live !== undefined && verdict !== 'healthy' && runbookAction,
   ];
-  const recommended = live === undefined && backup?.reset !== undefined ? 'restoreStream' : command?.id;
+  const recommended = canRepair ? 'restoreLostStreams' : command?.id;
   return actions
     .filter((action) => action !== false)
     .map((action) => ({ ...action, isPrimary: action.name === recommended }))

@@ -1,9 +1,9 @@
-import { riskOf, type RecoveryReport } from '../../../../engine';
+import { findOpenResets, riskOf, type RecoveryReport } from '../../../../engine';
 import { groupDigits } from '../../../../engine/helpers';
 import type { Note } from '../../../../webview/protocol/note';
 import type { MapView, Mark } from '../../../../webview/protocol/recoveryMap';
 import type { ShownRecovery } from '../../../services/recovery/contextRecovery';
-import { countOf, describeTimestamp, formatFirstNames, joinWithDots } from '../../../ui/format';
+import { countOf, describeTimestamp, formatFirstNames, formatLostCount, joinWithDots } from '../../../ui/format';
 import { t } from '../../../ui/l10n';
 import { describeMetaGroup, newestBackupOf } from '../../../ui/texts/recoveryTexts';
 import { createNote, toDisplayText } from '../../../ui/texts/displayText';
@@ -46,6 +46,12 @@ function buildHeadline(report: RecoveryReport, isSimulated: boolean): Mark {
   const lostCount = report.onlyInBackups?.filter(riskOf).length ?? 0;
   const total = countOf(report.streams.length + lostCount, 'stream');
   const lacksQuorum = report.quorumOfMeta?.held === false;
+  const lossCount = isSimulated ? 0 : findOpenResets(report).length;
+  if (lossCount > 0) {
+    const loss = formatLostCount(lossCount);
+    const text = count > lossCount ? t('{0}, and {1} of {2} are at risk', loss, groupDigits(count), total) : loss;
+    return { shape: 'error', text };
+  }
   if (atRisk[0] !== undefined) {
     const text = isSimulated
       ? t('{0} of {1} would be at risk', groupDigits(count), total)

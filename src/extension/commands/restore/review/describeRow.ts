@@ -7,6 +7,7 @@ import { t } from '../../../ui/l10n';
 import { sanitizeName } from '../../../ui/sanitize';
 import { describeRowFields, findPlanFieldError } from './describeFields';
 import { createNote, toDisplayText } from '../../../ui/texts/displayText';
+import { describeLoss, describeOtherBackups } from './describeLosses';
 import type { RowChoice } from './readChoices';
 import { isRestorable, type RestoreReview } from './restoreReview';
 import { isUpload, listActions, targetOf } from './reviewRow';
@@ -64,11 +65,18 @@ export function listNotes(review: RestoreReview, choice: RowChoice): RawNote[] {
   const warnings = isRestorable(planned)
     ? (planned?.warnings ?? [])
     : (planned?.unfinished ?? review.target.unfinished.get(targetOf(row)) ?? []);
-  const information = describeAction(review, choice);
+  const information = [
+    describeAction(review, choice) ?? [],
+    describeLoss(choice, review.target.streams.get(row.stream)),
+  ].flat();
+  const others = isUpload(choice.action) ? describeOtherBackups(row) : [];
   return [
     ...failures.map((text) => ({ severity: 'error' as const, text })),
-    ...(information === undefined ? [] : [{ severity: 'info' as const, text: information }]),
-    ...[...warnings, ...describeSkip(review, choice)].map((text) => ({ severity: 'warning' as const, text })),
+    ...information.map((text) => ({ severity: 'info' as const, text })),
+    ...[...others, ...warnings, ...describeSkip(review, choice)].map((text) => ({
+      severity: 'warning' as const,
+      text,
+    })),
   ];
 }
 

@@ -1,4 +1,4 @@
-import type { OpenedBackup } from '../../../../engine';
+import type { LostStream, OpenedBackup, OtherBackups } from '../../../../engine';
 import {
   isUnusedStream,
   type JsonObject,
@@ -22,12 +22,14 @@ export interface ReviewSource {
   passing?: true;
 }
 
-/** Settings with which a command opens the review of a single stream. */
+/** Settings with which a command opens the review. */
 export interface RestorePreset {
   /** Fields that replace those in the backup's configuration. Null removes a field. */
   config?: JsonObject;
   /** The name that the stream must get. An existing stream of that name is replaced, and outputs stay active. */
   as?: string;
+  /** The streams that have lost data, by name. They are restored or replaced by default. */
+  lost?: ReadonlyMap<string, LostStream>;
 }
 
 /** One stream of a restore, with the user's choices. */
@@ -39,6 +41,8 @@ export interface ReviewRow {
   /** The stream's description in the backup. Undefined if the backup lacks the stream. */
   backedUp: Pick<SourceStream, 'config' | 'state' | 'manifestEntry'> | undefined;
   preset: RestorePreset;
+  /** The other backups of the stream that the user may need instead. Undefined if they are unknown. */
+  otherBackups?: OtherBackups | undefined;
   /** The action that the user chose. See {@link actionOf}. */
   chosenAction?: RowAction;
   /** The text of each field that the user has edited. */
@@ -64,7 +68,7 @@ export function targetOf({ preset, stream }: ReviewRow): string {
   return preset.as ?? stream;
 }
 
-/** Returns the actions that a row offers. The first is the default, which deletes nothing unless a preset asks for it. */
+/** Returns the actions that a row offers. The first deletes nothing unless a preset asks for it. */
 export function listActions(row: ReviewRow, existing: ExistingStreams): [RowAction, ...RowAction[]] {
   const found = existing.get(targetOf(row));
   if (row.preset.as !== undefined) return [found === undefined ? 'restore' : 'replace'];
@@ -79,7 +83,16 @@ export function listActions(row: ReviewRow, existing: ExistingStreams): [RowActi
 /** Returns the chosen action, or the default if the stream was created or deleted since the user chose. */
 export function actionOf(row: ReviewRow, existing: ExistingStreams): RowAction {
   const actions = listActions(row, existing);
-  return actions.find((action) => action === row.chosenAction) ?? actions[0];
+  return actions.find((action) => action === row.chosenAction) ?? defaultActionOf(row, existing);
+}
+
+function defaultActionOf(row: ReviewRow, existing: ExistingStreams): RowAction {
+  const actions = listActions(row, existing);
+  const loss = row.preset.lost?.get(row.stream);
+  if (loss === undefined) return actions[0];
+  // A stream without a responding server may still come back with its data.
+  if (loss.isOld || existing.get(row.stream)?.isLost === true) return 'skip';
+  return actions.find((action) => action === 'restore' || action === 'replaceEmpty') ?? 'replace';
 }
 
 /** Returns whether an action sends the backup's messages, and therefore needs a plan. */

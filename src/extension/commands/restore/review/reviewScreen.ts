@@ -1,5 +1,5 @@
 import { CancellationTokenSource, commands, ViewColumn, window } from 'vscode';
-import type { OpenedBackup } from '../../../../engine';
+import { Catalog, findOtherBackups, type OpenedBackup } from '../../../../engine';
 import {
   discardRestorePlan,
   isBackupError,
@@ -11,6 +11,7 @@ import {
 import { onAbort } from '../../../../engine/helpers';
 import type { LinkName } from '../../../../webview/protocol/restoreReview';
 import { commandId } from '../../../ids';
+import { BackupSets } from '../../../services/backups/backupSets';
 import { backupUri } from '../../../services/documents/uris';
 import type { ContextRequest } from '../../../services/runs/contextRequest';
 import type { Transfers } from '../../../services/runs/transfers';
@@ -41,6 +42,7 @@ interface ReviewRequest<Confirmation, Result> {
 export class ReviewScreen {
   constructor(
     private readonly transfers: Transfers,
+    private readonly sets: Pick<BackupSets, 'readCatalog'>,
     private readonly contexts: ContextPrompts,
     private readonly keys: EncryptionKeys,
     private readonly notifier: Notifier,
@@ -66,7 +68,10 @@ export class ReviewScreen {
     backups: ReadonlyMap<string, OpenedBackup>,
   ): Promise<Result | undefined> {
     const { context } = request;
-    const { rows, encryptions } = await withWaitingIndicator(t('Reading the backup'), readRows(request, backups));
+    const { rows, encryptions } = await withWaitingIndicator(
+      t('Reading the backup'),
+      readRows(request, backups, this.sets),
+    );
     for (const encryption of encryptions) if (!(await ensurePrivateKey(this.keys, encryption))) return undefined;
     const target = await this.readTarget(context);
     endBackNavigation();
@@ -156,7 +161,9 @@ export class ReviewScreen {
 async function readRows(
   { sources, preset }: Pick<ReviewRequest<never, never>, 'sources' | 'preset'>,
   backups: ReadonlyMap<string, OpenedBackup>,
+  sets: Pick<BackupSets, 'readCatalog'>,
 ) {
+  const catalogs = new Map<string, Catalog>();
   const rows: ReviewRow[] = [];
   const encryptions: SetEncryption[] = [];
   const isExpanded = sources.flatMap(({ streams }) => streams).length === 1;
@@ -164,10 +171,20 @@ async function readRows(
     const { streams, manifest } = await openBackup(backups.get(from.source) ?? from.source).inspect();
     const contents = new Map(streams.map((each) => [each.name, each]));
     if (manifest?.encryption !== undefined) encryptions.push(manifest.encryption);
-    for (const stream of from.streams)
-      rows.push({ id: rows.length, stream, from, backedUp: contents.get(stream), preset, typed: {}, isExpanded });
+    const catalog = manifest && (catalogs.get(manifest.context) ?? (await readCatalog(sets, manifest.context)));
+    if (catalog !== undefined) catalogs.set(catalog.input.context, catalog);
+    for (const stream of from.streams) {
+      const otherBackups = catalog && findOtherBackups(catalog, stream, from.source);
+      const backedUp = contents.get(stream);
+      rows.push({ id: rows.length, stream, from, backedUp, otherBackups, preset, typed: {}, isExpanded });
+    }
   }
   return { rows, encryptions };
+}
+
+/** Returns undefined if the catalog cannot be read. It only adds warnings, and must not prevent a restore. */
+async function readCatalog(sets: Pick<BackupSets, 'readCatalog'>, context: string): Promise<Catalog | undefined> {
+  return (await sets.readCatalog(context).catch(() => undefined))?.catalog;
 }
 
 /** Returns an empty listing if the user may not list streams. The plan then finds each existing stream. */

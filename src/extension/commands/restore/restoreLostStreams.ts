@@ -1,0 +1,49 @@
+import { BackupError, type LostStream } from '../../../engine';
+import { groupBy } from '../../../engine/helpers';
+import { BackupSets } from '../../services/backups/backupSets';
+import type { DataLosses } from '../../services/backups/dataLosses';
+import { describeTimestamp } from '../../ui/format';
+import { t } from '../../ui/l10n';
+import { createCommandAction, type Notifier } from '../../ui/notify';
+import { withWaitingIndicator } from '../../ui/progress';
+import type { ContextPrompts } from '../contexts/contextPrompts';
+import type { RowCommand } from '../options/command';
+import { getSingleContext } from '../options/selection';
+import type { RestorePrompts } from './restorePrompts';
+import type { RestoreSource } from './restoreSource';
+import { describeUnrestorable } from './review/describeLosses';
+
+/** Creates the command that opens the review with each lost stream's last backup from before the loss. */
+export function createRestoreLostStreamsCommand(
+  { losses, backupSets, notifier }: { losses: DataLosses; backupSets: BackupSets; notifier: Notifier },
+  contexts: ContextPrompts,
+  restores: RestorePrompts,
+): RowCommand {
+  return async (selection) => {
+    const [affected, ...others] = losses.listContexts();
+    const known = getSingleContext(selection) ?? (others.length === 0 ? affected : undefined);
+    const context = await contexts.chooseContextToConnect(known, t('Restore lost streams'), undefined, affected);
+    if (context === undefined) return;
+    const selected = selection.contexts[0]?.streams;
+    backupSets.remote.reload();
+    const found = await withWaitingIndicator(t('Checking {0} for data loss', context), losses.check(context));
+    const lost = found.filter(({ name }) => selected?.includes(name) ?? true);
+    if (lost.length === 0) {
+      const restoreOther = createCommandAction(t('Restore Streams…'), 'restoreStream', { context });
+      return notifier.info(t('There is no data loss to repair in {0}.', context), restoreOther);
+    }
+    const sources = groupByBackup(lost);
+    if (sources.length === 0) throw new BackupError('archiveDamaged', describeUnrestorable(lost).join(' '));
+    const preset = { lost: new Map(lost.map((stream) => [stream.name, stream])) };
+    await restores.restoreInto(context, sources, preset);
+  };
+}
+
+function groupByBackup(lost: readonly LostStream[]): RestoreSource[] {
+  const restorable = lost.filter(({ lastVerifiedBackup }) => !lastVerifiedBackup.isDamaged);
+  return [...groupBy(restorable, ({ lastVerifiedBackup }) => lastVerifiedBackup.directory)].map(([source, group]) => ({
+    source,
+    name: t('the backup taken at {0}', describeTimestamp(group[0]?.lastVerifiedBackup.takenAt ?? '')),
+    streams: group.map(({ name }) => name),
+  }));
+}

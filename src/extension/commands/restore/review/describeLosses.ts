@@ -1,0 +1,76 @@
+import type { LostStream, VerifiedBackup } from '../../../../engine';
+import { countOf, describeTime, describeTimestamp, formatFirstNames } from '../../../ui/format';
+import { t } from '../../../ui/l10n';
+import type { RowChoice } from './readChoices';
+import type { ExistingStream, ReviewRow } from './reviewRow';
+
+const maxNames = 10;
+
+/** Returns the warning about the lost streams that have no good backup from before the loss, if there are any. */
+export function describeUnrestorable(lost: Iterable<LostStream>): string[] {
+  const names = [...lost].flatMap(({ name, lastVerifiedBackup }) => (lastVerifiedBackup.isDamaged ? name : []));
+  if (names.length === 0) return [];
+  return [
+    t(
+      'The backups of {0} from before the loss are damaged or unverified. Run Verify Backup to see what is left of them.',
+      formatFirstNames(names, maxNames),
+    ),
+  ];
+}
+
+/** Returns the advice for a server that only failed to load the streams that the review would create. */
+export function describeOverwriteRisk(choices: readonly RowChoice[]): string[] {
+  if (!choices.some(({ row, action }) => action === 'restore' && row.preset.lost !== undefined)) return [];
+  return [
+    t(
+      "If the server's disk may still have the missing streams, copy its data directory first. A restore can overwrite their files.",
+    ),
+  ];
+}
+
+/** Explains why a lost stream is skipped by default, and what happens to the messages that it has now. */
+export function describeLoss({ row, action }: RowChoice, existing: ExistingStream | undefined): string[] {
+  const loss = row.preset.lost?.get(row.stream);
+  if (loss === undefined) return [];
+  const count = existing?.state?.messages ?? 0;
+  const messages = countOf(count, 'message');
+  const sentences = [
+    loss.isOld && t('This is an earlier loss, from {0}, so it is skipped by default.', describeTime(loss.seenAt)),
+    count > 0 &&
+      action === 'replace' &&
+      t(
+        'The stream has {0} now, which Replace moves to a safety backup. To keep both versions on the server, restore under a new name.',
+        messages,
+      ),
+    count > 0 && action !== 'replace' && t('The stream keeps its {0}, and its data loss stays open.', messages),
+  ];
+  return sentences.filter((sentence) => sentence !== false);
+}
+
+/** Returns a warning for each other backup with messages that the row's backup lacks. */
+export function describeOtherBackups({ otherBackups }: ReviewRow): string[] {
+  const { beforeLosses = [], safety, salvaged } = otherBackups ?? {};
+  const timeOf = ({ takenAt }: VerifiedBackup) => describeTimestamp(takenAt);
+  const sentences = [
+    ...beforeLosses.map((backup) =>
+      t(
+        'The backup taken at {0} has {1} from before a data loss that this restore does not repair.',
+        timeOf(backup),
+        countOf(backup.messages, 'message'),
+      ),
+    ),
+    safety &&
+      t(
+        'The safety backup taken at {0} has newer messages, up to sequence {1}. To use it instead, restore it from the Backups view.',
+        timeOf(safety),
+        safety.lastSeq,
+      ),
+    salvaged &&
+      t(
+        'The set that was salvaged at {0} has newer messages, up to sequence {1}. To use it instead, restore it from the Backups view.',
+        timeOf(salvaged),
+        salvaged.lastSeq,
+      ),
+  ];
+  return sentences.filter((sentence) => sentence !== undefined);
+}

@@ -1,0 +1,41 @@
+import type { FoundReset } from '../../engine';
+import { countOf, formatLostCount } from './format';
+import { t } from './l10n';
+import { createCommandAction, type NotificationAction } from './notify';
+
+/**
+ * Returns the two sentences that announce a data loss.
+ *
+ * @param backups Each lost stream's last backup from before the loss.
+ * @param outcome A sentence that replaces the one about those backups.
+ */
+export function describeDataLoss(
+  context: string,
+  backups: readonly { messages: number; isDamaged?: boolean }[],
+  outcome?: string,
+): string {
+  const good = backups.filter(({ isDamaged }) => !isDamaged);
+  const messages = countOf(
+    good.reduce((sum, backup) => sum + backup.messages, 0),
+    'message',
+  );
+  const remedy =
+    good.length === 0
+      ? t('The backups from before the loss are damaged or unverified.')
+      : t('The last good backups from before the loss have {0}.', messages);
+  return `${t('{0} in {1}.', formatLostCount(backups.length), context)} ${outcome ?? remedy}`;
+}
+
+/** Returns the sentences that announce the data loss that a backup of one account has found. */
+export function describeFoundLoss(context: string, resets: readonly FoundReset[], outcome?: string): string {
+  const backups = resets.map(({ messages, isVerified }) => ({ messages, isDamaged: !isVerified }));
+  return describeDataLoss(context, backups, outcome);
+}
+
+/** Returns the buttons of every notification about a data loss. */
+export function createDataLossActions(context: string): NotificationAction[] {
+  return [
+    createCommandAction(t('Restore Lost Streams…'), 'restoreLostStreams', { context }),
+    createCommandAction(t('Accept Data Loss…'), 'acceptReset', { context }),
+  ];
+}

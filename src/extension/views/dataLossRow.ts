@@ -1,0 +1,47 @@
+import { ThemeColor, ThemeIcon, TreeItem, type MarkdownString } from 'vscode';
+import type { SavedStream } from '../../engine';
+import { commandId } from '../ids';
+import { countOf, describeTimestamp, formatLostCount, joinWithDots } from '../ui/format';
+import { t } from '../ui/l10n';
+import { buildTooltip, type TooltipLine } from './buildTooltip';
+import { Row } from './row';
+
+const maxTooltipStreams = 10;
+
+export const dataLossIcon = new ThemeIcon('error', new ThemeColor('list.errorForeground'));
+
+/** The row that announces the data loss of a context. Clicking it opens the review of the restore. */
+export class DataLossRow extends Row {
+  /** @param listLost Returns the streams that have lost data, each with its last backup from before the loss. */
+  constructor(
+    parent: Row | undefined,
+    override readonly context: string,
+    private readonly listLost: () => readonly SavedStream[],
+  ) {
+    super(parent);
+  }
+
+  override item(): TreeItem {
+    const title = t('Restore Lost Streams…');
+    const item = new TreeItem(formatLostCount(this.listLost().length));
+    item.id = `${this.context}//loss`;
+    item.description = title;
+    item.iconPath = dataLossIcon;
+    item.contextValue = 'dataLoss';
+    item.command = { command: commandId('restoreLostStreams'), title, arguments: [this] };
+    return item;
+  }
+
+  override tooltip(): MarkdownString {
+    const lost = this.listLost();
+    const lines = lost.slice(0, maxTooltipStreams).map(describeBackup);
+    if (lost.length > lines.length) lines.push([t('Not shown'), countOf(lost.length - lines.length, 'stream')]);
+    const text = t('Click to review a restore of the last backups from before the loss:');
+    return buildTooltip(formatLostCount(lost.length), lines, { text, icon: 'history' });
+  }
+}
+
+function describeBackup({ name, lastVerifiedBackup: { takenAt, messages, isDamaged } }: SavedStream): TooltipLine {
+  const state = isDamaged ? t('damaged or unverified') : '';
+  return [name, joinWithDots(countOf(messages, 'message'), describeTimestamp(takenAt), state)];
+}

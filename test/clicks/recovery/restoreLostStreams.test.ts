@@ -1,0 +1,176 @@
+import assert from 'node:assert/strict';
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { createBackup } from '../../support/disk/backupSetFixtures';
+import { useCleanUp } from '../../support/disk/cleanUp';
+import { useTempDir } from '../../support/disk/tempDir';
+import { readPayloads } from '../../support/engine/replaceRun';
+import { eventually } from '../../support/eventually';
+import { startCluster } from '../../support/servers/cluster';
+import { startNatsServer, type NatsServer } from '../../support/servers/natsServer';
+import { natsServerVersions } from '../../support/servers/tools';
+import { withClient } from '../../support/streams/sampleStreams';
+import { openWithContexts } from '../../support/vscode/openWithContexts';
+import { HistoryPage } from '../../support/vscode/pages/historyPage';
+import { locatePageButton } from '../../support/vscode/pages/locatePageButton';
+import { RecoveryMapPage } from '../../support/vscode/pages/recoveryMapPage';
+
+const version = natsServerVersions.at(-1) ?? '';
+const messageCounts = { AUDIT: 7, EVENTS: 50, INVOICES: 30, KV_settings: 20, ORDERS: 200, PAYMENTS: 50 };
+const allStreams = Object.keys(messageCounts) as (keyof typeof messageCounts)[];
+/** The streams that an application creates again after a wipe. */
+const recreated = ['EVENTS', 'KV_settings', 'ORDERS'] as const;
+const headline = /6 streams lost data/;
+
+describe('Restore Lost Streams in the workbench', () => {
+  const cleanUp = useCleanUp();
+  const temp = useTempDir();
+
+  /** Starts servers with six streams, backs them up, and opens VS Code with the context expanded. */
+  async function startScenario(isCluster: boolean) {
+    let servers: readonly NatsServer[] = isCluster
+      ? cleanUp(await startCluster({ version }), (each) => each.stop()).servers
+      : [cleanUp(await startNatsServer({ version }), (each) => each.stop())];
+    const url = servers[0]?.url ?? '';
+    const create = (name: string, count: number) =>
+      withClient(url, async (nc, jsm) => {
+        const replicas = isCluster ? 3 : 1;
+        if (name === 'KV_settings') await eventually(() => nc.jetstream().views.kv('settings', { replicas }));
+        else await eventually(() => jsm.streams.add({ name, subjects: [`${name}.*`], num_replicas: replicas }));
+        const prefix = name === 'KV_settings' ? '$KV.settings' : name;
+        for (let id = 0; id < count; id += 1) await nc.jetstream().publish(`${prefix}.${id}`, `${name} ${id}`);
+      });
+    /** Restarts every server with an empty data directory. */
+    const wipe = async () => {
+      await Promise.all(servers.map((server) => server.end()));
+      for (const { storeDirectory } of servers) rmSync(join(storeDirectory, 'jetstream'), { recursive: true });
+      servers = await Promise.all(
+        servers.map(async (server) => cleanUp(await server.restart(), (each) => each.stop())),
+      );
+      await eventually(() => withClient(url, (_, jsm) => jsm.streams.names().next()));
+    };
+    for (const name of allStreams) await create(name, messageCounts[name]);
+    const original = await Promise.all(allStreams.map((name) => readPayloads(url, name)));
+    await createBackup(url, 'shop', temp('workspace', 'jetstream-backups'));
+    const vscode = cleanUp(await openWithContexts(temp(), { shop: { url } }), (each) => each.close());
+    await vscode.openContainer('JetStream');
+    await vscode.widenSideBar(480);
+    await vscode.expandTreeRow('Contexts', /^shop/);
+    await vscode.treeRow('Contexts', /^PAYMENTS/);
+    const assertRepaired = async () => {
+      await vscode.waitForNotification(/Restored 6 streams into shop: 357 messages/);
+      assert.deepEqual(await Promise.all(allStreams.map((name) => readPayloads(url, name))), original);
+      await vscode.treeRow('Contexts', /^PAYMENTS/);
+      await vscode.waitForTreeRowRemoval('Contexts', /lost data|data loss/);
+      await vscode.runCommand('Notifications: Clear All Notifications');
+    };
+    return { url, vscode, create, wipe, assertRepaired };
+  }
+
+  for (const [topology, isCluster] of [
+    ['a standalone server', false],
+    ['a cluster', true],
+  ] as const) {
+    it(`repairs three wipes of ${topology} with the defaults`, async () => {
+      const { vscode, create, wipe, assertRepaired } = await startScenario(isCluster);
+      const screenshot = (name: string) => vscode.screenshot(`lost-${isCluster ? 'cluster' : 'standalone'}-${name}`);
+
+      await wipe();
+      await vscode.treeRow('Contexts', /^shop.*6 streams lost data/);
+      await vscode.waitForNotification(/6 streams lost data in shop\. .* have 357 messages\./);
+      await screenshot('missing');
+      await vscode.clickNotification(headline, 'Restore Lost Streams…');
+      await vscode.review.press('Restore');
+      await assertRepaired();
+
+      await wipe();
+      for (const name of recreated) await create(name, 0);
+      await (await vscode.treeRow('Contexts', /^6 streams lost data/)).click();
+      await vscode.review.waitFor(/6 streams will be restored: 357 messages/);
+      await screenshot('empty');
+      await vscode.review.press('Delete and Replace');
+      await assertRepaired();
+      assert.doesNotMatch((await vscode.treeRows('Backups')).join(), /Safety backups/);
+
+      await wipe();
+      for (const name of recreated) await create(name, 1);
+      await vscode.treeRow('Contexts', /^ORDERS.*data loss.*1 message/);
+      await vscode.clickRowButton('Contexts', /^shop/, 'Restore Lost Streams…');
+      await vscode.review.waitFor(/The stream has 1 message now, which Replace moves to a safety backup/);
+      await vscode.review.waitFor(/6 streams will be restored: 357 messages/);
+      await screenshot('used');
+      await vscode.review.press('Delete and Replace');
+      for (const name of recreated) {
+        await vscode.waitForInputPrompt(new RegExp(`^${name} will be deleted`));
+        await vscode.typeInput(name);
+      }
+      await assertRepaired();
+      await vscode.expandTreeRow('Backups', /^Safety backups3/);
+      await vscode.treeRow('Backups', /ORDERS · safety backup before a replacement/);
+      await screenshot('repaired');
+    });
+  }
+
+  it('is offered by the backup, History, the map and the runbook after a backup of the wiped server', async () => {
+    const { vscode, create, wipe, assertRepaired } = await startScenario(false);
+    await vscode.collapseTreeRow('Contexts', /^shop/);
+    await wipe();
+    for (const name of recreated) await create(name, 0);
+    await vscode.runContextMenuEntry('Contexts', /^shop/, 'Back Up Account');
+    await vscode.waitForNotification(/6 streams lost data in shop/);
+    await vscode.treeRow('Contexts', /^shop.*6 streams lost data/);
+    await vscode.treeRow('Backups', /after data loss.*3 streams/);
+
+    await vscode.runContextMenuEntry('Contexts', /^shop/, 'Show Backup History');
+    const history = new HistoryPage(vscode.page);
+    await history.waitForHeadline(/after the data loss/);
+    await history.waitForDetails(/6 streams · 357 messages/);
+    await vscode.screenshot('lost-history');
+    await vscode.runCommand('Notifications: Clear All Notifications');
+    await history.frame.getByRole('alert').filter({ hasText: headline }).getByRole('button').click();
+    await vscode.review.waitFor(/6 streams will be restored: 357 messages/);
+    await vscode.review.close();
+
+    await vscode.runContextMenuEntry('Backups', /after data loss/, 'Restore Streams…');
+    await vscode.review.choose('ORDERS', 'Replace');
+    await vscode.review.waitFor(/has 200 messages from before a data loss that this restore does not repair/);
+    await vscode.review.close();
+
+    await vscode.runContextMenuEntry('Contexts', /^shop/, 'Assess Recovery…');
+    const map = new RecoveryMapPage(vscode.page);
+    await map.waitFor(headline);
+    await vscode.screenshot('lost-map');
+    await map.button('Restore Lost Streams…').click();
+    await vscode.review.waitFor(/6 streams will be restored: 357 messages/);
+    await vscode.review.close();
+
+    await vscode.runCommand('JetStream: Open Runbook');
+    await eventually(async () => assert.match(await vscode.editorText(), headline));
+    await vscode.screenshot('lost-runbook');
+    await locatePageButton(vscode, 'Restore Lost Streams…').first().click();
+    await vscode.review.press('Delete and Replace');
+    await assertRepaired();
+  });
+
+  it('says that a safety backup has newer messages, and leaves no loss after a rollback and a wipe', async () => {
+    const { url, vscode, wipe, assertRepaired } = await startScenario(false);
+    await withClient(url, async (nc) => {
+      for (let id = 0; id < 20; id += 1) await nc.jetstream().publish('ORDERS.new');
+    });
+    await vscode.runContextMenuEntry('Contexts', /^ORDERS/, 'Roll Back Stream…');
+    await vscode.waitForInputPrompt(/Drop all messages after/);
+    await vscode.typeInput('210');
+    await vscode.answerDialog('Roll Back');
+    await vscode.waitForInputPrompt(/ORDERS will lose 10 messages/);
+    await vscode.typeInput('ORDERS');
+    await vscode.waitForNotification(/Rolled back ORDERS/);
+    await wipe();
+    await vscode.clickNotification(headline, 'Restore Lost Streams…');
+    await vscode.review.waitFor(/The safety backup taken at .* has newer messages, up to sequence 220/);
+    await vscode.screenshot('lost-safety');
+    await vscode.review.press('Restore');
+    await assertRepaired();
+    await vscode.runContextMenuEntry('Contexts', /^shop/, 'Assess Recovery…');
+    await new RecoveryMapPage(vscode.page).waitFor('6 streams healthy');
+  });
+});

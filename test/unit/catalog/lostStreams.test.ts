@@ -1,0 +1,92 @@
+import assert from 'node:assert/strict';
+import { readCatalog } from '../../../src/engine/catalog/catalogReader';
+import { findLostStreams, fingerprintLosses } from '../../../src/engine/catalog/findLostStreams';
+import { findOtherBackups } from '../../../src/engine/catalog/findOtherBackups';
+import { toLiveAccount } from '../../../src/engine/catalog/liveState';
+import { useTempDir } from '../../support/disk/tempDir';
+import { buildLiveInfo, dayMs, liveDeployment, writeSet, type FakeStream } from './catalogSets';
+
+const daysAgo = (days: number) => Math.round(Date.now() - days * dayMs);
+const full = { first: 1, last: 500 };
+const empty = { first: 0, last: 0, messages: 0 };
+const inUse = { first: 1, last: 3, created: daysAgo(20) };
+
+describe('the streams that have lost data', () => {
+  const temp = useTempDir();
+  const read = () => readCatalog(temp(), 'test');
+  const toLive = (streams: Record<string, FakeStream>, missing: string[] = []) => {
+    const infos = Object.entries(streams).map(([name, stream]) => buildLiveInfo(name, stream));
+    return toLiveAccount({ streams: infos, missing, offline: [] }, { time: Date.now(), deployment: liveDeployment });
+  };
+  const listLost = async (streams?: Record<string, FakeStream>, missing?: string[]) => {
+    const lost = await findLostStreams(await read(), streams && (await toLive(streams, missing)));
+    return lost.map(
+      ({ name, isOld, lastVerifiedBackup }) => `${name} ${lastVerifiedBackup.messages}${isOld ? ' old' : ''}`,
+    );
+  };
+
+  it('include missing, empty and refilled streams that only the live server shows', async () => {
+    await writeSet(temp(), daysAgo(30), { EMPTY: full, MISSING: full, USED: full });
+    assert.deepEqual(await listLost({ EMPTY: empty, USED: inUse }), ['EMPTY 500', 'MISSING 500', 'USED 500']);
+    assert.deepEqual(await listLost(), []);
+  });
+
+  it('exclude deleted streams and streams whose servers do not respond', async () => {
+    await writeSet(temp(), daysAgo(30), { DELETED: full, KEPT: full, SILENT: full });
+    assert.deepEqual(await listLost({ KEPT: full }, ['SILENT']), []);
+  });
+
+  it('have their backup from before the loss although a later one exists', async () => {
+    await writeSet(temp(), daysAgo(30), { A: full, B: full });
+    await writeSet(temp(), daysAgo(0.5), { A: inUse, B: empty });
+    assert.deepEqual(await listLost({ A: inUse, B: empty }), ['A 500', 'B 500']);
+    assert.deepEqual(await listLost(), ['A 500', 'B 500']);
+  });
+
+  it('are old if the stream has been in use for more than a day since, but not if it is still empty', async () => {
+    await writeSet(temp(), daysAgo(30), { A: full, B: full });
+    await writeSet(temp(), daysAgo(2), { A: inUse, B: empty });
+    assert.deepEqual(await listLost({ A: inUse, B: empty }), ['A 500 old', 'B 500']);
+  });
+
+  it('are old if the last backup revealed them and another stream has lost data since', async () => {
+    await writeSet(temp(), daysAgo(30), { A: full, B: full });
+    await writeSet(temp(), daysAgo(0.5), { A: inUse, B: full });
+    assert.deepEqual(await listLost({ A: inUse, B: empty }), ['A 500 old', 'B 500']);
+  });
+
+  it('have a fingerprint that ignores new messages and follows every change of a loss', async () => {
+    await writeSet(temp(), daysAgo(30), { A: full, B: full });
+    const fingerprint = async (streams: Record<string, FakeStream>) =>
+      fingerprintLosses(await read(), await toLive(streams));
+    assert.equal(await fingerprint({ A: full, B: { first: 1, last: 900 } }), '');
+    assert.equal(await fingerprint({ A: inUse, B: full }), await fingerprint({ A: { ...inUse, last: 9 }, B: full }));
+    const states = [{ A: full, B: full }, { B: full }, { B: empty }, { A: empty, B: full }, { A: inUse, B: full }, {}];
+    assert.equal(new Set(await Promise.all(states.map(fingerprint))).size, states.length);
+  });
+});
+
+describe('the other backups of a restored stream', () => {
+  const temp = useTempDir();
+  const findOthers = async (set: string) => findOtherBackups(await readCatalog(temp(), 'test'), 'A', set);
+
+  it('include the backup from before a loss only if the restore does not repair it', async () => {
+    const before = await writeSet(temp(), daysAgo(30), { A: full });
+    const after = await writeSet(temp(), daysAgo(1), { A: inUse });
+    assert.deepEqual(
+      (await findOthers(after))?.beforeLosses.map(({ directory }) => directory),
+      [before],
+    );
+    assert.deepEqual((await findOthers(before))?.beforeLosses, []);
+  });
+
+  it('include a safety backup with newer messages, until a regular backup follows it', async () => {
+    const oldest = await writeSet(temp(), daysAgo(4), { A: full });
+    const last = await writeSet(temp(), daysAgo(3), { A: full });
+    await writeSet(temp(), daysAgo(2.5), { A: full }, { safety: 'replace' });
+    assert.equal((await findOthers(last))?.safety, undefined);
+    const safety = await writeSet(temp(), daysAgo(2), { A: { first: 1, last: 600 } }, { safety: 'replace' });
+    assert.equal((await findOthers(last))?.safety?.directory, safety);
+    assert.equal((await findOthers(oldest))?.safety, undefined);
+  });
+});
