@@ -126,6 +126,7 @@ describe('Restore Lost Streams in the workbench', () => {
     await history.waitForHeadline(/after the data loss/);
     await history.waitForDetails(/6 streams · 357 messages/);
     await vscode.screenshot('lost-history');
+    assert.ok((await vscode.notifications()).filter((text) => headline.test(text)).length <= 1);
     await vscode.runCommand('Notifications: Clear All Notifications');
     await history.frame.getByRole('alert').filter({ hasText: headline }).getByRole('button').click();
     await vscode.review.waitFor(/6 streams will be restored: 357 messages/);
@@ -138,6 +139,7 @@ describe('Restore Lost Streams in the workbench', () => {
 
     await vscode.runContextMenuEntry('Contexts', /^shop/, 'Assess Recovery…');
     const map = new RecoveryMapPage(vscode.page);
+    await map.row('AUDIT').filter({ hasText: 'data loss' }).waitFor();
     await map.waitFor(headline);
     await vscode.screenshot('lost-map');
     await map.button('Restore Lost Streams…').click();
@@ -149,6 +151,8 @@ describe('Restore Lost Streams in the workbench', () => {
     await vscode.screenshot('lost-runbook');
     await locatePageButton(vscode, 'Restore Lost Streams…').first().click();
     await vscode.review.press('Delete and Replace');
+    await vscode.waitForTreeRowRemoval('Contexts', headline);
+    await vscode.expandTreeRow('Contexts', /^shop/);
     await assertRepaired();
   });
 

@@ -27,10 +27,13 @@ export async function buildTimelines(
     for (const [stream, { message }] of unsaved) addPoint(stream, toPoint(event, 'failed', undefined, message));
   }
   const resets = new Map<string, ResetEvent>();
+  const setsByStart = new Map(catalog.regularSets.map((set) => [set.started, set]));
   for await (const { stream, isOpen, reset } of findResets(catalog, yielder)) {
     const { before, after, seenAt, reason } = reset;
-    const id = `reset ${isOpen} ${after?.set.directory ?? Math.floor(seenAt / resetPeriodMs)}`;
-    const time = after?.set.started ?? seenAt;
+    // A missing stream has no restore point in the set that revealed its loss.
+    const revealing = after?.set ?? setsByStart.get(seenAt);
+    const id = `reset ${isOpen} ${revealing?.directory ?? Math.floor(seenAt / resetPeriodMs)}`;
+    const time = revealing?.started ?? seenAt;
     const directory = before?.set.directory;
     const event = resets.get(id) ?? { kind: 'reset', id, time, isOpen, streams: [], before: directory };
     if (event.before !== directory) event.before = undefined;

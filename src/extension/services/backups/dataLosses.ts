@@ -52,6 +52,8 @@ interface TrackedContext {
   fingerprint: string;
   /** Whether the next refresh notifies the user of a new loss. */
   shouldNotify: boolean;
+  /** Whether a backup has just reported the loss that the next refresh finds. */
+  isReported?: boolean;
   readonly comparisons: CoalescingRunner;
   readonly refreshes: CoalescingRunner;
 }
@@ -128,6 +130,7 @@ export class DataLosses implements Disposable {
   }
 
   private refreshLosses({ context: only, lossContexts = [] }: RefreshRequest): void {
+    for (const context of lossContexts) this.track(context).isReported = true;
     const known = this.listContexts().filter((context) => context === (only ?? context));
     for (const context of new Set([...known, ...lossContexts])) this.refresh(context);
   }
@@ -141,8 +144,9 @@ export class DataLosses implements Disposable {
     const lost = await this.findLosses(context, live ?? tracked.live);
     if (this.tracked.get(context) !== tracked) return;
     if (runner.runs.length > 0) return this.refresh(context);
-    const isNew = tracked.shouldNotify && lost.some(({ name, isOld }) => !isOld && !tracked.lost.has(name));
-    tracked.shouldNotify = false;
+    const isNew =
+      tracked.shouldNotify && !tracked.isReported && lost.some(({ name, isOld }) => !isOld && !tracked.lost.has(name));
+    tracked.shouldNotify = tracked.isReported = false;
     this.publish(context, lost, startedAt);
     const backups = lost.map(({ lastVerifiedBackup }) => lastVerifiedBackup);
     if (isNew) notifier.warn(describeDataLoss(context, backups), ...createDataLossActions(context));

@@ -9,15 +9,19 @@ import { t } from '../../ui/l10n';
  * backup, and adds the unfinished operations. No stream counts twice, and simulated results do not count.
  *
  * @param overdue Names of the overdue streams by context.
+ * @param lost The streams that the badge of the Contexts view counts. The activity bar shows the sum of the badges.
  */
 export function createRecoveryBadge(
   shown: ShownRecovery | undefined,
   overdue: ReadonlyMap<string, ReadonlySet<string>>,
   unfinishedOperations = 0,
+  lost: ReadonlyMap<string, unknown> = new Map(),
 ): ViewBadge | undefined {
   const { report, supposed: simulatedLostServers = [], context: assessed = '' } = shown ?? {};
   const needingAttention =
-    report === undefined || simulatedLostServers.length > 0 ? [] : listStreamsNeedingAction(report);
+    report === undefined || simulatedLostServers.length > 0
+      ? []
+      : listStreamsNeedingAction(report).filter((name) => !lost.has(name));
   const counted = new Set(needingAttention);
   const counts = [
     { count: unfinishedOperations, text: countOf(unfinishedOperations, 'unfinished operation') },

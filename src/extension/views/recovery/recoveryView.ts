@@ -43,8 +43,12 @@ export function createRecoveryView(services: RecoveryServices): Disposable {
   const view = owned.add(createRowView(viewIds.recovery, tree));
   followedRecovery.setViewVisible(view.visible);
   owned.add(view.onDidChangeVisibility(({ visible }) => followedRecovery.setViewVisible(visible)));
-  const updateBadge = () =>
-    (view.badge = createRecoveryBadge(recoveries.shown, lastBackups.allOverdue(), operations.interrupted.length));
+  const updateBadge = () => {
+    const { shown } = recoveries;
+    const lost = shown && losses.of(shown.context);
+    view.badge = createRecoveryBadge(shown, lastBackups.allOverdue(), operations.interrupted.length, lost);
+  };
+  owned.add(losses.onDidChange(updateBadge));
   owned.add(lastBackups.onDidChange(updateBadge));
   owned.add(
     operations.onDidChange(() => {

@@ -2,7 +2,7 @@ import type { LostStream, VerifiedBackup } from '../../../../engine';
 import { countOf, describeTime, describeTimestamp, formatFirstNames } from '../../../ui/format';
 import { t } from '../../../ui/l10n';
 import type { RowChoice } from './readChoices';
-import type { ExistingStream, ReviewRow } from './reviewRow';
+import { isUpload, type ExistingStream, type ReviewRow } from './reviewRow';
 
 const maxNames = 10;
 
@@ -45,6 +45,17 @@ export function describeLoss({ row, action }: RowChoice, existing: ExistingStrea
     count > 0 && action !== 'replace' && t('The stream keeps its {0}, and its data loss stays open.', messages),
   ];
   return sentences.filter((sentence) => sentence !== false);
+}
+
+/** Names the streams that have a warning of {@link describeOtherBackups}, because their rows can be out of view. */
+export function summarizeOtherBackups(choices: readonly RowChoice[]): string[] {
+  const affected = choices.filter(({ row, action }) => isUpload(action) && describeOtherBackups(row).length > 0);
+  if (affected.length === 0 || choices.length === 1) return [];
+  const names = formatFirstNames(
+    affected.map(({ row }) => row.stream),
+    maxNames,
+  );
+  return [t('Other backups have messages of {0} that this restore leaves out. The details are below.', names)];
 }
 
 /** Returns a warning for each other backup with messages that the row's backup lacks. */
