@@ -144,7 +144,7 @@ export function createServices(context: ExtensionContext): Services {
   const fileContexts = new FileContexts(contexts, backupSets);
   const drift = new DriftTracker(backupSets, requests, log);
   const lastBackups = new LastBackups(backupSets, settings, log);
-  const losses = new DataLosses({ contexts, connections, backupSets, lastBackups, runner, requests, notifier, log });
+  const losses = new DataLosses({ contexts, connections, backupSets, lastBackups, transfers, requests, notifier, log });
   const scheduleFolder = join(context.globalStorageUri.fsPath, 'schedules');
   const schedules = new Schedules(
     { contexts, transfers, undoFolders, runner, notifier, log },

@@ -54,9 +54,10 @@ export async function fingerprintLosses(catalog: Catalog, live: LiveAccount): Pr
     return hasReset ? [`${name} ${info?.state.messages === 0}`] : [];
   });
   const lines = suspects.flat();
+  if (lines.length === 0) return '';
   // The other streams decide whether a missing one was deleted or lost.
-  if (lines.length > 0) await mapYielding(live.streams, ([name, info]) => lines.push(`${name} ${info?.created}`));
-  return lines.join('\n');
+  await mapYielding(live.streams, ([name, info]) => lines.push(`${name} ${info?.created}`));
+  return [live.isComplete, ...lines].join('\n');
 }
 
 function isMissing(stream: string, { missingSince }: StreamHistory, live: LiveAccount | undefined): boolean {

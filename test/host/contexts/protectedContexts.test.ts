@@ -48,6 +48,7 @@ const documentCommands: (RowCommandName | OperationCommandName)[] = [
   'planChange',
   'undoPlan',
   'restoreEntry',
+  'restoreLostStreams',
   'resolveOperation',
 ];
 

@@ -3,6 +3,8 @@ import { readCatalog } from '../../../src/engine/catalog/catalogReader';
 import { findLostStreams, fingerprintLosses } from '../../../src/engine/catalog/findLostStreams';
 import { findOtherBackups } from '../../../src/engine/catalog/findOtherBackups';
 import { toLiveAccount } from '../../../src/engine/catalog/liveState';
+import { recordObservations } from '../../../src/engine/catalog/recordObservations';
+import { encodeLiveSample } from '../../../src/engine/catalog/streamSample';
 import { useTempDir } from '../../support/disk/tempDir';
 import { buildLiveInfo, dayMs, liveDeployment, writeSet, type FakeStream } from './catalogSets';
 
@@ -53,6 +55,14 @@ describe('the streams that have lost data', () => {
     await writeSet(temp(), daysAgo(30), { A: full, B: full });
     await writeSet(temp(), daysAgo(0.5), { A: inUse, B: full });
     assert.deepEqual(await listLost({ A: inUse, B: empty }), ['A 500 old', 'B 500']);
+  });
+
+  it('include a stream whose last backup was restored with a filter', async () => {
+    await writeSet(temp(), daysAgo(2), { A: full });
+    const sample = encodeLiveSample(buildLiveInfo('A', { ...full, messages: 20 }));
+    const restored = { stream: 'A', time: daysAgo(1), sample, isConfirmed: false, isRestored: true } as const;
+    await recordObservations([temp()], 'test', [restored]);
+    assert.deepEqual(await listLost(), ['A 500']);
   });
 
   it('have a fingerprint that ignores new messages and follows every change of a loss', async () => {

@@ -87,11 +87,10 @@ describe('the restore review', () => {
     });
     const live = { EMPTY: withMessages(0), USED: withMessages(2), OLD: withMessages(2), SILENT: { isLost: true } };
     const restorable = ['MISSING', ...Object.keys(live)];
-    const toLoss = (name: string) =>
-      ({ name, seenAt: 0, isOld: name === 'OLD', lastVerifiedBackup: { isDamaged: name === 'BROKEN' } }) as LostStream;
-    const lost = new Map([...restorable, 'BROKEN'].map((name) => [name, toLoss(name)]));
+    const toLoss = (name: string) => ({ name, seenAt: 0, isOld: name === 'OLD' }) as LostStream;
+    const lost = new Map(restorable.map((name) => [name, toLoss(name)]));
     const { review, settled } = openReview(restorable, { existing: Object.keys(live), live, preset: { lost } });
-    const { rows, notes } = await settled();
+    const { rows } = await settled();
     assert.deepEqual(
       review.choices.map(({ action }) => action),
       ['restore', 'replaceEmpty', 'replace', 'skip', 'skip'],
@@ -103,7 +102,6 @@ describe('the restore review', () => {
         .join(' ') ?? '';
     assert.match(notesOf('USED'), /has 2 messages now, which Replace moves to a safety backup/);
     assert.match(notesOf('OLD'), /earlier loss.* keeps its 2 messages/);
-    assert.match(notes[0]?.text ?? '', /backups of BROKEN from before the loss are damaged/);
   });
 
   it('skips an existing stream by default, without verifying its backup', async () => {

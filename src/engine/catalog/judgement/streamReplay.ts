@@ -230,12 +230,8 @@ export class StreamReplay {
 
   /** Returns whether the result of a restore is the last good state before a reset that is not yet repaired. */
   private isRestoredBy({ era, restoredAt }: Ending, result: StreamSample): boolean {
-    return restoredAt === undefined && this.isLastBackedUpState(era, result);
-  }
-
-  private isLastBackedUpState(era: Era, state: StreamSample): boolean {
-    const backedUp = this.findLastGoodPoint(era)?.sample;
-    return backedUp?.lastSeq === state.lastSeq && backedUp.lastTime === state.lastTime;
+    const lost = restoredAt === undefined ? this.findLastGoodPoint(era)?.sample : undefined;
+    return lost !== undefined && endsLike(lost, result);
   }
 
   /** Ends the current era if a state reveals a reset, and resumes an earlier era if the state has its messages again. */
@@ -254,7 +250,10 @@ export class StreamReplay {
     });
     // A rollback or purge records a state that is later than the last backup. Restoring that backup is the best that
     // the user can do after a loss, so it must not open a reset that asks for the same backup again.
-    const isIntended = change.isConfirmed || (change.isRestored && this.isLastBackedUpState(this.current, sample));
+    const backedUp = change.isRestored ? this.findLastGoodPoint(this.current)?.sample : undefined;
+    // A filtered restore has the last sequence of its backup too, but not all of its messages.
+    const isLastBackup = backedUp !== undefined && endsLike(backedUp, sample) && sample.messages >= backedUp.messages;
+    const isIntended = change.isConfirmed === true || isLastBackup;
     const loss = isIntended || tip === undefined ? undefined : find(stream, tip.sample, state);
     if (tip !== undefined && loss !== undefined) {
       const finding = this.createFinding(loss.kind, tip.time, time, change.isMissing ? missingReason : loss.reason);
@@ -325,6 +324,10 @@ interface Change {
   isConfirmed?: boolean;
   isRestored?: boolean | undefined;
   isMissing?: boolean;
+}
+
+function endsLike(a: StreamSample, b: StreamSample): boolean {
+  return a.lastSeq === b.lastSeq && a.lastTime === b.lastTime;
 }
 
 /** Returns whether release fe4dc63 or an earlier one recorded a state, so that the rules of that release apply to it. */

@@ -22,7 +22,7 @@ export interface BackupHistory {
   lastRun: HistoryRun | undefined;
   /** The newest good regular backup, preferably one with messages. Undefined if there is none. */
   lastGoodBackup: SetEvent | undefined;
-  /** The same among the backups from before the latest data loss. Undefined if no loss is open. */
+  /** The newest good regular backup from before the latest data loss. Undefined if no loss is open. */
   lastBackupBeforeLoss: SetEvent | undefined;
   /** The last drill that tested more than safety backups. */
   lastDrill: DrillEvent | undefined;
@@ -44,8 +44,7 @@ export interface SetEvent extends EventBase {
   directory: string;
   /** `failed` means that the set has none of the requested streams. */
   condition: BackupCondition | 'failed';
-  /** Undefined if the manifest cannot be read. */
-  /** `bytes` is the size of the messages, not of the files. */
+  /** Undefined if the manifest cannot be read. `bytes` is the size of the messages, not of the files. */
   contents?: { streams: number; messages: number; bytes: number; hasMessages: boolean; isEncrypted: boolean };
   /** Whether the run was limited to selected streams. Undefined if the manifest cannot be read. */
   hasSelection?: boolean;

@@ -12,7 +12,7 @@ type StreamsByName = ReadonlyMap<string, SeenStream>;
 export function assessUnreachable(stream: SeenStream, streamsByName: StreamsByName): StreamVerdict {
   const { name, peers, lastVerifiedBackup, mirrorOf } = stream;
   const backup = restorableBackupOf(lastVerifiedBackup);
-  const damageNote = lastVerifiedBackup?.isDamaged ? ` The stream was reset.${describeDamage(lastVerifiedBackup)}` : '';
+  const damageNote = lastVerifiedBackup?.isDamaged ? ` The stream lost data.${describeDamage(lastVerifiedBackup)}` : '';
   const salvageNote = describeSalvage(name, lastVerifiedBackup);
   const offline = peers.filter(isOffline);
   const servers = offline.length === 0 ? 'its servers' : formatServerNames(offline);

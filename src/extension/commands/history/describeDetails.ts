@@ -40,7 +40,11 @@ export function describeDetails(selected: SelectedPoint, hasLoss: boolean): Deta
     ),
     lines: lines.filter((line) => line !== '').map(toDisplayText),
     notes: problems.map((text) => createNote(severity, text)),
-    actions: (findPointBackup(selected)?.actions ?? []).map((each) => ({ name: each, label: actions[each].label(), isPrimary: !hasLoss && each.startsWith('restore') })),
+    actions: (findPointBackup(selected)?.actions ?? []).map((each) => ({
+      name: each,
+      label: actions[each].label(),
+      isPrimary: !hasLoss && each.startsWith('restore'),
+    })),
   };
 }
 

@@ -2,7 +2,7 @@ import { BackupError, type LostStream } from '../../../engine';
 import { groupBy } from '../../../engine/helpers';
 import { BackupSets } from '../../services/backups/backupSets';
 import type { DataLosses } from '../../services/backups/dataLosses';
-import { describeTimestamp } from '../../ui/format';
+import { describeTimestamp, formatFirstNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { createCommandAction, type Notifier } from '../../ui/notify';
 import { withWaitingIndicator } from '../../ui/progress';
@@ -11,7 +11,6 @@ import type { RowCommand } from '../options/command';
 import { getSingleContext } from '../options/selection';
 import type { RestorePrompts } from './restorePrompts';
 import type { RestoreSource } from './restoreSource';
-import { describeUnrestorable } from './review/describeLosses';
 
 /** Creates the command that opens the review with each lost stream's last backup from before the loss. */
 export function createRestoreLostStreamsCommand(
@@ -26,16 +25,23 @@ export function createRestoreLostStreamsCommand(
     if (context === undefined) return;
     const selected = selection.contexts[0]?.streams;
     backupSets.remote.reload();
-    const found = await withWaitingIndicator(t('Checking {0} for data loss', context), losses.check(context));
+    const { lost: found, doubts } = await withWaitingIndicator(
+      t('Checking {0} for data loss', context),
+      losses.check(context),
+    );
     const lost = found.filter(({ name }) => selected?.includes(name) ?? true);
+    if (lost.length === 0 && doubts.length > 0) {
+      const text = t('Could not determine whether {0} has lost data. {1}', context, doubts.join(' '));
+      return notifier.warn(text, createCommandAction(t('Try Again'), 'restoreLostStreams', { context }));
+    }
     if (lost.length === 0) {
       const restoreOther = createCommandAction(t('Restore Streams…'), 'restoreStream', { context });
       return notifier.info(t('There is no data loss to repair in {0}.', context), restoreOther);
     }
     const sources = groupByBackup(lost);
     if (sources.length === 0) throw new BackupError('archiveDamaged', describeUnrestorable(lost).join(' '));
-    const preset = { lost: new Map(lost.map((stream) => [stream.name, stream])) };
-    await restores.restoreInto(context, sources, preset);
+    const warnings = [...doubts, ...describeUnrestorable(lost)];
+    await restores.restoreInto(context, sources, { lost: new Map(lost.map((each) => [each.name, each])), warnings });
   };
 }
 
@@ -46,4 +52,16 @@ function groupByBackup(lost: readonly LostStream[]): RestoreSource[] {
     name: t('the backup taken at {0}', describeTimestamp(group[0]?.lastVerifiedBackup.takenAt ?? '')),
     streams: group.map(({ name }) => name),
   }));
+}
+
+/** Returns the warning about the lost streams that have no good backup from before the loss, if there are any. */
+function describeUnrestorable(lost: readonly LostStream[]): string[] {
+  const names = lost.flatMap(({ name, lastVerifiedBackup }) => (lastVerifiedBackup.isDamaged ? name : []));
+  if (names.length === 0) return [];
+  return [
+    t(
+      'The backups of {0} from before the loss are damaged or unverified. Run Verify Backup to see what is left of them.',
+      formatFirstNames(names, 10),
+    ),
+  ];
 }

@@ -11,7 +11,7 @@ import {
   type LostStream,
   type StreamListing,
 } from '../../../engine';
-import { CoalescingRunner } from '../../../engine/helpers';
+import { CoalescingRunner, isWithin } from '../../../engine/helpers';
 import { contextKeys } from '../../ids';
 import { t } from '../../ui/l10n';
 import type { Log } from '../../ui/log';
@@ -21,25 +21,27 @@ import type { Connections } from '../contexts/connections';
 import type { Contexts } from '../contexts/contexts';
 import { Disposables } from '../disposables';
 import type { RefreshRequest, RefreshRequests } from '../refreshRequests';
-import type { Runner } from '../runs/runner';
+import { Transfers } from '../runs/transfers';
 import type { BackupSets } from './backupSets';
 import type { LastBackups } from './lastBackups';
+import { describeUnreadLocation } from './listedBackup';
 
 interface DataLossServices {
   contexts: Contexts;
   connections: Connections;
   backupSets: BackupSets;
   lastBackups: LastBackups;
-  runner: Runner;
+  transfers: Transfers;
   requests: RefreshRequests;
   notifier: Notifier;
   log: Log;
 }
 
-export interface DataLossChange {
-  context: string;
-  /** The streams whose loss has appeared, changed or ended. */
-  streams: readonly string[];
+/** The result of comparing a server with its backups. */
+export interface DataLossCheck {
+  lost: LostStream[];
+  /** Sentences about what could not be read. If there are any, `lost` may lack streams or their newest backups. */
+  doubts: string[];
 }
 
 interface TrackedContext {
@@ -48,12 +50,10 @@ interface TrackedContext {
   checkedAt: number;
   /** The last known state of the server. */
   live?: LiveAccount;
-  /** The result of `fingerprintLosses` for the tree's last listing. */
+  /** The result of `fingerprintLosses` for the last comparison. */
   fingerprint: string;
-  /** Whether the next refresh notifies the user of a new loss. */
-  shouldNotify: boolean;
-  /** Whether a backup has just reported the loss that the next refresh finds. */
-  isReported?: boolean;
+  /** What has requested the next refresh. Only a listing leads to a notification, because a backup shows its own. */
+  triggers: Set<'listing' | 'backup'>;
   readonly comparisons: CoalescingRunner;
   readonly refreshes: CoalescingRunner;
 }
@@ -61,8 +61,9 @@ interface TrackedContext {
 /** Tracks which streams of each context have lost data, so that the tree, History and notifications agree. */
 export class DataLosses implements Disposable {
   private readonly owned = new Disposables();
-  private readonly changes = this.owned.add(new EventEmitter<DataLossChange>());
-  readonly onDidChange: Event<DataLossChange> = this.changes.event;
+  private readonly changes = this.owned.add(new EventEmitter<string>());
+  /** Fires with the name of a context whose losses have changed. */
+  readonly onDidChange: Event<string> = this.changes.event;
   private readonly tracked = new Map<string, TrackedContext>();
 
   constructor(private readonly services: DataLossServices) {
@@ -78,8 +79,9 @@ export class DataLosses implements Disposable {
     return this.tracked.get(context)?.lost ?? new Map();
   }
 
+  /** Returns the contexts with a loss, except those that have never been reached, such as one that only a backup names. */
   listContexts(): string[] {
-    return [...this.tracked].flatMap(([context, { lost }]) => (lost.size === 0 ? [] : context));
+    return [...this.tracked].flatMap(([context, { lost, live }]) => (lost.size > 0 && live ? context : []));
   }
 
   /**
@@ -88,7 +90,8 @@ export class DataLosses implements Disposable {
    * @param time Time before the listing was requested, in milliseconds since 1970.
    */
   async recordListing(context: string, listing: StreamListing, api: JetStreamApi, time: number): Promise<void> {
-    this.track(context).live = await toLiveAccount(listing, { time, deployment: readDeployment(api) });
+    const tracked = this.track(context);
+    keepNewerState(tracked, await toLiveAccount(listing, { time, deployment: readDeployment(api) }));
     this.compareListing(context);
   }
 
@@ -97,11 +100,13 @@ export class DataLosses implements Disposable {
    *
    * @throws BackupError if the streams cannot be listed.
    */
-  async check(context: string): Promise<LostStream[]> {
+  async check(context: string): Promise<DataLossCheck> {
+    const tracked = this.track(context);
     const startedAt = Date.now();
-    const lost = await this.findLosses(context, await this.services.connections.use(context, readLiveAccount));
-    this.publish(context, lost, startedAt);
-    return lost;
+    keepNewerState(tracked, await this.services.connections.use(context, readLiveAccount));
+    const check = await this.findLosses(context, tracked);
+    this.publish(context, tracked, check.lost, startedAt);
+    return check;
   }
 
   /** Checks a context in the background. Uses only the backups if it may not connect or the server does not respond. */
@@ -124,32 +129,39 @@ export class DataLosses implements Disposable {
       if (catalog === undefined || tracked.live === undefined) return;
       const fingerprint = await fingerprintLosses(catalog, tracked.live);
       if (fingerprint === tracked.fingerprint) return;
-      Object.assign(tracked, { fingerprint, shouldNotify: true });
+      tracked.fingerprint = fingerprint;
+      tracked.triggers.add('listing');
       this.refresh(context);
     });
   }
 
   private refreshLosses({ context: only, lossContexts = [] }: RefreshRequest): void {
-    for (const context of lossContexts) this.track(context).isReported = true;
-    const known = this.listContexts().filter((context) => context === (only ?? context));
-    for (const context of new Set([...known, ...lossContexts])) this.refresh(context);
+    for (const context of lossContexts) this.track(context).triggers.add('backup');
+    for (const [context, { lost }] of this.tracked)
+      if (lossContexts.includes(context) || (lost.size > 0 && context === (only ?? context))) this.refresh(context);
   }
 
   private async refreshNow(context: string, tracked: TrackedContext): Promise<void> {
-    const { runner, notifier } = this.services;
+    const { transfers, notifier } = this.services;
     // A replace or a deletion looks like a loss until it has ended and recorded its change.
-    await runner.waitUntilIdle();
+    await Promise.allSettled(transfers.listPendingChanges(context));
     const startedAt = Date.now();
-    const live = await this.readIfAllowed(context).catch(() => undefined);
-    const lost = await this.findLosses(context, live ?? tracked.live);
+    const triggers = tracked.triggers;
+    tracked.triggers = new Set();
+    keepNewerState(tracked, await this.readIfAllowed(context).catch(() => undefined));
+    const { lost } = await this.findLosses(context, tracked);
     if (this.tracked.get(context) !== tracked) return;
-    if (runner.runs.length > 0) return this.refresh(context);
-    const isNew =
-      tracked.shouldNotify && !tracked.isReported && lost.some(({ name, isOld }) => !isOld && !tracked.lost.has(name));
-    tracked.shouldNotify = tracked.isReported = false;
-    this.publish(context, lost, startedAt);
+    if (transfers.listPendingChanges(context).length > 0) {
+      for (const trigger of triggers) tracked.triggers.add(trigger);
+      return this.refresh(context);
+    }
+    // A trigger that arrived during this refresh may concern the loss that it has found.
+    const hasTrigger = (name: 'listing' | 'backup') => triggers.has(name) || tracked.triggers.has(name);
+    const isNew = lost.some(({ name, isOld }) => !isOld && !tracked.lost.has(name));
+    this.publish(context, tracked, lost, startedAt);
+    if (!isNew || !hasTrigger('listing') || hasTrigger('backup')) return;
     const backups = lost.map(({ lastVerifiedBackup }) => lastVerifiedBackup);
-    if (isNew) notifier.warn(describeDataLoss(context, backups), ...createDataLossActions(context));
+    notifier.warn(describeDataLoss(context, backups), ...createDataLossActions(context));
   }
 
   private async readIfAllowed(context: string): Promise<LiveAccount | undefined> {
@@ -159,26 +171,40 @@ export class DataLosses implements Disposable {
   }
 
   /** Reads the catalog after the server, so that it has the record of every change that the server shows. */
-  private async findLosses(context: string, live: LiveAccount | undefined): Promise<LostStream[]> {
-    return await findLostStreams((await this.services.backupSets.readCatalog(context)).catalog, live);
+  private async findLosses(context: string, { live, lost: known }: TrackedContext): Promise<DataLossCheck> {
+    const { catalog, unread } = await this.services.backupSets.readCatalog(context);
+    const found = await findLostStreams(catalog, live);
+    const doubts = [
+      ...unread.map(describeUnreadLocation),
+      ...(live?.isComplete === false
+        ? [t('The list of streams is unreliable, because streams are being created or deleted.')]
+        : []),
+    ];
+    // A known loss does not end because its evidence is unavailable.
+    const names = new Set(found.map(({ name }) => name));
+    const isUnknown = ({ name, lastVerifiedBackup: { directory } }: LostStream) =>
+      unread.some(({ url }) => isWithin(directory, url)) || (live?.isComplete === false && !live.streams.has(name));
+    return {
+      lost: [...found, ...[...known.values()].filter((each) => !names.has(each.name) && isUnknown(each))],
+      doubts,
+    };
   }
 
-  private publish(context: string, found: readonly LostStream[], checkedAt: number): void {
-    const tracked = this.track(context);
-    if (checkedAt < tracked.checkedAt) return;
+  private publish(context: string, tracked: TrackedContext, found: readonly LostStream[], checkedAt: number): void {
+    if (this.tracked.get(context) !== tracked || checkedAt < tracked.checkedAt) return;
     const before = tracked.lost;
     const lost = new Map(found.map((stream) => [stream.name, stream]));
     Object.assign(tracked, { lost, checkedAt });
     const names = new Set([...before.keys(), ...lost.keys()]);
-    const streams = [...names].filter((name) => keyOf(before.get(name)) !== keyOf(lost.get(name)));
-    if (streams.length === 0) return;
-    void commands.executeCommand('setContext', contextKeys.hasDataLoss, this.listContexts().length > 0);
-    this.changes.fire({ context, streams });
+    if ([...names].every((name) => keyOf(before.get(name)) === keyOf(lost.get(name)))) return;
+    const hasDataLoss = [...this.tracked.values()].some((each) => each.lost.size > 0);
+    void commands.executeCommand('setContext', contextKeys.hasDataLoss, hasDataLoss);
+    this.changes.fire(context);
   }
 
   /** Discards the state of a context, which may no longer refer to the same server. */
   private forget(context: string): void {
-    this.publish(context, [], Infinity);
+    this.publish(context, this.track(context), [], Infinity);
     this.tracked.delete(context);
   }
 
@@ -187,7 +213,7 @@ export class DataLosses implements Disposable {
       lost: new Map(),
       checkedAt: 0,
       fingerprint: '',
-      shouldNotify: false,
+      triggers: new Set(),
       comparisons: new CoalescingRunner(),
       refreshes: new CoalescingRunner(),
     };
@@ -200,6 +226,10 @@ export class DataLosses implements Disposable {
       if (!isCancelled(error)) this.services.log.error(t('checking context {0} for data loss', context), error);
     });
   }
+}
+
+function keepNewerState(tracked: TrackedContext, live: LiveAccount | undefined): void {
+  if (live !== undefined && live.time >= (tracked.live?.time ?? 0)) tracked.live = live;
 }
 
 async function readLiveAccount(api: JetStreamApi): Promise<LiveAccount> {

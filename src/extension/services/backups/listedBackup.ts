@@ -6,6 +6,7 @@ import {
   type SetDrills,
   type SourceStream,
 } from '../../../engine';
+import { t } from '../../ui/l10n';
 import type { Condition } from './verifications';
 
 /** A folder that is searched for backups. */
@@ -54,6 +55,14 @@ export interface UnreadLocation {
   url: string;
   /** The reason. Its code is `timeout` while the location is still being read. */
   error: BackupError;
+}
+
+export function describeUnreadLocation({ url, error }: UnreadLocation): string {
+  return t(
+    'The backups in {0} are unknown, so a stream may have a newer backup than is shown. {1}',
+    url,
+    error.message,
+  );
 }
 
 /** Sorts entries without a backup time first, then backups from newest to oldest, then overwritten values. */

@@ -7,10 +7,9 @@ import {
   type RecoveryRequest,
   type VerifiedBackup,
 } from '../../../engine';
-import { t } from '../../ui/l10n';
 import type { StreamOrder } from '../../ui/texts/recoveryStatusLabels';
 import type { BackupSets } from '../backups/backupSets';
-import type { UnreadLocation } from '../backups/listedBackup';
+import { describeUnreadLocation, type UnreadLocation } from '../backups/listedBackup';
 import { signalOf } from '../runs/cancellation';
 import type { FailedRestores } from '../runs/failedRestores';
 import type { Runner } from '../runs/runner';
@@ -85,17 +84,15 @@ export class Recoveries implements Disposable {
   }
 
   /**
-   * Returns the newest verified backup of each stream that was not deleted, from all folders and remote locations. Does
-   * not query a server. `notes` describe the locations that could not be read.
+   * Returns the newest verified backup of each stream of a context, from all folders and remote locations. Does not
+   * query a server. `notes` describe the locations that could not be read.
    */
   async readVerifiedBackups(
     context: string,
     token?: CancellationToken,
   ): Promise<{ backups: ReadonlyMap<string, VerifiedBackup>; notes: string[] }> {
     const { catalog, unread } = await this.sets.readCatalog(context, signalOf(token));
-    const backups = await catalog.selectRecoveryBackups();
-    for (const stream of catalog.listDeletedStreams()) backups.delete(stream);
-    return { backups, notes: unread.map(describeUnreadLocation) };
+    return { backups: await catalog.selectRecoveryBackups(), notes: unread.map(describeUnreadLocation) };
   }
 
   /** Returns the state of each context that is in the view or held. */
@@ -150,14 +147,6 @@ export class Recoveries implements Disposable {
     ]);
     return { request: { settings, catalog, failures: this.failedRestores.of(context) }, unread };
   }
-}
-
-function describeUnreadLocation({ url, error }: UnreadLocation): string {
-  return t(
-    'The backups in {0} are unknown, so a stream may have a newer backup than is shown. {1}',
-    url,
-    error.message,
-  );
 }
 
 function withUnreadLocations(report: RecoveryReport, unread: readonly UnreadLocation[]): RecoveryReport {

@@ -77,11 +77,6 @@ export class Runner implements Disposable {
     return [...this.running.keys()];
   }
 
-  /** Resolves when no run is in progress. */
-  async waitUntilIdle(): Promise<void> {
-    while (this.running.size > 0) await Promise.allSettled(this.running.values());
-  }
-
   cancelAll(): void {
     for (const { cancel } of this.runs) cancel();
   }

@@ -57,6 +57,8 @@ type StartInContext<T> = (target: RestoreTarget, ctx: OperationContext) => Promi
 
 /** Runs backups and restores in the engine using this window's settings, and shows progress. */
 export class Transfers {
+  private readonly contextsByRun = new Map<Promise<unknown>, string>();
+
   constructor(
     private readonly settings: Settings,
     private readonly runner: Runner,
@@ -174,7 +176,14 @@ export class Transfers {
   /** Runs an operation in a context, with this window's settings for restores and safety backups. */
   async run<T>(context: string, { title, token }: RunOptions, start: StartInContext<T>): Promise<T> {
     const target = await this.buildRestoreTarget(context);
-    return await this.runner.run(title, (ctx) => start(target, ctx), token);
+    const result = this.runner.run(title, (ctx) => start(target, ctx), token);
+    this.contextsByRun.set(result, context);
+    return await result.finally(() => this.contextsByRun.delete(result));
+  }
+
+  /** Returns the results of the operations in progress that may replace or delete streams of a context. */
+  listPendingChanges(context: string): Promise<unknown>[] {
+    return [...this.contextsByRun].flatMap(([result, target]) => (target === context ? [result] : []));
   }
 
   /** Runs an operation that restores streams into a context, and records what it left behind. */

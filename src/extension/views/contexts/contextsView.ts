@@ -29,7 +29,7 @@ export class ContextsTree extends RowTree {
   ) {
     super(() => this.loadContextRows());
     const { connections, drift, lastBackups, losses, schedules } = services;
-    if (losses) this.listeners.add(losses.onDidChange(({ context }) => this.redrawContext(context)));
+    if (losses) this.listeners.add(losses.onDidChange((context) => this.redrawContext(context)));
     if (schedules) this.listeners.add(schedules.onDidChange((context) => this.redrawContext(context)));
     this.listeners.add(drift.onDidChange((change) => void this.handleDriftChange(change)));
     this.listeners.add(lastBackups.onDidChange((change) => this.handleBackupsChange(change)));

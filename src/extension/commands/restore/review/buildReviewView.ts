@@ -5,7 +5,7 @@ import { formatStreamNameOrCount, joinWithAnd } from '../../../ui/format';
 import { t } from '../../../ui/l10n';
 import { paginate } from '../../../ui/listView';
 import { describeFields } from './describeFields';
-import { describeOverwriteRisk, describeUnrestorable, summarizeOtherBackups } from './describeLosses';
+import { describeOverwriteRisk, summarizeOtherBackups } from './describeLosses';
 import { describeRow, listNotes, type RawNote } from './describeRow';
 import { createNote, toDisplayText } from '../../../ui/texts/displayText';
 import { sharedFields } from './parseReviewMessage';
@@ -48,7 +48,7 @@ export function buildReviewView(review: RestoreReview): ReviewView {
     ].map(toDisplayText),
     notes: [
       ...(refreshError === undefined ? [] : [createNote('error', refreshError.message)]),
-      ...describeUnrestorable(rows[0]?.preset.lost?.values() ?? []).map((text) => createNote('warning', text)),
+      ...(rows[0]?.preset.warnings ?? []).map((text) => createNote('warning', text)),
       ...summarizeOtherBackups(choices).map((text) => createNote('warning', text)),
       ...[...shared.values()].map(({ severity, text }) => createNote(severity, t('Each stream to restore: {0}', text))),
       ...(caution === undefined ? [] : [createNote('info', caution)]),

@@ -1,22 +1,10 @@
-import type { LostStream, VerifiedBackup } from '../../../../engine';
+import type { VerifiedBackup } from '../../../../engine';
 import { countOf, describeTime, describeTimestamp, formatFirstNames } from '../../../ui/format';
 import { t } from '../../../ui/l10n';
 import type { RowChoice } from './readChoices';
 import { isUpload, type ExistingStream, type ReviewRow } from './reviewRow';
 
 const maxNames = 10;
-
-/** Returns the warning about the lost streams that have no good backup from before the loss, if there are any. */
-export function describeUnrestorable(lost: Iterable<LostStream>): string[] {
-  const names = [...lost].flatMap(({ name, lastVerifiedBackup }) => (lastVerifiedBackup.isDamaged ? name : []));
-  if (names.length === 0) return [];
-  return [
-    t(
-      'The backups of {0} from before the loss are damaged or unverified. Run Verify Backup to see what is left of them.',
-      formatFirstNames(names, maxNames),
-    ),
-  ];
-}
 
 /** Returns the advice for a server that only failed to load the streams that the review would create. */
 export function describeOverwriteRisk(choices: readonly RowChoice[]): string[] {

@@ -30,6 +30,8 @@ export interface RestorePreset {
   as?: string;
   /** The streams that have lost data, by name. They are restored or replaced by default. */
   lost?: ReadonlyMap<string, LostStream>;
+  /** Warnings about the restore as a whole. */
+  warnings?: readonly string[];
 }
 
 /** One stream of a restore, with the user's choices. */
