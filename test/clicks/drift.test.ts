@@ -64,6 +64,7 @@ describe('configuration drift', () => {
       .getByRole('button', { name: 'Diff Configuration with Server' })
       .click();
     await waitForDiff();
+    await vscode.page.locator('.editor-actions').getByRole('button', { name: 'Apply…' }).waitFor();
     await vscode.screenshotInBothThemes('compare-one');
     await vscode.runCommand('View: Close All Editors');
     await diffTab().waitFor({ state: 'detached' });

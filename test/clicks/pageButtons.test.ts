@@ -91,12 +91,12 @@ describe('the buttons and colors of text pages', () => {
   });
 
   it('applies a diff with the server, and confirms the click if the plan has a warning', async () => {
+    const expectFirstSuggestion = (text: string, title: RegExp) =>
+      eventually(async () => assert.match((await vscode.findMatchingCommands(text))[0] ?? '', title));
+    await expectFirstSuggestion('JetStream', /^JetStream: Add Backup Location/);
+    for (const word of ['save', 'diff', 'apply'])
+      await expectFirstSuggestion(`JetStream ${word}`, new RegExp(`^JetStream: ${word} Configuration`, 'i'));
     await saveConfiguration();
-    for (const word of ['Save', 'Diff', 'Apply']) {
-      const [first = ''] = await vscode.findMatchingCommands(`JetStream ${word.toLowerCase()}`);
-      assert.match(first, new RegExp(`^JetStream: ${word} Configuration`));
-    }
-    assert.match((await vscode.findMatchingCommands('JetStream'))[0] ?? '', /^JetStream: Add /);
     await vscode.runCommand('JetStream: Back Up Account');
     await vscode.waitForNotification(/Backed up/);
     await deleteStream(server.url, 'EVENTS');
