@@ -64,7 +64,6 @@ export interface Services extends CommandServices {
   live: LiveUpdates;
   liveDocuments: LiveDocuments;
   operations: Operations;
-  schedules: Schedules;
 }
 
 /**

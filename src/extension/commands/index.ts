@@ -28,6 +28,7 @@ import type { RecoveryRefresher } from '../services/recovery/recoveryRefresher';
 import type { Resets } from '../services/recovery/resets';
 import type { Runbooks } from '../services/recovery/runbooks';
 import type { BackupDestinations } from '../services/runs/undoFolders';
+import { Schedules } from '../services/schedules/schedules';
 import type { Settings } from '../services/settings';
 import type { EncryptionKeys } from '../services/storage/encryptionKeys';
 import type { RemoteLocations } from '../services/storage/remoteLocations';
@@ -128,6 +129,7 @@ export interface CommandServices {
   runbooks: Runbooks;
   resets: Resets;
   losses: DataLosses;
+  schedules: Schedules;
   restoreCleanUps: RestoreCleanUps;
   peers: Peers;
   settings: Settings;

@@ -32,7 +32,7 @@ export interface HistoryScreenServices {
   backupSets: BackupSets;
   settings: Settings;
   losses: DataLosses;
-  schedules?: Schedules;
+  schedules: Schedules;
 }
 
 /** Interval between renderings that keep the displayed ages current. */
@@ -62,7 +62,7 @@ export class HistoryScreen {
       page: 'backupHistory',
       title: t('History of {0}', context),
       buildView: () =>
-        withNextBackup(buildHistoryView(context, this.state, this.reading, Date.now()), schedules?.stateOf(context)),
+        withNextBackup(buildHistoryView(context, this.state, this.reading, Date.now()), schedules.stateOf(context)),
       onMessage: (message) => this.handleMessage(message),
       onViewState: ({ visible }) => {
         if (visible === this.isVisible) return;
@@ -79,7 +79,7 @@ export class HistoryScreen {
     const timer = setInterval(() => this.panel.render(), ageIntervalMs);
     this.owned.add({ dispose: () => clearInterval(timer) });
     this.owned.add(sets.onDidChange(() => this.update()));
-    if (schedules !== undefined) this.owned.add(schedules.onDidChange(() => this.panel.render()));
+    this.owned.add(schedules.onDidChange(() => this.panel.render()));
     this.owned.add(losses.onDidChange(() => this.showLoss()));
     this.showLoss();
   }

@@ -3,7 +3,7 @@ import { escapeInvisible } from '../../../engine/helpers';
 import type { Resets } from '../../services/recovery/resets';
 import { countOf, describeTime, formatStreamNameOrCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import type { Notifier } from '../../ui/notify';
+import { createCommandAction, type Notifier } from '../../ui/notify';
 import { withWaitingIndicator } from '../../ui/progress';
 import { confirm, pickMany } from '../../ui/questions/ask';
 import type { ContextPrompts } from '../contexts/contextPrompts';
@@ -72,7 +72,8 @@ export function createAcceptResetCommand(
       const { streams } = await resets.accept(unresolvedResets, names);
       if (streams.length === 0)
         throw new BackupError('changedMeanwhile', t('The data loss was already repaired or accepted.'));
-      notifier.info(t('Accepted the data loss of {0}.', formatStreamNameOrCount(streams)));
+      const backUp = createCommandAction(t('Back Up Account'), 'backupAccount', { context });
+      notifier.info(t('Accepted the data loss of {0}.', formatStreamNameOrCount(streams)), backUp);
     },
   };
 }

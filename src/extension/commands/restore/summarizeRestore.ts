@@ -24,16 +24,20 @@ export function summarizeRestore(
   const [canceled, emptied, replaced] = groupableKinds.map(nameGroup);
   const savedIn = result.streams.find((each) => each.replaced?.now === 'replaced' && each.replaced.savedIn)?.replaced
     ?.savedIn;
+  const [outcome, match] = describeRestoreOutcome(context, result);
   const text = joinSentences([
     conclusion,
-    ...describeRestoreOutcome(context, result),
+    outcome,
+    match,
     ...describeFindings(findings.filter(({ kind }) => kind === 'loss')),
     canceled && t('The restores of {0} were canceled.', canceled),
     ...describeFindings(findings.filter(({ kind }) => kind !== 'loss' && !groupedKinds.includes(kind))),
     emptied && t('Replaced {0}, which had never held a message.', emptied),
     replaced && t('The safety backups of {0} are in {1}.', replaced, formatPath(dirname(savedIn ?? ''))),
   ]);
-  const headline = buildHeadline(assessment, conclusion, ...describeRestoreOutcome(context, result));
+  // A note such as that of expired messages matters more than the match with the backup.
+  const notes = describeFindings(findings.filter(({ severity, kind }) => severity === 'note' && kind === undefined));
+  const headline = buildHeadline(assessment, conclusion, outcome, ...notes, match);
   return { text, headline, needsAttention: needsAttention(assessment) };
 }
 

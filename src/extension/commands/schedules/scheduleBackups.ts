@@ -44,7 +44,7 @@ interface ScheduleCommandServices {
   contexts: Contexts;
   transfers: Transfers;
   notifier: Notifier;
-  schedules?: Schedules;
+  schedules: Schedules;
 }
 
 /** Creates the command that sets, changes or removes the backup schedule of a context. */
@@ -104,7 +104,7 @@ export function createScheduleBackupsCommand(
       // Keep `expectResets`, which has no prompt.
       const declared = existingSchedule?.expectResets && { expectResets: existingSchedule.expectResets };
       const schedule = { context, hours, directory, ...contents, ...time, ...retentionChoice, ...declared };
-      const state = await schedules?.save(schedule);
+      const state = await schedules.save(schedule);
       if (state !== undefined) confirmSchedule(state, notifier);
     },
   };
