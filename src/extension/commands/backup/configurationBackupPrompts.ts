@@ -10,7 +10,6 @@ import {
   type LiveComparison,
 } from '../../../engine';
 import { groupDigits, escapeInvisible } from '../../../engine/helpers';
-import { formatPlanValue } from '../../editors/planValues';
 import type { Comparisons } from '../../services/configuration/comparisons';
 import type { Configurations } from '../../services/configuration/configurations';
 import { runSequentially } from '../../services/runs/cancellation';
@@ -20,8 +19,8 @@ import { summarizeJudgement, type Summary } from '../../ui/describeFindings';
 import { t } from '../../ui/l10n';
 import { showModal } from '../../ui/questions/dialogs';
 import { createCommandAction, type NotificationAction, type Notifier } from '../../ui/notify';
+import { formatFieldValue } from '../../ui/texts/formatFieldValue';
 import type { BackupPrompts } from './backupPrompts';
-import type { ConfigurationPrompts } from '../plan/configurationPrompts';
 import type { Selection } from '../options/selection';
 
 /**
@@ -40,7 +39,7 @@ export class ConfigurationBackupPrompts {
   constructor(
     private readonly services: { configurations: Configurations; comparisons: Comparisons; notifier: Notifier },
     private readonly backups: BackupPrompts,
-    private readonly plans: ConfigurationPrompts,
+    private readonly plans: { review(request: Parameters<Configurations['plan']>[0]): Promise<unknown> },
   ) {}
 
   /** Backs up the selected contexts sequentially, each into its own folder. */
@@ -138,8 +137,8 @@ function buildOverwriteQuestion(
           '{0}: {1} is {2} in the file and {3} on the server.',
           name,
           field,
-          formatPlanValue(from),
-          formatPlanValue(to),
+          formatFieldValue(from),
+          formatFieldValue(to),
         ),
       );
     }),

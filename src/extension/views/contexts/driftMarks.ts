@@ -1,8 +1,9 @@
 import { basename } from 'node:path';
-import type { FieldChange, PlainValue } from '../../../engine';
+import type { FieldChange } from '../../../engine';
 import type { DriftState } from '../../services/configuration/contextDrift';
 import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
+import { formatFieldValue } from '../../ui/texts/formatFieldValue';
 import type { TooltipLine, TooltipNote } from '../buildTooltip';
 
 /** How a row differs from the files in the workspace. */
@@ -15,7 +16,6 @@ interface DriftMark {
 }
 
 const maxFieldsShown = 6;
-const maxValueLength = 80;
 
 /** Returns the decoration for a drift state. Undefined if the state is unknown or matches the file. */
 export function driftMarkOf(state: DriftState | undefined): DriftMark | undefined {
@@ -67,12 +67,5 @@ export function formatDriftLines(state: DriftState | undefined): TooltipLine[] {
 }
 
 function formatChangeLine({ field, from, to }: FieldChange): TooltipLine {
-  return [field, `${formatValue(to)} → ${formatValue(from)}`];
-}
-
-function formatValue(value: PlainValue): string {
-  if (value === null) return t('not set');
-  // Integers above 2^53 arrive as decimal strings.
-  const text = typeof value === 'string' && /^-?\d{16,}$/.test(value) ? value : JSON.stringify(value);
-  return text.length > maxValueLength ? `${text.slice(0, maxValueLength)}…` : text;
+  return [field, `${formatFieldValue(to)} → ${formatFieldValue(from)}`];
 }

@@ -1,5 +1,6 @@
 import type { IdentifiedSource } from '../../../backupSet/manifest/identifySource';
 import { ManifestCache } from '../../../backupSet/manifest/manifestCache';
+import { selectBackup, type Catalog } from '../../../catalog/catalog';
 import type { KnownBackups } from '../../../catalog/findConsumerBackups';
 import { isCancelled } from '../../../errors';
 import { restoreCommandName } from '../../../util/userTerms';
@@ -27,9 +28,7 @@ export async function warnOfEmptyStreams(
       if (outcome === 'backedUp' && messages > 0) sourceSets.set(name, set.path);
   }
   const findBackup = ({ change: { stream }, source }: PlannedConfiguration) =>
-    catalog?.histories
-      .get(stream)
-      ?.points.findLast((point) => (point.sample?.messages ?? 0) > 0 && catalog.isGood(point))?.set.directory ??
+    (catalog && findBackupWithMessages(catalog, stream)) ??
     sourceSets.get(stream) ??
     (source.form === 'archive' ? source.file : undefined);
   return items.map((item) => {
@@ -38,6 +37,14 @@ export async function warnOfEmptyStreams(
     const warning = `The stream will be empty, but a backup has its messages. To get them back, run ${restoreCommandName()} instead, with the backup ${backup}`;
     return { ...item, change: { ...item.change, warnings: [...item.change.warnings, warning] } };
   });
+}
+
+/** Returns the backup that Recovery recommends, which precedes an open data loss, or else the last one with messages. */
+function findBackupWithMessages(catalog: Catalog, stream: string): string | undefined {
+  const history = catalog.histories.get(stream);
+  const recommended = history && selectBackup(history);
+  if (recommended !== undefined && recommended.messages > 0 && !recommended.isDamaged) return recommended.directory;
+  return history?.points.findLast((point) => (point.sample?.messages ?? 0) > 0 && catalog.isGood(point))?.set.directory;
 }
 
 function skipUnlessCanceled(error: unknown): undefined {
