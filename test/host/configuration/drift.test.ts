@@ -127,7 +127,7 @@ describe('configuration drift in the Contexts tree', () => {
     await eventually(async () => assert.equal(await tree.readFilesSummary(), '1 differs'));
     const tooltip = (await tree.row('ORDERS')).tooltip()?.value ?? '';
     assert.match(tooltip, /Differs from stream\\_ORDERS\.json in 1 field\. Run Diff Configuration with Server/);
-    assert.match(tooltip, /max\\_msgs: -1&nbsp;→&nbsp;5/);
+    assert.match(tooltip, /max\\_msgs: \\-1&nbsp;→&nbsp;5/);
     replaceInFile(join(config, 'stream_ORDERS_consumer_NEW.json'), '"max_ack_pending": 1000', '"max_ack_pending": 7');
     rmSync(join(config, 'stream_ORDERS_consumer_DISPATCH.json'));
     rmSync(join(config, 'stream_EVENTS.json'));
