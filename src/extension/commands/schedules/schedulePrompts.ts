@@ -92,7 +92,7 @@ export async function promptForContents(
     },
     {
       label: t('Configuration only'),
-      detail: t('Saves the current stream settings. For files to keep in Git, use "Back Up Configuration".'),
+      detail: t('Saves the current stream settings. For files to keep in Git, use "Save Configuration".'),
       value: 'configuration',
     },
   ];

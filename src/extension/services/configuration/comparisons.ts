@@ -18,7 +18,7 @@ import {
   type SourceConfiguration,
 } from '../../../engine';
 import { contextKeys } from '../../ids';
-import { describeTime } from '../../ui/format';
+import { describeTime, formatFirstNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { BackupDocuments } from '../documents/backupDocuments';
 import { Disposables } from '../disposables';
@@ -116,7 +116,10 @@ export class Comparisons implements Disposable {
       return { name, left, leftIsEmpty: live === undefined, ...(right && { right }) };
     });
     const isWorkingFile = diffs.length === 1 && differing[0]?.left?.form === 'plain' && !(await isBackup(source.path));
-    const key = await openDiffs(diffs, { left: t('live in {0}', context), right: isWorkingFile ? t('file') : side });
+    // The title identifies a multi-diff editor, so it must differ for each set of streams that Apply would plan.
+    const names = diffs.length > 1 && compared.streams ? formatFirstNames(compared.streams, 5) : undefined;
+    const liveSide = names === undefined ? t('live in {0}', context) : t('{0} live in {1}', names, context);
+    const key = await openDiffs(diffs, { left: liveSide, right: isWorkingFile ? t('file') : side });
     if (key === undefined) return;
     const files = differing.flatMap(({ left }) => left?.file ?? []);
     const { consumer, ...request } = compared;

@@ -239,8 +239,15 @@ function contentVersionOf({ state }: StreamInfo): string {
 
 /** Returns the context value for the menu `when` clauses in `package.json`. */
 function contextValueOf(info: StreamInfo, isReset: boolean): string {
-  const { storage = 'file', mirror } = info.config;
-  return `stream ${storage}${isReset ? ' reset' : ''}${mayBeRestoreLeftover(info) ? ' left' : ''}${isClustered(info) ? ' clustered' : ''}${mirror === undefined ? '' : ' mirror'}`;
+  const { name, storage = 'file', mirror } = info.config;
+  const flags = [
+    bucketOf(name) && 'bucket',
+    isReset && 'reset',
+    mayBeRestoreLeftover(info) && 'left',
+    isClustered(info) && 'clustered',
+    mirror && 'mirror',
+  ];
+  return ['stream', storage, ...flags].filter(Boolean).join(' ');
 }
 
 function iconOf({ config }: StreamInfo): ThemeIcon {
