@@ -25,8 +25,6 @@ import type { StreamBackupStates } from './streamBackupStates';
 /** The remaining sets, each with the states of its streams. */
 type Sets = Map<string, Map<string, StreamBackupStates>>;
 
-const chainOptions = { incremental: true, memoryStreams: true, ignoresIncrementSize: true };
-
 /**
  * Changes, recreates and rewinds random streams between incremental backups and prunes. Then restores every remaining
  * restore point, and compares it with the stream at the time of its backup.
@@ -37,6 +35,12 @@ export async function runChainModel({ seed, origin, targets, quiet }: ModelRunOp
   const client = await PlainClient.connect(origin.url);
   const report = { steps: 0, backups: 0, increments: 0, live: 0, restores: 0, refused: 0, accepted: [], faults: [] };
   const sets: Sets = new Map();
+  const chainOptions = {
+    incremental: true,
+    memoryStreams: true,
+    ignoresIncrementSize: seed % 3 !== 0,
+    alwaysScansSequences: seed % 2 === 0,
+  };
   try {
     const streams = await createStreams(client, random, `C${seed}`, minorVersionOf(origin.version), {
       retention: 'limits',

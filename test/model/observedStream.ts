@@ -1,6 +1,9 @@
 import { inParallel } from '../../src/engine/util/async/inParallel';
 import type { PlainClient } from './plainClient';
 
+/** Maximum width of a stream whose sequences are each requested. */
+const maxPolledSequences = 20_000;
+
 /** A message as the server stores it. The headers and body are Base64-encoded. */
 export interface ObservedMessage {
   seq: number;
@@ -64,12 +67,29 @@ export async function readObservedStream(client: PlainClient, stream: string): P
   };
 }
 
+/** Reads the messages of a stream with long gaps. Each batch starts after the last message of the previous one. */
+async function walkMessages(client: PlainClient, stream: string, first: number): Promise<ObservedMessage[]> {
+  const found = new Map<number, ObservedMessage>();
+  const readNext = async (seq: number) =>
+    (await client.sendRequest<{ message?: ObservedMessage }>(`STREAM.MSG.GET.${stream}`, { seq, next_by_subj: '>' }))
+      .message;
+  for (let next: number | undefined = first; next !== undefined;) {
+    const from: number = next;
+    const batch = await Promise.all(Array.from({ length: 64 }, (_, index) => readNext(from + index)));
+    for (const message of batch) if (message !== undefined) found.set(message.seq, message);
+    const last = batch.at(-1);
+    next = last && last.seq + 1;
+  }
+  return [...found.values()];
+}
+
 async function readMessages(
   client: PlainClient,
   stream: string,
   first: number,
   last: number,
 ): Promise<ObservedMessage[]> {
+  if (last - first > maxPolledSequences) return await walkMessages(client, stream, first);
   const sequences = Array.from({ length: last - first + 1 }, (_, index) => first + index);
   const read = await inParallel(sequences, 64, async (seq) => {
     const { message } = await client.sendRequest<{ message?: ObservedMessage }>(`STREAM.MSG.GET.${stream}`, { seq });

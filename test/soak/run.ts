@@ -14,9 +14,12 @@ export const context = 'soak';
  */
 const hangTimeoutMs = 15 * 60_000;
 
-/** Returns the backup options for a scenario's increments, which are as large as their base. */
-export function getChainOptions({ incremental }: Scenario) {
-  return incremental ? { incremental, ignoresIncrementSize: true } : {};
+/**
+ * Returns the backup options for a scenario's increments, which are as large as their base. Even seeds scan the live
+ * sequences, as for a stream with too many gaps.
+ */
+export function getChainOptions({ incremental, seed }: Scenario) {
+  return incremental ? { incremental, ignoresIncrementSize: true, alwaysScansSequences: seed % 2 === 0 } : {};
 }
 
 export interface RunRequest {

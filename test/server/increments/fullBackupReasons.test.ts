@@ -60,10 +60,27 @@ eachServerTiered('a run with the incremental option', (server, version) => {
     await assertFullBackup(/maximum consumers limit reached \(10026\)/);
   });
 
-  it('takes a snapshot if more than a quarter of the messages are new', async () => {
+  it('takes a snapshot if most of the bytes are new, although few messages are', async () => {
     await backUp();
-    await publish(34);
-    await assertFullBackup(/More than 25%/);
+    await withServer((nc) => nc.jetstream().publish('log.big', randomBytes(20_000)));
+    await assertFullBackup(/More than 70% of the bytes/);
+  });
+
+  it('takes an increment if most of the messages are new, but few of the bytes', async () => {
+    await withServer((nc) => nc.jetstream().publish('log.big', randomBytes(200_000)));
+    await backUp();
+    await publish(400);
+    assert.deepEqual((await backUp()).stream.increment, { messages: 400 });
+  });
+
+  it('takes a snapshot once the increments are larger than their base', async () => {
+    await backUp();
+    for (let run = 1; run <= 2; run++) {
+      await publish(150);
+      const { stream } = await backUp({ ignoresIncrementSize: true });
+      assert.ok(stream.increment, stream.fullBecause);
+    }
+    await assertFullBackup(/larger than their base/);
   });
 
   it('takes a snapshot of a recreated stream @quick', async () => {

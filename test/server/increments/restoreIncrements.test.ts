@@ -152,7 +152,7 @@ eachServer('an incremental backup', (server, version) => {
       for (let count = 0; count < 12; count++)
         await nc.jetstream().publish('log.big', Buffer.alloc(1024 * 1024, count));
     });
-    const { set, stream } = await backUp();
+    const { set, stream } = await backUp(anySize);
     const state = await observe();
     assert.deepEqual(stream.increment, { messages: 12 }, stream.fullBecause);
     assert.deepEqual(await replaceFrom(set), state);

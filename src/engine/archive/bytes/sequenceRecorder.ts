@@ -6,6 +6,11 @@ import type { SequenceSet } from './sequenceSet';
 /** Maximum number of ranges. A server cannot list many more gaps in one reply. */
 export const maxSequenceRanges = 100_000;
 
+/** Maximum number of evenly spaced records that are held while it is unknown which of them are live. */
+const maxSpacedSamples = 2048;
+/** Number of equal parts into which the evenly spaced checkpoints divide the live messages. */
+const spacedParts = 16;
+
 const highHalfMultiplier = 0x1_0000_0000;
 
 /** Converts a timestamp in nanoseconds, rounded to a number, to that of a checkpoint. */
@@ -22,6 +27,12 @@ export class SequenceRecorder implements MessageObserver {
    * their distance from it roughly doubles, so one remains if a bucket overwrites its most recent keys.
    */
   private readonly samples: Checkpoint[] = [];
+  /**
+   * The first record and every `spacing`th after it. They provide a checkpoint close to the unchanged messages if a large
+   * part of a bucket is overwritten, or if a V1 archive ends with thousands of overwritten records.
+   */
+  private spacedSamples: Checkpoint[] = [];
+  private spacing = 1;
   private count = 0;
   private rangeCount = 0;
   private lastSeq = 0;
@@ -42,6 +53,10 @@ export class SequenceRecorder implements MessageObserver {
     this.isUsable &&= seq > this.lastSeq && seq <= Number.MAX_SAFE_INTEGER && this.rangeCount <= maxSequenceRanges;
     if (!this.isUsable) return;
     appendRange(this.blocks.at(-1)!.ranges, (this.lastSeq = seq));
+    if (this.count % this.spacing === 0 && this.spacedSamples.push([seq, nanoseconds]) === maxSpacedSamples) {
+      this.spacedSamples = this.spacedSamples.filter((_, at) => at % 2 === 0);
+      this.spacing *= 2;
+    }
     this.count++;
     this.samples[31 - Math.clz32(this.count & -this.count)] = [seq, nanoseconds];
   }
@@ -59,8 +74,10 @@ export class SequenceRecorder implements MessageObserver {
       if (ranges.length > maxSequenceRanges) return undefined;
     }
     if (countSequences(ranges) !== messageCount) return undefined;
-    const checkpoints = this.samples
-      .filter(([seq]) => containsRange(ranges, seq))
+    const isLive = ([seq]: Checkpoint) => containsRange(ranges, seq);
+    const spaced = this.spacedSamples.filter(isLive).reverse();
+    const step = Math.ceil(spaced.length / spacedParts);
+    const checkpoints = [...new Map([...this.samples.filter(isLive), ...spaced.filter((_, at) => at % step === 0)])]
       .map(([seq, nanoseconds]): Checkpoint => [seq, toCheckpointTime(nanoseconds)])
       .sort(([a], [b]) => a - b);
     return { ranges, checkpoints };

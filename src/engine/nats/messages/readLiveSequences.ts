@@ -19,21 +19,27 @@ export interface LiveSequences extends StreamInfo {
  * @throws BackupError as `apiRequest`; `serverError` if the stream has no leader
  */
 export async function readLiveSequences(connection: ServerConnection, stream: string): Promise<LiveSequences> {
-  const read = async (body?: JsonObject): Promise<LiveSequences> => {
-    const reply = await apiRequest(connection, ['STREAM', 'INFO', stream], `Reading stream ${stream}`, body, 30_000);
-    const { deleted, ...stateJson } = objectOf(reply['state']);
-    const info = toStreamInfo(reply);
-    // Without a leader, any replica replies, however far behind it is.
-    if (info.cluster !== undefined && info.cluster.leader === undefined)
-      throw new BackupError('serverError', `Stream ${stream} has no leader.`);
-    return { ...info, stateJson, ranges: buildRanges(info, listOf(deleted).map(numberOf)) };
-  };
-  const live = await read();
+  const live = await readStreamMoment(connection, stream);
   const { firstSeq, lastSeq, messages } = live.state;
   // The list has no pages, and a reply above `max_payload` would close a leaf node connection.
   const listBytes = (Number(lastSeq - firstSeq) + 1 - messages) * `${lastSeq},`.length;
   const shouldList = live.ranges === undefined && listBytes <= connection.info.maxPayload / 2;
-  return shouldList ? await read({ deleted_details: true }) : live;
+  return shouldList ? await readStreamMoment(connection, stream, { deleted_details: true }) : live;
+}
+
+/** Like {@link readLiveSequences}, with one request. Without `deleted_details`, a stream with gaps has no ranges. */
+export async function readStreamMoment(
+  connection: ServerConnection,
+  stream: string,
+  body?: JsonObject,
+): Promise<LiveSequences> {
+  const reply = await apiRequest(connection, ['STREAM', 'INFO', stream], `Reading stream ${stream}`, body, 30_000);
+  const { deleted, ...stateJson } = objectOf(reply['state']);
+  const info = toStreamInfo(reply);
+  // Without a leader, any replica replies, however far behind it is.
+  if (info.cluster !== undefined && info.cluster.leader === undefined)
+    throw new BackupError('serverError', `Stream ${stream} has no leader.`);
+  return { ...info, stateJson, ranges: buildRanges(info, listOf(deleted).map(numberOf)) };
 }
 
 /** Estimates the size of a stream's messages above a sequence from their average size. */

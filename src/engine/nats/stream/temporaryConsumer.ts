@@ -1,7 +1,7 @@
 import { BackupError, isBackupError } from '../../errors';
 import type { StreamConfig } from '../../model';
 import { apiRequest, serverCodes } from '../api/apiRequest';
-import { numberOf, objectOf } from '../api/replies';
+import { numberOf, objectOf, toClusterInfo } from '../api/replies';
 import { generateBackupConsumerName } from '../connection/readOnly';
 import type { ServerConnection } from '../connection/serverConnection';
 import { pullMessages, type PulledMessage } from './pullMessages';
@@ -10,6 +10,8 @@ import { pullMessages, type PulledMessage } from './pullMessages';
 const inactiveThreshold = 30e9;
 const idleTimeoutMs = 30_000;
 const maxPullMessages = 16_384;
+/** Maximum messages of one request for headers only. It is lower, because many such requests can share a connection. */
+const maxPullHeaders = 4096;
 /** Bounds on the bytes of one request. The first is small, because a server drops a client that falls 10 s behind. */
 const minPullBytes = 256 * 1024;
 const maxPullBytes = 8 * 1024 * 1024;
@@ -28,13 +30,21 @@ export class TemporaryConsumer {
     private readonly stream: string,
     private readonly name: string,
     private readonly maxMessages: number,
+    /** Name of the server whose replica the consumer reads. Undefined on a standalone server. */
+    readonly server: string | undefined,
   ) {}
 
-  /** @throws BackupError as `apiRequest` */
+  /**
+   * Creates a consumer, which reads nothing from the stream before the first call of {@link read}.
+   *
+   * @param isHeadersOnly Whether the server omits the bodies. It then also adds a header.
+   * @throws BackupError as `apiRequest`
+   */
   static async create(
     connection: ServerConnection,
     stream: StreamConfig,
     firstSeq: number,
+    { isHeadersOnly = false } = {},
   ): Promise<TemporaryConsumer> {
     const name = generateBackupConsumerName();
     const streamLimit = numberOf(objectOf(stream['consumer_limits'])['inactive_threshold']);
@@ -45,6 +55,7 @@ export class TemporaryConsumer {
       ack_policy: 'none',
       deliver_policy: 'by_start_sequence',
       opt_start_seq: firstSeq,
+      ...(isHeadersOnly && { headers_only: true }),
       mem_storage: true,
       num_replicas: 1,
       inactive_threshold: Math.min(inactiveThreshold, streamLimit || Infinity),
@@ -60,7 +71,8 @@ export class TemporaryConsumer {
       },
     );
     const serverLimit = numberOf(objectOf(reply['config'])['max_batch']);
-    return new TemporaryConsumer(connection, stream.name, name, Math.min(maxPullMessages, serverLimit || Infinity));
+    const maxMessages = Math.min(isHeadersOnly ? maxPullHeaders : maxPullMessages, serverLimit || Infinity);
+    return new TemporaryConsumer(connection, stream.name, name, maxMessages, toClusterInfo(reply['cluster'])?.leader);
   }
 
   /**

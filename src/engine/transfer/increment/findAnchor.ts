@@ -17,29 +17,31 @@ export const unlistableGapsReason = 'The server cannot list the deleted messages
  */
 export function findAnchor(parent: IncrementParent, live: LiveSequences): Checkpoint {
   assertContinues(parent, live, 0);
-  const { ranges = [], state } = live;
+  const { ranges, state } = live;
+  if (ranges === undefined) throw new Declined(unlistableGapsReason);
   if (state.messages === 0) throw new Declined('The stream is empty.');
   const anchor = parent.checkpoints.findLast(([seq]) => containsRange(ranges, seq));
   if (anchor === undefined) throw new Declined('The stream has too few messages in common with the previous backup.');
   assertContinues(parent, live, anchor[0]);
-  if (countSequences(clipRanges(ranges, anchor[0] + 1)) > parent.maxNewShare * state.messages)
-    throw new Declined(`More than ${100 * parent.maxNewShare}% of the messages are new.`);
+  // The server reports only the total size, and the sizes of the new messages can differ greatly from the old ones.
+  const keptBytes = countSequences(clipRanges(ranges, 0, anchor[0])) * parent.averageMessageBytes;
+  if (state.bytes - keptBytes > parent.maxNewShare * state.bytes)
+    throw new Declined(`More than ${100 * parent.maxNewShare}% of the bytes are new.`);
   return anchor;
 }
 
 /**
- * Checks that the parent has every live sequence up to `after`.
+ * Checks that the parent has every live sequence up to `after`, if the sequences are known.
  *
  * @throws Declined
  */
 export function assertContinues(
   parent: IncrementParent,
-  { created, state, ranges }: LiveSequences,
+  { created, state, ranges = [] }: LiveSequences,
   after: number,
 ): void {
   if (created !== parent.created) throw new Declined('The creation time of the stream has changed.');
   if (state.lastSeq < parent.lastSeq) throw new Declined('The last sequence is lower than in the previous backup.');
-  if (ranges === undefined) throw new Declined(unlistableGapsReason);
   if (!containsAllRanges(parent.ranges, clipRanges(ranges, 0, after)))
     throw new Declined('The stream has older messages that the previous backup lacks.');
 }

@@ -9,9 +9,12 @@ import { TemporaryConsumer } from '../../nats/stream/temporaryConsumer';
 import { appendRange, clipRanges, containsAllRanges, countSequences } from '../../util/sequenceRanges';
 import type { ReadStreamTask } from '../threads/incrementTasks';
 import { assertContinues, Declined, unlistableGapsReason } from './findAnchor';
+import { scanSequences, shouldScan } from './scanSequences';
 
 /** Maximum number of attempts to find a moment whose messages have all been received. */
 const maxAttempts = 5;
+/** Number of the newest messages that a scan reads first. */
+const recentMessageCount = 256;
 
 /** A stream at the moment of its backup. */
 export interface Moment extends LiveSequences {
@@ -24,6 +27,8 @@ export interface SpoolRequest {
   connection: ServerConnection;
   /** The stream before the consumer is created. */
   initial: LiveSequences;
+  /** Whether the sequences of `initial` had to be scanned. */
+  isScanned: boolean;
   /** The message after which to start. Undefined to read all messages. */
   anchor: Checkpoint | undefined;
   file: ArchiveSink;
@@ -70,22 +75,55 @@ class MessageSpool {
   }
 
   async findCompleteMoment(): Promise<Moment> {
-    const { task, connection, initial, anchor: [after] = [0] } = this.request;
+    const { task, initial, anchor: [after] = [0] } = this.request;
     // Catch up first, so that few messages can be removed between the moment and their delivery.
     await this.readUpTo(initial.state.lastSeq);
     if (this.uncheckedAnchor !== undefined) throw createAnchorError();
-    let isListed = true;
+    let { isScanned } = this.request;
+    let live = initial;
     for (let attempt = 1; attempt <= maxAttempts; attempt++) {
-      const live = await readLiveSequences(connection, task.stream);
-      const takenAt = new Date().toISOString();
-      if (task.parent !== undefined) assertContinues(task.parent, live, after);
-      const hasReadMore = await this.readUpTo(live.state.lastSeq);
-      const ranges = live.ranges ?? (hasReadMore ? undefined : this.inferRanges(live));
+      const moment = await this.readMoment(isScanned ? live : undefined);
+      live = moment;
+      if (task.parent !== undefined) assertContinues(task.parent, moment, after);
+      const { ranges } = moment;
       if (ranges !== undefined && containsAllRanges(this.received, clipRanges(ranges, after + 1)))
-        return { ...live, ranges, takenAt };
-      isListed = live.ranges !== undefined;
+        return { ...moment, ranges };
+      isScanned ||= shouldScan(task, moment);
     }
+    const isListed = isScanned || live.ranges !== undefined;
     throw new Declined(isListed ? 'Messages were removed faster than they could be read.' : unlistableGapsReason);
+  }
+
+  /**
+   * Reads the stream's state and sequences, and the messages up to its last sequence.
+   *
+   * @param toScan The stream at an earlier moment, if its sequences have to be scanned.
+   */
+  private async readMoment(toScan: LiveSequences | undefined): Promise<LiveSequences & { takenAt: string }> {
+    const { task, connection, signal } = this.request;
+    let takenAt = '';
+    let inferred: SequenceRange[] | undefined;
+    const onMoment = async (live: LiveSequences) => {
+      takenAt = new Date().toISOString();
+      const hasReadMore = await this.readUpTo(live.state.lastSeq);
+      if (task.parent === undefined && !hasReadMore) inferred = this.inferRanges(live);
+    };
+    const live =
+      toScan === undefined
+        ? await readLiveSequences(connection, task.stream)
+        : await scanSequences({ connection, previous: toScan, recentSeq: this.findRecentSeq(), onMoment, signal });
+    if (toScan === undefined) await onMoment(live);
+    return { ...live, ranges: live.ranges ?? inferred, takenAt };
+  }
+
+  /** Returns the lowest sequence of the most recently received messages. */
+  private findRecentSeq(): number | undefined {
+    let missing = recentMessageCount;
+    for (const [first, last] of this.received.slice(-recentMessageCount).reverse()) {
+      missing -= last - first + 1;
+      if (missing <= 0) return first - missing;
+    }
+    return this.received[0]?.[0];
   }
 
   /** Messages that were read before the moment include all of its messages, so an equal number means the same ones. */

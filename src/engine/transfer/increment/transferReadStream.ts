@@ -14,7 +14,8 @@ import type { TransferProgress } from '../../progress';
 import { clipRanges } from '../../util/sequenceRanges';
 import type { ReadStreamTask, ReadStreamTaskResult, StreamArchiveWritten } from '../threads/incrementTasks';
 import type { TransferConnectionPool } from '../threads/transferConnectionPool';
-import { Declined, findAnchor } from './findAnchor';
+import { assertContinues, Declined, findAnchor } from './findAnchor';
+import { scanSequences, shouldScan } from './scanSequences';
 import { spoolNewMessages } from './spoolNewMessages';
 import { lastMessageOf, writeStreamArchive } from './writeStreamArchive';
 
@@ -46,16 +47,20 @@ async function readStream(
   signal: AbortSignal,
 ): Promise<StreamArchiveWritten> {
   const { stream, parent, folder, encryption } = task;
-  const initial = await readLiveSequences(connection, stream);
+  const listed = await readLiveSequences(connection, stream);
   // The stream may have been replaced since it was listed.
-  if ((initial.config.retention ?? 'limits') !== 'limits')
+  if ((listed.config.retention ?? 'limits') !== 'limits')
     throw new Declined('The stream does not have limits retention.');
-  if (task.expectsNoConsumers && initial.state.consumerCount > 0 && (await hasConsumers(connection, stream)))
+  if (task.expectsNoConsumers && listed.state.consumerCount > 0 && (await hasConsumers(connection, stream)))
     throw new Declined('A consumer was created during the backup.');
-  const anchor = parent && findAnchor(parent, initial);
+  if (parent !== undefined) assertContinues(parent, listed, 0);
+  const scanned =
+    parent && shouldScan(task, listed) ? await scanSequences({ connection, previous: listed, signal }) : undefined;
+  const initial = scanned ?? listed;
+  const anchor = parent && findAnchor(parent, { ...initial, ranges: scanned?.found ?? listed.ranges });
   const after = anchor?.[0] ?? 0;
-  if (anchor !== undefined && endsWith(initial, anchor)) {
-    const moment = { ...initial, ranges: initial.ranges ?? [], takenAt: new Date().toISOString() };
+  if (anchor !== undefined && initial.ranges !== undefined && endsWith(initial, anchor)) {
+    const moment = { ...initial, ranges: initial.ranges, takenAt: new Date().toISOString() };
     return await writeStreamArchive(task, moment, after, async function* () {});
   }
   const file = await openArchiveFile(folder, { key: await createKeyForFile(encryption), shouldHash: false });
@@ -63,7 +68,16 @@ async function readStream(
     const total = estimateBytesAfter(initial.state, BigInt(after));
     const onProgress = (bytes: number) =>
       emit({ stream, phase: 'backup', bytes, total, archiveBytes: file.bytes, chunks: 0 });
-    const moment = await spoolNewMessages({ task, connection, initial, anchor, file, onProgress, signal });
+    const moment = await spoolNewMessages({
+      task,
+      connection,
+      initial,
+      isScanned: scanned !== undefined,
+      anchor,
+      file,
+      onProgress,
+      signal,
+    });
     const ranges = clipRanges(moment.ranges, after + 1);
     const messages: MessageSource = () => selectRanges(readEntries(readOwnFile(file.path, file.key, signal)), ranges);
     return await writeStreamArchive(task, moment, after, messages);

@@ -15,7 +15,7 @@ import { Declined } from './findAnchor';
 import type { Moment } from './spoolNewMessages';
 
 /** Maximum number of checkpoints of an increment. The newest ones are kept. */
-const maxCheckpoints = 48;
+const maxCheckpoints = 64;
 
 /**
  * Writes and verifies the archive and the JSON file of a stream that was read through a consumer.

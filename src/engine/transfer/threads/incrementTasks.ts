@@ -18,7 +18,8 @@ export interface IncrementParent extends StoredSequences {
   /** Creation time of the stream. */
   created: string;
   lastSeq: bigint;
-  /** Maximum share of the stream's messages that the increment may have, from 0 to 1. */
+  averageMessageBytes: number;
+  /** Maximum share of the stream's bytes that the increment may have, from 0 to 1. */
   maxNewShare: number;
 }
 
@@ -37,6 +38,8 @@ export interface ReadStreamTask {
   expectsNoConsumers: boolean;
   encryption: Encryption | undefined;
   recordsSequences: boolean;
+  /** Whether to scan the sequences even if the server can list the gaps. */
+  alwaysScans: boolean;
   /** Whether so few messages are expected that the task can share its thread. */
   isSmall: boolean;
 }

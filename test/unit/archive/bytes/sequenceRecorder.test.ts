@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { maxSequenceRanges, SequenceRecorder } from '../../../../src/engine/archive/bytes/sequenceRecorder';
+import { SequenceSet } from '../../../../src/engine/archive/bytes/sequenceSet';
 import { decodeStoredSequences, encodeStoredSequences } from '../../../../src/engine/backupSet/read/storedSequences';
 
 function record(sequences: readonly number[], messageCount = sequences.length) {
@@ -9,13 +10,25 @@ function record(sequences: readonly number[], messageCount = sequences.length) {
 }
 
 describe('SequenceRecorder', () => {
-  it('records checkpoints that become denser toward the last message', () => {
+  it('records checkpoints that are evenly spaced, and denser toward the last message', () => {
     const { ranges, checkpoints = [] } = record(Array.from({ length: 100 }, (_, index) => index + 1)) ?? {};
     assert.deepEqual(ranges, [[1, 100]]);
     assert.deepEqual(
       checkpoints.map(([seq]) => seq),
-      [64, 80, 88, 96, 98, 99, 100],
+      [2, 9, 16, 23, 30, 37, 44, 51, 58, 64, 65, 72, 79, 80, 86, 88, 93, 96, 98, 99, 100],
     );
+  });
+
+  it('records a checkpoint near the last live message before many removed records', () => {
+    const recorder = new SequenceRecorder();
+    const live = new SequenceSet();
+    for (let seq = 1; seq <= 32_000; seq++) {
+      recorder.message(0, 0, 0, seq, seq * 1000);
+      if (seq <= 2000 || seq === 32_000) live.add(0, seq);
+    }
+    recorder.kept({ sequences: live });
+    const sequences = recorder.end(2001)?.checkpoints.map(([seq]) => seq);
+    assert.deepEqual(sequences?.slice(-2), [1985, 32_000]);
   });
 
   it('records nothing for sequences that it cannot represent exactly', () => {

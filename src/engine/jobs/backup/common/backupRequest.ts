@@ -26,6 +26,8 @@ export interface BackupRequest {
   expectResets?: readonly string[] | undefined;
   /** Whether to write an increment even if a full backup would not be much larger. Intended for tests. */
   ignoresIncrementSize?: boolean;
+  /** Whether increments scan the live sequences even if the server can list the gaps. For tests. */
+  alwaysScansSequences?: boolean;
   /** Chunk size in bytes. */
   chunkSize?: number;
   /** Window size in bytes. Requires server 2.12.5 or later. */

@@ -78,6 +78,7 @@ async function readAndAccept(read: StreamRead, run: DataBackupRun): ReturnType<t
     consumers: consumers.filter((consumer) => !isOmitted(consumer)).map(toArchivedConsumer),
     expectsNoConsumers: request.consumers && !isListed,
     recordsSequences: request.incremental === true,
+    alwaysScans: request.alwaysScansSequences === true,
     isSmall: estimateNewBytes(read) <= maxSmallStreamBytes,
   };
   const onProgress = (progress: TransferProgress) => {

@@ -6,8 +6,8 @@ import type { BackupRequest } from '../common/backupRequest';
 import type { ListedStream } from '../common/buildBackupManifest';
 import type { Predecessor } from './findPredecessors';
 
-/** Share of new messages above which a snapshot is about as fast, because a consumer is slower for each message. */
-const maxNewShare = 0.25;
+/** Share of new bytes above which an increment saves too little space to be worth its slower transfer. */
+const maxNewShare = 0.7;
 
 export const unlistedConsumersReason = 'Not all consumers could be listed.';
 
@@ -64,6 +64,7 @@ export function planIncrement(
     ...sequences,
     created: entry.created ?? '',
     lastSeq: BigInt(entry.lastSeq),
+    averageMessageBytes: entry.bytes / Math.max(1, entry.messages),
     maxNewShare: ignoresIncrementSize ? 1 : maxNewShare,
   };
 }
