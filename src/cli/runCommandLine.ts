@@ -7,7 +7,7 @@ import {
   WorkerThreads,
   type OperationContext,
 } from '../engine';
-import { setUserTerms } from '../engine/helpers';
+import { setCommandFormat, setUserTerms } from '../engine/helpers';
 import { applyAsOf } from './applyAsOf';
 import { runApply } from './commands/apply';
 import { runAssess } from './commands/assess';
@@ -16,6 +16,7 @@ import { runCopy } from './commands/copy';
 import { runDrift } from './commands/drift';
 import { runDrill } from './commands/drill';
 import { runExport } from './commands/export';
+import { createCommandFormat } from './commands/formatCommandLines';
 import { runGet } from './commands/get';
 import { runList } from './commands/list';
 import { runPrune } from './commands/prune';
@@ -54,6 +55,9 @@ const runners: Record<CommandName, CommandRunner> = {
   salvage: runSalvage,
 };
 
+/** The commands whose messages can suggest restoring a consumer. */
+const consumerAdviceCommands: readonly CommandName[] = ['backup', 'restore', 'apply', 'assess'];
+
 /** Runs a command, prints its outcome and returns the exit code. */
 export async function runCommandLine(args: string[]): Promise<number> {
   setUserTerms({ options: flagsByOption, resolveCommand: 'restore with --resolve' });
@@ -75,6 +79,7 @@ export async function runCommandLine(args: string[]): Promise<number> {
     // Reject an unreadable key file before any work. A backup does so itself, because it records its failure.
     if (command !== 'backup') await ctx.keyring.recipients();
     const resolved = applyAsOf(await resolveSetName(invocation));
+    if (consumerAdviceCommands.includes(command)) setCommandFormat(await createCommandFormat(resolved));
     outcome = await runOperation(ctx, (each) => runners[command](resolved, each));
   } catch (error) {
     outcome = { ...reportError(error), error: toPlainError(error) };

@@ -73,13 +73,10 @@ export async function describeAlternatives(
   // `status --name` uses no context, so the selected one may belong to another server.
   const isUnrelated = command === 'status' && flags.name !== undefined;
   const context = isUnrelated ? flags.context : await findContextArgument(invocation);
-  const hasConnectionFlags = Object.keys(flags).some((name) => Object.hasOwn(connectionFlags, name));
   const options = repeatedRestoreFlags.flatMap((name) => formatFlag(name, flags[name])).map(replaceDescriptor);
   return alternatives.flatMap((alternative) => {
     const words = ['restore', ...formatSelection(invocation, alternative), ...options];
-    const line = formatToolCommand(words, invocation, context);
-    const connection = context !== undefined && hasConnectionFlags ? ` ${formatConnection(undefined)}` : '';
-    return [`To ${describeGoal(alternative)}, run:`, `  ${line}${connection}`];
+    return [`To ${describeGoal(alternative)}, run:`, `  ${formatConnectedCommand(words, invocation, context)}`];
   });
 }
 
@@ -105,8 +102,6 @@ export async function describeConsumerUndo(
   if (moved.length === 0) return [];
   const { flags } = invocation;
   const context = await findContextArgument(invocation);
-  const hasConnectionFlags = Object.keys(flags).some((name) => Object.hasOwn(connectionFlags, name));
-  const connection = context !== undefined && hasConnectionFlags ? ` ${formatConnection(undefined)}` : '';
   const options = (['start-sequence', 'safety-directory', 'allow-programs'] as const).flatMap((name) =>
     formatFlag(name, flags[name]),
   );
@@ -121,10 +116,18 @@ export async function describeConsumerUndo(
       String(BigInt(previousSeq) - 1n),
       ...options,
     ];
-    return `  ${formatToolCommand(words, invocation, context)}${connection}`;
+    return `  ${formatConnectedCommand(words, invocation, context)}`;
   });
   const rest = moved.length > maxLines ? ['For the other consumers, use the sequences in positions.txt.'] : [];
   return ['To return to the previous position, run:', ...lines, ...rest];
+}
+
+/** Returns the function that formats the commands which the engine's messages suggest. Never throws. */
+export async function createCommandFormat(invocation: Invocation): Promise<(words: readonly string[]) => string> {
+  // A command that needs the context reports the error itself.
+  const context = await findContextArgument(invocation).catch(() => undefined);
+  const options = formatFlag('allow-programs', invocation.flags['allow-programs']);
+  return (words) => formatConnectedCommand([...words, ...options], invocation, context);
 }
 
 /** Replaces the path that a shell gave to `<(…)`, which no other command can read. */
@@ -154,6 +157,13 @@ function formatSelection({ flags, streams = [], exclude = [] }: Invocation, alte
 
 function formatFlag(name: string, value: string | boolean | readonly string[] | undefined): string[] {
   return [value ?? []].flat().flatMap((each) => (typeof each === 'string' ? [`--${name}`, each] : [`--${name}`]));
+}
+
+/** Formats a command that also needs the connection flags which the invocation adds to its context. */
+function formatConnectedCommand(words: readonly string[], invocation: Invocation, context: string | undefined): string {
+  const line = formatToolCommand(words, invocation, context);
+  const hasConnectionFlags = Object.keys(invocation.flags).some((name) => Object.hasOwn(connectionFlags, name));
+  return context !== undefined && hasConnectionFlags ? `${line} ${formatConnection(undefined)}` : line;
 }
 
 function formatToolCommand(words: readonly string[], invocation: Invocation, context: string | undefined): string {

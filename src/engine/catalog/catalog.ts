@@ -2,6 +2,7 @@ import { dirname } from 'node:path';
 import { selectParentFolders } from '../backupSet/read/ancestorFinder';
 import type { StreamReset, VerifiedBackup } from '../results/recoveryResults';
 import { mapYielding } from '../util/async/eventLoopYielder';
+import { clockSkewMs } from '../util/serverTime';
 import { Chains } from './chains';
 import { mergeHistoryLogs } from './logs/historyLog';
 import type { HistoryLog } from './judgement/records';
@@ -17,9 +18,6 @@ import { Evidence, wouldContainStream } from './judgement/evidence';
 import { explainEndings } from './judgement/explainEndings';
 import { buildHistory, isDeleted, selectReset, type StreamHistory } from './judgement/streamHistory';
 import { StreamReplay, type Ending, type Step } from './judgement/streamReplay';
-
-/** Tolerance for timestamps in the future, because machines that share a backup location have different clocks. */
-const clockSkewMs = 60_000;
 
 /** Input data from which the catalog is built. */
 interface CatalogInput {

@@ -1,6 +1,7 @@
 import type { ArchiveSummary, JsonObject, JsonValue, StreamInfo } from '../model';
 import { numberOf, textOf } from '../nats/api/replies';
 import type { HeldMessages, MessageRange } from '../results/recoveryResults';
+import { maxBigint } from '../util/bigintBounds';
 
 /** The state of a stream at one moment, reduced to what is needed to detect a reset. */
 export interface StreamSample extends MessageRange {
@@ -99,8 +100,8 @@ export function toLiveSample(info: StreamInfo): StreamSample {
 export function decodeSample(stored: JsonObject, archived?: HeldMessages & { bytes: number }): StreamSample {
   const announcedFirstSeq = sequenceOf(stored['first_seq']);
   const announcedLastSeq = sequenceOf(stored['last_seq']);
-  const firstSeq = max(announcedFirstSeq, BigInt(archived?.firstSeq ?? 0));
-  const lastSeq = max(announcedLastSeq, BigInt(archived?.lastSeq ?? sequenceOf(stored['archive_last_seq'])));
+  const firstSeq = maxBigint(announcedFirstSeq, BigInt(archived?.firstSeq ?? 0));
+  const lastSeq = maxBigint(announcedLastSeq, BigInt(archived?.lastSeq ?? sequenceOf(stored['archive_last_seq'])));
   const hasFirstTime = numberOf(stored['messages']) > 0 && firstSeq === announcedFirstSeq;
   const firstTime = textOf(stored['first_ts']);
   const lastTime = textOf(stored['last_ts']);
@@ -133,8 +134,4 @@ export function isKnownTime(time: string | undefined): time is string {
 
 function sequenceOf(value: JsonValue | undefined): bigint {
   return typeof value === 'bigint' || Number.isInteger(value) ? BigInt(value as bigint | number) : 0n;
-}
-
-function max(a: bigint, b: bigint): bigint {
-  return a > b ? a : b;
 }

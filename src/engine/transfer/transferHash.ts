@@ -39,8 +39,8 @@ export async function transferHash(
 }
 
 /**
- * Returns a test that confirms a small, intact file with blocking calls, which cost a tenth of the usual check. Any other
- * file, and any behind a link, is left to that check.
+ * Returns a test that confirms a small, intact file with blocking calls, which avoid the thread pool and a read stream. Any
+ * other file, and any behind a link, is left to that check.
  */
 function createQuickCheck(set: string): (file: ManifestFileEntry) => boolean {
   const plainFolders = new Set(['.']);

@@ -1,3 +1,6 @@
+/** Allowance for the difference between the clocks of servers and of the machines that take backups. */
+export const clockSkewMs = 60_000;
+
 const rfc3339Pattern = /^\d{4}-\d\d-\d\dT([01]\d|2[0-3]):[0-5]\d:[0-5]\d(\.\d+)?(Z|[+-]\d\d:\d\d)$/;
 
 /** Checks whether a server can parse the text as a timestamp: RFC 3339 with a valid calendar date. */

@@ -35,9 +35,22 @@ export function restoreCommandName(): string {
   return readTerms() === undefined ? '"Restore Streams…"' : '"jetstream-backup restore"';
 }
 
-/** Returns the command that puts a consumer back at a position. A name that a shell would interpret is left to the user. */
-export function consumerRestoreCommandName(stream = '', consumer = ''): string {
-  if (readTerms() === undefined) return '"Restore Consumer…"';
-  const toArgument = (name: string) => (/^\w[\w-]*$/.test(name) ? name : '<name>');
-  return `"jetstream-backup restore --stream ${toArgument(stream)} --consumer ${toArgument(consumer)}"`;
+/** Returns a complete command line of the tool, with the connection and location options of the current command. */
+type FormatCommand = (words: readonly string[]) => string;
+
+let formatCommand: FormatCommand | undefined;
+
+/** Makes the messages of this thread suggest command lines of the tool. */
+export function setCommandFormat(format: FormatCommand): void {
+  formatCommand = format;
+}
+
+/**
+ * Returns the command that puts a consumer back at a position.
+ *
+ * @param source The backup that has the position. Default: the latest such backup in the location.
+ */
+export function consumerRestoreCommandName(stream = '<STREAM>', consumer = '<CONSUMER>', source?: string): string {
+  const words = ['restore', ...(source === undefined ? [] : [source]), '--stream', stream, '--consumer', consumer];
+  return `"${formatCommand?.(words) ?? 'Restore Consumer…'}"`;
 }

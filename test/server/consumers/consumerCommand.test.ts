@@ -65,15 +65,17 @@ describe('restore --consumer', () => {
     await run(0, 'export', '--context', 'prod');
     await deleteConsumer(url, 'ORDERS', 'billing');
     const { out, log } = await run(0, 'backup', '--context', 'prod');
-    assert.match(
-      out + log,
-      /Consumer billing of stream ORDERS no longer exists.* restore --stream ORDERS --consumer billing/,
-    );
     const apply = await run(0, 'apply', '--context', 'prod', '--dry-run');
-    assert.match(
-      apply.out,
-      /Delivery starts at the stream's first message, sequence 1\. .*--consumer billing" with the backup .*prod\/\d{4}-/,
-    );
+    const lines = [
+      /Consumer billing of stream ORDERS no longer exists.* run "(.*)"/.exec(out + log)?.[1],
+      /Delivery starts at the stream's first message, sequence 1\. .* run "(.*)"/.exec(apply.out)?.[1],
+    ];
+    for (const line of lines) {
+      assert.match(line ?? '', /restore \S*prod\/\d{4}-\S* --stream ORDERS --consumer billing .*--context prod$/);
+      await runLine(`${line} --yes`);
+      assert.deepEqual(await consume(url, 'ORDERS', 'billing', 1), [41]);
+      await deleteConsumer(url, 'ORDERS', 'billing');
+    }
     const { result } = await runWithJson<RestoreConsumersResult>(0, 'restore', ...select, '--yes');
     assert.deepEqual([result.consumers[0]?.action, result.consumers[0]?.nextSeq], ['create', '41']);
   });

@@ -2,15 +2,13 @@
 import type { SequenceRange } from '../../model';
 import { numberOf, textOf } from '../../nats/api/replies';
 import type { MessageRange } from '../../results/recoveryResults';
+import { clockSkewMs } from '../../util/serverTime';
 import { countOf } from '../../util/text/countOf';
 import { clipRanges, countSequences } from '../../util/sequenceRanges';
 import { isKnownTime, type StreamSample } from '../streamSample';
 
 /** Minimum share of unexplained losses for a reset, for a reset if they are not the oldest messages, and for a warning. */
 const minLostShare = { reset: 0.9, resetWithoutTrim: 0.5, warning: 0.1 } as const;
-
-/** Allowance for the difference between the clocks of the server and of the machine that took the backup. */
-const clockSkewMs = 60_000;
 
 /** A state of a stream, and the time at which it was recorded, in milliseconds since 1970. */
 export interface TimedState {

@@ -46,7 +46,7 @@ export async function compareWithCatalog(
   warn: (text: string) => void,
 ): Promise<Comparison> {
   try {
-    return await raceWithAbort(compare(run, backups), run.signal, 'The backup');
+    return await raceWithAbort(compare(run, backups, warn), run.signal, 'The backup');
   } catch (error) {
     if (!isCancelled(error)) warn(`Could not compare the backup with earlier ones: ${messageOf(error)}`);
     const deployment = deploymentOf(identifyServer(run.api, []));
@@ -64,7 +64,7 @@ export async function recordFindings(request: StartedBackupRequest, { revealed, 
   await appendToHistory(contextFolderOf(request), request.settings.context, { findings });
 }
 
-async function compare(run: ComparedRun, backups: readonly StreamBackup[]): Promise<Comparison> {
+async function compare(run: ComparedRun, backups: readonly StreamBackup[], warn: (text: string) => void): Promise<Comparison> {
   const { request, api, startedAt, unsure, unselected = [], signal } = run;
   const started = startedAt.getTime();
   const catalog = await request.catalogReader.read([contextFolderOf(request)], request.settings.context, { signal });
@@ -86,7 +86,11 @@ async function compare(run: ComparedRun, backups: readonly StreamBackup[]): Prom
   // The report of a reset covers the consumers that were lost with the stream.
   const reset = new Set([...(findings.resets ?? []).map(({ stream }) => stream), ...(findings.expectedResets ?? [])]);
   const compared = request.consumers ? backups.filter(({ result }) => !reset.has(result.name)) : [];
-  const deletedConsumers = await findDeletedConsumers(compared, catalog, request.catalogReader.manifests);
+  const deletedConsumers = await findDeletedConsumers(compared, catalog, request.catalogReader.manifests).catch((error: unknown) => {
+    if (isCancelled(error)) throw error;
+    warn(`Could not check for deleted consumers: ${messageOf(error)}`);
+    return [];
+  });
   return {
     judgement,
     findings: {

@@ -46,7 +46,7 @@ export function describeDeletedConsumers(deleted: readonly DeletedConsumers[] = 
   if (deleted.length > maxListedStreams)
     warnings.push(`In total, ${countOf(deleted.length, 'stream')} lost consumers.`);
   return [
-    `${warnings.join(' ')} To restore a consumer from an earlier backup, run ${consumerRestoreCommandName(first.stream, first.consumers[0])}.`,
+    `${warnings.join(' ')} To restore a consumer from an earlier backup, run ${consumerRestoreCommandName(first.stream, first.consumers[0], first.directory)}.`,
   ];
 }
 

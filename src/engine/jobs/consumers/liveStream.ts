@@ -10,6 +10,7 @@ import { findFirstSequenceSince } from '../../nats/api/streamIdentity';
 import { readLiveSequences, type LiveSequences } from '../../nats/messages/readLiveSequences';
 import { readNextRawMessage } from '../../nats/messages/storedMessages';
 import type { MessageRange } from '../../results/recoveryResults';
+import { maxBigint, minBigint } from '../../util/bigintBounds';
 import { clipRanges, countSequences } from '../../util/sequenceRanges';
 import { formatNanosecondTime, parseTimeToNanoseconds } from '../../util/serverTime';
 import { readLiveMessages } from '../messages/liveMessages';
@@ -110,8 +111,7 @@ export class LiveStream {
     if (last < first) return { count: 0, isExact: true };
     if (ranges !== undefined)
       return { count: countSequences(clipRanges(ranges, Number(first), Number(last))), isExact: true };
-    const span =
-      Number((last < state.lastSeq ? last : state.lastSeq) - (first > state.firstSeq ? first : state.firstSeq)) + 1;
+    const span = Number(minBigint(last, state.lastSeq) - maxBigint(first, state.firstSeq)) + 1;
     return { count: Math.max(0, Math.min(span, state.messages)), isExact: span <= 0 };
   }
 

@@ -7,6 +7,7 @@ import { compareNames, maxConcurrentApiRequests } from '../../nats/api/jetstream
 import type { ConsumerMove } from '../../results/consumerResults';
 import { throwIfAborted } from '../../util/async/abort';
 import { inParallel } from '../../util/async/inParallel';
+import { clockSkewMs } from '../../util/serverTime';
 import { isStreamPattern, isStreamSelected } from '../../util/streamSelection';
 import { joinFirstNames } from '../../util/text/joinNames';
 import { optionName } from '../../util/userTerms';
@@ -17,9 +18,6 @@ import type { ConsumerRestorePlan, ConsumerRestoreRequest } from './consumerRest
 import { LiveStream } from './liveStream';
 import { planMove } from './planMove';
 import { findOtherSavedConsumers, findUnmatched, readSavedConsumers, type SavedStream } from './readSavedConsumers';
-
-/** Allowance for the difference between the clocks of the server and of this machine. */
-const clockSkewMs = 60_000;
 
 /**
  * Plans putting durable consumers of a live stream at their position in a backup, or after a sequence or time. A consumer

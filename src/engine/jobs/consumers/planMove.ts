@@ -1,6 +1,7 @@
 import { configuredStartSequence, firstUnacknowledgedSequence, isOnHold } from '../../config/fields/consumerSettings';
 import { BackupError, toPlainError } from '../../errors';
 import type { ConsumerConfig, ConsumerInfo } from '../../model';
+import { maxBigint, minBigint } from '../../util/bigintBounds';
 import { countOf } from '../../util/text/countOf';
 import { hasResettablePolicy } from '../run/consumerPositioning';
 import { textOf } from '../../nats/api/replies';
@@ -47,8 +48,7 @@ export async function planMove(
   // A stream with limits retention also keeps the messages that a lost consumer had acknowledged.
   const shownEffect = existing === undefined && retention === 'limits' ? { ...effect, skipped: 0 } : effect;
   // Such a consumer would skip messages that are yet to be published.
-  const isBeyondEnd =
-    existing !== undefined && existing.position.delivered.stream > (lastSeq > start - 1n ? lastSeq : start - 1n);
+  const isBeyondEnd = existing !== undefined && existing.position.delivered.stream > maxBigint(lastSeq, start - 1n);
   const isUnchanged = existing !== undefined && redelivered + skipped === 0 && !isBeyondEnd && !isOnHold(config);
   // A message that has used up its deliveries is not pending, but stays in the stream until a reset passes it.
   const stored =
@@ -76,8 +76,7 @@ export async function planMove(
   const obstacle = await findResetObstacle(stream, config, nextSeq, start);
   if (existing === undefined && skipped === 0 && obstacle?.isConfigured !== true) return toPlan('create');
   // Without an obstacle, a sequence below the start has no message.
-  if (obstacle === undefined)
-    return toPlan(existing === undefined ? 'create' : 'reset', nextSeq > start ? nextSeq : start);
+  if (obstacle === undefined) return toPlan(existing === undefined ? 'create' : 'reset', maxBigint(nextSeq, start));
 
   const refusal = `Consumer ${name} cannot be moved to sequence ${nextSeq}, because ${obstacle.reason}.`;
   const refuse = (advice: string, option?: string) => {
@@ -148,7 +147,7 @@ async function measureCreation(
 async function measureReset(stream: LiveStream, consumer: ConsumerInfo, nextSeq: bigint): Promise<PositionEffect> {
   const { config, position } = consumer;
   const { lastSeq } = stream.info.state;
-  const lastDelivered = position.delivered.stream < lastSeq ? position.delivered.stream : lastSeq;
+  const lastDelivered = minBigint(position.delivered.stream, lastSeq);
   if (nextSeq > lastDelivered) {
     const undelivered = await stream.countMessages(lastDelivered + 1n, nextSeq - 1n, config);
     const removed = stream.countRemoved(lastDelivered + 1n, nextSeq - 1n);

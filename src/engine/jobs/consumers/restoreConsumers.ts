@@ -150,7 +150,7 @@ async function moveConsumer({ api, name: stream }: LiveStream, change: Change): 
   if ((await api.findConsumer(stream, name)) === undefined)
     throw new BackupError('changedMeanwhile', `Consumer ${name} was deleted during the restore.`);
   // If an application has just created the consumer, the server has ignored the hold. The reset is needed either way.
-  if (change.isReset !== true) await api.resetConsumer(stream, name, resetSeq);
+  if (change.isReset !== true) await api.resetConsumer(stream, name, resetSeq, { isRetried: true });
   change.isReset = true;
   if (needsRelease(change)) await releaseConsumer(api, stream, name, config);
 }

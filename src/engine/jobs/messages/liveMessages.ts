@@ -5,6 +5,7 @@ import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { canReadMessages, describeUnreadable, safeReplyBytes } from '../../nats/api/leafNodeLimits';
 import { readNextMessage } from '../../nats/messages/storedMessages';
 import { inParallel } from '../../util/async/inParallel';
+import { maxBigint, minBigint } from '../../util/bigintBounds';
 import { parseTimeToNanoseconds } from '../../util/serverTime';
 
 /** Maximum number of requests in flight. */
@@ -59,11 +60,11 @@ class LiveMessageReader {
     const { begin, end } = this.streamRange;
     if (from !== undefined || since !== undefined) {
       const first = from ?? (await this.findFirstSequenceSince(since ?? ''));
-      const found = await this.findFirst({ begin: max(first, begin), end }, limit + 1);
-      const hasOlder = (await this.findLast({ begin, end: min(found[0]?.seq ?? first, end) }, 1)).length > 0;
+      const found = await this.findFirst({ begin: maxBigint(first, begin), end }, limit + 1);
+      const hasOlder = (await this.findLast({ begin, end: minBigint(found[0]?.seq ?? first, end) }, 1)).length > 0;
       return { messages: found.slice(0, limit), hasOlder, hasNewer: found.length > limit };
     }
-    const found = await this.findLast({ begin, end: min(before ?? end, end) }, limit + 1);
+    const found = await this.findLast({ begin, end: minBigint(before ?? end, end) }, limit + 1);
     const messages = found.slice(-limit);
     const after = (messages.at(-1)?.seq ?? (before ?? end) - 1n) + 1n;
     const hasNewer = before !== undefined && (await this.readNextMessage(after)) !== undefined;
@@ -78,7 +79,7 @@ class LiveMessageReader {
     let found: StoredMessage[] = [];
     let width = BigInt(count);
     for (let to = end; to > begin && found.length < count; width *= 16n) {
-      const from = max(begin, to - width);
+      const from = maxBigint(begin, to - width);
       found = [...(await this.findLastBySubdividing({ begin: from, end: to }, count - found.length)), ...found];
       to = from;
     }
@@ -108,7 +109,7 @@ class LiveMessageReader {
 
   /** Returns up to `count` of the first matching messages in a range. */
   private async findFirst({ begin, end }: SequenceRange, count: number): Promise<StoredMessage[]> {
-    const leadingRanges = splitRange({ begin, end: min(begin + BigInt(count), end) }, count);
+    const leadingRanges = splitRange({ begin, end: minBigint(begin + BigInt(count), end) }, count);
     const replies = await inParallel(leadingRanges, this.concurrency, (part) => this.readNextMessage(part.begin));
     const bySequence = new Map(replies.flatMap((message) => (message === undefined ? [] : [[message.seq, message]])));
     const found = [...bySequence.values()].slice(0, count);
@@ -152,16 +153,8 @@ class LiveMessageReader {
 
 /** Splits a range into at most `count` parts of at least one sequence each. */
 function splitRange({ begin, end }: SequenceRange, count: number): SequenceRange[] {
-  const size = max(1n, (end - begin + BigInt(count) - 1n) / BigInt(count));
+  const size = maxBigint(1n, (end - begin + BigInt(count) - 1n) / BigInt(count));
   const parts: SequenceRange[] = [];
-  for (let from = begin; from < end; from += size) parts.push({ begin: from, end: min(from + size, end) });
+  for (let from = begin; from < end; from += size) parts.push({ begin: from, end: minBigint(from + size, end) });
   return parts;
-}
-
-function min(one: bigint, other: bigint): bigint {
-  return one < other ? one : other;
-}
-
-function max(one: bigint, other: bigint): bigint {
-  return one > other ? one : other;
 }

@@ -62,5 +62,5 @@ export async function releaseConsumer(
   });
   if (isHeld(info)) throw new BackupError('timeout', `Consumer ${name} of stream ${stream} is still paused.`);
   // Resuming does not wake the clients that are waiting, but a reset does.
-  if (info?.position.delivered.consumer === 0n) await api.resetConsumer(stream, name, undefined);
+  if (info?.position.delivered.consumer === 0n) await api.resetConsumer(stream, name, undefined, { isRetried: true });
 }

@@ -44,8 +44,6 @@ const maxDescribedConsumers = 8;
 
 /** The durable consumers of a stream on the server and in its recent backups. */
 interface Candidates {
-  context: string;
-  stream: string;
   lastSeq: bigint;
   live: ConsumerInfo[];
   backups: ConsumerBackup[];
@@ -134,7 +132,7 @@ export class ConsumerPrompts {
     }))
       backups.push(backup);
     const live = consumers.filter(({ config }) => isUsersDurableConsumer(config));
-    if (live.length + backups.length > 0) return { context, stream, lastSeq: info.state.lastSeq, live, backups };
+    if (live.length + backups.length > 0) return { lastSeq: info.state.lastSeq, live, backups };
     throw new BackupError(
       'notABackup',
       t(

@@ -51,7 +51,7 @@ export class ConsumerStarts {
       return undefined;
     });
     if (backup === undefined) return start;
-    return `${start} To continue at its backed-up position instead, run ${consumerRestoreCommandName(item.change.stream, consumer)} with the backup ${backup}`;
+    return `${start} To continue at its position in the backup ${backup} instead, run ${consumerRestoreCommandName(item.change.stream, consumer, backup)}.`;
   }
 
   /** Returns the backup that has a consumer's position: the source of its configuration, or else the latest such backup. */

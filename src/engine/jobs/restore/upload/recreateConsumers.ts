@@ -50,7 +50,7 @@ export async function recreateConsumers(
       notes.push(`${notePrefix} and was recreated. It resumes ${resumeText}.`);
     } catch (error) {
       const mayBeOnHold = strategy === 'move' && canHold && toBackupError(error).serverCode === undefined;
-      notes.push(`${notePrefix} and could not be created: ${messageOf(error)}${mayBeOnHold ? ` ${holdAdvice()}` : ''}`);
+      notes.push(`${notePrefix} and could not be created: ${messageOf(error)}${mayBeOnHold ? ` ${holdAdvice(stream, consumer)}` : ''}`);
     }
   }
   for (const consumer of consumersToReset) {
@@ -70,15 +70,15 @@ export async function recreateConsumers(
       if (canHold) await retryRequest(api.connection, `Resuming consumer ${consumer.name}`, neverAborted, release);
     } catch (error) {
       notes.push(
-        `Consumer ${consumer.name} of ${stream.name} could not be resumed: ${messageOf(error)} ${holdAdvice()}`,
+        `Consumer ${consumer.name} of ${stream.name} could not be resumed: ${messageOf(error)} ${holdAdvice(stream, consumer)}`,
       );
     }
   }
   return notes;
 }
 
-function holdAdvice(): string {
-  return `It may exist, but be paused. To finish its restore, run ${consumerRestoreCommandName()}.`;
+function holdAdvice(stream: StreamConfig, consumer: ConsumerSnapshot): string {
+  return `It may exist, but be paused. To finish its restore, run ${consumerRestoreCommandName(stream.name, consumer.name)}.`;
 }
 
 export function isWorkQueue({ retention }: StreamConfig): boolean {
