@@ -33,8 +33,10 @@ eachServerTiered('a chain of increments', (server, version) => {
   const copy = async (source: string, run = copySet) =>
     (await finishRun((ctx) => run({ source, target: folder('copies') }, ctx))).result;
   const startNewChain = async () => {
-    await publish(100);
-    return (await backUp()).set;
+    await publish(3 * (await observe()).messages.size);
+    const { set, stream } = await backUp();
+    assert.equal(stream.increment, undefined);
+    return set;
   };
 
   it('is kept by prune until a full backup replaces it @quick', async () => {
@@ -58,7 +60,7 @@ eachServerTiered('a chain of increments', (server, version) => {
     await create('OTHER');
     await publish(100, 'other.a');
     await backUp();
-    await publish(100, 'other.a');
+    await publish(300, 'other.a');
     const middle = await addIncrement();
     const state = await observe();
     await startNewChain();
