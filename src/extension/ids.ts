@@ -238,6 +238,13 @@ export const titleCommandNames = [
   'showLog',
 ] as const satisfies readonly (ApiCommandName | RowCommandName)[];
 
+/** The commands in a view's title bar that never use the selection, and therefore need no separate command. */
+export const selectionFreeCommandNames: readonly string[] = [
+  'forgetPrivateKeys',
+  'hideBackupFiles',
+  'showBackupFiles',
+] satisfies RowCommandName[];
+
 /**
  * Returns the command ID for a title bar button. The button needs a separate command because VS Code passes it the
  * focused row just as it passes the clicked row to a context menu command, so the two cannot be distinguished.

@@ -69,7 +69,7 @@ describe('the restore review screen', () => {
     await review.waitFor(/max_msgs: 500.*will be deleted: AUDIT/s);
     await vscode.screenshot('review-empty');
     await review.press('Delete and Replace');
-    await vscode.waitForNotification(/Restored ORDERS into shop.*Replaced ORDERS, which had never held a message/);
+    await vscode.waitForNotification(/Restored ORDERS into shop.*matches the backup/);
     assert.deepEqual([await readStream(url, 'ORDERS'), await readStream(url, 'EVENTS')], [orders, events]);
   });
 

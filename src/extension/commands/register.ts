@@ -9,12 +9,13 @@ import {
   recoveryRowCommandNames,
   rowCommandNames,
   screenCommandNames,
+  selectionFreeCommandNames,
   storageCommandNames,
   titleCommandId,
   titleCommandNames,
+  type ApiCommandName,
   type OperationCommandName,
   type RowCommandName,
-  type ApiCommandName,
 } from '../ids';
 import { Disposables } from '../services/disposables';
 import type { Log } from '../ui/log';
@@ -68,15 +69,15 @@ export function registerCommands(load: LoadCommands, ui: { log: Log; notifier: N
     ...storageCommandNames,
     'applyComparison',
     'backupAccountConfiguration',
-    'hideBackupFiles',
     'resolveOperation',
-    'showBackupFiles',
   ];
   for (const commandName of rowCommandNames) {
     const handler = (...args: unknown[]) =>
       runInteractively(commandName, ui.notifier, async () => {
-        const selection = parseSelection(args);
-        if (selection !== emptySelection || commandsWithoutRow.includes(commandName))
+        // Parsing fails while the view is refreshing.
+        const isSelectionFree = selectionFreeCommandNames.includes(commandName);
+        const selection = isSelectionFree ? emptySelection : parseSelection(args);
+        if (isSelectionFree || selection !== emptySelection || commandsWithoutRow.includes(commandName))
           await (await load()).rows[commandName](selection);
       });
     registrations.add(commands.registerCommand(commandId(commandName), handler));

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
-import { existsSync, mkdirSync, truncateSync } from 'node:fs';
+import { existsSync, mkdirSync, truncateSync, readdirSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import { isSetFolderName } from '../../../src/engine/backupSet/layout/layout';
 import {
   backdateSet,
   createAbandonedSet,
@@ -210,9 +211,8 @@ describe('the Backups view in the workbench', () => {
 
     await vscode.runContextMenuEntry('Contexts', /^local/, 'Back Up Account');
     await vscode.chooseFolder(chosen);
-    await vscode.waitForNotification(
-      new RegExp(`Backed up and verified 3 streams.* Written to ${join(chosen, 'local')}/`),
-    );
+    await vscode.waitForNotification(/Backed up and verified 3 streams/);
+    assert.equal(readdirSync(join(chosen, 'local')).filter(isSetFolderName).length, 1);
     const setRow = / · 3 streams/;
     await vscode.treeRow('Backups', setRow);
     await vscode.clickNotification(/Backed up and verified 3 streams/, 'Open Folder');

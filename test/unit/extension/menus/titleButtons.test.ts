@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { titleCommandId, titleCommandNames } from '../../../../src/extension/ids';
+import { selectionFreeCommandNames, titleCommandId, titleCommandNames } from '../../../../src/extension/ids';
 import { repositoryRoot } from '../../../support/servers/tools';
 
 interface Manifest {
@@ -14,11 +14,7 @@ describe('view title buttons', () => {
 
   it('use dedicated commands, because VS Code passes them the focused row', () => {
     const commands = new Set(menus['view/title']?.map(({ command }) => command));
-    const commandsThatIgnoreRows = [
-      'jetstream.forgetPrivateKeys',
-      'jetstream.hideBackupFiles',
-      'jetstream.showBackupFiles',
-    ];
+    const commandsThatIgnoreRows = selectionFreeCommandNames.map((name) => `jetstream.${name}`);
     assert.deepEqual([...commands].sort(), [...titleCommands, ...commandsThatIgnoreRows].sort());
   });
 
