@@ -1,4 +1,4 @@
-# Publishes the version in package.json. See CONTRIBUTING.md for the prerequisites.
+# Publishes the version in package.json. See docs/development/releasing.md for the prerequisites.
 name: Release
 
 on:

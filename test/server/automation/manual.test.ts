@@ -1,58 +1,276 @@
 import assert from 'node:assert/strict';
-import { cpSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdirSync, readdirSync, readFileSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { StorageType } from 'nats';
 import { commandTable } from '../../../src/cli/commandTable';
-import { runOrThrow } from '../../support/cli/installTool';
 import { useCleanUp } from '../../support/disk/cleanUp';
 import { useTempDir } from '../../support/disk/tempDir';
-import { useStoreSite } from '../../support/salvage/storeSite';
-import { startNatsServer } from '../../support/servers/natsServer';
+import { listTaskPages, readPage } from '../../support/manual';
+import { damageOrder } from '../../support/salvage/sampleStore';
+import { scriptModule } from '../../support/scriptModule';
+import { startNatsServer, type NatsServer, type NatsServerOptions } from '../../support/servers/natsServer';
 import { createOperatorSetup } from '../../support/servers/operator';
-import { natsServerPath, natsServerVersions, repositoryRoot } from '../../support/servers/tools';
-import { createSampleStreams, readStream, withClient } from '../../support/streams/sampleStreams';
+import { natsCliPath, natsServerPath, natsServerVersions, repositoryRoot } from '../../support/servers/tools';
+import { consume, createConsumer, deleteConsumer, readConsumer } from '../../support/streams/consumerClients';
+import { readStream, withClient } from '../../support/streams/sampleStreams';
 import { writeContextFiles } from '../../support/vscode/contextFiles';
 
-describe('the manual of the command-line tool', () => {
+/** A `sh` block of a task page, with the `text` block that directly follows it. */
+interface Example {
+  /** The entire text of both blocks. */
+  source: string;
+  script: string;
+  output: string | undefined;
+}
+
+/** The circumstances that a section of a task page assumes, and the result that it promises. */
+interface Situation {
+  prepare?: () => unknown;
+  /** Exit code of each example of the section. Default: 0. */
+  exitCodes?: number[];
+  check?: () => Promise<void>;
+}
+
+/** Whether to write the real output into the pages, instead of comparing it. */
+const isUpdating = process.env['JETSTREAM_TEST_UPDATE_MANUAL'] === '1';
+
+/** Matches the examples that need npm or a bucket. installation.test.ts and the tests in server/storage cover those. */
+const needsOtherServices = /^npm install|s3:\/\//m;
+
+/** Returns the examples of a page by the heading of their section. */
+function readSections(page: string): { heading: string; examples: Example[] }[] {
+  return readPage(page)
+    .split(/^##+ /m)
+    .map((section) => ({
+      heading: section.slice(0, section.indexOf('\n')),
+      examples: [...section.matchAll(/^```sh\n([^]*?)^```\n(?:\n```text\n([^]*?)^```\n)?/gm)]
+        .map(([source, script = '', output]) => ({ source, script, output }))
+        .filter(({ script }) => !needsOtherServices.test(script)),
+    }));
+}
+
+/** Removes the times, sizes and durations from an output, which differ between runs. */
+function maskMeasurements(output: string): string {
+  return output
+    .replaceAll(/\d{4}-\d\d-\d\dT[\d:.-]+Z(-\d+)?/g, '<time>')
+    .replaceAll(/[\d.]+ (B|KiB|ms|s|min)\b/g, '<amount>')
+    .replaceAll(/(?<=the manifest lists )\d+/g, '<amount>')
+    .replaceAll(/ +/g, ' ')
+    .trim();
+}
+
+describe('the shell examples of the task pages', () => {
   const folder = useTempDir();
   const cleanUp = useCleanUp();
-  const { writeStore } = useStoreSite(natsServerVersions.at(-1) ?? '');
-  const startServer = async () =>
-    cleanUp(await startNatsServer({ version: natsServerVersions.at(-1) ?? '' }), (server) => server.stop());
+  const version = natsServerVersions.at(-1) ?? '';
+  let prod: NatsServer;
+  let newCluster: NatsServer;
+  /** Replaces the time after `--before` in an example. */
+  let timeBeforeDamage = '';
 
-  const manual = readFileSync(join(repositoryRoot, 'docs', 'command-line.md'), 'utf8');
-  const commandLines = [...manual.matchAll(/^ *((?:\w+=\S+ )*jetstream-backup .*)/gm)].map(([, line = '']) => line);
+  const startServer = async (options: Partial<NatsServerOptions> = {}) =>
+    cleanUp(await startNatsServer({ version, ...options }), (server) => server.stop());
+  const backups = (...parts: string[]) => folder('mnt', 'backups', 'prod', ...parts);
+  const findNewest = (path: string) =>
+    readdirSync(path)
+      .filter((name) => /^\d{4}-/.test(name))
+      .sort()
+      .at(-1) ?? '';
 
-  it('shows every command', () => {
+  /** Runs a script in which the commands that prompt on a terminal are approved. */
+  async function run(script: string, exitCode = 0): Promise<string> {
+    const approving = script.replaceAll(/jetstream-backup (restore|apply) /g, '$&--yes ');
+    const localScript = approving.replaceAll('/mnt/', `${folder('mnt')}/`);
+    const env = {
+      PATH: [folder('bin'), dirname(process.execPath), '/usr/bin', '/bin'].join(delimiter),
+      HOME: folder('work'),
+      XDG_CONFIG_HOME: folder(),
+      XDG_CACHE_HOME: folder('cache'),
+    };
+    const child = spawn('/bin/sh', ['-ec', localScript.replaceAll('nats://nats.example.com:4222', prod.url)], {
+      cwd: folder('work'),
+      env,
+      stdio: ['ignore', 'pipe', 'pipe'],
+    });
+    const [out, log] = await Promise.all([text(child.stdout), text(child.stderr), once(child, 'close')]);
+    assert.equal(child.exitCode, exitCode, `${script}\n${out}\n${log}`);
+    return out.replaceAll(folder('mnt'), '/mnt').replaceAll(folder('work'), '/home/ops');
+  }
+
+  const backUp = () => run('jetstream-backup backup --context prod --directory /mnt/backups');
+  const publishOrders = (first: number, last: number) =>
+    withClient(prod.url, async (nc) => {
+      for (let id = first; id <= last; id++) {
+        await nc.jetstream().publish(`orders.${id % 2 === 0 ? 'eu' : 'us'}.new`, `order ${id} of the example shop`);
+      }
+    });
+  const putUrl = (value: string) =>
+    withClient(prod.url, async (nc) => (await nc.jetstream().views.kv('CONFIG', { history: 1 })).put('db.url', value));
+  const purgeOrders = () => withClient(prod.url, (_, jsm) => jsm.streams.purge('ORDERS'));
+  const assertUrlIsIntact = () =>
+    withClient(prod.url, async (nc) => {
+      const entry = await (await nc.jetstream().views.kv('CONFIG')).get('db.url');
+      assert.equal(entry?.string(), 'postgres://db.example.com/shop');
+    });
+  const assertOrders = async (count: number, server = prod, stream = 'ORDERS') => {
+    const { state } = await withClient(server.url, (_, jsm) => jsm.streams.info(stream));
+    assert.equal(state.messages, count);
+  };
+  const assertMigrated = async () =>
+    assert.deepEqual(await readStream(newCluster.url, 'ORDERS'), await readStream(prod.url, 'ORDERS'));
+
+  /** The situations by the heading of their section. Each page starts with a new account and no backups. */
+  const situations: Record<string, Situation> = {
+    // Something went wrong
+    'A key was overwritten': {
+      prepare: () => backUp().then(() => putUrl('wrong')),
+      check: assertUrlIsIntact,
+    },
+    'A bucket was wiped': {
+      prepare: async () => {
+        timeBeforeDamage = new Date().toISOString();
+        await withClient(prod.url, async (nc) => (await nc.jetstream().views.kv('CONFIG')).delete('db.url'));
+        await backUp();
+      },
+      check: assertUrlIsIntact,
+    },
+    'A consumer is gone': {
+      prepare: () => backUp().then(() => deleteConsumer(prod.url, 'ORDERS', 'billing')),
+      check: async () => assert.equal((await readConsumer(prod.url, 'ORDERS', 'billing')).num_pending, 20),
+    },
+    'A stream is empty or missing': { prepare: purgeOrders, exitCodes: [8, 0], check: () => assertOrders(500) },
+    'A stream has bad messages': { prepare: () => publishOrders(501, 530), check: () => assertOrders(500) },
+    // Get started. Outputs name the account of a credentials file, which differs between runs.
+    'Back up': { prepare: () => writeContextFiles(folder(), { prod: { url: prod.url } }) },
+    'Restore a copy': { check: () => assertOrders(500, prod, 'ORDERS_COPY') },
+    // Encrypt backups
+    'Restore with only age and the NATS CLI': { check: () => assertOrders(500, newCluster) },
+    // Schedule and retain
+    'Remove old backups': { prepare: () => backUp().then(backUp) },
+    // Restore
+    'Find a backup': { prepare: backUp },
+    'Restore streams': { check: assertMigrated },
+    'Replace an existing stream': { prepare: () => publishOrders(501, 530), check: () => assertOrders(500) },
+    'Restore next to the original': { check: () => assertOrders(100, prod, 'ORDERS_EU') },
+    // Recover a server
+    'If all data is lost': {
+      prepare: async () => {
+        await backUp();
+        await withClient(newCluster.url, (_, jsm) => jsm.streams.add({ name: 'ORDERS', subjects: ['orders.>'] }));
+      },
+      check: assertMigrated,
+    },
+    // Salvage a store directory
+    'Copy the directory': {
+      prepare: async () => {
+        await prod.end();
+        damageOrder(folder('mnt', 'nats-store'), 250);
+      },
+    },
+    'Salvage the copy': { exitCodes: [3, 3] },
+    'Restore the salvaged set': { check: () => assertOrders(499, newCluster) },
+    // Manage configuration
+    'Find differences': {
+      prepare: () => {
+        const path = folder('work', 'nats', 'config', 'stream_ORDERS.json');
+        writeFileSync(path, readFileSync(path, 'utf8').replace('"max_msgs": -1', '"max_msgs": 400'));
+      },
+      exitCodes: [5],
+    },
+    'Apply a change': { check: () => assertOrders(400) },
+    'Undo a change': { check: () => publishOrders(501, 501).then(() => assertOrders(401)) },
+    // Troubleshoot
+    'Read the whole error': { exitCodes: [1] },
+    'A backup is incomplete': {
+      prepare: async () => {
+        const { url } = await startServer({ version: natsServerVersions.at(-2) ?? '' });
+        writeContextFiles(folder(), { legacy: { url } });
+        await withClient(url, async (nc, jsm) => {
+          await jsm.streams.add({ name: 'CACHE', storage: StorageType.Memory });
+          await nc.jetstream().publish('CACHE', 'entry');
+        });
+      },
+      exitCodes: [3],
+    },
+    'A backup is damaged': {
+      prepare: async () => {
+        await backUp();
+        truncateSync(backups(findNewest(backups()), 'data', 'ORDERS', 'stream.arc.s2'), 1000);
+      },
+      exitCodes: [4],
+    },
+    'A data loss was intended': { prepare: () => backUp().then(purgeOrders).then(backUp), exitCodes: [7, 0] },
+  };
+
+  /** Starts the servers `prod` and `new-cluster`, and installs the programs that the examples use. */
+  async function setUp(): Promise<void> {
+    for (const name of ['bin', 'work', 'mnt/backups']) mkdirSync(folder(name), { recursive: true });
+    prod = await startServer({ storeDirectory: folder('mnt', 'nats-store') });
+    newCluster = await startServer();
+    await withClient(prod.url, (_, jsm) => jsm.streams.add({ name: 'ORDERS', subjects: ['orders.>'] }));
+    await publishOrders(1, 500);
+    await createConsumer(prod.url, 'ORDERS', 'billing');
+    await consume(prod.url, 'ORDERS', 'billing', 480);
+    await putUrl('postgres://db.example.com/shop');
+    writeContextFiles(folder(), { prod: { url: prod.url }, 'new-cluster': { url: newCluster.url } });
+    writeFileSync(folder('work', 'backup.creds'), createOperatorSetup().createUser('backup').creds);
+    const tools = await scriptModule<{ getAgePrograms: () => Promise<[string, string]> }>('tools/age.mjs');
+    const [age, ageKeygen] = await tools.getAgePrograms();
+    const programs = {
+      'jetstream-backup': join(repositoryRoot, 'dist', 'cli.js'),
+      'backup-job.sh': join(repositoryRoot, 'docs', 'examples', 'backup-job.sh'),
+      'nats-server': natsServerPath(version),
+      nats: natsCliPath(),
+      age,
+      'age-keygen': ageKeygen,
+    };
+    for (const [name, path] of Object.entries(programs)) symlinkSync(path, folder('bin', name));
+  }
+
+  /** Replaces the times in an example with those of this run. A set's name stands for the newest set. */
+  function insertTimes(script: string): string {
+    return script
+      .replace(/(undo\/)?\d{4}-[\d-]+T[\d-]+Z(-\d+)?/, (_, undo: string = '') => undo + findNewest(backups(undo)))
+      .replace(/(?<=--before )\S+/, timeBeforeDamage);
+  }
+
+  for (const page of listTaskPages()) {
+    it(`give the results that ${page} shows`, async () => {
+      await setUp();
+      let updatedText = readPage(page);
+      for (const { heading, examples } of readSections(page)) {
+        const { prepare, exitCodes = [], check } = situations[heading] ?? {};
+        await prepare?.();
+        for (const [index, { source, script, output }] of examples.entries()) {
+          const currentScript = insertTimes(script);
+          const actual = await run(currentScript, exitCodes[index]);
+          if (output === undefined) continue;
+          const blocks = `\`\`\`sh\n${currentScript}\`\`\`\n\n\`\`\`text\n${actual.trimEnd()}\n\`\`\`\n`;
+          updatedText = updatedText.replace(source, () => blocks);
+          if (!isUpdating) assert.equal(maskMeasurements(actual), maskMeasurements(output), `${heading}:\n${actual}`);
+        }
+        await check?.();
+      }
+      if (isUpdating) writeFileSync(join(repositoryRoot, page), updatedText);
+    });
+  }
+
+  it('include every command of the tool', () => {
+    const examples = listTaskPages().flatMap((page) => readSections(page).flatMap((section) => section.examples));
     const missing = Object.keys(commandTable).filter(
-      (name) => !commandLines.some((line) => line.includes(`jetstream-backup ${name} `)),
+      (name) => !examples.some(({ script }) => script.includes(`jetstream-backup ${name} `)),
     );
     assert.deepEqual(missing, []);
   });
 
-  it('restores an account to a new server if its command lines are run in order', async () => {
-    const prod = await startServer();
-    const target = await startServer();
-    await createSampleStreams(prod.url);
-    await withClient(prod.url, async (nc) => {
-      const { views } = nc.jetstream();
-      await (await views.kv('CONFIG')).put('db.url', 'postgres://db');
-      await (await views.os('FILES')).putBlob({ name: 'logo.png' }, Buffer.from('logo'));
-    });
-    writeContextFiles(folder(), { prod: { url: prod.url }, 'new-cluster': { url: target.url } });
-    writeFileSync(folder('backup.creds'), createOperatorSetup().createUser('backup').creds);
-    cpSync(await writeStore(createSampleStreams), folder('mnt', 'volume'), { recursive: true });
-    mkdirSync(folder('bin'));
-    symlinkSync(join(repositoryRoot, 'dist', 'cli.js'), folder('bin', 'jetstream-backup'));
-    symlinkSync(natsServerPath(prod.version), folder('bin', 'nats-server'));
-    const env = { PATH: [folder('bin'), dirname(process.execPath)].join(delimiter), XDG_CONFIG_HOME: folder() };
-    const findSet = () => readdirSync(folder('mnt', 'backups', 'prod')).find((name) => name.endsWith('Z')) ?? '';
-    for (const line of commandLines) {
-      const localLine = line
-        .replaceAll('nats://nats.example.com:4222', prod.url)
-        .replaceAll(' /mnt/', ' mnt/')
-        .replace(/\d{4}-[\dT-]+Z/, findSet);
-      await runOrThrow('/bin/sh', ['-c', localLine], folder(), env);
-    }
-    assert.deepEqual(await readStream(target.url, 'ORDERS'), await readStream(prod.url, 'ORDERS'));
+  it('have a section for every situation of this test', () => {
+    const headings = listTaskPages().flatMap((page) => readSections(page).map(({ heading }) => heading));
+    assert.deepEqual(
+      Object.keys(situations).filter((heading) => !headings.includes(heading)),
+      [],
+    );
   });
 });

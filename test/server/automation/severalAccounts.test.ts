@@ -16,7 +16,7 @@ import { natsServerVersions, repositoryRoot } from '../../support/servers/tools'
 describe("the manual's example for several accounts in one location", () => {
   const folder = useTempDir();
   const cleanUp = useCleanUp();
-  const manual = readFileSync(join(repositoryRoot, 'docs', 'automation.md'), 'utf8');
+  const manual = readFileSync(join(repositoryRoot, 'docs', 'reference', 'schedules.md'), 'utf8');
   const section = /^### Several accounts[^]*?^##/m.exec(manual)?.[0] ?? '';
   const [contextFile = '', backupScript = '', restoreCommand = ''] = [...section.matchAll(/```\w+\n([^]*?)```/g)].map(
     ([, code = '']) => code,

@@ -31,7 +31,7 @@ import { consume, deleteConsumer } from '../../support/streams/consumerClients';
 import { withClient } from '../../support/streams/sampleStreams';
 
 const signal = new AbortController().signal;
-const permissionsDoc = readFileSync(join(repositoryRoot, 'docs', 'permissions.md'), 'utf8');
+const permissionsDoc = readFileSync(join(repositoryRoot, 'docs', 'reference', 'permissions.md'), 'utf8');
 const sectionOf = (heading: string) =>
   permissionsDoc.split('\n## ').find((section) => section.startsWith(heading)) ?? '';
 const extractQuotedSubjects = (text: string) =>
@@ -44,12 +44,12 @@ const rows = rowLines.map((line) => {
 });
 
 /**
- * Returns the publish subjects that docs/permissions.md lists for an operation, including the subjects of other
+ * Returns the publish subjects that docs/reference/permissions.md lists for an operation, including the subjects of other
  * operations that its table row includes.
  */
 function publishSubjectsOf(operation: string): string[] {
   const row = rows.find((each) => each.operation === operation);
-  assert.ok(row, `docs/permissions.md has no row "${operation}"`);
+  assert.ok(row, `docs/reference/permissions.md has no row "${operation}"`);
   return [...new Set([...row.includes.flatMap(publishSubjectsOf), ...row.publish])];
 }
 
@@ -60,14 +60,14 @@ const users = rows.map(({ operation }) => ({
 }));
 
 /**
- * Server configuration with one user for each operation in docs/permissions.md. The test setup connects without
+ * Server configuration with one user for each operation in docs/reference/permissions.md. The test setup connects without
  * credentials, as `admin`.
  */
 const config = `
   authorization { users: ${JSON.stringify([{ user: 'admin', password: 'secret' }, ...users], null, 2)} }
   no_auth_user: admin`;
 
-describe('docs/permissions.md', () => {
+describe('docs/reference/permissions.md', () => {
   it('gives the example user the permissions of a backup', () => {
     const example = extractQuotedSubjects(sectionOf('Example: a backup user'));
     assert.deepEqual(example.sort(), [...extractQuotedSubjects(introduction), ...publishSubjectsOf('Back up')].sort());

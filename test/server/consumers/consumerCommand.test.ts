@@ -110,7 +110,7 @@ describe('restore --consumer', () => {
     await createNumberedStream(hub.url, 'ORDERS', 50);
     await createConsumer(hub.url, 'ORDERS', 'billing');
     await consume(hub.url, 'ORDERS', 'billing', 40);
-    const manual = readFileSync(join(repositoryRoot, 'docs', 'consumers.md'), 'utf8');
+    const manual = readFileSync(join(repositoryRoot, 'docs', 'reference', 'consumers.md'), 'utf8');
     const recipe = manual
       .slice(manual.indexOf('## Migrate'))
       .replaceAll('orders.*', 'ORDERS.*')

@@ -3,9 +3,9 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { repositoryRoot } from '../servers/tools';
 
-/** Returns the first code block in a section of docs/object-storage.md, for another bucket than that of the example. */
+/** Returns the first code block in a section of the reference on object storage, with `bucket` as its bucket. */
 function readExample(heading: string, bucket: string): string {
-  const page = readFileSync(join(repositoryRoot, 'docs', 'object-storage.md'), 'utf8');
+  const page = readFileSync(join(repositoryRoot, 'docs', 'reference', 'object-storage.md'), 'utf8');
   const block = new RegExp(`^#+ ${heading}$.*?^\`\`\`\\w+$(.*?)^\`\`\``, 'ms').exec(page)?.[1];
   assert.ok(block, `The section "${heading}" has no example.`);
   return block.replaceAll('acme-backups', bucket);

@@ -199,7 +199,7 @@ export class ScriptedPrompts {
     this.messages.clear();
   }
 
-  /** Fails if a notification since the last call broke the rule for notifications in CONTRIBUTING.md. */
+  /** Fails if a notification since the last call broke the rule in docs/development/common-changes.md. */
   assertShortNotifications(): void {
     assert.deepEqual(this.notificationProblems.splice(0), []);
   }

@@ -60,7 +60,7 @@ describe('readArguments', () => {
   });
 
   it('has every exit code listed in the help text and the documentation', () => {
-    const page = readFileSync(join(repositoryRoot, 'docs', 'command-line.md'), 'utf8');
+    const page = readFileSync(join(repositoryRoot, 'docs', 'reference', 'exit-codes.md'), 'utf8');
     for (const [status, code] of Object.entries(exitCodes)) {
       for (const text of [formatOverview(), page]) assert.match(text, new RegExp(`\\b${code}\\W+${status}\\b`));
     }

@@ -5,7 +5,7 @@ import type * as ListTests from '../../../scripts/testRun/listTests.mjs';
 import { scriptModule } from '../../support/scriptModule';
 import { repositoryRoot } from '../../support/servers/tools';
 
-/** An entry of knownFaults.json. Its key is the bold name of a fault in docs/known-faults.md, without the period. */
+/** An entry of knownFaults.json. Its key is the bold name of a fault in docs/reference/known-faults.md, without the period. */
 interface FaultTest {
   suite: 'unit' | 'server';
   /** A regular expression that matches the full title of the test. */
@@ -20,11 +20,11 @@ interface FaultTest {
 
 const read = (path: string) => readFileSync(join(repositoryRoot, path), 'utf8');
 
-describe('docs/known-faults.md', () => {
+describe('docs/reference/known-faults.md', () => {
   const faultTests = JSON.parse(read('test/unit/docs/knownFaults.json')) as Record<string, FaultTest>;
 
   it('lists the same faults as knownFaults.json', () => {
-    const names = read('docs/known-faults.md')
+    const names = read('docs/reference/known-faults.md')
       .split('\n')
       .filter((line) => line.startsWith('|') && !/^\| (Fault|-+) +\|/.test(line))
       .map((row) => /^\| \*\*(.+?)\.\*\*/.exec(row)?.[1] ?? row);

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { existsSync } from 'node:fs';
+import { join, posix } from 'node:path';
 import { stepDoneKey, walkthroughSteps } from '../../../src/extension/ids';
+import { listAllPages, listPages, readPage, readProse } from '../../support/manual';
 import { repositoryRoot } from '../../support/servers/tools';
 
 interface Contributions {
@@ -11,9 +12,9 @@ interface Contributions {
   walkthroughs: { steps: { media: { svg: string }; completionEvents: string[] }[] }[];
 }
 
-const read = (path: string) => readFileSync(join(repositoryRoot, path), 'utf8');
-const findMatches = (path: string, pattern: RegExp) => [...read(path).matchAll(pattern)].map(([, first = '']) => first);
-const { contributes } = JSON.parse(read('package.json')) as { contributes: Contributions };
+const findMatches = (path: string, pattern: RegExp) =>
+  [...readPage(path).matchAll(pattern)].map(([, first = '']) => first);
+const { contributes } = JSON.parse(readPage('package.json')) as { contributes: Contributions };
 
 describe('the walkthrough and welcome views', () => {
   const steps = contributes.walkthroughs.flatMap((each) => each.steps);
@@ -52,14 +53,37 @@ describe('the walkthrough and welcome views', () => {
 });
 
 describe('the documentation', () => {
-  it('references only images that exist', () => {
-    const pages = readdirSync(join(repositoryRoot, 'docs')).filter((name) => name.endsWith('.md'));
-    const images = ['README.md', ...pages.map((name) => join('docs', name))].flatMap((page) =>
-      findMatches(page, /!\[[^\]]*\]\(([^):]+)\)/g).map((path) => join(repositoryRoot, dirname(page), path)),
+  const pages = listAllPages();
+  const links = pages.flatMap((page) =>
+    [...readProse(page).matchAll(/\]\((?!https?:)([^)#]*)#?([^)]*)\)/g)].map(([, path = '', anchor = '']) => ({
+      page,
+      target: path === '' ? page : posix.join(posix.dirname(page), path),
+      anchor,
+    })),
+  );
+
+  /** Returns the anchors that GitHub gives to the headings of a page. */
+  const listAnchors = (page: string) =>
+    [...readProse(page).matchAll(/^#+ (.*)/gm)].map(([, heading = '']) =>
+      heading
+        .toLowerCase()
+        .replaceAll(/[^\w -]/g, '')
+        .replaceAll(' ', '-'),
     );
-    assert.ok(images.length > 0);
+
+  it('links only to files, pictures and headings that exist', () => {
+    assert.ok(links.some(({ anchor }) => anchor !== ''));
+    const brokenLinks = links.filter(
+      ({ target, anchor }) =>
+        !existsSync(join(repositoryRoot, target)) || (anchor !== '' && !listAnchors(target).includes(anchor)),
+    );
+    assert.deepEqual(brokenLinks, []);
+  });
+
+  it('lists every reference page in its index', () => {
+    const listedPages = links.filter(({ page }) => page === 'docs/README.md').map(({ target }) => target);
     assert.deepEqual(
-      images.filter((path) => !existsSync(path)),
+      listPages('docs/reference').filter((page) => !listedPages.includes(page)),
       [],
     );
   });

@@ -35,7 +35,10 @@ describe("the extension's strings", () => {
   });
 
   it('are all translatable', () => {
-    assert.ok(source.problems.length === 0, ['See "Texts" in CONTRIBUTING.md.', ...source.problems].join('\n'));
+    assert.ok(
+      source.problems.length === 0,
+      ['See "Texts" in docs/development/common-changes.md.', ...source.problems].join('\n'),
+    );
   });
 
   it('are reported with file and line if they are not translatable', () => {
