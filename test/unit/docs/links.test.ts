@@ -80,6 +80,43 @@ describe('the documentation', () => {
     assert.deepEqual(brokenLinks, []);
   });
 
+  it('keeps the pages that release 0.2.0 links to from its Marketplace page and changelog', () => {
+    const names = [
+      'automation',
+      'backup-format',
+      'backups',
+      'buckets',
+      'command-line',
+      'concepts',
+      'configuration',
+      'drills',
+      'encryption',
+      'history',
+      'incremental',
+      'interrupted-operations',
+      'known-faults',
+      'leaf-nodes',
+      'limits',
+      'messages',
+      'object-storage',
+      'performance',
+      'permissions',
+      'point-in-time',
+      'recovery',
+      'restore',
+      'retention',
+      'runbook',
+      'settings',
+      'troubleshooting',
+    ];
+    assert.deepEqual(
+      names.filter((name) => !pages.includes(`docs/${name}.md`)),
+      [],
+    );
+    assert.ok(existsSync(join(repositoryRoot, 'docs', 'pictures', 'restore.png')));
+    for (const anchor of ['limits', 'documentation']) assert.ok(listAnchors('README.md').includes(anchor), anchor);
+  });
+
   it('lists every reference page in its index', () => {
     const listedPages = links.filter(({ page }) => page === 'docs/README.md').map(({ target }) => target);
     assert.deepEqual(
