@@ -177,7 +177,8 @@ describe('Contexts view in the workbench', () => {
     await expectInEditor(/^(?![^]*\b1199 )[^]*1198 /);
     await vscode.runCommand('JetStream: Show Messages');
     await vscode.pickQuickPick('In a backup');
-    await vscode.pickNewestBackup();
+    await vscode.quickPickRow('There are only safety backups.').waitFor();
+    await vscode.quickInput.locator('.monaco-list-row', { hasText: 'before deleting a message' }).click();
     await expectInEditor(/ORDERS in Backup [^]*1199 /);
     await eventually(async () => {
       const offered = (await vscode.findMatchingCommands('JetStream: Message')).join();
