@@ -133,8 +133,8 @@ describe('the CodeLenses of configuration files', () => {
     await eventually(() => {
       const input = window.tabGroups.activeTabGroup.activeTab?.input;
       assert.ok(input instanceof TabInputTextDiff, 'no diff is open');
-      assert.equal(input.original.fsPath, document.fileName);
-      assert.equal(input.modified.scheme, 'jetstream-live');
+      assert.equal(input.modified.fsPath, document.fileName);
+      assert.equal(input.original.scheme, 'jetstream-live');
     });
   });
 });

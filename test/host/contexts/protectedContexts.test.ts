@@ -43,6 +43,7 @@ const optionsByWriteCommand: Partial<Record<ApiCommandName, object>> = {
  * permission check applies.
  */
 const documentCommands: (RowCommandName | OperationCommandName)[] = [
+  'applyComparison',
   'applyPlan',
   'applyPlanCreations',
   'planChange',

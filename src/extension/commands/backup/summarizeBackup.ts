@@ -29,16 +29,23 @@ export function summarizeBackup(
     isEncrypted && t('The backup is encrypted.'),
     configurationCount > 0 && t('Saved the configuration of {0}.', countOf(configurationCount, 'stream')),
   ];
+  const destination = directories.length > 0 && t('Written to {0}.', joinNames(directories.map(formatPath)));
   const text = joinSentences([
     conclusion,
     ...describeFindings(findings.filter(({ kind }) => kind === 'loss')),
     ...saved,
     describeUnsavedContexts(result),
     describeCanceledStreams(result.streams),
-    directories.length > 0 && t('Written to {0}.', joinNames(directories.map(formatPath))),
+    destination,
     ...describeFindings(findings.filter(({ kind }) => kind !== 'loss' && kind !== 'canceled')),
   ]);
-  const headline = buildHeadline(assessment, conclusion, ...saved, describeCanceledStreams(result.streams));
+  const headline = buildHeadline(
+    assessment,
+    conclusion,
+    ...saved,
+    describeCanceledStreams(result.streams),
+    destination,
+  );
   return { text, headline, needsAttention: needsAttention(assessment) };
 }
 
