@@ -263,7 +263,10 @@ class SetWriter implements BackupSetWriter {
     return { ...stream, folder: this.folderOf(stream.name) };
   }
 
-  /** Flushes all files and folders concurrently, except the data files, which their writers flush. */
+  /**
+   * Flushes all files and folders concurrently, except the data files, which their writers flush. For 600 files, that
+   * takes 0.2 s instead of 2.2 s.
+   */
   private async flushAll(): Promise<void> {
     const written = [
       ...[...this.configFiles.values()].flat().map(({ path }) => path),

@@ -16,7 +16,9 @@ export interface SnapshotAttempt {
   restartSignal: AbortSignal;
 }
 
+/** Chunk size in bytes. It is small, because a server aborts if a slow network needs more than 5 s for one chunk. */
 const defaultChunkSize = 128 * 1024;
+/** Largest window in bytes. One of 32 MiB is no faster at a round trip of 40 ms, and uses 30 MB more memory. */
 const serverDefaultWindowSize = 8 * 1024 * 1024;
 /**
  * Window sizes in bytes to fall back to, in order. The first is safe down to about 0.5 Mbit/s per stream, and allows

@@ -129,6 +129,10 @@ export interface RestoreWindow {
  * maximum is two. From 2.12.6 on, the chunk handler applies TCP backpressure.
  */
 const legacyRestoreWindow: RestoreWindow = { chunks: 2, bytes: 2 * 1024 * 1024, chunkSize: 1024 * 1024 };
+/**
+ * Upload window for later servers. Other traffic on the same route waits behind the window, and one of 16 MiB saves only
+ * 0.1 s for 60 MB at a round trip of 40 ms. Chunks of 64 KiB or 1 MiB are no faster.
+ */
 const currentRestoreWindow: RestoreWindow = { chunks: 64, bytes: 4 * 1024 * 1024, chunkSize: 256 * 1024 };
 
 /** Minor numbers of the 2.x releases that introduced a new `index.db` version, oldest first. */

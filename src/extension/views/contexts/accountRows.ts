@@ -26,6 +26,7 @@ const maxStreamsInOneStep = 1000;
 /**
  * The account and stream rows of a context. They are loaded once and refreshed while they are visible. Rows keep their
  * identity and only changed rows are rendered again, which preserves focus, tooltips and the scroll position.
+ * Streams are not grouped. Groups would render faster in a huge account, but VS Code's Find skips collapsed rows.
  */
 export class AccountRows {
   private resolveFirstRows: (rows: readonly Row[]) => void = () => undefined;

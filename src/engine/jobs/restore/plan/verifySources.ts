@@ -54,7 +54,8 @@ interface VerificationRequest extends Pick<RestoreRequest, 'overrides' | 'parall
 
 /**
  * Verifies each archive to its last record, and counts the messages that the limits of the new configuration would
- * remove. Remote archives are downloaded and increments are merged first.
+ * remove. Remote archives are downloaded and increments are merged first. The upload reads the archive a second time,
+ * because a server that receives a damaged archive can keep part of it.
  *
  * @throws BackupError `cancelled`, `diskFull`, `changedMeanwhile`, or a failure of the store. A problem with an individual stream is reported in its result.
  */
