@@ -81,7 +81,7 @@ describe('the prompts of a restore', () => {
     await withClient(origin, (nc) => nc.jetstream().publish(subject.replace(/[*>]/, 'later')));
     await review.press('Delete and Replace');
     await prompts.type(/More messages will be lost than the review shows.* CACHE will be deleted/, 'CACHE');
-    await prompts.notification(/The original stream CACHE was backed up/);
+    assert.match(await prompts.readDetails(/Restored CACHE into/), /The original stream CACHE was backed up/);
     await command;
     assert.deepEqual(await readStream(origin, 'CACHE'), backedUp);
   });
@@ -116,7 +116,7 @@ describe('the prompts of a restore', () => {
     await review.press('Delete and Replace');
     await prompts.type(/JOBS will be deleted and replaced/, 'JOBS');
     await prompts.answerDialog(/The safety backup of JOBS failed/, 'Replace Without Safety Backup');
-    await prompts.notification(/The damaged original stream JOBS was deleted\. Its unverified copy is/);
+    assert.match(await prompts.readDetails(/The damaged original stream JOBS was deleted\./), /Its unverified copy is/);
     await command;
     assert.equal((await streamInfo(server.url, 'JOBS')).state.messages, 1);
   });
