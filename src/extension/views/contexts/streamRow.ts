@@ -100,9 +100,10 @@ export class StreamRow extends Row {
   override async children(): Promise<readonly Row[]> {
     const fallbackRows = await super.children();
     const onlyInFiles = this.services.drift.consumersOnlyInFiles(this.context, this.stream);
+    const loss = this.services.losses?.of(this.context).get(this.stream);
     return [
       ...(this.childRows?.rows ?? fallbackRows),
-      ...onlyInFiles.map((file) => new FileOnlyRow(this, this.context, file)),
+      ...onlyInFiles.map((file) => new FileOnlyRow(this, this.context, file, loss)),
     ];
   }
 
