@@ -165,7 +165,25 @@ class ScenarioRunner {
     this.runs.push(run);
     await run.ended;
     if (run.backup === undefined) return run.checkCompletion(false);
-    return await checkSoakBackup(scenario.version, run.backup, { before, after: before, outage: 'none' });
+    const expected = this.withoutSurplusRevisions(before);
+    return await checkSoakBackup(scenario.version, run.backup, { before: expected, after: expected, outage: 'none' });
+  }
+
+  /**
+   * Removes the older revisions from the busy bucket, which keeps one of each key. Server 2.9 does not apply that limit
+   * to writes during a snapshot, but a restore does.
+   */
+  private withoutSurplusRevisions(account: AccountContents): AccountContents {
+    const name = this.busyBucket ?? '';
+    const bucket = account.get(name);
+    if (bucket === undefined || !this.scenario.version.startsWith('2.9.')) return account;
+    const latest = new Set(bucket.latestSeqBySubject.values());
+    const messages = new Map([...bucket.messages].filter(([seq]) => latest.has(seq)));
+    return new Map(account).set(name, { ...bucket, messages });
+  }
+
+  private get busyBucket(): string | undefined {
+    return this.scenario.streams.filter(({ kind }) => kind === 'busy bucket').map(streamNameOnServer)[0];
   }
 
   private async runWithFaults(source: string | undefined): Promise<void> {
@@ -209,8 +227,7 @@ class ScenarioRunner {
     await deployment.recover();
     // Streams can still be electing leaders after the meta group has one.
     const after = await eventually(() => readAccount(deployment.url));
-    const busyBucket = scenario.streams.filter(({ kind }) => kind === 'busy bucket').map(streamNameOnServer)[0];
-    const observed = { before, after, outage: deployment.outage, busyBucket };
+    const observed = { before, after, outage: deployment.outage, busyBucket: this.busyBucket };
     for (const run of this.runs) {
       const { backup, restore } = run;
       const otherRuns = this.runs.filter((other) => other !== run);
