@@ -60,6 +60,16 @@ export const workloads = [
     inQuick: true,
   },
   {
+    id: 'five',
+    title: '5 streams of 1,000 small messages, loopback',
+    streams: 5,
+    messages: 1000,
+    messageSize: 40,
+    roundTripMs: 0,
+    cluster: false,
+    inQuick: false,
+  },
+  {
     id: 'big',
     title: 'one stream of 1.1 GB, loopback',
     streams: 1,

@@ -1,6 +1,6 @@
 /**
  * Entry point of dist/worker.js. Runs transfers and verification off the extension host's thread, on separate
- * connections. A backup worker starts a second thread from this file for disk writes, which starts a third to flush
+ * connections. A backup worker starts a second thread from this file to write large archives, which starts a third to flush
  * large files. A worker that verifies a large archive starts a second thread for hashing, and a worker that rewrites
  * one starts a thread to write and verify the copy. One more thread makes all requests to object storage.
  */

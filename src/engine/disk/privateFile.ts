@@ -74,18 +74,19 @@ async function diagnoseMkdirFailure(action: string, path: string): Promise<unkno
   }
 }
 
-/** Writes a new file from a string or a stream of strings. The data is durable only after {@link flush}. */
+/** Writes a new file from bytes, a string or a stream of strings. The data is durable only after {@link flush}. */
 export async function writePrivateFile(
   path: string,
-  text: string | AsyncIterable<string>,
+  content: Uint8Array | string | AsyncIterable<string>,
+  action = 'write the file',
 ): Promise<Omit<WrittenFile, 'name'>> {
   const hash = createHash('sha256');
   let size = 0;
-  await withFileErrors('write the file', path, async () => {
+  await withFileErrors(action, path, async () => {
     const file = await open(path, exclusiveCreateFlags, privateFileMode);
     try {
-      for await (const piece of typeof text === 'string' ? [text] : text) {
-        const bytes = Buffer.from(piece);
+      for await (const piece of typeof content === 'string' || content instanceof Uint8Array ? [content] : content) {
+        const bytes = typeof piece === 'string' ? Buffer.from(piece) : piece;
         await file.writeFile(bytes);
         hash.update(bytes);
         size += bytes.length;

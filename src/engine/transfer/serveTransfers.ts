@@ -22,11 +22,10 @@ export function serveTransfers(port: MessagePort, workerFile: string): void {
   /** Callbacks that continue the tasks that are waiting for a reply from the main thread. */
   const waiters = new Map<number, () => void>();
   const connections = new TransferConnectionPool();
-  const spool = new SpoolThread(workerFile);
   const thread = {
     workerFile,
     connections,
-    backups: new BackupReceiver(connections, spool),
+    backups: new BackupReceiver(connections, new SpoolThread(workerFile)),
     restores: new RestoreSender(connections),
     messages: new MessageReader(),
   };
@@ -38,8 +37,7 @@ export function serveTransfers(port: MessagePort, workerFile: string): void {
   function handleMessage(message: ToWorkerMessage): void {
     switch (message.type) {
       case 'prepare':
-        if (message.kind === 'backup') spool.start();
-        else loadWasm();
+        loadWasm();
         if (['backup', 'readStream', 'restore'].includes(message.kind)) void import('../nats/connection/dial.js');
         return;
       case 'connect':

@@ -60,16 +60,21 @@ export function writeBackupJson(
   { shouldFlush = true, sequences, name = backupJsonName }: BackupJsonOptions = {},
 ): WrittenFile {
   const path = join(folder, name);
-  const { config, state } = validateBackupJson(
-    typeof response === 'string' ? parseReplyJson(response) : response,
-    "The server's reply",
-  );
+  const text = formatBackupJson(response, sequences);
   try {
-    const text = `${stringifyJson({ config, state, sequences: sequences && encodeStoredSequences(sequences) }, 2)}\n`;
     return { name, ...writePrivateFileSync(path, text, shouldFlush) };
   } catch (error) {
     throw fileError(error, 'write the file', path);
   }
+}
+
+/** Returns the text that {@link writeBackupJson} writes. Throws like that function. */
+export function formatBackupJson(response: string | JsonObject | BackupJson, sequences?: StoredSequences): string {
+  const { config, state } = validateBackupJson(
+    typeof response === 'string' ? parseReplyJson(response) : response,
+    "The server's reply",
+  );
+  return `${stringifyJson({ config, state, sequences: sequences && encodeStoredSequences(sequences) }, 2)}\n`;
 }
 
 /**

@@ -1,3 +1,9 @@
+import { join } from 'node:path';
+import { createArchiveVerifier } from '../../archive/open';
+import { backupJsonName } from '../../backupSet/layout/layout';
+import { formatBackupJson } from '../../backupSet/read/backupJson';
+import { writeArchive } from '../../backupSet/write/writeArchive';
+import { writePrivateFile } from '../../disk/privateFile';
 import { createKeyForFile } from '../../encryption/fileKeys';
 import type { BackupError } from '../../errors';
 import type { ServerConnection } from '../../nats/connection/serverConnection';
@@ -13,22 +19,23 @@ import type { TransferConnectionPool } from '../threads/transferConnectionPool';
 import type { Spool, SpoolThread } from './spoolThread';
 import type { BackupTask, BackupTaskResult } from '../threads/transferTasks';
 
-/** Maximum number of small archives queued for the spool thread. More would only wait and double their memory use. */
-const maxQueuedWrites = 8;
+/** Maximum number of small archives that are written concurrently. More would only wait and double their memory use. */
+const maxConcurrentWrites = 8;
 
 type EmitProgress = (progress: TransferProgress) => void;
 
 /**
- * Writes snapshots to disk and verifies them as they arrive. The calling thread receives and hashes the data. A spool
- * thread verifies and writes it, so that a disk that stalls for seconds does not abort the backup.
+ * Writes snapshots to disk and verifies them. The calling thread receives the data and never blocks on the disk, so that
+ * a disk that stalls for seconds does not abort the backup. A spool thread verifies and writes a large archive as it
+ * arrives. A small one is not worth starting that thread, and is written with asynchronous calls.
  */
 export class BackupReceiver {
   /** Semaphore that limits the spool thread to one streamed archive at a time. */
   private readonly spoolSemaphore = new Semaphore(1);
   /**
-   * Semaphore that limits the number of queued in-memory archives, so that a cancellation has few writes to wait for.
+   * Semaphore that limits the number of in-memory archives being written, so that a cancellation has few writes to wait for.
    */
-  private readonly writeSemaphore = new Semaphore(maxQueuedWrites);
+  private readonly writeSemaphore = new Semaphore(maxConcurrentWrites);
   /**
    * Names of the streams that were expected to be small but outgrew the in-memory buffer. A retried task for such a
    * stream goes straight to disk. A retry happens if the server rejects the new snapshot while it is still ending the
@@ -47,7 +54,6 @@ export class BackupReceiver {
    * @throws BackupError, in which case the caller must remove the folder's contents
    */
   async receive(task: BackupTask, emit: EmitProgress, signal: AbortSignal): Promise<BackupTaskResult> {
-    this.thread.start();
     const startedAt = performance.now();
     const result =
       (task.isSmall === true && !this.overflowedStreams.has(task.stream)
@@ -73,8 +79,15 @@ export class BackupReceiver {
     return await this.writeSemaphore.run(async () => {
       const key = await createKeyForFile(task.encryption);
       throwIfAborted(signal, `The backup of stream ${stream}`);
-      const buffered = { stream, folder, bytes: archive.toBytes(), announced: announcement, key, recordsSequences };
-      const { summary, files } = await this.thread.write(buffered, signal);
+      const bytes = archive.toBytes();
+      const verifier = createArchiveVerifier({ stream, recordsSequences, isNewSnapshot: true });
+      verifier.write(bytes);
+      const summary = verifier.end();
+      const json = formatBackupJson(announcement, summary.sequences);
+      const files = [
+        await writeArchive(folder, summary.format, bytes, key),
+        { name: backupJsonName, ...(await writePrivateFile(join(folder, backupJsonName), json)) },
+      ];
       return { summary, ...announcement, chunks: archive.chunkCount, files, key, isFlushed: false };
     });
   }

@@ -6,7 +6,7 @@ import { AnnouncementSink } from './announcementSink';
 const maxBufferedBytes = 1024 * 1024;
 
 /**
- * Buffers a small archive in memory until the spool thread has written the preceding ones. This lets many small streams
+ * Buffers a small archive in memory until the preceding ones have been written. This lets many small streams
  * be in flight concurrently, so that their round trips overlap.
  */
 export class InMemoryArchiveSink extends AnnouncementSink implements SnapshotSink {

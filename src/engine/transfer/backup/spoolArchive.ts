@@ -2,7 +2,6 @@ import type { MessagePort } from 'node:worker_threads';
 import { loadWasm } from '../../archive/bytes/wasm';
 import { createArchiveVerifier } from '../../archive/open';
 import { openArchiveFile, type ArchiveSink } from '../../backupSet/write/openArchiveFile';
-import { writeArchive } from '../../backupSet/write/writeArchive';
 import { writeBackupJson } from '../../backupSet/read/backupJson';
 import { toPlainError } from '../../errors';
 import type { ArchiveSummary } from '../../model';
@@ -10,19 +9,12 @@ import type { SnapshotAnnouncement } from '../../nats/stream/snapshot';
 import { RateLimiter } from '../../progress';
 import { ByteRing } from '../threads/byteRing';
 import { FlushThread } from './flushThread';
-import type {
-  FromSpoolMessage,
-  SpooledArchive,
-  SpoolRequest,
-  SpoolProgress,
-  ToSpoolMessage,
-  BufferedArchive,
-} from './spoolProtocol';
+import type { FromSpoolMessage, SpooledArchive, SpoolRequest, SpoolProgress, ToSpoolMessage } from './spoolProtocol';
 import { progressIntervalMs } from '../threads/workerProtocol';
 
 /**
- * Entry point of the spool thread, which verifies, encrypts and writes the data that the transfer thread receives, one
- * archive at a time. All blocking disk I/O happens here, so no other thread waits for it and a hanging write can be
+ * Entry point of the spool thread, which verifies, encrypts and writes the large archives that the transfer thread
+ * receives, one at a time. All blocking disk I/O happens here, so no other thread waits for it and a hanging write can be
  * abandoned.
  */
 export function serveSpool(port: MessagePort, workerFile: string): void {
@@ -45,9 +37,6 @@ export function serveSpool(port: MessagePort, workerFile: string): void {
         // `aborted` is the last message about this archive. Any later message belongs to the next one.
         void finished.then(() => spool?.abort()).then(() => send({ type: 'aborted' }));
         break;
-      case 'whole':
-        void writeBufferedArchive(message.id, message.archive).then(send);
-        break;
     }
   });
 
@@ -57,25 +46,6 @@ export function serveSpool(port: MessagePort, workerFile: string): void {
     } catch (error) {
       fail(error);
     }
-  }
-}
-
-/** Verifies and writes an archive that was received into memory. */
-async function writeBufferedArchive(
-  id: number,
-  { stream, folder, bytes, announced: announcement, key, recordsSequences }: BufferedArchive,
-): Promise<FromSpoolMessage> {
-  try {
-    const verifier = createArchiveVerifier({ stream, recordsSequences, isNewSnapshot: true });
-    verifier.write(bytes);
-    const summary = verifier.end();
-    const files = [
-      await writeArchive(folder, summary.format, bytes, key),
-      writeBackupJson(folder, announcement, { shouldFlush: false, sequences: summary.sequences }),
-    ];
-    return { type: 'written', id, archive: { summary, files } };
-  } catch (error) {
-    return { type: 'refused', id, error: toPlainError(error) };
   }
 }
 

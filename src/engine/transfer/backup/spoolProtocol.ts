@@ -20,18 +20,6 @@ export interface SpoolRequest {
   memory: SharedArrayBuffer;
 }
 
-/** A small archive that was received completely into memory. */
-export interface BufferedArchive {
-  stream: string;
-  /** The stream's own data folder, which exists and is empty. */
-  folder: string;
-  bytes: Uint8Array<ArrayBuffer>;
-  announced: SnapshotAnnouncement;
-  /** A new key, or undefined for an unencrypted archive. */
-  key: FileKey | undefined;
-  recordsSequences?: boolean | undefined;
-}
-
 export interface SpooledArchive {
   summary: ArchiveSummary;
   /** The files written, relative to the folder. */
@@ -49,16 +37,11 @@ export type ToSpoolMessage =
    */
   | { type: 'finish'; announced: SnapshotAnnouncement; sha256: string | undefined }
   /** Request to discard the archive. Sent after the contents of the ring buffer were dropped. */
-  | { type: 'abort' }
-  /** An in-memory archive to write. Several may be queued. */
-  | { type: 'whole'; id: number; archive: BufferedArchive };
+  | { type: 'abort' };
 
 export type FromSpoolMessage =
   | { type: 'progress'; progress: SpoolProgress }
   | { type: 'done'; archive: SpooledArchive }
   | { type: 'failed'; error: PlainError }
   /** The reply to an abort. The file has been closed and removed. */
-  | { type: 'aborted' }
-  /** The reply to `whole`: the archive was written but not flushed, or it was rejected with an error. */
-  | { type: 'written'; id: number; archive: SpooledArchive }
-  | { type: 'refused'; id: number; error: PlainError };
+  | { type: 'aborted' };

@@ -2,19 +2,10 @@ import { createHash, type Hash } from 'node:crypto';
 import type { Worker } from 'node:worker_threads';
 import { BackupError, fromPlainError } from '../../errors';
 import type { SnapshotAnnouncement } from '../../nats/stream/snapshot';
-import { raceWithAbort } from '../../util/async/abort';
 import { settledWithin } from '../../util/async/withTimeout';
 import { ByteRing } from '../threads/byteRing';
-import type {
-  FromSpoolMessage,
-  SpooledArchive,
-  SpoolRequest,
-  SpoolProgress,
-  ToSpoolMessage,
-  BufferedArchive,
-} from './spoolProtocol';
+import type { FromSpoolMessage, SpooledArchive, SpoolRequest, SpoolProgress, ToSpoolMessage } from './spoolProtocol';
 import { startThread } from '../../util/startThread';
-import { BufferedArchiveWriter } from './bufferedArchiveWriter';
 
 /**
  * Grace period for a write in progress after cancellation. A write that takes longer is abandoned, along with its
@@ -27,12 +18,11 @@ const abortGraceMs = 500;
 const fullRingTimeoutMs = 60_000;
 
 /**
- * Manages the spool thread, which verifies and writes archives for a transfer thread. The spool thread is started for
- * the first archive, reused for later archives, and replaced if it hangs.
+ * Manages the spool thread, which verifies and writes large archives for a transfer thread. It is started for the
+ * first such archive, reused for later archives, and replaced if it hangs.
  */
 export class SpoolThread {
   private worker: Worker | undefined;
-  private readonly bufferedWriters = new WeakMap<Worker, BufferedArchiveWriter>();
   /**
    * Ring memory of the last completed archive. Shared memory does not trigger garbage collection, so a new ring for each
    * stream would accumulate.
@@ -53,29 +43,7 @@ export class SpoolThread {
     });
   }
 
-  /**
-   * Verifies and writes a small in-memory archive. Several may be queued. After a canceled call returns, nothing more
-   * is written unless the disk hangs.
-   *
-   * @throws BackupError if verification or writing fails
-   */
-  async write(archive: BufferedArchive, signal: AbortSignal): Promise<SpooledArchive> {
-    const worker = this.start();
-    const writer = this.bufferedWriters.get(worker) ?? new BufferedArchiveWriter(worker);
-    this.bufferedWriters.set(worker, writer);
-    const written = writer.write(archive);
-    try {
-      return await raceWithAbort(written, signal, `The backup of stream ${archive.stream}`);
-    } catch (error) {
-      if (!(await settledWithin(written, abortGraceMs))) this.abandon(worker);
-      throw error;
-    }
-  }
-
-  /**
-   * Starts the spool thread unless it is already running, and returns it. Call this before connecting to the server:
-   * both take about equally long and can overlap.
-   */
+  /** Starts the spool thread unless it is already running, and returns it. */
   start(): Worker {
     if (this.worker !== undefined) return this.worker;
     const worker = startThread(this.workerFile, 'spool');
@@ -192,10 +160,6 @@ export class Spool {
         return this.resolveFailed(fromPlainError(message.error));
       case 'aborted':
         return this.resolveAborted();
-      case 'written':
-      case 'refused':
-        // These messages concern in-memory archives.
-        return;
     }
   };
 
