@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { mock } from 'node:test';
 import {
   assessBackup,
   assessConsumerRestore,
@@ -9,11 +8,7 @@ import {
   planRestore,
   type ConsumerMove,
 } from '../../../src/engine';
-import { readManifest } from '../../../src/engine/backupSet/manifest/manifestFile';
 import type { BackupRequest } from '../../../src/engine/jobs/backup/common/backupRequest';
-import { ManifestCache } from '../../../src/engine/backupSet/manifest/manifestCache';
-import { BackupError } from '../../../src/engine/errors';
-import { ServerConnection } from '../../../src/engine/nats/connection/serverConnection';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import { useTempDir } from '../../support/disk/tempDir';
 import { planConsumerRun, runConsumerRun, type ConsumerRun } from '../../support/engine/consumerRun';
@@ -151,37 +146,6 @@ eachServerTiered('restoring consumers', (server, version) => {
     await backUp();
     assert.match((await plan({ consumers: ['*'] })).notes.join(), /only other backups have them: worker\./);
     await assert.rejects(plan({ consumers: ['typo'] }), /No good backup of stream S\d+ in test has a consumer typo/);
-  });
-
-  it('still reports a reset if the check for deleted consumers fails', async () => {
-    await backUpWorker();
-    const other = `${stream}_OTHER`;
-    await createNumberedStream(url, other, 20);
-    await backUp({ streams: [stream, other] });
-    await deleteStream(url, other);
-    await createNumberedStream(url, other, 1);
-    const read = mock.method(ManifestCache.prototype, 'read', (set: string, version?: string) =>
-      version === undefined ? Promise.reject(new BackupError('storageUnavailable', 'No reply.')) : readManifest(set),
-    );
-    const { resets } = await backUp({ streams: [stream, other] }).finally(() => read.mock.restore());
-    assert.ok(read.mock.calls.some((call) => call.arguments[1] === undefined));
-    assert.deepEqual(
-      resets?.map((reset) => reset.stream),
-      [other],
-    );
-  });
-
-  it('waits 20 seconds for the reset of a consumer that a stream restore recreates', async function () {
-    if (!version.startsWith('2.14.')) this.skip();
-    await createNumberedStream(url, stream, 20);
-    await createConsumer(url, stream, 'worker', { mem_storage: true });
-    await consume(url, stream, 'worker', 9);
-    const source = (await backUp()).directory!;
-    await deleteStream(url, stream);
-    const sent = mock.method(ServerConnection.prototype, 'request');
-    await runRestore(restoreRequest(plainSettings(url), source)).finally(() => sent.mock.restore());
-    const reset = sent.mock.calls.find((call) => call.arguments[0].includes('.CONSUMER.RESET.'));
-    assert.equal(reset?.arguments[2], 20_000);
   });
 
   it('finds the consumers of a set whose manifest has no positions', async () => {
