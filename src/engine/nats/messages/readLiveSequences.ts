@@ -5,6 +5,9 @@ import type { ServerConnection } from '../connection/serverConnection';
 import { apiRequest } from '../api/apiRequest';
 import { listOf, numberOf, objectOf, toStreamInfo } from '../api/replies';
 
+const defaultMaxPayload = 1024 * 1024;
+const scannedBytesPerMessage = 125;
+
 /** A stream at one moment. */
 export interface LiveSequences extends StreamInfo {
   /** The state as the server sent it, without the list of deleted sequences. */
@@ -20,10 +23,7 @@ export interface LiveSequences extends StreamInfo {
  */
 export async function readLiveSequences(connection: ServerConnection, stream: string): Promise<LiveSequences> {
   const live = await readStreamMoment(connection, stream);
-  const { firstSeq, lastSeq, messages } = live.state;
-  // The list has no pages, and a reply above `max_payload` would close a leaf node connection.
-  const listBytes = (Number(lastSeq - firstSeq) + 1 - messages) * `${lastSeq},`.length;
-  const shouldList = live.ranges === undefined && listBytes <= connection.info.maxPayload / 2;
+  const shouldList = live.ranges === undefined && canListGaps(live.state, connection.info.maxPayload);
   return shouldList ? await readStreamMoment(connection, stream, { deleted_details: true }) : live;
 }
 
@@ -45,6 +45,16 @@ export async function readStreamMoment(
 /** Estimates the size of a stream's messages above a sequence from their average size. */
 export function estimateBytesAfter({ bytes, messages, lastSeq }: StreamState, seq: bigint): number {
   return Math.round(bytes * Math.min(1, Math.max(0, Number(lastSeq - seq)) / Math.max(1, messages)));
+}
+
+/** Estimates the bytes of the headers that must be read because a server with default limits cannot list the gaps. */
+export function estimateScanBytes(state: StreamState): number {
+  return canListGaps(state, defaultMaxPayload) ? 0 : state.messages * scannedBytesPerMessage;
+}
+
+/** The list has no pages, and a reply above `max_payload` would close a leaf node connection. */
+function canListGaps({ firstSeq, lastSeq, messages }: StreamState, maxPayload: number): boolean {
+  return (Number(lastSeq - firstSeq) + 1 - messages) * `${lastSeq},`.length <= maxPayload / 2;
 }
 
 /** Returns undefined if the list does not explain the message count. Server 2.9.10 returns incomplete lists. */

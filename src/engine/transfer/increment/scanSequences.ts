@@ -17,6 +17,11 @@ import { Declined } from './findAnchor';
 
 /** Maximum number of messages to scan. The consumer that reads the new messages expires if a scan takes 30 seconds. */
 const maxScannedMessages = 1_000_000;
+/**
+ * Number of missed messages from which a scan is not repeated. The server cuts off a damaged block that the scan loads,
+ * so a second scan would match the reduced count and hide the loss. A snapshot reports it instead.
+ */
+const maxMissingMessages = 100;
 /** Maximum attempts to get a consumer on the stream's leader. A cluster chooses one of the replicas at random. */
 const maxPlacementAttempts = 30;
 
@@ -62,14 +67,16 @@ export async function scanSequences(request: ScanRequest): Promise<ScannedMoment
     }
     const found: SequenceRange[] = [];
     for (const [first, last] of parts.flat()) appendRange(found, first, last);
-    return { ...live, found, ranges: countSequences(found) === live.state.messages ? found : undefined };
+    const missingCount = live.state.messages - countSequences(found);
+    if (missingCount >= maxMissingMessages) throw new Declined('Messages vanished during the backup.');
+    return { ...live, found, ranges: missingCount === 0 ? found : undefined };
   } finally {
     await Promise.all(consumers.map((consumer) => consumer.delete()));
   }
 }
 
 /** A replica that lags still has removed messages, which could make up for missing ones in the count. */
-function readsLeader({ server }: TemporaryConsumer, { cluster }: StreamInfo): boolean {
+export function readsLeader({ server }: TemporaryConsumer, { cluster }: StreamInfo): boolean {
   return cluster === undefined || cluster.replicas.length === 0 || server === cluster.leader;
 }
 

@@ -9,7 +9,7 @@ import { TemporaryConsumer } from '../../nats/stream/temporaryConsumer';
 import { appendRange, clipRanges, containsAllRanges, countSequences } from '../../util/sequenceRanges';
 import type { ReadStreamTask } from '../threads/incrementTasks';
 import { assertContinues, Declined, unlistableGapsReason } from './findAnchor';
-import { scanSequences, shouldScan } from './scanSequences';
+import { readsLeader, scanSequences, shouldScan } from './scanSequences';
 
 /** Maximum number of attempts to find a moment whose messages have all been received. */
 const maxAttempts = 5;
@@ -106,7 +106,9 @@ class MessageSpool {
     const onMoment = async (live: LiveSequences) => {
       takenAt = new Date().toISOString();
       const hasReadMore = await this.readUpTo(live.state.lastSeq);
-      if (task.parent === undefined && !hasReadMore) inferred = this.inferRanges(live);
+      // A replica that lags can still have a replaced message instead of its successor.
+      const isCurrent = this.lastSeq >= live.state.lastSeq || readsLeader(this.consumer, live);
+      if (task.parent === undefined && !hasReadMore && isCurrent) inferred = this.inferRanges(live);
     };
     const live =
       toScan === undefined

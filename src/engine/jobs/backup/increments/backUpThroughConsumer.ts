@@ -5,7 +5,7 @@ import { resumeAfterSequence } from '../../../config/fields/consumerSettings';
 import { createPlaceholderSubjectError, hasPlaceholderSubject } from '../../../config/names/pausedSubject';
 import { endsBackupSet, toBackupError } from '../../../errors';
 import type { ArchiveFormat, ConsumerInfo, JsonObject } from '../../../model';
-import { estimateBytesAfter } from '../../../nats/messages/readLiveSequences';
+import { estimateBytesAfter, estimateScanBytes } from '../../../nats/messages/readLiveSequences';
 import { toStreamState } from '../../../nats/api/replies';
 import type { TransferProgress } from '../../../progress';
 import type { StreamBackupResult } from '../../../results/runResults';
@@ -35,7 +35,8 @@ export interface StreamRead {
 
 /** Estimates the bytes that a consumer must read. */
 export function estimateNewBytes({ backup, parent }: StreamRead): number {
-  return estimateBytesAfter(backup.info.state, parent?.lastSeq ?? 0n);
+  const { state } = backup.info;
+  return estimateBytesAfter(state, parent?.lastSeq ?? 0n) + estimateScanBytes(state);
 }
 
 /**
