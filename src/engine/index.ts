@@ -53,7 +53,13 @@ export type { Deployment } from './catalog/judgement/deployment';
 export { findLostStreams, fingerprintLosses, type LostStream } from './catalog/findLostStreams';
 export { findOtherBackups, type OtherBackups } from './catalog/findOtherBackups';
 export { judgeLiveStream, toLiveAccount, type LiveAccount } from './catalog/liveState';
-export { findOpenResets, latestBackupOf, listBackupsBeforeResets, restorableBackupOf } from './catalog/recoveryBackups';
+export {
+  findDataLosses,
+  findOpenResets,
+  latestBackupOf,
+  listBackupsBeforeResets,
+  restorableBackupOf,
+} from './catalog/recoveryBackups';
 export type { RetentionRule } from './catalog/retention/retentionSlots';
 export {
   AmbiguousRestoreError,

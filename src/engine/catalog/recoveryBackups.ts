@@ -29,3 +29,11 @@ export function findOpenResets({ streams, onlyInBackups = [] }: RecoveryReport):
     lastVerifiedBackup?.reset === undefined ? [] : [{ name, lastVerifiedBackup }],
   );
 }
+
+/**
+ * Like {@link findOpenResets}, without the streams that have a more urgent status, such as an unreachable one. Their
+ * status has its own remedy.
+ */
+export function findDataLosses(report: RecoveryReport): SavedStream[] {
+  return findOpenResets({ ...report, streams: report.streams.filter(({ verdict }) => verdict === 'behindBackup') });
+}

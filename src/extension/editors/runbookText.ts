@@ -1,5 +1,5 @@
 import {
-  findOpenResets,
+  findDataLosses,
   unknownServersPlaceholder,
   type RecoveryReport,
   type RecoveryVerdict,
@@ -116,7 +116,7 @@ function formatPhaseTitle(phase: RunbookPhase, steps: readonly RunbookStep[]): s
 
 function renderStatus(report: RecoveryReport): PageLine[] {
   const { servers, quorumOfMeta: meta } = report;
-  const lost = findOpenResets(report).map(({ name }) => name);
+  const lost = findDataLosses(report).map(({ name }) => name);
   const streams = report.streams.filter(({ verdict }) => verdict !== 'behindBackup');
   const renderGroup = (title: string, isLost: boolean) => {
     const groups = groupByRecoveryStatus(streams.filter(({ verdict }) => lostStatuses.includes(verdict) === isLost));

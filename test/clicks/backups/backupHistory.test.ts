@@ -113,7 +113,7 @@ describe('the backup history screen', () => {
       await vscode.pickQuickPick('shop');
       await history.waitForHeadline('The last backup succeeded 7 h ago, but ORDERS lost data.');
       await history.cell(/^ORDERS, .*, Damaged/).waitFor();
-      await history.cell(/^ORDERS, .*, Reset$/).click();
+      await history.cell(/^ORDERS, .*, Data loss$/).click();
       await history.waitForDetails(/Last good backup before the loss: 28,800 messages/);
       for (const width of [1280, 720]) {
         await vscode.page.setViewportSize({ width, height: 800 });

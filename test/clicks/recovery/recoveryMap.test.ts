@@ -163,11 +163,11 @@ describe('the Recovery map', () => {
     await map.waitFor(/Recovery could not be assessed/);
     await vscode.screenshot('map-unreachable');
     await vscode.runContextMenuEntry('Contexts', /^shop/, 'Assess Recovery…');
-    await map.waitForRows(['ORDERS: lost', 'EVENTS: single copy']);
+    await map.waitForRows(['ORDERS: data loss', 'EVENTS: single copy']);
     await map.button('ORDERS').click();
     await map.button('Restore…').waitFor();
     await vscode.screenshotInBothThemes('map-standalone');
-    await map.button('Restore…').click();
+    await map.button('Restore Lost Stream…').click();
     await vscode.review.press('Restore');
     await vscode.waitForInputPrompt(/shop is protected/);
     await vscode.typeInput('shop');

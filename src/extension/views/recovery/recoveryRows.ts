@@ -1,6 +1,6 @@
 import { ThemeColor, ThemeIcon, TreeItem, TreeItemCollapsibleState, type MarkdownString } from 'vscode';
 import {
-  findOpenResets,
+  findDataLosses,
   fromPlainError,
   riskOf,
   type RecoveryReport,
@@ -40,7 +40,7 @@ export function buildRecoveryRows(shown: ShownRecovery | undefined, order: Strea
       : new ErrorRow(undefined, fromPlainError(reason), { path: location }),
   );
   const streamRows = streams.map((stream) => new StreamRow(report, stream, supposed.length > 0));
-  const lost = findOpenResets(report);
+  const lost = findDataLosses(report);
   const lossRows = lost.length === 0 || supposed.length > 0 ? [] : [new DataLossRow(undefined, context, () => lost)];
   const missingRows = (report.onlyInBackups ?? [])
     .filter(riskOf)

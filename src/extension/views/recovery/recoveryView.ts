@@ -1,5 +1,5 @@
 import { commands, ThemeColor, ThemeIcon, TreeItem, type Disposable, type MarkdownString } from 'vscode';
-import { describeOperation, findOpenResets, type UnfinishedOperation } from '../../../engine';
+import { describeOperation, findDataLosses, type UnfinishedOperation } from '../../../engine';
 import { contextKeys, viewIds } from '../../ids';
 import { DataLosses } from '../../services/backups/dataLosses';
 import { Disposables } from '../../services/disposables';
@@ -69,7 +69,7 @@ export function createRecoveryView(services: RecoveryServices): Disposable {
     recoveries.onDidChange(({ context, isSignificant }) => {
       // An assessment can find a loss while the context is collapsed in the tree.
       const report = recoveries.find(context)?.shown.report;
-      if (isSignificant && report && findOpenResets(report).length !== losses.of(context).size) losses.refresh(context);
+      if (isSignificant && report && findDataLosses(report).length !== losses.of(context).size) losses.refresh(context);
     }),
   );
   owned.add(

@@ -52,7 +52,8 @@ export class StreamRow extends Row {
       riskOf(this.recovery) === undefined ? backupText : '',
     );
     item.iconPath = recoveryStatusIconOf(this.recovery);
-    const repairs = [command?.id, lastVerifiedBackup?.reset && 'reset', verdict === 'leftByRestore' && 'left'];
+    const remedy = verdict === 'behindBackup' && command !== undefined ? 'restoreLostStreams' : command?.id;
+    const repairs = [remedy, lastVerifiedBackup?.reset && 'reset', verdict === 'leftByRestore' && 'left'];
     item.contextValue = ['recovery stream', ...(this.isSimulated ? [] : repairs)].filter(Boolean).join(' ');
     return item;
   }

@@ -44,7 +44,7 @@ const contextValuesByView = {
   [viewIds.recovery]: [
     ...combine(
       ['recovery stream'],
-      ['', 'restoreStream', 'promoteMirror', 'removePeer'],
+      ['', 'restoreStream', 'restoreLostStreams', 'promoteMirror', 'removePeer'],
       ...['reset', 'left'].map(optional),
     ),
     ...['recovery', 'recovery supposed', 'savedStream', 'savedStream reset'],

@@ -1,4 +1,4 @@
-import { findOpenResets, restorableBackupOf } from '../../../../engine';
+import { findDataLosses, restorableBackupOf } from '../../../../engine';
 import type { Action } from '../../../../webview/protocol/recoveryMap';
 import type { ApiCommandName, RowCommandName } from '../../../ids';
 import type { ShownRecovery } from '../../../services/recovery/contextRecovery';
@@ -19,7 +19,7 @@ const runbookAction: MapAction = { name: 'openRunbook', label: t('Open Runbook')
 /** Lists the actions for the whole context. A simulation has no runbook, because the runbook shows the actual state. */
 export function listContextActions({ report, supposed }: ShownRecovery): MapAction[] {
   const lacksSystemContext = report !== undefined && report.clustered && !report.allServers;
-  const hasLoss = report !== undefined && supposed.length === 0 && findOpenResets(report).length > 0;
+  const hasLoss = report !== undefined && supposed.length === 0 && findDataLosses(report).length > 0;
   const actions: (MapAction | false)[] = [
     hasLoss && { name: 'restoreLostStreams', label: t('Restore Lost Streams…'), isPrimary: true },
     { name: 'refresh', label: t('Refresh') },

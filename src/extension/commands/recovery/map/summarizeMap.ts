@@ -1,4 +1,4 @@
-import { findOpenResets, riskOf, type RecoveryReport } from '../../../../engine';
+import { findDataLosses, riskOf, type RecoveryReport } from '../../../../engine';
 import { groupDigits } from '../../../../engine/helpers';
 import type { Note } from '../../../../webview/protocol/note';
 import type { MapView, Mark } from '../../../../webview/protocol/recoveryMap';
@@ -46,7 +46,7 @@ function buildHeadline(report: RecoveryReport, isSimulated: boolean): Mark {
   const lostCount = report.onlyInBackups?.filter(riskOf).length ?? 0;
   const total = countOf(report.streams.length + lostCount, 'stream');
   const lacksQuorum = report.quorumOfMeta?.held === false;
-  const lossCount = isSimulated ? 0 : findOpenResets(report).length;
+  const lossCount = isSimulated ? 0 : findDataLosses(report).length;
   if (lossCount > 0) {
     const loss = formatLostCount(lossCount);
     const text = count > lossCount ? t('{0}, and {1} of {2} are at risk', loss, groupDigits(count), total) : loss;
