@@ -138,8 +138,8 @@ describe('the steps of the README in a new profile', () => {
   async function checkLossReport(): Promise<void> {
     const map = new RecoveryMapPage(vscode.page);
     await vscode.runContextMenuEntry('Contexts', /^prod/, 'Assess Recovery…');
-    await map.waitFor(/connection refused/);
-    await vscode.treeRow('Contexts', /^prod.*not connected/);
+    await map.waitFor(/Recovery could not be assessed/);
+    await vscode.treeRow('Contexts', /^prod.*connection lost/);
     await vscode.screenshot('first-walk-loss');
     await map.button('Open Runbook').click();
     await eventually(async () => assert.match(await vscode.editorText(), /Restore EVENTS, KV_settings and ORDERS/));
@@ -152,7 +152,8 @@ describe('the steps of the README in a new profile', () => {
     await vscode.pickQuickPick('None');
     await vscode.waitForNotification(/Context "prod" was saved and works.* 0 streams/);
     await eventually(async () => assert.match(await vscode.editorText(), /Restore EVENTS.*ORDERS, or accept the loss/));
-    await vscode.runContextMenuEntry('Backups', /3 streams · .*encrypted/, 'Restore Streams…');
+    await vscode.treeRow('Contexts', /^prod.*3 streams lost data/);
+    await vscode.runContextMenuEntry('Contexts', /^prod/, 'Restore Lost Streams…');
     await vscode.review.waitFor(/3 streams will be restored: 561 messages/);
     await vscode.screenshot('first-walk-review');
     await vscode.review.press('Restore');
