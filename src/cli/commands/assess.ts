@@ -49,7 +49,7 @@ function formatStreamTable({ streams, onlyInBackups = [] }: RecoveryReport): str
     restorableBackupOf(backup)?.takenAt.replace(/\.\d+Z$/, 'Z') ?? 'none';
   const toRow = ({ name, verdict, hasSingleCopy, current, replicas, lastVerifiedBackup }: StreamRecovery) => [
     name,
-    hasSingleCopy ? `${verdict} (single copy)` : verdict,
+    hasSingleCopy ? `${verdict} (single copy)` : verdict === 'behindBackup' ? 'data loss' : verdict,
     `${current} of ${replicas}`,
     formatTime(lastVerifiedBackup),
   ];

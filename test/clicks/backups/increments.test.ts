@@ -32,7 +32,7 @@ describe('incremental backups in the workbench', () => {
     assert.match(await vscode.readRowTooltip('Backups', incrementRow, 'increment-tooltip'), /need earlier backups/);
 
     await vscode.runContextMenuEntry('Backups', baseRow, 'Delete Backup…');
-    await vscode.waitForNotification(/The increments in .* need it/);
+    await vscode.waitForNotification(/cannot be deleted \(the increments in .* need it\)/);
     await vscode.screenshot('increment-base-kept');
     assert.ok(existsSync(base));
 

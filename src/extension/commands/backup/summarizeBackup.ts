@@ -30,22 +30,22 @@ export function summarizeBackup(
     configurationCount > 0 && t('Saved the configuration of {0}.', countOf(configurationCount, 'stream')),
   ];
   const destination = directories.length > 0 && t('Written to {0}.', joinNames(directories.map(formatPath)));
+  const canceled = describeCanceledStreams(result.streams);
   const text = joinSentences([
     conclusion,
     ...describeFindings(findings.filter(({ kind }) => kind === 'loss')),
     ...saved,
     describeUnsavedContexts(result),
-    describeCanceledStreams(result.streams),
+    canceled,
     destination,
     ...describeFindings(findings.filter(({ kind }) => kind !== 'loss' && kind !== 'canceled')),
   ]);
-  const headline = buildHeadline(
-    assessment,
-    conclusion,
-    ...saved,
-    describeCanceledStreams(result.streams),
-    destination,
-  );
+  const problems = { ...assessment, findings: findings.filter(({ kind }) => kind !== 'canceled') };
+  const hasOtherProblems = problems.findings.some(({ severity }) => severity !== 'note');
+  const headline =
+    canceled === '' || hasOtherProblems
+      ? buildHeadline(problems, conclusion, ...saved, destination)
+      : joinSentences([saved.find(Boolean) || t('Nothing was saved.'), canceled]);
   return { text, headline, needsAttention: needsAttention(assessment) };
 }
 

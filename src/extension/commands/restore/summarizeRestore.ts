@@ -24,6 +24,8 @@ export function summarizeRestore(
   const [canceled, emptied, replaced] = groupableKinds.map(nameGroup);
   const savedIn = result.streams.find((each) => each.replaced?.now === 'replaced' && each.replaced.savedIn)?.replaced
     ?.savedIn;
+  const safetyBackups =
+    replaced && t('The safety backups of {0} are in {1}.', replaced, formatPath(dirname(savedIn ?? '')));
   const [outcome, match] = describeRestoreOutcome(context, result);
   const text = joinSentences([
     conclusion,
@@ -33,11 +35,14 @@ export function summarizeRestore(
     canceled && t('The restores of {0} were canceled.', canceled),
     ...describeFindings(findings.filter(({ kind }) => kind !== 'loss' && !groupedKinds.includes(kind))),
     emptied && t('Replaced {0}, which had never held a message.', emptied),
-    replaced && t('The safety backups of {0} are in {1}.', replaced, formatPath(dirname(savedIn ?? ''))),
+    safetyBackups,
   ]);
-  // A note such as that of expired messages matters more than the match with the backup.
-  const notes = describeFindings(findings.filter(({ severity, kind }) => severity === 'note' && kind === undefined));
-  const headline = buildHeadline(assessment, conclusion, outcome, ...notes, match);
+  // Expired messages, and the location of replaced ones, matter more than the match with the backup.
+  const notesOf = (kind?: Finding['kind']) =>
+    describeFindings(findings.filter((each) => each.severity === 'note' && each.kind === kind));
+  const problems = { ...assessment, findings: findings.filter(({ kind }) => kind !== 'canceled') };
+  const details = [...notesOf(), ...(safetyBackups ? [safetyBackups] : notesOf('replaced')), match];
+  const headline = buildHeadline(problems, conclusion, outcome, ...details);
   return { text, headline, needsAttention: needsAttention(assessment) };
 }
 

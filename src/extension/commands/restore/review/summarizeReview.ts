@@ -1,7 +1,7 @@
 import type { PlannedStream } from '../../../../engine';
 import { formatBytes } from '../../../../engine/helpers';
 import type { ReviewView } from '../../../../webview/protocol/restoreReview';
-import { countOf, formatStreamNameOrCount } from '../../../ui/format';
+import { countOf, formatStreamNameOrCount, joinNames } from '../../../ui/format';
 import { t } from '../../../ui/l10n';
 import { toDisplayText } from '../../../ui/texts/displayText';
 import type { RowChoice } from './readChoices';
@@ -56,20 +56,25 @@ function describePlan(review: RestoreReview): string {
     streams.length === 0
       ? []
       : describe(formatStreamNameOrCount(streams.map((each) => (typeof each === 'string' ? each : each.name))));
+  // Name a few streams even if there are several, because the sentences distinguish how each is deleted.
+  const aboutDeleted = (streams: readonly PlannedStream[], describe: (names: string) => string) =>
+    streams.length === 0 || streams.length > 3
+      ? about(streams, describe)
+      : describe(joinNames(streams.map(({ name }) => name)));
   return [
-    about(
+    aboutDeleted(
       replaced.filter(({ unanswered }) => unanswered),
       (names) => t('This deletes {0} on the server. No backup will be taken.', names),
     ),
-    about(
+    aboutDeleted(
       replaced.filter(({ emptyOriginal }) => emptyOriginal !== undefined),
       (names) => t('This deletes {0} on the server, without a safety backup and only if still empty.', names),
     ),
-    about(
+    aboutDeleted(
       replaced.filter(({ unanswered, emptyOriginal }) => !unanswered && emptyOriginal === undefined),
       (names) => t('This deletes {0} on the server, after a safety backup.', names),
     ),
-    lost === 0 ? [] : t('Up to {0} will be lost.', countOf(lost, 'message')),
+    lost === 0 ? [] : t('Up to {0} will then exist only in a safety backup.', countOf(lost, 'message')),
     about(
       planned.filter(({ action }) => action === 'refused'),
       (names) => t('{0} cannot be restored.', names),
