@@ -1,7 +1,7 @@
 import type { RowCommandName } from '../ids';
 import type { BackupSets } from '../services/backups/backupSets';
 import type { BackupSetManager } from '../services/backups/backupSetManager';
-import { DataLosses } from '../services/backups/dataLosses';
+import type { DataLosses } from '../services/backups/dataLosses';
 import type { Drills } from '../services/backups/drills';
 import type { BackupVerifier } from '../services/backups/verifier';
 import type { Buckets } from '../services/buckets/buckets';
@@ -28,7 +28,7 @@ import type { RecoveryRefresher } from '../services/recovery/recoveryRefresher';
 import type { Resets } from '../services/recovery/resets';
 import type { Runbooks } from '../services/recovery/runbooks';
 import type { BackupDestinations } from '../services/runs/undoFolders';
-import { Schedules } from '../services/schedules/schedules';
+import type { Schedules } from '../services/schedules/schedules';
 import type { Settings } from '../services/settings';
 import type { EncryptionKeys } from '../services/storage/encryptionKeys';
 import type { RemoteLocations } from '../services/storage/remoteLocations';

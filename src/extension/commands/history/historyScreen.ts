@@ -12,7 +12,7 @@ import {
 import { CoalescingRunner, dayMs, isWithin, parentOf, traitsOf } from '../../../engine/helpers';
 import { commandId } from '../../ids';
 import type { BackupSets } from '../../services/backups/backupSets';
-import { DataLosses } from '../../services/backups/dataLosses';
+import type { DataLosses } from '../../services/backups/dataLosses';
 import type { ListedBackup } from '../../services/backups/listedBackup';
 import { Disposables } from '../../services/disposables';
 import type { Schedules } from '../../services/schedules/schedules';

@@ -6,7 +6,7 @@ import { t } from '../../ui/l10n';
 import { sanitizeLine } from '../../ui/sanitize';
 import { createNote } from '../../ui/texts/displayText';
 import { labelOf, markOf } from './describeEvent';
-import { HistoryState } from './historyState';
+import type { HistoryState } from './historyState';
 
 const maxProblems = 4;
 

@@ -1,6 +1,6 @@
 import { BackupError, type LostStream } from '../../../engine';
 import { groupBy } from '../../../engine/helpers';
-import { BackupSets } from '../../services/backups/backupSets';
+import type { BackupSets } from '../../services/backups/backupSets';
 import type { DataLosses } from '../../services/backups/dataLosses';
 import { describeTimestamp, formatFirstNames } from '../../ui/format';
 import { t } from '../../ui/l10n';

@@ -21,7 +21,7 @@ import type { Connections } from '../contexts/connections';
 import type { Contexts } from '../contexts/contexts';
 import { Disposables } from '../disposables';
 import type { RefreshRequest, RefreshRequests } from '../refreshRequests';
-import { Transfers } from '../runs/transfers';
+import type { Transfers } from '../runs/transfers';
 import type { BackupSets } from './backupSets';
 import type { LastBackups } from './lastBackups';
 import { describeUnreadLocation } from './listedBackup';

@@ -1,4 +1,4 @@
-import { DataLosses } from '../../services/backups/dataLosses';
+import type { DataLosses } from '../../services/backups/dataLosses';
 import type { Connections } from '../../services/contexts/connections';
 import type { LastBackups } from '../../services/backups/lastBackups';
 import type { EntryLists } from '../../services/buckets/entryLists';

@@ -1,7 +1,7 @@
 import { commands, ThemeColor, ThemeIcon, TreeItem, type Disposable, type MarkdownString } from 'vscode';
 import { describeOperation, findDataLosses, type UnfinishedOperation } from '../../../engine';
 import { contextKeys, viewIds } from '../../ids';
-import { DataLosses } from '../../services/backups/dataLosses';
+import type { DataLosses } from '../../services/backups/dataLosses';
 import { Disposables } from '../../services/disposables';
 import type { LastBackups } from '../../services/backups/lastBackups';
 import type { ContextGuard } from '../../services/contexts/contextGuard';

@@ -1,5 +1,6 @@
 import { CancellationTokenSource, commands, ViewColumn, window } from 'vscode';
-import { Catalog, findOtherBackups, type OpenedBackup } from '../../../../engine';
+import type { Catalog } from '../../../../engine';
+import { findOtherBackups, type OpenedBackup } from '../../../../engine';
 import {
   discardRestorePlan,
   isBackupError,
@@ -11,7 +12,7 @@ import {
 import { onAbort } from '../../../../engine/helpers';
 import type { LinkName } from '../../../../webview/protocol/restoreReview';
 import { commandId } from '../../../ids';
-import { BackupSets } from '../../../services/backups/backupSets';
+import type { BackupSets } from '../../../services/backups/backupSets';
 import { backupUri } from '../../../services/documents/uris';
 import type { ContextRequest } from '../../../services/runs/contextRequest';
 import type { Transfers } from '../../../services/runs/transfers';
