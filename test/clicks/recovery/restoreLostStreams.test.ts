@@ -85,7 +85,8 @@ describe('Restore Lost Streams in the workbench', () => {
 
       await wipe();
       for (const name of recreated) await create(name, 0);
-      await (await vscode.treeRow('Contexts', /^6 streams lost data/)).click();
+      // The tree may have listed a stream before it had a leader. The command checks the server again.
+      await (await vscode.treeRow('Contexts', /^\d streams lost data/)).click();
       await vscode.review.waitFor(/6 streams will be restored: 357 messages/);
       await screenshot('empty');
       await vscode.review.press('Delete and Replace');
@@ -94,7 +95,7 @@ describe('Restore Lost Streams in the workbench', () => {
 
       await wipe();
       for (const name of recreated) await create(name, 1);
-      await vscode.treeRow('Contexts', /^ORDERS.*data loss.*1 message/);
+      await vscode.treeRow('Contexts', /^shop.*lost data/);
       await vscode.clickRowButton('Contexts', /^shop/, 'Restore Lost Streams…');
       await vscode.review.waitFor(/The stream has 1 message now, which Replace moves to a safety backup/);
       await vscode.review.waitFor(/6 streams will be restored: 357 messages/);
@@ -140,7 +141,7 @@ describe('Restore Lost Streams in the workbench', () => {
     await vscode.runContextMenuEntry('Contexts', /^shop/, 'Assess Recovery…');
     const map = new RecoveryMapPage(vscode.page);
     await map.row('AUDIT').filter({ hasText: 'data loss' }).waitFor();
-    await map.waitFor(headline);
+    await map.waitFor(/6 streams lost data.*data loss: 6/s);
     await vscode.screenshot('lost-map');
     await map.button('Restore Lost Streams…').click();
     await vscode.review.waitFor(/6 streams will be restored: 357 messages/);

@@ -40,7 +40,10 @@ export function summarizeRestore(
   // Expired messages, and the location of replaced ones, matter more than the match with the backup.
   const notesOf = (kind?: Finding['kind']) =>
     describeFindings(findings.filter((each) => each.severity === 'note' && each.kind === kind));
-  const problems = { ...assessment, findings: findings.filter(({ kind }) => kind !== 'canceled') };
+  // A restore that succeeded says so first, even if one of its caveats is urgent.
+  const toCaveat = (finding: Finding): Finding =>
+    conclusion === undefined && finding.severity === 'urgent' ? { ...finding, severity: 'error' } : finding;
+  const problems = { ...assessment, findings: findings.filter(({ kind }) => kind !== 'canceled').map(toCaveat) };
   const details = [...notesOf(), ...(safetyBackups ? [safetyBackups] : notesOf('replaced')), match];
   const headline = buildHeadline(problems, conclusion, outcome, ...details);
   return { text, headline, needsAttention: needsAttention(assessment) };

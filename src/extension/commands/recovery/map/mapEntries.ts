@@ -31,11 +31,14 @@ export function findEntry({ streams, onlyInBackups = [] }: RecoveryReport, name:
 }
 
 function buildGroups({ streams, onlyInBackups = [] }: RecoveryReport): StatusGroup[] {
-  const live = [...groupByRecoveryStatus(streams)].map(([text, entries]): StatusGroup => {
-    const shape = entries[0] === undefined ? 'ok' : statusShapeOf(entries[0]);
-    return { status: { shape, text }, isAtRisk: shape !== 'ok', entries };
-  });
-  const lost = onlyInBackups.filter(riskOf);
+  const hasLostData = ({ verdict }: StreamRecovery) => verdict === 'behindBackup';
+  const live = [...groupByRecoveryStatus(streams.filter((each) => !hasLostData(each)))].map(
+    ([text, entries]): StatusGroup => {
+      const shape = entries[0] === undefined ? 'ok' : statusShapeOf(entries[0]);
+      return { status: { shape, text }, isAtRisk: shape !== 'ok', entries };
+    },
+  );
+  const lost = [...onlyInBackups.filter(riskOf), ...streams.filter(hasLostData)];
   const deleted = onlyInBackups.filter((stream) => riskOf(stream) === undefined);
   const groups: StatusGroup[] = [
     { status: { shape: 'error', text: t('data loss') }, isAtRisk: true, entries: lost },
