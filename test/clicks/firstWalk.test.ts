@@ -147,6 +147,8 @@ describe('the steps of the README in a new profile', () => {
   }
 
   async function recoverInto(url: string): Promise<void> {
+    // A full notification center renders only some of its notifications.
+    await vscode.runCommand('Notifications: Clear All Notifications');
     await vscode.runContextMenuEntry('Contexts', /^prod/, 'Edit Context…');
     await answer(/^Server URLs/, url);
     await vscode.pickQuickPick('None');
