@@ -96,7 +96,7 @@ describe('a restore without a source', () => {
     });
 
     it('is preceded by an assessment that reports the reset', async () => {
-      assert.match(await site.run(8, 'assess'), /reset/);
+      assert.match(await site.run(8, 'assess'), /ORDERS: The stream lost data/);
     });
   });
 
