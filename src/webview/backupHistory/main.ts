@@ -20,7 +20,14 @@ const progress = element('div', { class: 'progress' });
 const lossTitle = element('strong');
 const lossStreams = element('span', { class: 'lines' });
 const restoreLost = element('button');
-const loss = element('section', { class: 'loss', role: 'alert' }, createMark('reset'), lossTitle, restoreLost, lossStreams);
+const loss = element(
+  'section',
+  { class: 'loss', role: 'alert' },
+  createMark('reset'),
+  lossTitle,
+  restoreLost,
+  lossStreams,
+);
 const headline = element('p', { class: 'headline', role: 'status' });
 const facts = element('div', { class: 'facts' });
 const notes = element('ul', { class: 'notes' });

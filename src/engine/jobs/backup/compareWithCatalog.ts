@@ -64,7 +64,11 @@ export async function recordFindings(request: StartedBackupRequest, { revealed, 
   await appendToHistory(contextFolderOf(request), request.settings.context, { findings });
 }
 
-async function compare(run: ComparedRun, backups: readonly StreamBackup[], warn: (text: string) => void): Promise<Comparison> {
+async function compare(
+  run: ComparedRun,
+  backups: readonly StreamBackup[],
+  warn: (text: string) => void,
+): Promise<Comparison> {
   const { request, api, startedAt, unsure, unselected = [], signal } = run;
   const started = startedAt.getTime();
   const catalog = await request.catalogReader.read([contextFolderOf(request)], request.settings.context, { signal });
@@ -86,11 +90,13 @@ async function compare(run: ComparedRun, backups: readonly StreamBackup[], warn:
   // The report of a reset covers the consumers that were lost with the stream.
   const reset = new Set([...(findings.resets ?? []).map(({ stream }) => stream), ...(findings.expectedResets ?? [])]);
   const compared = request.consumers ? backups.filter(({ result }) => !reset.has(result.name)) : [];
-  const deletedConsumers = await findDeletedConsumers(compared, catalog, request.catalogReader.manifests).catch((error: unknown) => {
-    if (isCancelled(error)) throw error;
-    warn(`Could not check for deleted consumers: ${messageOf(error)}`);
-    return [];
-  });
+  const deletedConsumers = await findDeletedConsumers(compared, catalog, request.catalogReader.manifests).catch(
+    (error: unknown) => {
+      if (isCancelled(error)) throw error;
+      warn(`Could not check for deleted consumers: ${messageOf(error)}`);
+      return [];
+    },
+  );
   return {
     judgement,
     findings: {

@@ -229,9 +229,20 @@ export class JetStreamApi {
    * @param seq Undefined to move it to its first unacknowledged message.
    * @param isRetried Whether the caller repeats a request that gets no reply, which shortens the timeout.
    */
-  async resetConsumer(stream: string, consumer: string, seq: bigint | undefined, { isRetried = false } = {}): Promise<void> {
+  async resetConsumer(
+    stream: string,
+    consumer: string,
+    seq: bigint | undefined,
+    { isRetried = false } = {},
+  ): Promise<void> {
     const what = `Moving consumer ${consumer} of stream ${stream} to ${seq === undefined ? 'its ack floor' : `sequence ${seq}`}`;
-    await sendChangeRequest(this.connection, ['CONSUMER', 'RESET', stream, consumer], what, { seq }, isRetried ? 10_000 : 20_000);
+    await sendChangeRequest(
+      this.connection,
+      ['CONSUMER', 'RESET', stream, consumer],
+      what,
+      { seq },
+      isRetried ? 10_000 : 20_000,
+    );
   }
 
   /** Pauses a consumer until a time (RFC 3339), or resumes it without one. Requires nats-server 2.11. */

@@ -50,7 +50,9 @@ export async function recreateConsumers(
       notes.push(`${notePrefix} and was recreated. It resumes ${resumeText}.`);
     } catch (error) {
       const mayBeOnHold = strategy === 'move' && canHold && toBackupError(error).serverCode === undefined;
-      notes.push(`${notePrefix} and could not be created: ${messageOf(error)}${mayBeOnHold ? ` ${holdAdvice(stream, consumer)}` : ''}`);
+      notes.push(
+        `${notePrefix} and could not be created: ${messageOf(error)}${mayBeOnHold ? ` ${holdAdvice(stream, consumer)}` : ''}`,
+      );
     }
   }
   for (const consumer of consumersToReset) {
