@@ -34,7 +34,8 @@ const shared = {
 
 /**
  * Replaces the parts of the NATS client that the engine never calls with empty modules. The client is CommonJS, so
- * tree shaking would keep them. The engine has its own JetStream API in nats/api.
+ * tree shaking would keep them. The engine has its own JetStream API in nats/api. Also defers loading the NKey library
+ * until a connection uses a seed, which saves each thread about 10 ms.
  * @type {import('esbuild').Plugin}
  */
 const omitUnusedClientParts = {
@@ -42,6 +43,9 @@ const omitUnusedClientParts = {
   setup({ onLoad }) {
     const filter = /node_modules[\\/]nats[\\/]lib[\\/](jetstream[\\/]|nats-base-client[\\/](bench|service))/;
     onLoad({ filter }, () => ({ contents: 'module.exports = {};' }));
+    onLoad({ filter: /node_modules[\\/]nats[\\/]lib[\\/]nats-base-client[\\/]nkeys\.js$/ }, () => ({
+      contents: "module.exports = { __esModule: true, get nkeys() { return require('nkeys.js'); } };",
+    }));
   },
 };
 
@@ -75,12 +79,13 @@ async function writePieces({ outputFiles = [], metafile }) {
   const used = findUsedOutputs(metafile);
   const pieces = outputFiles.filter(({ path }) => used.has(`dist/${basename(path)}`));
   const files = new Map(await Promise.all(pieces.map(({ path, text }) => toCommonJs(basename(path), text))));
-  const atActivation = new Set(
-    [...findActivationOutputs(metafile?.outputs ?? {}).keys()].map((path) => basename(path)),
-  );
+  const outputs = metafile?.outputs ?? {};
+  // The tool starts its first thread before it reads the pack.
+  const atToolStart = findReachableOutputs(outputs, ['dist/cli.js'], false);
+  const packable = [...findActivationOutputs(outputs).keys()].filter((path) => !atToolStart.has(path));
   await mkdir('dist', { recursive: true });
   // Packing would invalidate the source maps of a development build.
-  for (const [name, code] of production ? packChunks(files, atActivation) : files) {
+  for (const [name, code] of production ? packChunks(files, new Set(packable.map((path) => basename(path)))) : files) {
     if (production) assertAscii(name, code);
     await writeFile(`dist/${name}`, code, { mode: name === 'cli.js' ? 0o777 : 0o666 });
   }

@@ -77,8 +77,8 @@ const files = {
   message: 'This module must not open files. Use disk, backupSet, serverStore or contexts.',
 };
 const engineInside = {
-  regex: '/engine/(?!(index|helpers)$)',
-  message: 'Front ends import only engine/index and engine/helpers.',
+  regex: '/engine/(?!(index|helpers|startup)$)',
+  message: 'Front ends import only engine/index, engine/helpers and engine/startup.',
 };
 const outsideWebview = {
   regex: '/(engine|extension|cli)(/|$)',

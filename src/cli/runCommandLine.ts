@@ -4,8 +4,8 @@ import {
   reportError,
   runOperation,
   toPlainError,
-  WorkerThreads,
   type OperationContext,
+  type WorkerThreads,
 } from '../engine';
 import { setCommandFormat, setUserTerms } from '../engine/helpers';
 import { applyAsOf } from './applyAsOf';
@@ -26,11 +26,10 @@ import { runStatus } from './commands/status';
 import { runVerify } from './commands/verify';
 import { createKeyring } from './createKeyring';
 import { flagsByOption } from './flags';
-import { workerFile } from './installation';
 import { createEventLogger, printLog, printOutcome, type Outcome } from './output';
-import { provideHomeVariable } from './startup/provideHomeVariable';
 import { readArguments, type Invocation } from './readArguments';
-import { needsRelaunch, relaunch } from './startup/relaunchForAddressLimit';
+import { needsRelaunch } from './startup/needsRelaunch';
+import { relaunch } from './startup/relaunch';
 import { resolveSetName } from './resolveSetName';
 import { createStorageAccess } from './storageAccess';
 import type { CommandName } from './commandTable';
@@ -59,19 +58,14 @@ const runners: Record<CommandName, CommandRunner> = {
 const consumerAdviceCommands: readonly CommandName[] = ['backup', 'restore', 'apply', 'assess'];
 
 /** Runs a command, prints its outcome and returns the exit code. */
-export async function runCommandLine(args: string[]): Promise<number> {
+export async function runCommandLine(args: string[], threads: WorkerThreads): Promise<number> {
   setUserTerms({ options: flagsByOption, resolveCommand: 'restore with --resolve' });
   let outcome: Outcome;
   try {
     const invocation = readArguments(args);
     const signal = createTerminationSignal();
     if (needsRelaunch()) return await relaunch(signal);
-    provideHomeVariable();
     const { command } = invocation;
-    const threads = new WorkerThreads(workerFile);
-    // Let the first worker start while this thread connects or reads the manifest.
-    if (command === 'backup' || command === 'restore' || command === 'verify')
-      threads.prepare(invocation.flags.incremental === true ? 'readStream' : command);
     if (invocation.directoryWarning !== undefined) printLog(invocation, 'warning', invocation.directoryWarning);
     configureStorage(createStorageAccess(invocation));
     const keyring = createKeyring(invocation, threads, signal);

@@ -6,7 +6,6 @@ export { readFileFingerprint } from './disk/readFileFingerprint';
 export { createPrivateFolder, flush, writePrivateFile } from './disk/privateFile';
 export { replaceFile } from './disk/replaceFile';
 export { resolveLinks } from './disk/resolveLinks';
-export { findHomeFolder, missingHomeFolder } from './disk/userFolders';
 export {
   expandUserPath,
   findUnexpandedPath,

@@ -19,9 +19,13 @@ export class WorkerThreads {
    * twenty small streams. The spare thread does not keep the process alive.
    */
   prepare(kind: TransferTask['kind']): void {
-    const { thread, idleTimer } = this.spare ?? this.registerSpare(startThread(this.file));
-    idleTimer.refresh();
-    thread.postMessage({ type: 'prepare', kind } satisfies ToWorkerMessage);
+    try {
+      const { thread, idleTimer } = this.spare ?? this.registerSpare(startThread(this.file));
+      idleTimer.refresh();
+      thread.postMessage({ type: 'prepare', kind } satisfies ToWorkerMessage);
+    } catch {
+      // The process is out of threads. The operation reports that when it starts its own.
+    }
   }
 
   /** Returns the spare thread, if there is one, and transfers its ownership to the caller. */
