@@ -4,7 +4,6 @@ import { forwardKeyRequests } from '../encryption/keyRequests';
 import { toPlainError } from '../errors';
 import { BackupReceiver } from './backup/backupReceiver';
 import { TransferConnectionPool } from './threads/transferConnectionPool';
-import { MessageReader } from './messageReader';
 import { RestoreSender } from './restoreSender';
 import { runTransfer } from './runTransfer';
 import { SpoolThread } from './backup/spoolThread';
@@ -27,7 +26,6 @@ export function serveTransfers(port: MessagePort, workerFile: string): void {
     connections,
     backups: new BackupReceiver(connections, new SpoolThread(workerFile)),
     restores: new RestoreSender(connections),
-    messages: new MessageReader(),
   };
   const send = (message: FromWorkerMessage) => port.postMessage(message);
   const keys = new KeyClient(send);

@@ -1,0 +1,73 @@
+import type { TransferProgress } from '../progress';
+import { receiveUnverifiedSnapshot } from './backup/receiveUnverifiedSnapshot';
+import type { TaskContext } from './buckets/taskContext';
+import { runDrillTask } from './drill/runDrillTask';
+import { MessageReader } from './messageReader';
+import { runBucketTask } from './runBucketTask';
+import { runKeyTask } from './runKeyTask';
+import { transferRewrite } from './transferRewrite';
+import { appendTail } from './tail/appendTail';
+import { omitReaders } from './tail/omitReaders';
+import type { TransferConnectionPool } from './threads/transferConnectionPool';
+import { transferCopy } from './transferCopy';
+import { transferExport } from './transferExport';
+import { transferExtract } from './transferExtract';
+import { transferHash } from './transferHash';
+import { transferMerge } from './transferMerge';
+import type { TransferResult, TransferTask } from './threads/transferTasks';
+import type { WriteOutput } from './threads/workerPool';
+
+type OccasionalTask = Exclude<TransferTask, { kind: 'backup' | 'readStream' | 'verify' | 'restore' }>;
+
+/** The thread's reader, which keeps the indexes of archives between tasks. */
+const messages = new MessageReader();
+
+/** Runs a task that an ordinary backup or restore does not need. Only `runTransfer` imports this file, lazily. */
+export async function runOccasionalTask(
+  task: OccasionalTask,
+  emit: (progress: TransferProgress) => void,
+  signal: AbortSignal,
+  { workerFile, connections }: { workerFile: string; connections: TransferConnectionPool },
+  write: WriteOutput,
+): Promise<TransferResult<TransferTask>> {
+  const context: TaskContext = { openArchive: (archive) => messages.open(archive, emit, signal), write, emit, signal };
+  switch (task.kind) {
+    case 'unverifiedSnapshot':
+      return await receiveUnverifiedSnapshot(task, connections, signal);
+    case 'tail':
+      return await appendTail(task, connections, signal);
+    case 'omitReaders':
+      return await omitReaders(task, signal);
+    case 'merge':
+      return await transferMerge(task, emit, signal, workerFile);
+    case 'salvage':
+      return await (await import('./transferSalvage.js')).transferSalvage(task, emit, signal, workerFile);
+    case 'rewrite':
+      return await transferRewrite(task, emit, signal, workerFile);
+    case 'extract':
+      await transferExtract(task, emit, signal);
+      return undefined;
+    case 'messages':
+      return await messages.read(task, emit, signal);
+    case 'hash':
+      return await transferHash(task, emit, signal);
+    case 'copy':
+      await transferCopy(task, emit, signal);
+      return undefined;
+    case 'export':
+      return await transferExport(task, emit, signal);
+    case 'generateKey':
+    case 'deriveRecipients':
+    case 'proveKey':
+      return await runKeyTask(task);
+    case 'listEntries':
+    case 'readEntry':
+    case 'listRevisions':
+    case 'compareBucket':
+    case 'planEntries':
+    case 'restoreEntries':
+      return await runBucketTask(task, context);
+    case 'drill':
+      return await runDrillTask(task, context);
+  }
+}
