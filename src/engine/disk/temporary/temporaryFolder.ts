@@ -5,7 +5,12 @@ import { endOrphanedProcess } from './endOrphanedProcess';
 import { temporaryFolderError } from '../fileError';
 import { claimFolder, isAbandoned, mayOwnerBeSuspended } from '../owner';
 import { removeWithRetry } from '../retryWhileFileBusy';
-import { isTemporaryPath, temporaryPathPrefixOf, temporaryRoot, type TemporaryFolderPurpose } from '../temporaryPath';
+import {
+  temporaryFolderPurposes,
+  temporaryPathPrefixOf,
+  temporaryRoot,
+  type TemporaryFolderPurpose,
+} from '../temporaryPath';
 
 const removeOptions = { recursive: true, force: true };
 
@@ -99,9 +104,11 @@ function removeOwnFolders(): void {
 
 async function removeAbandonedFolders(): Promise<void> {
   const folder = temporaryRoot();
+  // Finding the temporary folder is slow, and the folder can have thousands of entries.
+  const prefixes = temporaryFolderPurposes.map(temporaryPathPrefixOf);
   for (const name of await readdir(folder).catch(() => [])) {
     const path = join(folder, name);
-    if (!isTemporaryPath(path) || ownFolders.has(path)) continue;
+    if (!prefixes.some((prefix) => path.startsWith(prefix)) || ownFolders.has(path)) continue;
     // The folder can belong to another user.
     if (!(await isAbandoned(path).catch(() => false)) || (await mayOwnerBeSuspended(path).catch(() => true))) continue;
     await endOrphanedProcess(path);
