@@ -10,6 +10,7 @@ import { EventLoopYielder } from '../util/async/eventLoopYielder';
 import { openArchiveBytes } from './archiveStream';
 import type { VerifyTask } from './threads/transferTasks';
 import { transferVerify } from './transferVerify';
+import { countPasses } from './writeVerifiedCopy';
 
 /** Share of a rewrite's progress that the verification of the original accounts for. */
 const verificationShare = 0.25;
@@ -84,7 +85,11 @@ export async function openOriginal(
     consumers: observer.consumers,
     reusableBlocks: findReusableBlocks(index, archive).map((block) => ({
       ...block,
-      copyTo: (target) => block.copyTo(target).then(() => advance(Number(block.lastSeq - block.firstSeq) + 1, 1)),
+      copyTo: async (target) => {
+        await block.copyTo(target);
+        const passCount = countPasses(block.format);
+        await advance(passCount * (Number(block.lastSeq - block.firstSeq) + 1), passCount);
+      },
     })),
     async *readMessages(passCount, range) {
       const sections = index.sections.filter(

@@ -32,13 +32,17 @@ export async function transferRewrite(
   const isKept = createMessageFilter(filter);
   const renamer = rename && new BucketRenamer(rename.from, rename.to);
   let dropped = 0;
+  let countedSeq = 0n;
   let firstDroppedSeq: bigint | undefined;
   async function* readChangedMessages(range?: SequenceBounds): MessageBatches {
-    // A V1 archive is written in one pass over several ranges, and a V2 archive in two passes over all messages.
-    if (range === undefined) dropped = 0;
     for await (const batch of original.readMessages(countPasses(format), range)) {
       const kept = batch.filter(isKept);
-      dropped += batch.length - kept.length;
+      const lastSeq = batch.at(-1)!.seq;
+      // The messages of a V2 archive are read twice, in the same batches.
+      if (lastSeq > countedSeq) {
+        dropped += batch.length - kept.length;
+        countedSeq = lastSeq;
+      }
       if (kept.length < batch.length) firstDroppedSeq ??= batch.find((message, index) => message !== kept[index])?.seq;
       yield renamer === undefined ? kept : kept.map((message) => renamer.renameMessage(message));
     }

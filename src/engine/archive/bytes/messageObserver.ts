@@ -16,8 +16,12 @@ export interface MessageObserver {
   chunk(compressed: number, position: number): void;
   /** Reports the start of a V1 block. The offsets of the following messages are relative to `position`. */
   block(index: number, position: number): void;
-  /** Reports a message. `high` and `low` are the 32-bit halves of its sequence. */
-  message(offset: number, size: number, high: number, low: number, nanoseconds: number): void;
+  /**
+   * Reports a message. `high` and `low` are the 32-bit halves of its sequence.
+   *
+   * @param storedSize Size of its record in a file store. Default: `size`, as in a V1 archive.
+   */
+  message(offset: number, size: number, high: number, low: number, nanoseconds: number, storedSize?: number): void;
   /** Reports the subject of the preceding message, in `bytes[start..end)`. */
   subject(bytes: Uint8Array, start: number, end: number): void;
   /** Reports the live records. Called once after all messages, for V1 only. */

@@ -17,8 +17,10 @@ export interface Section {
   lastSeq: bigint;
   /** Newest timestamp in the section, in nanoseconds since the Unix epoch (rounded). */
   newestTimestamp: number;
-  /** Whether the section consists only of live messages with consecutive sequences (V1 only). */
+  /** Whether the section consists only of live messages with consecutive sequences. */
   isDense: boolean;
+  /** Size of the section's records in a file store. */
+  storedBytes: number;
   subjects: SubjectBloomFilter | undefined;
 }
 
@@ -60,6 +62,7 @@ export class MessageIndexer implements MessageObserver {
   private readonly sections: Section[] = [];
   private readonly points: SeekPoint[] = [];
   private currentSection: Section | undefined;
+  private sectionMessages = 0;
   private currentBlock = { index: 0, position: 0 };
   private lastSeqHigh = 0;
   private lastSeqLow = 0;
@@ -75,7 +78,7 @@ export class MessageIndexer implements MessageObserver {
     this.currentBlock = { index, position };
   }
 
-  message(offset: number, size: number, high: number, low: number, nanoseconds: number): void {
+  message(offset: number, size: number, high: number, low: number, nanoseconds: number, storedSize = size): void {
     if (!isUint64Greater(high, low, this.lastSeqHigh, this.lastSeqLow)) {
       throw archiveDamagedError(`message ${uint64FromHalves(high, low)} is out of order`);
     }
@@ -85,6 +88,8 @@ export class MessageIndexer implements MessageObserver {
     const section = (this.currentSection ??= this.createSection(position, uint64FromHalves(high, low)));
     if (position !== section.end) section.isDense = false;
     section.end = position + size;
+    section.storedBytes += storedSize;
+    this.sectionMessages++;
     section.newestTimestamp = Math.max(section.newestTimestamp, nanoseconds);
     this.lastSeqHigh = high;
     this.lastSeqLow = low;
@@ -123,14 +128,19 @@ export class MessageIndexer implements MessageObserver {
       lastSeq: firstSeq,
       newestTimestamp: 0,
       isDense: true,
+      storedBytes: 0,
       subjects,
     };
   }
 
   private closeSection(): void {
     if (this.currentSection === undefined) return;
-    this.sections.push({ ...this.currentSection, lastSeq: uint64FromHalves(this.lastSeqHigh, this.lastSeqLow) });
+    const { firstSeq, isDense } = this.currentSection;
+    const lastSeq = uint64FromHalves(this.lastSeqHigh, this.lastSeqLow);
+    const hasNoGap = BigInt(this.sectionMessages) === lastSeq - firstSeq + 1n;
+    this.sections.push({ ...this.currentSection, lastSeq, isDense: isDense && hasNoGap });
     this.currentSection = undefined;
+    this.sectionMessages = 0;
   }
 }
 

@@ -1,8 +1,15 @@
+import type { ArchiveFormat } from '../../model';
 import { groupBy } from '../../util/groupBy';
 import { S2Decoder } from '../s2/s2Stream';
 import { s2Header } from '../s2/writeS2';
 import type { MessageIndex, Section, SeekPoint } from './messageIndex';
 import type { ArchiveBytes } from './readSections';
+
+/**
+ * Uncompressed size of the parts that a V2 archive is divided into, because it has no blocks of its own. A part is
+ * copied only if all its messages are kept, and the chunks at both ends are compressed again.
+ */
+const v2BlockBytes = 16 * 1024 * 1024;
 
 /** Receives the content of a block in order. The bytes are valid only during the call. */
 interface BlockTarget {
@@ -12,11 +19,14 @@ interface BlockTarget {
 }
 
 /**
- * The messages of a V1 block, if they are all live and consecutive, with no other records between them. Every server
- * reads their bytes as a block. Their checksums depend on the stream name and on the block number.
+ * Messages that are all live and consecutive, with no other records between them. In V1, they are the messages of one
+ * block, and their checksums depend on the stream name and on the block number.
  */
 export interface ReusableBlock extends Pick<Section, 'firstSeq' | 'lastSeq' | 'newestTimestamp'> {
+  /** Format of the bytes. An archive of the other format cannot contain them. */
+  format: ArchiveFormat;
   number: number;
+  /** Size of the records in a file store. */
   size: number;
   /** Copies the bytes. Only the chunks that the block shares with its neighbors are decompressed. */
   copyTo(target: BlockTarget): Promise<void>;
@@ -24,11 +34,12 @@ export interface ReusableBlock extends Pick<Section, 'firstSeq' | 'lastSeq' | 'n
 
 /** Returns the blocks of an archive that can be copied without compressing them again, in sequence order. */
 export function findReusableBlocks(index: MessageIndex, archive: ArchiveBytes): ReusableBlock[] {
-  if (index.format !== 'v1' || !archive.canSeek) return [];
-  const points = index.seekPoints;
+  if (!archive.canSeek) return [];
+  const { format, seekPoints: points } = index;
+  const numberOf = ({ block, begin }: Section) => (format === 'v1' ? block : Math.floor(begin / v2BlockBytes));
   const blocks: ReusableBlock[] = [];
   let at = 0;
-  for (const [number, sections] of groupBy(index.sections, ({ block }) => block)) {
+  for (const [number, sections] of groupBy(index.sections, numberOf)) {
     const { begin, firstSeq } = sections[0]!;
     const { end, lastSeq } = sections.at(-1)!;
     while (points[at]!.position < begin) at++;
@@ -44,7 +55,8 @@ export function findReusableBlocks(index: MessageIndex, archive: ArchiveBytes): 
       if (last.position < end) await decodeRange(archive, last, points[to + 1]!, { begin, end }, target);
     };
     const newestTimestamp = Math.max(...sections.map((section) => section.newestTimestamp));
-    blocks.push({ number, size: end - begin, firstSeq, lastSeq, newestTimestamp, copyTo });
+    const size = sections.reduce((sum, { storedBytes }) => sum + storedBytes, 0);
+    blocks.push({ format, number, size, firstSeq, lastSeq, newestTimestamp, copyTo });
   }
   return blocks;
 }

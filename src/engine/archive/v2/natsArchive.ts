@@ -272,7 +272,7 @@ export class NatsArchiveReader {
     ) {
       this.lastMessageIdTime = Math.max(this.lastMessageIdTime, time);
     }
-    observer?.message(this.position, headersOffset + headersSize + payloadSize, high, low, time);
+    observer?.message(this.position, headersOffset + headersSize + payloadSize, high, low, time, size);
     observer?.subject(bytes, start + headSize, start + headersOffset);
     spread?.parts.add(high, low, size, time);
     if (nameSize > 0) spread?.subjects?.add(bytes, start + headSize, start + headersOffset);

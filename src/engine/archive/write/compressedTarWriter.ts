@@ -3,7 +3,7 @@ import { hash64 } from '../bytes/highwayHash';
 import type { ReusableBlock } from '../messages/reusableBlocks';
 import type { S2Writer } from '../s2/writeS2';
 import { buildTarFileHeaders } from '../v1/buildTarFileHeaders';
-import { createCompressor } from './compressor';
+import { appendBlock, createCompressor } from './compressor';
 import type { WriteBytes } from './streamContent';
 
 const tarBlockSize = 512;
@@ -30,13 +30,7 @@ export class CompressedTarWriter {
 
   async copyBlock(block: ReusableBlock): Promise<void> {
     for (const header of buildTarFileHeaders(`msgs/${block.number}.blk`, block.size)) this.s2.write(header);
-    await block.copyTo({
-      writePlain: (bytes) => void this.s2.write(bytes),
-      writeCompressed: (bytes) => {
-        this.s2.end();
-        this.write(bytes);
-      },
-    });
+    await appendBlock(block, this.s2, this.write);
     this.s2.write(paddingFor(block.size));
   }
 

@@ -1,3 +1,4 @@
+import type { ReusableBlock } from '../messages/reusableBlocks';
 import { S2Writer, encodeSmallestS2Chunk, maxS2WriterChunkBytes, s2Header } from '../s2/writeS2';
 import type { WriteBytes } from './streamContent';
 
@@ -9,4 +10,15 @@ export function createCompressor(write: WriteBytes): S2Writer<void> {
   const buffer = (chunkBuffer ??= new Uint8Array(maxS2WriterChunkBytes));
   write(s2Header);
   return new S2Writer((bytes) => write(encodeSmallestS2Chunk(bytes, buffer)));
+}
+
+/** Appends a block to an S2 stream. `write` must be the function that `s2` was created with. */
+export async function appendBlock(block: ReusableBlock, s2: S2Writer<void>, write: WriteBytes): Promise<void> {
+  await block.copyTo({
+    writePlain: (bytes) => void s2.write(bytes),
+    writeCompressed: (bytes) => {
+      s2.end();
+      write(bytes);
+    },
+  });
 }

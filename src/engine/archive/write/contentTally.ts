@@ -52,7 +52,7 @@ export class ContentTally {
     return this.count === 0;
   }
 
-  /** Adds a V1 block that has all sequences within its bounds. The state then omits the number of subjects. */
+  /** Adds a block of a file stream without reading its messages. The state then omits the number of subjects. */
   addBlock({ firstSeq, lastSeq, size }: SequenceBounds & { size: number }): void {
     this.blocks.push({ firstSeq, lastSeq });
     this.highestSeq = lastSeq;

@@ -1,8 +1,9 @@
 import { maxVarintBytes, writeVarint } from '../bytes/varint';
 import type { MessageRecord } from '../messages/messageRecord';
+import type { ReusableBlock } from '../messages/reusableBlocks';
 import type { S2Writer } from '../s2/writeS2';
 import { natsArchiveMagic } from '../v2/natsArchive';
-import { createCompressor } from './compressor';
+import { appendBlock, createCompressor } from './compressor';
 import type { WriteBytes } from './streamContent';
 
 const endMarker = new Uint8Array(5);
@@ -17,7 +18,7 @@ export class EntryWriter {
   private readonly buffer = Buffer.allocUnsafeSlow(bufferSize);
   private size = this.buffer.write(natsArchiveMagic);
 
-  constructor(write: WriteBytes) {
+  constructor(private readonly write: WriteBytes) {
     this.s2 = createCompressor(write);
   }
 
@@ -43,6 +44,12 @@ export class EntryWriter {
       this.size += bytes.copy(buffer, at, subjectAt, subjectAt + subjectSize);
       this.size += bytes.copy(buffer, this.size, headersAt, end);
     }
+  }
+
+  /** Appends the entries of another V2 archive. */
+  async copyBlock(block: ReusableBlock): Promise<void> {
+    this.flush();
+    await appendBlock(block, this.s2, this.write);
   }
 
   /** Writes the end marker and the last chunk. */

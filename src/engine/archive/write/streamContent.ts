@@ -16,7 +16,7 @@ export interface StreamContent {
   created?: string | undefined;
   /** Starts a pass over the messages. A range is requested only between `reusableBlocks`, or for one of them. */
   messages: (range?: SequenceBounds) => MessageBatches;
-  /** Blocks of a V1 archive of the same stream whose messages all occur unchanged in `messages`. */
+  /** Blocks of an archive or a store of the same stream whose messages all occur unchanged in `messages`. */
   reusableBlocks?: readonly ReusableBlock[];
   /** The end of the stream, which is preserved so that the restored stream does not reuse a sequence. */
   last: LastMessage;

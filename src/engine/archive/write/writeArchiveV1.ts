@@ -41,6 +41,7 @@ async function writeMessages(content: StreamContent, tally: ContentTally, tar: C
     nextSeq = lastSeq + 1n;
   };
   for (const block of content.reusableBlocks ?? []) {
+    if (block.format !== 'v1') continue;
     await writeUpTo(block.firstSeq - 1n);
     if (!blocks.reserve(block)) continue;
     // The state has the time of the first message.

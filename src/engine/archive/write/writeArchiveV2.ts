@@ -1,6 +1,9 @@
 import type { JsonObject } from '../../model';
 import { stringifyJson } from '../../util/json/losslessJson';
+import { highestSequence } from '../bytes/limits';
 import { MessageRecord } from '../messages/messageRecord';
+import { forEachMessage, type SequenceBounds } from '../messages/messageSource';
+import type { ReusableBlock } from '../messages/reusableBlocks';
 import { encodeConsumerStateJson } from '../v2/consumerStateJson';
 import { consumerPrefix, stateEntryName } from '../v2/natsArchive';
 import { ContentTally } from './contentTally';
@@ -9,20 +12,41 @@ import type { StreamContent, WriteBytes } from './streamContent';
 
 /**
  * Writes a V2 archive, and returns the stream state for its `backup.json`. Reads the messages twice, because the state
- * and the consumers depend on the messages but precede them.
+ * and the consumers depend on the messages but precede them. A reusable block is copied instead.
  */
 export async function writeArchiveV2(content: StreamContent, write: WriteBytes): Promise<JsonObject> {
+  const parts = splitAtBlocks(content);
   const tally = new ContentTally(content, content.config.storage);
-  for await (const batch of content.messages()) tally.add(batch);
+  for (const part of parts) {
+    // The state has the time of the first message.
+    if ('copyTo' in part && !tally.isEmpty) tally.addBlock(part);
+    else for await (const batch of content.messages(part)) tally.add(batch);
+  }
   const state = { ...tally.buildState(), consumer_count: content.consumers.length };
   const writer = new EntryWriter(write);
   writer.add(createJsonEntry(stateEntryName, state));
   for (const { name, config, state: consumerState } of tally.buildConsumers()) {
     writer.add(createJsonEntry(consumerPrefix + name, { config, state: encodeConsumerStateJson(consumerState) }));
   }
-  for await (const batch of content.messages()) for (const message of batch) writer.add(message);
+  for (const part of parts) {
+    if ('copyTo' in part) await writer.copyBlock(part);
+    else await forEachMessage(content.messages(part), (message) => writer.add(message));
+  }
   writer.end();
   return state;
+}
+
+/** Returns the reusable blocks and the ranges around them, in sequence order. */
+function splitAtBlocks({ config, reusableBlocks = [] }: StreamContent): (ReusableBlock | SequenceBounds)[] {
+  const parts: (ReusableBlock | SequenceBounds)[] = [];
+  let firstSeq = 0n;
+  // The size of a block is that in a file store, which would be wrong in the state of a memory stream.
+  for (const block of config.storage === 'memory' ? [] : reusableBlocks) {
+    if (block.format !== 'v2') continue;
+    parts.push({ firstSeq, lastSeq: block.firstSeq - 1n }, block);
+    firstSeq = block.lastSeq + 1n;
+  }
+  return [...parts, { firstSeq, lastSeq: highestSequence }];
 }
 
 function createJsonEntry(name: string, json: JsonObject): MessageRecord {

@@ -116,7 +116,11 @@ export class StoredBlocks {
   findReusableBlocks(kept: SequenceSet): ReusableBlock[] {
     return this.outlines
       .filter(({ isDense, firstSeq, lastSeq }) => isDense && kept.countRange(firstSeq, lastSeq) > lastSeq - firstSeq)
-      .map((outline) => ({ ...outline, copyTo: async (target) => target.writePlain(await this.readAgain(outline)) }));
+      .map((outline) => ({
+        ...outline,
+        format: 'v1',
+        copyTo: async (target) => target.writePlain(await this.readAgain(outline)),
+      }));
   }
 
   private findFirstBlockFrom(seq: bigint): number {

@@ -1,0 +1,114 @@
+import assert from 'node:assert/strict';
+import { statSync, writeFileSync } from 'node:fs';
+import type { MessageRecord } from '../../../../src/engine/archive/messages/messageRecord';
+import { openOriginal } from '../../../../src/engine/transfer/openOriginal';
+import type { MergeTask } from '../../../../src/engine/transfer/threads/incrementTasks';
+import type { RewriteTask } from '../../../../src/engine/transfer/threads/rewriteTask';
+import { transferMerge } from '../../../../src/engine/transfer/transferMerge';
+import { transferRewrite } from '../../../../src/engine/transfer/transferRewrite';
+import { useTempDir } from '../../../support/disk/tempDir';
+import { workerFile } from '../../../support/engine/engineRun';
+import { buildV2Archive, createStateEntry, encodeS2, type TestEntry } from '../makeArchive';
+
+const neverAborted = new AbortController().signal;
+const ignoreProgress = () => undefined;
+const mib = 1024 * 1024;
+
+/** Returns messages of 1 MiB, of which sixteen make a block. */
+function createMessages(first: number, last: number): TestEntry[] {
+  return Array.from({ length: last - first + 1 }, (_, index) => first + index).map((seq) => ({
+    seq,
+    name: `a.${seq % 2}`,
+    body: String(seq).padEnd(mib, 'x'),
+    time: BigInt(seq) * 1_000_000_000n,
+    ...(seq % 3 === 0 && { headers: 'NATS/1.0\r\nb: c\r\n\r\n' }),
+  }));
+}
+
+describe('rewriting a large V2 archive', function () {
+  this.timeout(60_000);
+  const temp = useTempDir();
+
+  function writeArchive(name: string, messages: TestEntry[]) {
+    const state = { messages: messages.length, first_seq: messages[0]!.seq, last_seq: messages.at(-1)!.seq };
+    writeFileSync(temp(name), encodeS2(buildV2Archive([createStateEntry(state), ...messages]), 300_001));
+  }
+
+  async function readArchive(name: string) {
+    const task = { archivePath: temp(name), stream: 'S' };
+    const archive = await openOriginal(task, ignoreProgress, neverAborted, workerFile);
+    const messages: MessageRecord[] = [];
+    for await (const batch of archive.readMessages(1)) messages.push(...batch.map((message) => message.with()));
+    return { messages, summary: archive.summary };
+  }
+
+  function rewrite(changes: RewriteTask['changes'], storage: 'file' | 'memory' = 'file') {
+    const paths = { archivePath: temp('original'), path: temp('copy') };
+    const task: RewriteTask = { kind: 'rewrite', ...paths, stream: 'S', sent: { name: 'S', storage }, changes };
+    return transferRewrite(task, ignoreProgress, neverAborted, workerFile);
+  }
+
+  /** The original is stored without compression, and its messages compress to almost nothing. */
+  const countCopiedBlocks = () => Math.round(statSync(temp('copy')).size / (16 * mib));
+
+  it('copies the blocks before the cut, and counts each dropped message once', async () => {
+    writeArchive('original', createMessages(1, 40));
+    const { state, dropped, firstDroppedSeq } = await rewrite({ filter: { until: { seq: 37n } } });
+    const { messages, summary } = await readArchive('copy');
+    assert.deepEqual(messages, (await readArchive('original')).messages.slice(0, 37));
+    assert.deepEqual([dropped, firstDroppedSeq, countCopiedBlocks()], [3, 38n, 2]);
+    assert.deepEqual(
+      [state['messages'], state['bytes'], state['first_ts'], state['num_deleted']],
+      [37, summary.bytes, '1970-01-01T00:00:01Z', 3n],
+    );
+  });
+
+  it('encodes a block with a gap again, so that the state has the right count @full', async () => {
+    writeArchive('original', [...createMessages(1, 20), ...createMessages(22, 49)]);
+    const { state } = await rewrite({});
+    const { messages, summary } = await readArchive('copy');
+    assert.deepEqual(messages, (await readArchive('original')).messages);
+    assert.deepEqual([state['messages'], state['bytes'], countCopiedBlocks()], [48, summary.bytes, 2]);
+  });
+
+  it('copies nothing into a V1 archive @full', async () => {
+    writeArchive('original', createMessages(1, 20));
+    const { copy } = await rewrite({ format: 'v1' });
+    assert.deepEqual([copy.summary.messages, countCopiedBlocks()], [20, 0]);
+  });
+
+  it('declares the size in memory for a memory stream @full', async () => {
+    const messages = createMessages(1, 20);
+    writeArchive('original', messages);
+    const { state } = await rewrite({}, 'memory');
+    const sizes = messages.map(({ name, headers = '' }) => 16 + name.length + headers.length + mib);
+    assert.equal(
+      state['bytes'],
+      sizes.reduce((sum, size) => sum + size),
+    );
+  });
+
+  it('merges a chain without the deleted messages of its base, and copies the other blocks', async () => {
+    writeArchive('base', createMessages(1, 48));
+    writeArchive('increment', createMessages(49, 50));
+    const config = { name: 'S' };
+    const links = [
+      {
+        archivePath: temp('base'),
+        sha256: undefined,
+        ranges: [
+          [3, 34],
+          [36, 48],
+        ],
+      },
+      { archivePath: temp('increment'), sha256: undefined, ranges: [[49, 50]] },
+    ];
+    const state = { messages: 47, first_seq: 3, last_seq: 50, last_ts: '1970-01-01T00:00:50Z' };
+    const task = { kind: 'merge', stream: 'S', config, sent: config, state, links, path: temp('copy'), format: 'v2' };
+    await transferMerge(task as unknown as MergeTask, ignoreProgress, neverAborted, workerFile);
+    const all = [...(await readArchive('base')).messages, ...(await readArchive('increment')).messages];
+    const expected = all.filter(({ seq }) => seq >= 3n && seq !== 35n);
+    assert.deepEqual((await readArchive('copy')).messages, expected);
+    assert.equal(countCopiedBlocks(), 1);
+  });
+});
