@@ -1,7 +1,6 @@
 import type { FoundReset } from '../../engine';
 import { countOf, formatLostCount } from './format';
 import { t } from './l10n';
-import { createCommandAction, type NotificationAction } from './notify';
 
 /**
  * Returns the two sentences that announce a data loss.
@@ -30,12 +29,4 @@ export function describeDataLoss(
 export function describeFoundLoss(context: string, resets: readonly FoundReset[], outcome?: string): string {
   const backups = resets.map(({ messages, isVerified }) => ({ messages, isDamaged: !isVerified }));
   return describeDataLoss(context, backups, outcome);
-}
-
-/** Returns the buttons of every notification about a data loss. */
-export function createDataLossActions(context: string): NotificationAction[] {
-  return [
-    createCommandAction(t('Restore Lost Streams…'), 'restoreLostStreams', { context }),
-    createCommandAction(t('Accept Data Loss…'), 'acceptReset', { context }),
-  ];
 }

@@ -1,12 +1,12 @@
 import { commands, Uri, workspace } from 'vscode';
-import { assessBackup, BackupError, type BackupRequest, type BackupResult } from '../../../engine';
+import { BackupError, type BackupRequest, type BackupResult } from '../../../engine';
 import { traitsOf } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { Transfers } from '../../services/runs/transfers';
-import { createDataLossActions, describeFoundLoss } from '../../ui/dataLoss';
+import { describeFoundLoss } from '../../ui/dataLoss';
 import { showOpenDialog, showWorkspaceFolderPick } from '../../ui/questions/dialogs';
 import { t } from '../../ui/l10n';
-import { createRemedyActions, type Notifier } from '../../ui/notify';
+import { createDataLossActions, createRemedyActions, type Notifier } from '../../ui/notify';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { SelectedContext, Selection } from '../options/selection';
 import type { ContextRequest } from '../../services/runs/contextRequest';
@@ -14,7 +14,7 @@ import { joinWithAnd, formatStreamNameOrCount } from '../../ui/format';
 import { chooseLocation } from '../storage/chooseLocation';
 import { canReceiveBackups, listFolderLocations } from '../storage/folderLocations';
 import { chooseFolder } from './chooseBackup';
-import { summarizeBackup } from './summarizeBackup';
+import { buildLossHeadline, summarizeBackup } from './summarizeBackup';
 
 /** The parts of a backup request that the user chooses. */
 type BackupChoice = Pick<ContextRequest<BackupRequest>, 'context' | 'streams' | 'data'>;
@@ -196,7 +196,7 @@ export class BackupPrompts {
       ({ resets }) => resets?.length,
     );
     if (loss === undefined) return this.notifier.report(summary, ...remedies, ...openActions);
-    const headline = describeFoundLoss(loss.context, loss.resets ?? [], assessBackup(result).conclusion);
+    const headline = buildLossHeadline(result, loss.context, loss.resets ?? []);
     this.notifier.report({ ...summary, headline }, ...createDataLossActions(loss.context), ...remedies);
     for (const { context: other, resets = [] } of otherLosses)
       this.notifier.warn(describeFoundLoss(other, resets), ...createDataLossActions(other));

@@ -1,11 +1,6 @@
-import {
-  assessBackup,
-  isCompleteBackup,
-  needsAttention,
-  type BackupResult,
-  type StreamBackupResult,
-} from '../../../engine';
+import { assessBackup, isCompleteBackup, needsAttention, type BackupResult, type FoundReset, type StreamBackupResult } from '../../../engine';
 import { formatBytes } from '../../../engine/helpers';
+import { describeFoundLoss } from '../../ui/dataLoss';
 import { buildHeadline, describeFindings, joinSentences, type Summary } from '../../ui/describeFindings';
 import { countOf, joinNames, joinWithAnd, formatStreamNameOrCount, formatStreamCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
@@ -47,6 +42,11 @@ export function summarizeBackup(
       ? buildHeadline(problems, conclusion, ...saved, destination)
       : joinSentences([saved.find(Boolean) || t('Nothing was saved.'), canceled]);
   return { text, headline, needsAttention: needsAttention(assessment) };
+}
+
+/** Returns the headline of a backup that has found a data loss in a context. */
+export function buildLossHeadline(result: BackupResult, context: string, resets: readonly FoundReset[]): string {
+  return describeFoundLoss(context, resets, assessBackup(result).conclusion);
 }
 
 function describeBackedUpStreams({ streams, seconds }: BackupResult): string {

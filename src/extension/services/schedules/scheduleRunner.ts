@@ -13,11 +13,11 @@ import {
   type ScheduledReport,
 } from '../../../engine';
 import { CoalescingRunner, withFinalPeriod } from '../../../engine/helpers';
-import { createDataLossActions, describeFoundLoss } from '../../ui/dataLoss';
+import { describeFoundLoss } from '../../ui/dataLoss';
 import { formatStreamNameOrCount, joinNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { Log } from '../../ui/log';
-import { createCommandAction, type Notifier } from '../../ui/notify';
+import { createCommandAction, createDataLossActions, type Notifier } from '../../ui/notify';
 import { listReleasedStreams } from '../../ui/texts/releasedStreams';
 import { formatDueTime, type ScheduleState } from '../../ui/texts/scheduleText';
 import type { Contexts } from '../contexts/contexts';
