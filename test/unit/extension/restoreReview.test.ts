@@ -104,6 +104,16 @@ describe('the restore review', () => {
     assert.match(notesOf('OLD'), /earlier loss.* keeps its 2 messages/);
   });
 
+  it('does not promise that a lost stream keeps its messages if its configuration is updated', async () => {
+    const live = { A: { config: {}, state: { messages: 2, bytes: 0, lastSeq: 2n } } };
+    const lost = new Map([['A', { name: 'A', seenAt: 0, isOld: false } as LostStream]]);
+    const { review, settled } = openReview(['A'], { existing: ['A'], live, preset: { lost } });
+    review.apply({ kind: 'action', row: 0, value: 'update' });
+    const notes = (await settled()).rows.flatMap((row) => row.notes.map(({ text }) => text)).join(' ');
+    assert.doesNotMatch(notes, /keeps its/);
+    assert.match(notes, /lower limits can delete existing ones\. The stream's data loss stays open\.$/);
+  });
+
   it('skips an existing stream by default, without verifying its backup', async () => {
     const { review, settled, plannedStreams } = openReview(['A', 'B'], { existing: ['A'] });
     const { button, revision } = await settled();

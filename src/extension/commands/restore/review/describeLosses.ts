@@ -30,7 +30,10 @@ export function describeLoss({ row, action }: RowChoice, existing: ExistingStrea
         'The stream has {0} now, which Replace moves to a safety backup. To keep both versions on the server, restore under a new name.',
         messages,
       ),
-    count > 0 && action !== 'replace' && t('The stream keeps its {0}, and its data loss stays open.', messages),
+    count > 0 &&
+      (action === 'skip' || action === 'rename') &&
+      t('The stream keeps its {0}, and its data loss stays open.', messages),
+    action === 'update' && t("The stream's data loss stays open."),
   ];
   return sentences.filter((sentence) => sentence !== false);
 }
