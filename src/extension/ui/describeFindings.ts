@@ -7,6 +7,11 @@ import { splitSentences, withoutFinalPeriod } from './shortenNotification';
 /** A sentence or several. Values that are not strings are skipped. */
 type OptionalText = string | false | undefined;
 
+interface Problem {
+  text: string;
+  isUrgent: boolean;
+}
+
 /** Returns findings as sentences, most severe first. */
 export function describeFindings(findings: readonly Finding[]): string[] {
   return sortBySeverity(findings).flatMap(({ text, context }, index, sorted) => [
@@ -17,7 +22,7 @@ export function describeFindings(findings: readonly Finding[]): string[] {
 
 /** Summarizes a result with the sentences about what was done and the findings that are not notes. */
 export function summarizeJudgement(judgement: Judgement, ...done: OptionalText[]): Summary {
-  const text = joinSentences([...done, ...describeProblems(judgement).map(({ text }) => text)]);
+  const text = joinSentences([...done, ...describeProblems(judgement.findings).map(({ text }) => text)]);
   return { text, headline: buildHeadline(judgement, ...done), needsAttention: needsAttention(judgement) };
 }
 
@@ -27,21 +32,33 @@ export function summarizeJudgement(judgement: Judgement, ...done: OptionalText[]
  */
 export function buildHeadline(judgement: Judgement, ...done: OptionalText[]): string {
   const outcome = splitSentences(joinSentences(done));
-  const [worst, ...others] = describeProblems(judgement);
+  const [worst, ...others] = describeHeadlineProblems(judgement);
   if (worst === undefined) return joinSentences(outcome.slice(0, 2));
   const [problem = '', ...explanation] = splitSentences(worst.text);
-  const counted =
-    others.length === 0
-      ? problem
-      : t('{0} (and {1}).', withoutFinalPeriod(problem), countOf(others.length, 'more problem'));
+  const counted = withProblemCount(problem, others.length);
   const sentences = worst.isUrgent
     ? [counted, ...explanation, ...outcome]
     : [...outcome.slice(0, 1), counted, ...explanation];
   return joinSentences(sentences.slice(0, 2));
 }
 
+/** Returns the number of problems that a headline must account for. */
+export function countProblems(judgement: Judgement): number {
+  return describeHeadlineProblems(judgement).length;
+}
+
+/** Adds the number of other problems to a sentence, if there are any. */
+export function withProblemCount(sentence: string, count: number): string {
+  return count === 0 ? sentence : t('{0} (and {1}).', withoutFinalPeriod(sentence), countOf(count, 'more problem'));
+}
+
+/** Omits the canceled streams, because the sentences about what was done report a cancellation. */
+function describeHeadlineProblems({ findings }: Judgement): Problem[] {
+  return describeProblems(findings.filter(({ kind }) => kind !== 'canceled'));
+}
+
 /** Returns the distinct findings that are not notes: lost data first, and then by severity. */
-function describeProblems({ findings }: Judgement): { text: string; isUrgent: boolean }[] {
+function describeProblems(findings: readonly Finding[]): Problem[] {
   const problems = sortBySeverity(findings.filter(({ severity }) => severity !== 'note'))
     .sort((a, b) => Number(b.kind === 'loss') - Number(a.kind === 'loss'))
     .map((finding) => ({

@@ -1,7 +1,14 @@
-import { assessBackup, isCompleteBackup, needsAttention, type BackupResult, type FoundReset, type StreamBackupResult } from '../../../engine';
+import {
+  assessBackup,
+  isCompleteBackup,
+  needsAttention,
+  type BackupResult,
+  type FoundReset,
+  type StreamBackupResult,
+} from '../../../engine';
 import { formatBytes } from '../../../engine/helpers';
 import { describeFoundLoss } from '../../ui/dataLoss';
-import { buildHeadline, describeFindings, joinSentences, type Summary } from '../../ui/describeFindings';
+import { buildHeadline, countProblems, describeFindings, joinSentences, type Summary } from '../../ui/describeFindings';
 import { countOf, joinNames, joinWithAnd, formatStreamNameOrCount, formatStreamCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
 
@@ -35,11 +42,9 @@ export function summarizeBackup(
     destination,
     ...describeFindings(findings.filter(({ kind }) => kind !== 'loss' && kind !== 'canceled')),
   ]);
-  const problems = { ...assessment, findings: findings.filter(({ kind }) => kind !== 'canceled') };
-  const hasOtherProblems = problems.findings.some(({ severity }) => severity !== 'note');
   const headline =
-    canceled === '' || hasOtherProblems
-      ? buildHeadline(problems, conclusion, ...saved, destination)
+    canceled === '' || countProblems(assessment) > 0
+      ? buildHeadline(assessment, conclusion, ...saved, destination)
       : joinSentences([saved.find(Boolean) || t('Nothing was saved.'), canceled]);
   return { text, headline, needsAttention: needsAttention(assessment) };
 }

@@ -43,7 +43,7 @@ export function summarizeRestore(
   // A restore that succeeded says so first, even if one of its caveats is urgent.
   const toCaveat = (finding: Finding): Finding =>
     conclusion === undefined && finding.severity === 'urgent' ? { ...finding, severity: 'error' } : finding;
-  const problems = { ...assessment, findings: findings.filter(({ kind }) => kind !== 'canceled').map(toCaveat) };
+  const problems = { ...assessment, findings: findings.map(toCaveat) };
   const details = [...notesOf(), ...(safetyBackups ? [safetyBackups] : notesOf('replaced')), match];
   const headline = buildHeadline(problems, conclusion, outcome, ...details);
   return { text, headline, needsAttention: needsAttention(assessment) };
