@@ -56,10 +56,13 @@ export function assessBackup(result: BackupResult): BackupAssessment {
 type AccountResult = Partial<AccountBackup>;
 
 function findLosses(account: AccountResult): Finding[] {
-  const { context, expectedResets } = account;
+  const { context, resets = [], expectedResets } = account;
+  const aboutResets = describeLosses({ resets });
+  const otherLosses = describeLosses(account).filter((text) => !aboutResets.includes(text));
   const accepted = expectedResets && `Accepted the expected data loss of ${joinFirstNames(expectedResets, 5)}.`;
   return [
-    ...toFindings('urgent', describeLosses(account), { kind: 'loss', context }),
+    ...toFindings('urgent', aboutResets, { kind: 'loss', context, isAboutResets: true }),
+    ...toFindings('urgent', otherLosses, { kind: 'loss', context }),
     ...toFindings('warning', describeDeletedConsumers(account.deletedConsumers), { context }),
     ...toFindings('note', [accepted], { context }),
   ];

@@ -16,6 +16,8 @@ export interface Finding {
   stream?: string | undefined;
   /** True if the text of a `failed` or `canceled` finding is known to name its stream. */
   namesStream?: boolean;
+  /** True if a `loss` finding is about the resets that a backup found, which a front end may announce in its own words. */
+  isAboutResets?: boolean;
   /** Context of the finding in a result of several accounts. */
   context?: string | undefined;
 }

@@ -49,9 +49,11 @@ export function summarizeBackup(
   return { text, headline, needsAttention: needsAttention(assessment) };
 }
 
-/** Returns the headline of a backup that has found a data loss in a context. */
+/** Returns the headline of a backup that has found a data loss in a context, with the number of other problems. */
 export function buildLossHeadline(result: BackupResult, context: string, resets: readonly FoundReset[]): string {
-  return describeFoundLoss(context, resets, assessBackup(result).conclusion);
+  const { status, conclusion, findings } = assessBackup(result);
+  const otherProblems = countProblems({ status, findings: findings.filter(({ isAboutResets }) => !isAboutResets) });
+  return describeFoundLoss(context, resets, { conclusion, otherProblems });
 }
 
 function describeBackedUpStreams({ streams, seconds }: BackupResult): string {

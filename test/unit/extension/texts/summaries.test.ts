@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import type { BackupResult, StreamBackupResult, StreamRestoreResult } from '../../../../src/engine';
 import { createEmptyStreamResult } from '../../../../src/engine/jobs/backup/common/backupStreams';
-import { summarizeBackup } from '../../../../src/extension/commands/backup/summarizeBackup';
+import { buildLossHeadline, summarizeBackup } from '../../../../src/extension/commands/backup/summarizeBackup';
 import { summarizeRestore } from '../../../../src/extension/commands/restore/summarizeRestore';
 
 const displayPath = (path: string) => path;
@@ -68,6 +68,34 @@ describe('the notification after a backup', () => {
     const result = { ...createBackupResult(createMany(3, backedUpStream)), mayLackStreams: 'A stream may be missing.' };
     assert.ok(summarizeBackup(result, displayPath).needsAttention);
     assert.match(summarizeBackup(result, displayPath).text, /A stream may be missing\.$/);
+  });
+
+  describe('that has found a data loss', () => {
+    const lostStream = { stream: 'S0', reason: 'it was emptied', directory: 'old', isVerified: true, messages: 5 };
+    const formatHeadline = (fields: Partial<BackupResult>) => {
+      const result = { ...createBackupResult(createMany(3, backedUpStream)), resets: [lostStream], ...fields };
+      return buildLossHeadline(result, 'prod', result.resets);
+    };
+
+    it('does not count the lost streams as other problems', () => {
+      assert.equal(
+        formatHeadline({ resets: [lostStream, { ...lostStream, stream: 'GONE' }], missingStreams: ['GONE'] }),
+        '2 streams lost data in prod. The last good backups from before the loss have 10 messages.',
+      );
+    });
+
+    it('counts the warnings that only the details show', () => {
+      const streams = [{ ...backedUpStream('S0'), missingConsumers: ['A'] }];
+      assert.equal(
+        formatHeadline({ streams, isNoLongerEncrypted: true }),
+        '1 stream lost data in prod (and 2 more problems). The last good backups from before the loss have 5 messages.',
+      );
+    });
+
+    it('reports a cancellation without counting the canceled streams', () => {
+      const streams = [{ ...createEmptyStreamResult('S1'), outcome: 'cancelled' as const, error: cancelError('S1') }];
+      assert.equal(formatHeadline({ streams }), '1 stream lost data in prod. The backup was canceled.');
+    });
   });
 });
 
