@@ -63,7 +63,7 @@ export {
 export type { RetentionRule } from './catalog/retention/retentionSlots';
 export {
   AmbiguousRestoreError,
-  listLossAlternatives,
+  listRepairAlternatives,
   selectDefaultRestorePoints,
   selectSetsBefore,
   type RestoreAlternative,

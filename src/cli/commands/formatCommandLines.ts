@@ -74,9 +74,12 @@ export async function describeAlternatives(
   const isUnrelated = command === 'status' && flags.name !== undefined;
   const context = isUnrelated ? flags.context : await findContextArgument(invocation);
   const options = repeatedRestoreFlags.flatMap((name) => formatFlag(name, flags[name])).map(replaceDescriptor);
-  return alternatives.flatMap((alternative) => {
+  return alternatives.flatMap((alternative, index) => {
     const words = ['restore', ...formatSelection(invocation, alternative), ...options];
-    return [`To ${describeGoal(alternative)}, run:`, `  ${formatConnectedCommand(words, invocation, context)}`];
+    return [
+      `To ${describeGoal(alternative, index === 0)}, run:`,
+      `  ${formatConnectedCommand(words, invocation, context)}`,
+    ];
   });
 }
 
@@ -135,12 +138,13 @@ function replaceDescriptor(word: string): string {
   return (descriptorOf(word) ?? 0) > 0 ? '<KEY FILE>' : word;
 }
 
-function describeGoal(alternative: RestoreAlternative): string {
+function describeGoal(alternative: RestoreAlternative, isFirst: boolean): string {
   if ('source' in alternative)
     return `restore stream ${alternative.stream} from ${basename(alternative.source)} instead`;
   if ('exclude' in alternative) return 'restore only the other streams';
-  return alternative.replace === undefined
-    ? 'restore the state from before the latest loss'
+  if (alternative.replace === undefined) return 'restore the state from before the latest loss';
+  return isFirst
+    ? 'replace the affected streams with their state from before the latest loss'
     : 'also replace the streams that have held messages since that loss';
 }
 

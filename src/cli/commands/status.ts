@@ -1,4 +1,4 @@
-import { checkStatus, listLossAlternatives, type OperationContext } from '../../engine';
+import { checkStatus, listRepairAlternatives, type OperationContext } from '../../engine';
 import { printLog, type Outcome } from '../output';
 import { resolveLocalPath, type Invocation } from '../readArguments';
 import { describeBackupNames, resolveBackupName } from '../resolveConnection';
@@ -21,7 +21,7 @@ export async function runStatus(invocation: Invocation, ctx: OperationContext): 
   for (const text of 'result' in outcome ? outcome.result.warnings : []) printLog(invocation, 'warning', text);
   const isEmpty = 'result' in outcome && outcome.result.streams.length === 0;
   const names = isEmpty ? (await describeBackupNames(location, request.context)).trim() : '';
-  const alternatives = 'result' in outcome ? listLossAlternatives(outcome.result) : [];
+  const alternatives = 'result' in outcome ? listRepairAlternatives(outcome.result) : [];
   const details = [...outcome.details, ...(await describeAlternatives(invocation, alternatives))];
   if (names !== '') details.push(names);
   return { ...outcome, details };

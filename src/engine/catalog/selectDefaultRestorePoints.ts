@@ -121,9 +121,21 @@ export function findLatestLoss(catalog: Catalog, streams: readonly string[]): La
 }
 
 /** Returns the restores that together undo a loss. The first one deletes no message. */
-export function listLossAlternatives({ lossTime: before, usedSinceLoss: replace }: LatestLoss): RestoreAlternative[] {
+function listLossAlternatives({ lossTime: before, usedSinceLoss: replace }: LatestLoss): RestoreAlternative[] {
   if (before === undefined) return [];
   return replace === undefined ? [{ before }] : [{ before }, { before, replace }];
+}
+
+/**
+ * Returns the restores that undo a loss on the server that was backed up. Omits the one that replaces only unused
+ * streams if every lost stream has held a message, as after a purge.
+ */
+export function listRepairAlternatives(
+  status: LatestLoss & { streams: readonly { name: string; hasOpenReset: boolean }[] },
+): RestoreAlternative[] {
+  const used = new Set(status.usedSinceLoss);
+  const hasUnusedStream = status.streams.some(({ name, hasOpenReset }) => hasOpenReset && !used.has(name));
+  return listLossAlternatives(status).filter((alternative) => hasUnusedStream || 'replace' in alternative);
 }
 
 /** Returns the sets from which a restore takes the streams as they were before a time, in milliseconds since 1970. */

@@ -67,6 +67,16 @@ describe('the command-line tool after a server has lost its disk', () => {
     await site.run(0, 'status');
   });
 
+  it('undoes a purge with the only command that status prints', async () => {
+    await site.backUp();
+    await site.purge('ORDERS');
+    await site.backUp();
+    const status = await site.run(7, 'status');
+    assert.doesNotMatch(status, /replace-empty|To also/);
+    await site.runPrinted(0, status, '--before', '--confirm', 'ORDERS');
+    assert.deepEqual(await site.countMessages(), { ORDERS: 30, PAYMENTS: 20 });
+  });
+
   it('undoes the loss with the commands that a refused restore prints, if a stream has new messages', async () => {
     await site.backUp();
     await site.wipe();
