@@ -1,6 +1,5 @@
 import type { ServerRemovalPlan } from '../../../engine';
-import { describeTimestamp } from '../../ui/format';
-import { t } from '../../ui/l10n';
+import { groupByBackup } from '../restore/groupByBackup';
 import type { RestoreSource } from '../restore/restoreSource';
 
 /**
@@ -9,16 +8,10 @@ import type { RestoreSource } from '../restore/restoreSource';
  * the backup.
  */
 export function findRestorableSources(context: string, { atStake }: ServerRemovalPlan): RestoreSource[] {
-  const sources = new Map<string, RestoreSource>();
-  for (const { context: streamContext, name, loses, lastVerifiedBackup: backup } of atStake) {
-    if (streamContext !== context || loses === 'newest' || backup === undefined) continue;
-    const { directory: source, takenAt } = backup;
-    const existingSource = sources.get(source) ?? {
-      source,
-      name: t('the backup taken at {0}', describeTimestamp(takenAt)),
-      streams: [],
-    };
-    sources.set(source, { ...existingSource, streams: [...existingSource.streams, name] });
-  }
-  return [...sources.values()];
+  const restorable = atStake.flatMap(({ context: streamContext, name, loses, lastVerifiedBackup }) =>
+    streamContext !== context || loses === 'newest' || lastVerifiedBackup === undefined
+      ? []
+      : { name, lastVerifiedBackup },
+  );
+  return groupByBackup(restorable);
 }

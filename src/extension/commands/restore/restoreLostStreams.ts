@@ -1,16 +1,15 @@
 import { BackupError, type LostStream } from '../../../engine';
-import { groupBy } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { DataLosses } from '../../services/backups/dataLosses';
-import { describeTimestamp, formatFirstNames } from '../../ui/format';
+import { formatFirstNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { createCommandAction, type Notifier } from '../../ui/notify';
 import { withWaitingIndicator } from '../../ui/progress';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { RowCommand } from '../options/command';
 import { getSingleContext } from '../options/selection';
+import { groupByBackup } from './groupByBackup';
 import type { RestorePrompts } from './restorePrompts';
-import type { RestoreSource } from './restoreSource';
 
 /** Creates the command that opens the review with each lost stream's last backup from before the loss. */
 export function createRestoreLostStreamsCommand(
@@ -38,20 +37,11 @@ export function createRestoreLostStreamsCommand(
       const restoreOther = createCommandAction(t('Restore Streams…'), 'restoreStream', { context });
       return notifier.info(t('There is no data loss to repair in {0}.', context), restoreOther);
     }
-    const sources = groupByBackup(lost);
+    const sources = groupByBackup(lost.filter(({ lastVerifiedBackup }) => !lastVerifiedBackup.isDamaged));
     if (sources.length === 0) throw new BackupError('archiveDamaged', describeUnrestorable(lost).join(' '));
     const warnings = [...doubts, ...describeUnrestorable(lost)];
     await restores.restoreInto(context, sources, { lost: new Map(lost.map((each) => [each.name, each])), warnings });
   };
-}
-
-function groupByBackup(lost: readonly LostStream[]): RestoreSource[] {
-  const restorable = lost.filter(({ lastVerifiedBackup }) => !lastVerifiedBackup.isDamaged);
-  return [...groupBy(restorable, ({ lastVerifiedBackup }) => lastVerifiedBackup.directory)].map(([source, group]) => ({
-    source,
-    name: t('the backup taken at {0}', describeTimestamp(group[0]?.lastVerifiedBackup.takenAt ?? '')),
-    streams: group.map(({ name }) => name),
-  }));
 }
 
 /** Returns the warning about the lost streams that have no good backup from before the loss, if there are any. */
