@@ -4,7 +4,7 @@ import { traitsOf } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { Transfers } from '../../services/runs/transfers';
 import { describeFoundLoss } from '../../ui/dataLoss';
-import { showOpenDialog, showWorkspaceFolderPick } from '../../ui/questions/dialogs';
+import { chooseFolder, showWorkspaceFolderPick } from '../../ui/questions/dialogs';
 import { t } from '../../ui/l10n';
 import { createDataLossActions, createRemedyActions, type Notifier } from '../../ui/notify';
 import type { ContextPrompts } from '../contexts/contextPrompts';
@@ -13,7 +13,6 @@ import type { ContextRequest } from '../../services/runs/contextRequest';
 import { joinWithAnd, formatStreamNameOrCount } from '../../ui/format';
 import { chooseLocation } from '../storage/chooseLocation';
 import { canReceiveBackups, listFolderLocations } from '../storage/folderLocations';
-import { chooseFolder } from './chooseBackup';
 import { buildLossHeadline, summarizeBackup } from './summarizeBackup';
 
 /** The parts of a backup request that the user chooses. */
@@ -164,12 +163,7 @@ export class BackupPrompts {
       return root === undefined ? undefined : this.transfers.backupFolder(undefined, root);
     }
     if (roots.length === 1 || this.transfers.hasAbsoluteBackupFolder()) return this.transfers.backupFolder();
-    const chosen = await showOpenDialog({
-      title: t('No folder is open. Select a folder for the backup.'),
-      canSelectFiles: false,
-      canSelectFolders: true,
-      openLabel: t('Back Up Here'),
-    });
+    const chosen = await chooseFolder(t('No folder is open. Select a folder for the backup.'), t('Back Up Here'));
     if (chosen !== undefined) await this.sets.keep(chosen);
     return chosen;
   }

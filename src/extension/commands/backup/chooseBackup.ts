@@ -6,7 +6,7 @@ import { isSafetyBackup, type ListedBackup, type UnreadLocation } from '../../se
 import { withWaitingIndicator } from '../../ui/progress';
 import { pickOne, type Choice } from '../../ui/questions/ask';
 import { nameOfConfigurationFolder } from '../../ui/texts/describeAccount';
-import { showOpenDialog } from '../../ui/questions/dialogs';
+import { chooseFolder } from '../../ui/questions/dialogs';
 import { countOf, describeAge, describeTime, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { safetyLabel } from '../../ui/texts/safetyLabel';
@@ -122,10 +122,4 @@ function buildBackupChoices(backup: ListedBackup, purpose: BackupPurpose, note =
     case 'partial':
       return [];
   }
-}
-
-/** Prompts for a folder in the file dialog. */
-export async function chooseFolder(title: string, button: string): Promise<string | undefined> {
-  const options = { title, openLabel: button, canSelectFiles: false, canSelectFolders: true };
-  return await showOpenDialog(options);
 }

@@ -1,6 +1,6 @@
 import type { BackupSets } from '../../services/backups/backupSets';
 import { t } from '../../ui/l10n';
-import { chooseFolder } from './chooseBackup';
+import { chooseFolder } from '../../ui/questions/dialogs';
 import type { Command } from '../options/command';
 import { resolveAbsolutePath } from '../options/pathOptions';
 import { asRawOptions, rejectUnknownOptions, readRequiredString } from '../options/readOptions';

@@ -13,7 +13,7 @@ import type { Comparisons } from '../../services/configuration/comparisons';
 import type { Configurations } from '../../services/configuration/configurations';
 import type { WritePermit } from '../../services/contexts/contextGuard';
 import type { PlanPage, PlanPages } from '../../services/documents/planPages';
-import { showOpenDialog } from '../../ui/questions/dialogs';
+import { chooseFolder } from '../../ui/questions/dialogs';
 import { describeSources } from '../../ui/texts/describeSource';
 import { countOf } from '../../ui/format';
 import { summarizeJudgement, type Summary } from '../../ui/describeFindings';
@@ -163,8 +163,7 @@ export class ConfigurationPrompts {
   private async chooseUndoFolder(plan: ConfigurationPlan): Promise<{ backupFolder?: string } | undefined> {
     if (!(await this.configurations.needsUndoFolder(plan))) return {};
     const title = t('Select a folder in which to save the current configuration of {0}', plan.context);
-    const choice = { canSelectFiles: false, canSelectFolders: true, openLabel: t('Save Here') };
-    const backupFolder = await showOpenDialog({ title, ...choice });
+    const backupFolder = await chooseFolder(title, t('Save Here'));
     return backupFolder === undefined ? undefined : { backupFolder };
   }
 

@@ -1,7 +1,7 @@
 import type { CancellationToken } from 'vscode';
 import { exportTgz, type ExportTgzRequest } from '../../../engine';
 import { t } from '../../ui/l10n';
-import { chooseFolder } from '../backup/chooseBackup';
+import { chooseFolder } from '../../ui/questions/dialogs';
 import { readStreamsOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import { asRawOptions, rejectUnknownOptions, readRequiredString } from '../options/readOptions';

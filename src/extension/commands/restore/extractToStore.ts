@@ -10,8 +10,8 @@ import {
 } from '../../../engine';
 import { runPromptSteps, pickOne } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
+import { chooseFolder } from '../../ui/questions/dialogs';
 import { createTypedConfirmationStep } from '../../ui/questions/typedName';
-import { chooseFolder } from '../backup/chooseBackup';
 import { readStreamsOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import { readOptionalString, asRawOptions, rejectUnknownOptions, readRequiredString } from '../options/readOptions';

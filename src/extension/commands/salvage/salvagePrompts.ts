@@ -12,9 +12,8 @@ import { t } from '../../ui/l10n';
 import type { MarkdownReports } from '../../ui/markdownReports';
 import type { NotificationAction, Notifier } from '../../ui/notify';
 import { pickOne, runPromptSteps, type TextStep } from '../../ui/questions/ask';
-import { showOpenDialog } from '../../ui/questions/dialogs';
+import { chooseFolder, showOpenDialog } from '../../ui/questions/dialogs';
 import type { BackupPrompts } from '../backup/backupPrompts';
-import { chooseFolder } from '../backup/chooseBackup';
 import { resolveWorkspacePath } from '../options/pathOptions';
 import { formatSalvageReport, summarizeSalvage } from './summarizeSalvage';
 

@@ -13,7 +13,7 @@ import { createCommandAction, type NotificationAction, type Notifier } from '../
 import { withCancelableIndicator } from '../../ui/progress';
 import { confirm, pickOne, runPromptSteps } from '../../ui/questions/ask';
 import { endBackNavigation } from '../../ui/questions/backNavigation';
-import { showModal, showOpenDialog } from '../../ui/questions/dialogs';
+import { chooseFolder, showModal } from '../../ui/questions/dialogs';
 import type { Selection } from '../options/selection';
 import { canReceiveBackups } from './folderLocations';
 import { LocationForm } from './locationForm';
@@ -80,12 +80,7 @@ export class LocationPrompts {
 
   private async addFolder(): Promise<void> {
     const { backupSets, notifier } = this.services;
-    const chosen = await showOpenDialog({
-      title: t('Select a folder for backups, or one that has backups'),
-      openLabel: t('Add Location'),
-      canSelectFiles: false,
-      canSelectFolders: true,
-    });
+    const chosen = await chooseFolder(t('Select a folder for backups, or one that has backups'), t('Add Location'));
     if (chosen === undefined) return;
     const folder = await backupSets.openFolder(chosen);
     backupSets.show(folder);

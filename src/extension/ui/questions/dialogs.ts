@@ -42,6 +42,11 @@ export async function showOpenDialog(options: Omit<OpenDialogOptions, 'canSelect
   return await askInDialog(options.title ?? options.openLabel ?? '', () => showUnrecordedOpenDialog(options));
 }
 
+/** Prompts for a folder in the file dialog. Returns undefined if the user cancels. */
+export async function chooseFolder(title: string, button: string): Promise<string | undefined> {
+  return await showOpenDialog({ title, openLabel: button, canSelectFiles: false, canSelectFolders: true });
+}
+
 /** Shows the file dialog without recording it for back navigation, for use from within another prompt. */
 export async function showUnrecordedOpenDialog(
   options: Omit<OpenDialogOptions, 'canSelectMany'>,
