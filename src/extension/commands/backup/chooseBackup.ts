@@ -38,6 +38,12 @@ interface ChooseBackupOptions {
   recommendation?: BackupRecommendation;
 }
 
+const browse = Symbol('browse');
+const runWarningAction = Symbol('runWarningAction');
+
+/** The value of a quick pick item: the path of a backup, an action, or null if the item only informs. */
+type PickedItem = string | typeof browse | typeof runWarningAction | null;
+
 /** Lets the user choose one of the backups in the view, or any folder. Returns undefined if the user cancels. */
 export async function chooseBackup(
   sets: BackupSets,
@@ -60,20 +66,20 @@ export async function chooseBackup(
   const onlySafety =
     regular.length === 0 && safety.length > 0 ? { label: t('There are only safety backups.') } : undefined;
   const { run, ...warning }: Warning = recommendation?.warning ?? onlySafety ?? { label: '' };
-  // Null selects nothing, and true selects the action of the warning.
-  const allChoices: Choice<string | null | true>[] = [
+  const warningChoice: Choice<PickedItem> = { ...warning, value: run === undefined ? null : runWarningAction };
+  const allChoices: Choice<PickedItem>[] = [
     ...unread.map(buildUnreadLocationChoice),
-    ...(warning.label === '' ? [] : [{ ...warning, value: run === undefined ? null : (true as const) }]),
+    ...(warning.label === '' ? [] : [warningChoice]),
     ...regular,
     ...safety,
-    { label: t('Choose a Folder…'), value: '' },
+    { label: t('Choose a Folder…'), value: browse },
   ];
   // The latest backup may be in a location that could not be read.
   const active = unread.length === 0 ? recommendation?.preselected : undefined;
-  let chosen: string | null | true | undefined = null;
-  while (chosen === null) chosen = await pickOne(t('JetStream Backups'), question, allChoices, active);
-  if (chosen === true) return void (await run?.());
-  return chosen === '' ? await chooseFolder(question, t('Choose')) : chosen;
+  let chosen: PickedItem | undefined = null;
+  while (chosen === null) chosen = await pickOne<PickedItem>(t('JetStream Backups'), question, allChoices, active);
+  if (chosen === runWarningAction) return void (await run?.());
+  return chosen === browse ? await chooseFolder(question, t('Choose')) : chosen;
 }
 
 /** Returns a quick pick item that reports a location whose backups may be missing from the list. It selects nothing. */
