@@ -52,7 +52,7 @@ export { hasNoSoundSet, readLocation } from './catalog/readLocation';
 export type { Deployment } from './catalog/judgement/deployment';
 export { findLostStreams, fingerprintLosses, type LostStream } from './catalog/findLostStreams';
 export { findOtherBackups, type OtherBackups } from './catalog/findOtherBackups';
-export { judgeLiveStream, toLiveAccount, type LiveAccount } from './catalog/liveState';
+export { judgeLiveStream, toLiveAccount, type LiveAccount, type LiveReading } from './catalog/liveState';
 export {
   findDataLosses,
   findOpenResets,

@@ -13,7 +13,7 @@ import { isDataRestorePoint } from './restorePoint';
 import { toLiveSample } from './streamSample';
 
 /** The time and place at which a live state was read. */
-interface LiveReading {
+export interface LiveReading {
   /** Time before the request was sent, in milliseconds since 1970. */
   time: number;
   deployment: Deployment;

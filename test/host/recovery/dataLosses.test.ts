@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { EventEmitter } from 'vscode';
-import { BackupError, readCatalog, type StreamListing } from '../../../src/engine';
+import { BackupError, deploymentOf, identifyServer, readCatalog, type StreamListing } from '../../../src/engine';
 import { connectForRun } from '../../../src/engine/jobs/run/connectForRun';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import { neverAborted } from '../../../src/engine/util/async/abort';
@@ -23,6 +23,7 @@ describe('the tracking of data loss @quick', () => {
     const server = cleanUp(await startNatsServer({ version: natsServerVersions.at(-1) ?? '' }), (each) => each.stop());
     const connection = cleanUp(await connectForRun(plainSettings(server.url), neverAborted), (each) => each.close());
     const api = await JetStreamApi.open(connection);
+    const deployment = deploymentOf(identifyServer(api, []));
     await writeSet(temp('backups'), Date.now() - 60_000, { A: { first: 1, last: 500 } });
     const catalog = await readCatalog(temp('backups'), 'test');
     const state = { isReachable: true, isReadable: true, changes: [] as Promise<unknown>[], catalogReads: 0 };
@@ -53,7 +54,11 @@ describe('the tracking of data loss @quick', () => {
     } as unknown as ConstructorParameters<typeof DataLosses>[0]);
     cleanUp(losses, (each) => Promise.resolve(each.dispose()));
     const list = (fields: Partial<StreamListing> = {}) =>
-      losses.recordListing('test', { streams: [], missing: [], offline: [], ...fields }, api, Date.now());
+      losses.recordListing(
+        'test',
+        { streams: [], missing: [], offline: [], ...fields },
+        { time: Date.now(), deployment },
+      );
     /** Requests refreshes until one that started after this call has ended. */
     const settle = async () => {
       const reads = state.catalogReads;

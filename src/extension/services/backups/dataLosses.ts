@@ -8,6 +8,7 @@ import {
   toLiveAccount,
   type JetStreamApi,
   type LiveAccount,
+  type LiveReading,
   type LostStream,
   type StreamListing,
 } from '../../../engine';
@@ -52,7 +53,10 @@ interface TrackedContext {
   live?: LiveAccount;
   /** The result of `fingerprintLosses` for the last comparison. */
   fingerprint: string;
-  /** What has requested the next refresh. Only a listing leads to a notification, because a backup shows its own. */
+  /**
+   * The sources of the requests for the next refresh. Only a listing leads to a notification, because a backup shows
+   * its own.
+   */
   triggers: Set<'listing' | 'backup'>;
   readonly comparisons: CoalescingRunner;
   readonly refreshes: CoalescingRunner;
@@ -84,14 +88,10 @@ export class DataLosses implements Disposable {
     return [...this.tracked].flatMap(([context, { lost, live }]) => (lost.size > 0 && live ? context : []));
   }
 
-  /**
-   * Records a listing that the tree has read, and notifies the user if it reveals a loss.
-   *
-   * @param time Time before the listing was requested, in milliseconds since 1970.
-   */
-  async recordListing(context: string, listing: StreamListing, api: JetStreamApi, time: number): Promise<void> {
+  /** Records a listing that the tree has read, and notifies the user if it reveals a loss. */
+  async recordListing(context: string, listing: StreamListing, reading: LiveReading): Promise<void> {
     const tracked = this.track(context);
-    keepNewerState(tracked, await toLiveAccount(listing, { time, deployment: readDeployment(api) }));
+    keepNewerState(tracked, await toLiveAccount(listing, reading));
     this.compareListing(context);
   }
 
@@ -233,12 +233,8 @@ function keepNewerState(tracked: TrackedContext, live: LiveAccount | undefined):
 }
 
 async function readLiveAccount(api: JetStreamApi): Promise<LiveAccount> {
-  const reading = { time: Date.now(), deployment: readDeployment(api) };
+  const reading = { time: Date.now(), deployment: deploymentOf(identifyServer(api, [])) };
   return await toLiveAccount(await api.listStreams(), reading);
-}
-
-function readDeployment(api: JetStreamApi): LiveAccount['deployment'] {
-  return deploymentOf(identifyServer(api, []));
 }
 
 /** Returns a text that changes with everything that a view shows about a loss. */

@@ -131,7 +131,8 @@ export class AccountRows {
   ): Promise<Row[]> {
     const { context } = this.parent;
     const { drift, lastBackups, losses } = this.services;
-    lastBackups.recordDeployment(context, deploymentOf(identifyServer(api, [])));
+    const deployment = deploymentOf(identifyServer(api, []));
+    lastBackups.recordDeployment(context, deployment);
     const before = this.streams;
     const changed: Row[] = [];
     const outdated: Row[] = [];
@@ -144,7 +145,7 @@ export class AccountRows {
     if (this.isObsolete) return [];
     const accountInfo = account.status === 'fulfilled' ? account.value : undefined;
     drift.recordStreamListing(context, listing, api, accountInfo);
-    void losses?.recordListing(context, listing, api, this.requestedAt);
+    void losses?.recordListing(context, listing, { time: this.requestedAt, deployment });
     const isSame = rows.length === before.size && rows.every(([name]) => before.has(name));
     if (isSame && this.account !== undefined && this.listingErrorRow === undefined) {
       // Backup ages become outdated in all rows at the same time, so update only a batch of rows on each refresh.
