@@ -46,7 +46,7 @@ describe('the tracking of data loss @quick', () => {
           return result;
         },
       },
-      lastBackups: { onDidChange: never, catalogOf: () => catalog },
+      lastBackups: { onDidReadCatalog: never, catalogOf: () => catalog },
       transfers: { listPendingChanges: () => state.changes },
       notifier: { warn: (text: string) => warnings.push(text) },
       log: { error: (_: string, error: unknown) => warnings.push(String(error)) },

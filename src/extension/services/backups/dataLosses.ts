@@ -72,7 +72,7 @@ export class DataLosses implements Disposable {
 
   constructor(private readonly services: DataLossServices) {
     const { contexts, backupSets, lastBackups, requests } = services;
-    this.owned.add(lastBackups.onDidChange(({ context }) => this.compareListing(context)));
+    this.owned.add(lastBackups.onDidReadCatalog((context) => this.compareListing(context)));
     this.owned.add(backupSets.onDidChange(() => this.refreshLosses({})));
     this.owned.add(requests.onDidRequest((request) => this.refreshLosses(request)));
     this.owned.add(contexts.onDidChange(({ names }) => names.forEach((name) => this.forget(name))));

@@ -58,6 +58,9 @@ export class LastBackups implements Disposable {
   private readonly owned = new Disposables();
   private readonly emitter = this.owned.add(new EventEmitter<LastBackupsChange>());
   readonly onDidChange: Event<LastBackupsChange> = this.emitter.event;
+  private readonly catalogReads = this.owned.add(new EventEmitter<string>());
+  /** Fires with the name of a context when {@link catalogOf} has a new result for it. */
+  readonly onDidReadCatalog: Event<string> = this.catalogReads.event;
   private readonly contexts = new Map<string, TrackedContext>();
   private readonly abortController = new AbortController();
   /**
@@ -178,6 +181,7 @@ export class LastBackups implements Disposable {
     tracked.catalog = catalog;
     const changed = this.recomputeOverdue(tracked, backups);
     this.emitter.fire({ context, streams: affectsAll ? (tracked.listed?.names ?? []) : changed });
+    this.catalogReads.fire(context);
   }
 
   private checkAges(): void {
