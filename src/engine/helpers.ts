@@ -40,6 +40,7 @@ export { groupBy } from './util/groupBy';
 export { groupDigits } from './util/text/groupDigits';
 export { inParallel } from './util/async/inParallel';
 export { isInsideFolder } from './util/isInsideFolder';
+export { isLeaderless } from './util/isLeaderless';
 export { isObject } from './util/isObject';
 export { joinNames } from './util/text/joinNames';
 export { withFinalPeriod } from './util/text/withFinalPeriod';

@@ -2,6 +2,7 @@
 import type { StreamInfo, StreamListing } from '../model';
 import type { VerifiedBackup } from '../results/recoveryResults';
 import { mapYielding } from '../util/async/eventLoopYielder';
+import { isLeaderless } from '../util/isLeaderless';
 import { isStreamSelected } from '../util/streamSelection';
 import { Catalog, selectBackup } from './catalog';
 import { findLoss } from './judgement/compareStates';
@@ -30,10 +31,7 @@ export interface LiveAccount extends LiveReading {
 export async function toLiveAccount(listing: StreamListing, reading: LiveReading): Promise<LiveAccount> {
   const unresponsive = [...listing.missing, ...Object.keys(listing.keptOffline ?? {})];
   const streams = new Map<string, StreamInfo | undefined>(unresponsive.map((name) => [name, undefined]));
-  await mapYielding(listing.streams, (info) => {
-    // Without a leader, a lagging replica may have responded.
-    streams.set(info.config.name, info.cluster === undefined || info.cluster.leader !== undefined ? info : undefined);
-  });
+  await mapYielding(listing.streams, (info) => streams.set(info.config.name, isLeaderless(info) ? undefined : info));
   return { ...reading, streams, isComplete: listing.unsure !== true };
 }
 

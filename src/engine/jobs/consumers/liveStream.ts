@@ -11,6 +11,7 @@ import { readLiveSequences, type LiveSequences } from '../../nats/messages/readL
 import { readNextRawMessage } from '../../nats/messages/storedMessages';
 import type { MessageRange } from '../../results/recoveryResults';
 import { maxBigint, minBigint } from '../../util/bigintBounds';
+import { isLeaderless } from '../../util/isLeaderless';
 import { clipRanges, countSequences } from '../../util/sequenceRanges';
 import { formatNanosecondTime, parseTimeToNanoseconds } from '../../util/serverTime';
 import { readLiveMessages } from '../messages/liveMessages';
@@ -50,8 +51,7 @@ export class LiveStream {
   /** Reads a consumer, or returns undefined if it does not exist. */
   async findConsumer(name: string): Promise<ConsumerInfo | undefined> {
     const info = await this.api.findConsumer(this.name, name);
-    // Without a leader, any replica replies, however far behind it is.
-    if (info?.cluster === undefined || info.cluster.leader !== undefined) return info;
+    if (info === undefined || !isLeaderless(info)) return info;
     throw new BackupError(
       'timeout',
       `Consumer ${name} of stream ${this.name} has no leader. Try again when it has one.`,

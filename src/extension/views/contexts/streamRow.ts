@@ -9,7 +9,7 @@ import {
   type StreamInfo,
   type VerifiedBackup,
 } from '../../../engine';
-import { bucketOf } from '../../../engine/helpers';
+import { bucketOf, isLeaderless } from '../../../engine/helpers';
 import { formatBackupAge } from '../../ui/texts/formatBackupAge';
 import { describeStream, streamKindOf, streamKindNames, type StreamKind } from '../../ui/texts/describeAccount';
 import { countOf, joinWithDots } from '../../ui/format';
@@ -166,8 +166,7 @@ export class StreamRow extends Row {
     const { lastBackups, losses } = this.services;
     const lost = losses?.of(context).get(this.stream);
     if (lost !== undefined) return lost.lastVerifiedBackup;
-    // Without a leader, a lagging replica may have responded.
-    const isCurrent = info !== undefined && (info.cluster === undefined || info.cluster.leader !== undefined);
+    const isCurrent = info !== undefined && !isLeaderless(info);
     return isCurrent ? lastBackups.compareWithLive(context, info, this.readAt) : lastBackups.of(context, this.stream);
   }
 
