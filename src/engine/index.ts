@@ -56,6 +56,7 @@ export { judgeLiveStream, toLiveAccount, type LiveAccount, type LiveReading } fr
 export {
   findDataLosses,
   findOpenResets,
+  hasLostData,
   latestBackupOf,
   listBackupsBeforeResets,
   restorableBackupOf,

@@ -2,6 +2,7 @@ import {
   assessRecovery,
   assessRisks,
   buildRunbook,
+  hasLostData,
   readCatalog,
   restorableBackupOf,
   riskOf,
@@ -49,7 +50,7 @@ function formatStreamTable({ streams, onlyInBackups = [] }: RecoveryReport): str
     restorableBackupOf(backup)?.takenAt.replace(/\.\d+Z$/, 'Z') ?? 'none';
   const toRow = ({ name, verdict, hasSingleCopy, current, replicas, lastVerifiedBackup }: StreamRecovery) => [
     name,
-    hasSingleCopy ? `${verdict} (single copy)` : verdict === 'behindBackup' ? 'data loss' : verdict,
+    hasSingleCopy ? `${verdict} (single copy)` : hasLostData({ verdict }) ? 'data loss' : verdict,
     `${current} of ${replicas}`,
     formatTime(lastVerifiedBackup),
   ];

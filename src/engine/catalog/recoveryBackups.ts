@@ -1,5 +1,5 @@
 /** Accessors for the backups in a recovery report. */
-import type { RecoveryReport, SavedStream, VerifiedBackup } from '../results/recoveryResults';
+import type { RecoveryReport, SavedStream, StreamRecovery, VerifiedBackup } from '../results/recoveryResults';
 
 /** Returns the last good restore point before each open reset of a stream, newest first. */
 export function listBackupsBeforeResets(backup: VerifiedBackup | undefined): VerifiedBackup[] {
@@ -30,10 +30,15 @@ export function findOpenResets({ streams, onlyInBackups = [] }: RecoveryReport):
   );
 }
 
+/** Returns whether a stream responds, but has lost messages that its last verified backup holds. */
+export function hasLostData({ verdict }: Pick<StreamRecovery, 'verdict'>): boolean {
+  return verdict === 'behindBackup';
+}
+
 /**
  * Like {@link findOpenResets}, without the streams that have a more urgent status, such as an unreachable one. Their
  * status has its own remedy.
  */
 export function findDataLosses(report: RecoveryReport): SavedStream[] {
-  return findOpenResets({ ...report, streams: report.streams.filter(({ verdict }) => verdict === 'behindBackup') });
+  return findOpenResets({ ...report, streams: report.streams.filter(hasLostData) });
 }

@@ -1,5 +1,6 @@
 import {
   findDataLosses,
+  hasLostData,
   unknownServersPlaceholder,
   type RecoveryReport,
   type RecoveryVerdict,
@@ -117,7 +118,7 @@ function formatPhaseTitle(phase: RunbookPhase, steps: readonly RunbookStep[]): s
 function renderStatus(report: RecoveryReport): PageLine[] {
   const { servers, quorumOfMeta: meta } = report;
   const lost = findDataLosses(report).map(({ name }) => name);
-  const streams = report.streams.filter(({ verdict }) => verdict !== 'behindBackup');
+  const streams = report.streams.filter((stream) => !hasLostData(stream));
   const renderGroup = (title: string, isLost: boolean) => {
     const groups = groupByRecoveryStatus(streams.filter(({ verdict }) => lostStatuses.includes(verdict) === isLost));
     const lines = [...groups].map(([label, group]) => `  ${label}: ${formatNames(group.map(({ name }) => name))}`);

@@ -1,5 +1,5 @@
 import { ThemeIcon, TreeItem, TreeItemCollapsibleState, type MarkdownString } from 'vscode';
-import { riskOf, type RecoveryPeer, type RecoveryReport, type StreamRecovery } from '../../../engine';
+import { hasLostData, riskOf, type RecoveryPeer, type RecoveryReport, type StreamRecovery } from '../../../engine';
 import { createCommandTarget } from '../../ui/commandTarget';
 import { countOf, joinWithDots } from '../../ui/format';
 import { formatBackupAge } from '../../ui/texts/formatBackupAge';
@@ -52,7 +52,7 @@ export class StreamRow extends Row {
       riskOf(this.recovery) === undefined ? backupText : '',
     );
     item.iconPath = recoveryStatusIconOf(this.recovery);
-    const remedy = verdict === 'behindBackup' && command !== undefined ? 'restoreLostStreams' : command?.id;
+    const remedy = hasLostData(this.recovery) && command !== undefined ? 'restoreLostStreams' : command?.id;
     const repairs = [remedy, lastVerifiedBackup?.reset && 'reset', verdict === 'leftByRestore' && 'left'];
     item.contextValue = ['recovery stream', ...(this.isSimulated ? [] : repairs)].filter(Boolean).join(' ');
     return item;

@@ -1,4 +1,4 @@
-import { findDataLosses, restorableBackupOf } from '../../../../engine';
+import { findDataLosses, hasLostData, restorableBackupOf } from '../../../../engine';
 import type { Action } from '../../../../webview/protocol/recoveryMap';
 import type { ApiCommandName, RowCommandName } from '../../../ids';
 import type { ShownRecovery } from '../../../services/recovery/contextRecovery';
@@ -45,7 +45,7 @@ export function listStreamActions(entry: MapEntry, isSimulated: boolean): MapAct
   // Without a source, the command prompts for the backup.
   const source = command?.id === 'restoreStream' ? command.options.source : live ? undefined : backup?.directory;
   const restoreTarget = { stream, ...(source !== undefined && { source }) };
-  const isAvailableOrMissing = live === undefined || verdict === 'behindBackup';
+  const isAvailableOrMissing = live === undefined || hasLostData(live);
   const canRepair = isAvailableOrMissing && lastVerifiedBackup?.reset !== undefined && !lastVerifiedBackup.isDamaged;
   const actions: (MapAction | false)[] = [
     backUp,

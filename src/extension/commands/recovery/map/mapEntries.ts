@@ -1,4 +1,4 @@
-import { riskOf, type RecoveryReport, type SavedStream, type StreamRecovery } from '../../../../engine';
+import { hasLostData, riskOf, type RecoveryReport, type SavedStream, type StreamRecovery } from '../../../../engine';
 import type { Mark } from '../../../../webview/protocol/recoveryMap';
 import { t } from '../../../ui/l10n';
 import { groupByRecoveryStatus, statusShapeOf } from '../../../ui/texts/recoveryStatusLabels';
@@ -31,7 +31,6 @@ export function findEntry({ streams, onlyInBackups = [] }: RecoveryReport, name:
 }
 
 function buildGroups({ streams, onlyInBackups = [] }: RecoveryReport): StatusGroup[] {
-  const hasLostData = ({ verdict }: StreamRecovery) => verdict === 'behindBackup';
   const live = [...groupByRecoveryStatus(streams.filter((each) => !hasLostData(each)))].map(
     ([text, entries]): StatusGroup => {
       const shape = entries[0] === undefined ? 'ok' : statusShapeOf(entries[0]);
