@@ -147,6 +147,12 @@ export function isCancelled(error: unknown): boolean {
   return isBackupError(error) && error.code === 'cancelled';
 }
 
+/** Ignores the failure of an optional step, but throws a cancellation again. */
+export function skipUnlessCanceled(error: unknown): undefined {
+  if (isCancelled(error)) throw error;
+  return undefined;
+}
+
 /** Returns whether an error code means that a file is damaged, rather than that this process could not read it. */
 export function isDamageCode(code: ErrorCode): boolean {
   return code === 'archiveDamaged' || code === 'archiveTruncated' || code === 'archiveMismatch';

@@ -1,9 +1,8 @@
 import type { IdentifiedSource } from '../../../backupSet/manifest/identifySource';
 import { ManifestCache } from '../../../backupSet/manifest/manifestCache';
 import { listSavedConsumers } from '../../../backupSet/manifest/savedConsumers';
-import type { Catalog } from '../../../catalog/catalog';
 import { findConsumerBackups, recentBackupCount, type KnownBackups } from '../../../catalog/findConsumerBackups';
-import { isCancelled } from '../../../errors';
+import { skipUnlessCanceled } from '../../../errors';
 import type { JsonObject, StreamInfo } from '../../../model';
 import { bigintOf, textOf } from '../../../nats/api/replies';
 import { isWithin } from '../../../storage/address';
@@ -13,7 +12,6 @@ import type { PlannedConfiguration } from './plan';
 /** Adds to each consumer that is created on a stream with messages where its delivery starts, and which backup has its position. */
 export class ConsumerStarts {
   private readonly manifests: ManifestCache;
-  private catalog: Promise<Catalog> | undefined;
 
   constructor(
     private readonly streams: ReadonlyMap<string, StreamInfo>,
@@ -46,10 +44,7 @@ export class ConsumerStarts {
     const start = `Delivery starts ${describeStart(item.wanted, info)}.`;
     // A work queue has only the messages that are still to be processed.
     if (info.config.retention === 'workqueue') return start;
-    const backup = await this.findPosition(item, consumer).catch((error: unknown) => {
-      if (isCancelled(error)) throw error;
-      return undefined;
-    });
+    const backup = await this.findPosition(item, consumer).catch(skipUnlessCanceled);
     if (backup === undefined) return start;
     return `${start} To continue at its position in the backup ${backup} instead, run ${consumerRestoreCommandName(item.change.stream, consumer, backup)}.`;
   }
@@ -64,10 +59,8 @@ export class ConsumerStarts {
       if (manifest.options['data'] === true && listSavedConsumers(manifest, stream).has(consumer)) return set;
     }
     if (this.backups === undefined) return undefined;
-    this.catalog ??= this.backups.readCatalog(this.signal);
-    for await (const found of findConsumerBackups(await this.catalog, this.manifests, stream, {
-      max: recentBackupCount,
-    }))
+    const catalog = await this.backups.readCatalog(this.signal);
+    for await (const found of findConsumerBackups(catalog, this.manifests, stream, { max: recentBackupCount }))
       if (found.consumers.has(consumer)) return found.point.set.directory;
     return undefined;
   }

@@ -1,5 +1,7 @@
 import type { SourceConfiguration } from '../../../backupSet/configuration/configurationSource';
 import { identifySource } from '../../../backupSet/manifest/identifySource';
+import type { Catalog } from '../../../catalog/catalog';
+import type { KnownBackups } from '../../../catalog/findConsumerBackups';
 import { AccountStreams } from '../../../config/verdict/server/accountStreams';
 import { BackupError } from '../../../errors';
 import type { AccountInfo, StreamInfo } from '../../../model';
@@ -47,9 +49,10 @@ export async function planConfiguration(
         ...requested,
       })),
     );
-    const starts = new ConsumerStarts(live.streams, sources, request.backups, signal);
+    const backups = request.backups && withCachedCatalog(request.backups);
+    const starts = new ConsumerStarts(live.streams, sources, backups, signal);
     const annotate = async (items: readonly PlannedConfiguration[]) => [
-      ...(await warnOfEmptyStreams(await starts.annotate(items), sources, request.backups, signal)),
+      ...(await warnOfEmptyStreams(await starts.annotate(items), sources, backups, signal)),
       ...absent,
     ];
     return {
@@ -89,6 +92,12 @@ export async function buildPlannedServer(
  */
 export async function tryReadAccount(api: JetStreamApi): Promise<AccountInfo | undefined> {
   return await api.accountInfo().catch(() => undefined);
+}
+
+/** Returns backups whose catalog is read at most once, so that all items of a plan share it. */
+function withCachedCatalog(backups: KnownBackups): KnownBackups {
+  let catalog: Promise<Catalog> | undefined;
+  return { manifests: backups.manifests, readCatalog: (signal) => (catalog ??= backups.readCatalog(signal)) };
 }
 
 /** Rejects a request for exactly the file of a consumer that the server manages, which would yield an empty plan. */

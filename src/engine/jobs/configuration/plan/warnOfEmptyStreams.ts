@@ -2,7 +2,7 @@ import type { IdentifiedSource } from '../../../backupSet/manifest/identifySourc
 import { ManifestCache } from '../../../backupSet/manifest/manifestCache';
 import { selectBackup, type Catalog } from '../../../catalog/catalog';
 import type { KnownBackups } from '../../../catalog/findConsumerBackups';
-import { isCancelled } from '../../../errors';
+import { skipUnlessCanceled } from '../../../errors';
 import { restoreCommandName } from '../../../util/userTerms';
 import { createsEmptyStream, type PlannedConfiguration } from './plan';
 
@@ -45,9 +45,4 @@ function findBackupWithMessages(catalog: Catalog, stream: string): string | unde
   const recommended = history && selectBackup(history);
   if (recommended !== undefined && recommended.messages > 0 && !recommended.isDamaged) return recommended.directory;
   return history?.points.findLast((point) => (point.sample?.messages ?? 0) > 0 && catalog.isGood(point))?.set.directory;
-}
-
-function skipUnlessCanceled(error: unknown): undefined {
-  if (isCancelled(error)) throw error;
-  return undefined;
 }
