@@ -22,6 +22,8 @@ interface Scenario {
   /** The details of existing streams, by name. */
   live?: Record<string, object>;
   preset?: RestorePreset;
+  /** The streams that have lost data, by name. */
+  lost?: ReadonlyMap<string, LostStream>;
   /** Changes the planned stream that the stand-in for the engine returns. */
   adjust?: (name: string, request: BatchRequest) => Partial<PlannedStream>;
 }
@@ -29,12 +31,13 @@ interface Scenario {
 /** Opens a review whose engine records its requests, and plans every stream as requested. */
 function openReview(
   streams: (string | StreamConfig)[],
-  { existing = [], live = {}, preset = {}, adjust }: Scenario = {},
+  { existing = [], live = {}, preset = {}, lost, adjust }: Scenario = {},
 ) {
   const configs = streams.map((each) => (typeof each === 'string' ? { name: each, subjects: [`in.${each}`] } : each));
   const from = { source: '/backups/today', name: 'the backup of today' };
   const rows = configs.map((config, id) => {
-    return { id, stream: config.name, from, backedUp: { config }, preset, typed: {}, isExpanded: true };
+    const loss = lost?.get(config.name);
+    return { id, stream: config.name, from, backedUp: { config }, preset, loss, typed: {}, isExpanded: true };
   });
   const calls: { request: BatchRequest; signal: AbortSignal }[] = [];
   const undiscarded = new Set<PlannedStream>();
@@ -89,7 +92,7 @@ describe('the restore review', () => {
     const restorable = ['MISSING', ...Object.keys(live)];
     const toLoss = (name: string) => ({ name, seenAt: 0, isOld: name === 'OLD' }) as LostStream;
     const lost = new Map(restorable.map((name) => [name, toLoss(name)]));
-    const { review, settled } = openReview(restorable, { existing: Object.keys(live), live, preset: { lost } });
+    const { review, settled } = openReview(restorable, { existing: Object.keys(live), live, lost });
     const { rows } = await settled();
     assert.deepEqual(
       review.choices.map(({ action }) => action),
@@ -107,7 +110,7 @@ describe('the restore review', () => {
   it('does not promise that a lost stream keeps its messages if its configuration is updated', async () => {
     const live = { A: { config: {}, state: { messages: 2, bytes: 0, lastSeq: 2n } } };
     const lost = new Map([['A', { name: 'A', seenAt: 0, isOld: false } as LostStream]]);
-    const { review, settled } = openReview(['A'], { existing: ['A'], live, preset: { lost } });
+    const { review, settled } = openReview(['A'], { existing: ['A'], live, lost });
     review.apply({ kind: 'action', row: 0, value: 'update' });
     const notes = (await settled()).rows.flatMap((row) => row.notes.map(({ text }) => text)).join(' ');
     assert.doesNotMatch(notes, /keeps its/);

@@ -40,7 +40,7 @@ export function createRestoreLostStreamsCommand(
     const sources = groupByBackup(lost.filter(({ lastVerifiedBackup }) => !lastVerifiedBackup.isDamaged));
     if (sources.length === 0) throw new BackupError('archiveDamaged', describeUnrestorable(lost).join(' '));
     const warnings = [...doubts, ...describeUnrestorable(lost)];
-    await restores.restoreInto(context, sources, { lost: new Map(lost.map((each) => [each.name, each])), warnings });
+    await restores.restoreInto(context, sources, { lost, warnings });
   };
 }
 

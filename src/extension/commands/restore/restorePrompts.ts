@@ -26,8 +26,7 @@ import { chooseRestoreSources } from './chooseSources';
 import { confirmAssumedLost } from './confirmAssumedLost';
 import { confirmDamagedReplacement } from './confirmDamagedReplacement';
 import type { RestoreSource } from './restoreSource';
-import type { RestorePreset } from './review/reviewRow';
-import type { ReviewScreen } from './review/reviewScreen';
+import type { ReviewOptions, ReviewScreen } from './review/reviewScreen';
 import { summarizeRestore } from './summarizeRestore';
 
 /** Prompts the user before a restore, shows the review screen, and reports the result. */
@@ -82,13 +81,13 @@ export class RestorePrompts {
   async restoreInto(
     context: string,
     sources: readonly RestoreSource[],
-    preset: RestorePreset = {},
+    options: ReviewOptions = {},
   ): Promise<RestoreResult | undefined> {
     this.writes.assertWritable(context);
     return await this.screen.show({
+      ...options,
       context,
       sources,
-      preset,
       // A configuration plan has its own confirmations.
       confirm: async ({ plan }) => (plan === undefined ? null : await this.confirm(context, plan)),
       run: async ({ plan, updates }, permit) => {
@@ -108,7 +107,7 @@ export class RestorePrompts {
     source: RestoreSource,
     { renameTo, overrides }: { renameTo: string; overrides: { config?: JsonObject } },
   ): Promise<RestoreResult | undefined> {
-    return await this.restoreInto(context, [source], { as: renameTo, config: overrides.config ?? {} });
+    return await this.restoreInto(context, [source], { preset: { as: renameTo, config: overrides.config ?? {} } });
   }
 
   /** Prompts for everything that a plan needs confirmed. Returns undefined if the user declines. */

@@ -48,7 +48,7 @@ export function buildReviewView(review: RestoreReview): ReviewView {
     ].map(toDisplayText),
     notes: [
       ...(refreshError === undefined ? [] : [createNote('error', refreshError.message)]),
-      ...(rows[0]?.preset.warnings ?? []).map((text) => createNote('warning', text)),
+      ...review.warnings.map((text) => createNote('warning', text)),
       ...summarizeOtherBackups(choices).map((text) => createNote('warning', text)),
       ...[...shared.values()].map(({ severity, text }) => createNote(severity, t('Each stream to restore: {0}', text))),
       ...(caution === undefined ? [] : [createNote('info', caution)]),

@@ -8,7 +8,7 @@ const maxNames = 10;
 
 /** Returns the advice for a server that only failed to load the streams that the review would create. */
 export function describeOverwriteRisk(choices: readonly RowChoice[]): string[] {
-  if (!choices.some(({ row, action }) => action === 'restore' && row.preset.lost !== undefined)) return [];
+  if (!choices.some(({ row, action }) => action === 'restore' && row.loss !== undefined)) return [];
   return [
     t(
       "If the server's disk may still have the missing streams, copy its data directory first. A restore can overwrite their files.",
@@ -18,7 +18,7 @@ export function describeOverwriteRisk(choices: readonly RowChoice[]): string[] {
 
 /** Explains why a lost stream is skipped by default, and what happens to the messages that it has now. */
 export function describeLoss({ row, action }: RowChoice, existing: ExistingStream | undefined): string[] {
-  const loss = row.preset.lost?.get(row.stream);
+  const { loss } = row;
   if (loss === undefined) return [];
   const count = existing?.state?.messages ?? 0;
   const messages = countOf(count, 'message');

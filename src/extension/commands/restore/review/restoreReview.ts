@@ -14,7 +14,7 @@ export interface ReviewTarget {
   unfinished: ReadonlyMap<string, readonly string[]>;
 }
 
-interface ReviewServices extends PlanningEngine {
+export interface ReviewServices extends PlanningEngine {
   readTarget(): Promise<ReviewTarget>;
   /** Called whenever the review must be rendered again. */
   onChange(): void;
@@ -53,6 +53,8 @@ export class RestoreReview {
     readonly rows: readonly ReviewRow[],
     public target: ReviewTarget,
     private readonly services: ReviewServices,
+    /** Warnings about the restore as a whole. */
+    readonly warnings: readonly string[] = [],
   ) {
     this.planner = new ReviewPlanner(services, () => this.onPlanned());
     this.replan(0);

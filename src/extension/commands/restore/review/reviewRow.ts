@@ -22,16 +22,12 @@ export interface ReviewSource {
   passing?: true;
 }
 
-/** Settings with which a command opens the review. */
+/** The name and configuration that a command requires for a restored stream. */
 export interface RestorePreset {
   /** Fields that replace those in the backup's configuration. Null removes a field. */
   config?: JsonObject;
   /** The name that the stream must get. An existing stream of that name is replaced, and outputs stay active. */
   as?: string;
-  /** The streams that have lost data, by name. They are restored or replaced by default. */
-  lost?: ReadonlyMap<string, LostStream>;
-  /** Warnings about the restore as a whole. */
-  warnings?: readonly string[];
 }
 
 /** One stream of a restore, with the user's choices. */
@@ -43,6 +39,8 @@ export interface ReviewRow {
   /** The stream's description in the backup. Undefined if the backup lacks the stream. */
   backedUp: Pick<SourceStream, 'config' | 'state' | 'manifestEntry'> | undefined;
   preset: RestorePreset;
+  /** The data loss that the restore is meant to repair. The stream is then restored or replaced by default. */
+  loss?: LostStream | undefined;
   /** The other backups of the stream that the user may need instead. Undefined if they are unknown. */
   otherBackups?: OtherBackups | undefined;
   /** The action that the user chose. See {@link actionOf}. */
@@ -90,7 +88,7 @@ export function actionOf(row: ReviewRow, existing: ExistingStreams): RowAction {
 
 function defaultActionOf(row: ReviewRow, existing: ExistingStreams): RowAction {
   const actions = listActions(row, existing);
-  const loss = row.preset.lost?.get(row.stream);
+  const { loss } = row;
   if (loss === undefined) return actions[0];
   // A stream without a responding server may still come back with its data.
   if (loss.isOld || existing.get(row.stream)?.isLost === true) return 'skip';

@@ -1,5 +1,5 @@
 import { CancellationTokenSource, commands, ViewColumn, window } from 'vscode';
-import type { Catalog } from '../../../../engine';
+import type { Catalog, LostStream } from '../../../../engine';
 import { findOtherBackups, type OpenedBackup } from '../../../../engine';
 import {
   discardRestorePlan,
@@ -26,13 +26,21 @@ import type { ContextPrompts } from '../../contexts/contextPrompts';
 import { ensurePrivateKey } from '../../storage/privateKeyPrompts';
 import { buildReviewView } from './buildReviewView';
 import { parseReviewMessage } from './parseReviewMessage';
-import { RestoreReview, type ApprovedRestore, type ReviewTarget } from './restoreReview';
+import { RestoreReview, type ApprovedRestore, type ReviewServices, type ReviewTarget } from './restoreReview';
 import type { ExistingStream, RestorePreset, ReviewRow, ReviewSource } from './reviewRow';
 
-interface ReviewRequest<Confirmation, Result> {
+/** Settings with which a command opens the review. */
+export interface ReviewOptions {
+  preset?: RestorePreset;
+  /** The streams that have lost data. They are restored or replaced by default. */
+  lost?: readonly LostStream[];
+  /** Warnings about the restore as a whole. */
+  warnings?: readonly string[];
+}
+
+interface ReviewRequest<Confirmation, Result> extends ReviewOptions {
   context: string;
   sources: readonly (ReviewSource & { streams: readonly string[] })[];
-  preset: RestorePreset;
   /** Prompts after the user has pressed the button. If it returns undefined, the review continues. */
   confirm: (approved: ApprovedRestore) => Promise<Confirmation | undefined>;
   /** Runs the plan after the screen has closed. */
@@ -76,7 +84,7 @@ export class ReviewScreen {
     for (const encryption of encryptions) if (!(await ensurePrivateKey(this.keys, encryption))) return undefined;
     const target = await this.readTarget(context);
     endBackNavigation();
-    const review = new RestoreReview(context, rows, target, {
+    const services: ReviewServices = {
       plan: (batch, signal) =>
         this.plan({ ...batch, context, source: backups.get(batch.source) ?? batch.source }, signal),
       discard: discardRestorePlan,
@@ -86,7 +94,8 @@ export class ReviewScreen {
         return this.readTarget(context);
       },
       onChange: () => panel.render(),
-    });
+    };
+    const review = new RestoreReview(context, rows, target, services, request.warnings);
     let isOpen = true;
     let settle: (approved: ApprovedRestore | undefined) => void = () => undefined;
     const panel = openWebviewPanel({
@@ -160,11 +169,12 @@ export class ReviewScreen {
 }
 
 async function readRows(
-  { sources, preset }: Pick<ReviewRequest<never, never>, 'sources' | 'preset'>,
+  { sources, preset = {}, lost = [] }: ReviewOptions & Pick<ReviewRequest<never, never>, 'sources'>,
   backups: ReadonlyMap<string, OpenedBackup>,
   sets: Pick<BackupSets, 'readCatalog'>,
 ) {
   const catalogs = new Map<string, Catalog>();
+  const losses = new Map(lost.map((loss) => [loss.name, loss]));
   const rows: ReviewRow[] = [];
   const encryptions: SetEncryption[] = [];
   const isExpanded = sources.flatMap(({ streams }) => streams).length === 1;
@@ -177,7 +187,8 @@ async function readRows(
     for (const stream of from.streams) {
       const otherBackups = catalog && findOtherBackups(catalog, stream, from.source);
       const backedUp = contents.get(stream);
-      rows.push({ id: rows.length, stream, from, backedUp, otherBackups, preset, typed: {}, isExpanded });
+      const loss = losses.get(stream);
+      rows.push({ id: rows.length, stream, from, backedUp, otherBackups, preset, loss, typed: {}, isExpanded });
     }
   }
   return { rows, encryptions };
