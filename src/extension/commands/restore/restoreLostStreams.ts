@@ -24,11 +24,9 @@ export function createRestoreLostStreamsCommand(
     if (context === undefined) return;
     const selected = selection.contexts[0]?.streams;
     backupSets.remote.reload();
-    const { lost: found, doubts } = await withWaitingIndicator(
-      t('Checking {0} for data loss', context),
-      losses.check(context),
-    );
-    const lost = found.filter(({ name }) => selected?.includes(name) ?? true);
+    const check = await withWaitingIndicator(t('Checking {0} for data loss', context), losses.check(context));
+    const { doubts, catalog } = check;
+    const lost = check.lost.filter(({ name }) => selected?.includes(name) ?? true);
     if (lost.length === 0 && doubts.length > 0) {
       const text = t('Could not determine whether {0} has lost data. {1}', context, doubts.join(' '));
       return notifier.warn(text, createCommandAction(t('Try Again'), 'restoreLostStreams', { context }));
@@ -40,7 +38,7 @@ export function createRestoreLostStreamsCommand(
     const sources = groupByBackup(lost.filter(({ lastVerifiedBackup }) => !lastVerifiedBackup.isDamaged));
     if (sources.length === 0) throw new BackupError('archiveDamaged', describeUnrestorable(lost).join(' '));
     const warnings = [...doubts, ...describeUnrestorable(lost)];
-    await restores.restoreInto(context, sources, { lost, warnings });
+    await restores.restoreInto(context, sources, { lost, warnings, catalog });
   };
 }
 

@@ -6,6 +6,7 @@ import {
   identifyServer,
   isCancelled,
   toLiveAccount,
+  type Catalog,
   type JetStreamApi,
   type LiveAccount,
   type LiveReading,
@@ -43,6 +44,8 @@ export interface DataLossCheck {
   lost: LostStream[];
   /** Sentences about what could not be read. If there are any, `lost` may lack streams or their newest backups. */
   doubts: string[];
+  /** The backups that the server was compared with. */
+  catalog: Catalog;
 }
 
 interface TrackedContext {
@@ -187,6 +190,7 @@ export class DataLosses implements Disposable {
     return {
       lost: [...found, ...[...known.values()].filter((each) => !names.has(each.name) && isUnknown(each))],
       doubts,
+      catalog,
     };
   }
 

@@ -36,6 +36,8 @@ export interface ReviewOptions {
   lost?: readonly LostStream[];
   /** Warnings about the restore as a whole. */
   warnings?: readonly string[];
+  /** A catalog that the command has just read. The review does not read that context's catalog again. */
+  catalog?: Catalog;
 }
 
 interface ReviewRequest<Confirmation, Result> extends ReviewOptions {
@@ -169,11 +171,11 @@ export class ReviewScreen {
 }
 
 async function readRows(
-  { sources, preset = {}, lost = [] }: ReviewOptions & Pick<ReviewRequest<never, never>, 'sources'>,
+  { sources, preset = {}, lost = [], catalog: known }: ReviewOptions & Pick<ReviewRequest<never, never>, 'sources'>,
   backups: ReadonlyMap<string, OpenedBackup>,
   sets: Pick<BackupSets, 'readCatalog'>,
 ) {
-  const catalogs = new Map<string, Catalog>();
+  const catalogs = new Map<string, Catalog>(known && [[known.input.context, known]]);
   const losses = new Map(lost.map((loss) => [loss.name, loss]));
   const rows: ReviewRow[] = [];
   const encryptions: SetEncryption[] = [];
