@@ -13,7 +13,7 @@ import {
   type CatalogSet,
   type RestorePoint,
 } from './restorePoint';
-import { findNewerSalvage } from './judgement/findNewerSalvage';
+import { findPointWithNewerMessages } from './judgement/findPointWithNewerMessages';
 import { Evidence, wouldContainStream } from './judgement/evidence';
 import { explainEndings } from './judgement/explainEndings';
 import { buildHistory, isDeleted, selectReset, type StreamHistory } from './judgement/streamHistory';
@@ -267,7 +267,7 @@ export function selectBackup(history: StreamHistory): VerifiedBackup | undefined
   const backup = selectBackupWithResets(history);
   if (backup === undefined) return undefined;
   const good = selectReset(history)?.before ?? history.latest ?? (backup.isDamaged ? undefined : history.onlyCopy);
-  const salvaged = findNewerSalvage(history.salvaged, good);
+  const salvaged = findPointWithNewerMessages(history.salvaged, good);
   return salvaged === undefined ? backup : { ...backup, salvaged: toVerifiedBackup(salvaged) };
 }
 

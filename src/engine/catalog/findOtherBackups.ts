@@ -1,6 +1,6 @@
 import type { VerifiedBackup } from '../results/recoveryResults';
 import type { Catalog } from './catalog';
-import { findNewerSalvage } from './judgement/findNewerSalvage';
+import { findPointWithNewerMessages } from './judgement/findPointWithNewerMessages';
 import type { StreamHistory } from './judgement/streamHistory';
 import { isDataRestorePoint, isSalvaged, toVerifiedBackup, type DataRestorePoint } from './restorePoint';
 
@@ -23,7 +23,7 @@ export function findOtherBackups(catalog: Catalog, stream: string, directory: st
     before === undefined || before.sample.messages === 0 || lost.includes(chosen) ? [] : toVerifiedBackup(before),
   );
   const safety = findNewerSafetyBackup(catalog, history, chosen);
-  const salvaged = findNewerSalvage(history.salvaged, chosen);
+  const salvaged = findPointWithNewerMessages(history.salvaged, chosen);
   return {
     beforeLosses: beforeLosses.reverse(),
     safety: safety && toVerifiedBackup(safety),
@@ -40,5 +40,5 @@ export function findNewerSafetyBackup(
   const later = points.filter(isDataRestorePoint).filter((point) => point.time > chosen.time && catalog.isGood(point));
   const nextTime = later.find(({ set }) => set.safety === undefined)?.time ?? Infinity;
   const candidates = later.filter((point) => point.time < nextTime && !isSalvaged(point));
-  return findNewerSalvage(candidates, chosen);
+  return findPointWithNewerMessages(candidates, chosen);
 }

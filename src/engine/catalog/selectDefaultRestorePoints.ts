@@ -10,7 +10,7 @@ import { isStreamSelected, selectStreams, type StreamSelection } from '../util/s
 import type { Catalog } from './catalog';
 import { findNewerSafetyBackup } from './findOtherBackups';
 import { isDeleted, selectReset, type Reset, type StreamHistory } from './judgement/streamHistory';
-import { findNewerSalvage } from './judgement/findNewerSalvage';
+import { findPointWithNewerMessages } from './judgement/findPointWithNewerMessages';
 import { selectLatestPoint } from './judgement/streamReplay';
 import type { ContextBackups } from './readLocation';
 import {
@@ -176,7 +176,10 @@ function offerSalvage(
   { notes, omissions, alternatives }: DefaultRestorePoints,
 ): void {
   const candidates = salvaged.filter(({ sample }) => !(Date.parse(sample.lastTime ?? '') >= before));
-  const point = findNewerSalvage(candidates, chosen ?? (onlyCopy && !isSalvaged(onlyCopy) ? onlyCopy : undefined));
+  const point = findPointWithNewerMessages(
+    candidates,
+    chosen ?? (onlyCopy && !isSalvaged(onlyCopy) ? onlyCopy : undefined),
+  );
   if (point === undefined) return;
   const { stream, set, sample } = point;
   alternatives.push({ stream, source: set.directory });

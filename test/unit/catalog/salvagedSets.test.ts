@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { selectBackup } from '../../../src/engine/catalog/catalog';
 import { readCatalog } from '../../../src/engine/catalog/catalogReader';
-import { findNewerSalvage } from '../../../src/engine/catalog/judgement/findNewerSalvage';
+import { findPointWithNewerMessages } from '../../../src/engine/catalog/judgement/findPointWithNewerMessages';
 import { isDataRestorePoint } from '../../../src/engine/catalog/restorePoint';
 import { selectDefaultRestorePoints } from '../../../src/engine/catalog/selectDefaultRestorePoints';
 import { toLiveSample } from '../../../src/engine/catalog/streamSample';
@@ -103,7 +103,8 @@ describe('salvaged sets in the catalog', () => {
     await backUp(10, { A: upTo(1) });
     const point = (await read()).histories.get('A')!.points.find(isDataRestorePoint)!;
     const pointOf = (stream: FakeStream) => ({ ...point, sample: toLiveSample(buildLiveInfo('A', stream)) });
-    const isNewer = (stream: FakeStream) => findNewerSalvage([pointOf(stream)], pointOf(upTo(500))) !== undefined;
+    const isNewer = (stream: FakeStream) =>
+      findPointWithNewerMessages([pointOf(stream)], pointOf(upTo(500))) !== undefined;
     assert.deepEqual([upTo(900, daysAgo(500)), upTo(5, daysAgo(3))].map(isNewer), [false, true]);
   });
 

@@ -1,7 +1,7 @@
 import { dayMs } from '../../util/dayMs';
 import { isDataRestorePoint, isSalvaged, type DataRestorePoint, type RestorePoint } from '../restorePoint';
 import type { StreamSample } from '../streamSample';
-import { findNewerSalvage } from './findNewerSalvage';
+import { findPointWithNewerMessages } from './findPointWithNewerMessages';
 import type { Finding, ResetAcceptance } from './records';
 import { selectLatestPoint, type Ending, type StreamReplay } from './streamReplay';
 
@@ -85,7 +85,7 @@ export function buildHistory(replay: StreamReplay, input: HistoryInput): StreamH
   return {
     points,
     latest,
-    onlyCopy: hasCopy ? undefined : (findSafetyBackup() ?? findNewerSalvage(salvaged, undefined)),
+    onlyCopy: hasCopy ? undefined : (findSafetyBackup() ?? findPointWithNewerMessages(salvaged, undefined)),
     salvaged,
     resets,
     acceptedResets: listResets(true),

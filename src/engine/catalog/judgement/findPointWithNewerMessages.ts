@@ -2,17 +2,17 @@ import type { DataRestorePoint } from '../restorePoint';
 import type { StreamSample } from '../streamSample';
 
 /**
- * Returns the salvaged restore point with the newest messages, if they are newer than those of a backup. Among equals,
+ * Returns the candidate with the newest messages, if they are newer than those of a backup. Among equals,
  * such as the replicas of a stream, it is the one that has the most messages.
  *
- * @param salvaged Oldest first.
+ * @param candidates Restore points of one stream, such as salvaged sets or safety backups, oldest first.
  */
-export function findNewerSalvage(
-  salvaged: readonly DataRestorePoint[],
+export function findPointWithNewerMessages(
+  candidates: readonly DataRestorePoint[],
   backup: DataRestorePoint | undefined,
 ): DataRestorePoint | undefined {
   let best: DataRestorePoint | undefined;
-  for (const point of salvaged) {
+  for (const point of candidates) {
     const { sample } = point;
     if (backup !== undefined && !hasNewerMessages(sample, backup.sample)) continue;
     const isBetter =
