@@ -50,6 +50,7 @@ export type { Catalog } from './catalog/catalog';
 export { CatalogReader, readCatalog } from './catalog/catalogReader';
 export { hasNoSoundSet, readLocation } from './catalog/readLocation';
 export type { Deployment } from './catalog/judgement/deployment';
+export type { RestoreAlternative } from './catalog/explainRestorePoints';
 export { findLostStreams, fingerprintLosses, type LostStream } from './catalog/findLostStreams';
 export { findOtherBackups, type OtherBackups } from './catalog/findOtherBackups';
 export { judgeLiveStream, toLiveAccount, type LiveAccount, type LiveReading } from './catalog/liveState';
@@ -67,7 +68,6 @@ export {
   listRepairAlternatives,
   selectDefaultRestorePoints,
   selectSetsBefore,
-  type RestoreAlternative,
 } from './catalog/selectDefaultRestorePoints';
 export type { Gap } from './catalog/logs/gapLog';
 export { assessSet, describeThawing, type SetHealth } from './catalog/setHealth';

@@ -1,32 +1,22 @@
-import { basename, dirname } from 'node:path';
-import { formatSetFolderName } from '../backupSet/layout/layout';
-import { createMissingParentError } from '../backupSet/read/ancestorFinder';
 import { BackupError } from '../errors';
 import type { VerifiedBackup } from '../results/recoveryResults';
-import { countOf } from '../util/text/countOf';
-import { groupBy } from '../util/groupBy';
-import { joinFirstNames, joinNames } from '../util/text/joinNames';
 import { isStreamSelected, selectStreams, type StreamSelection } from '../util/streamSelection';
 import type { Catalog } from './catalog';
-import { findNewerSafetyBackup } from './findOtherBackups';
-import { isDeleted, selectReset, type Reset, type StreamHistory } from './judgement/streamHistory';
-import { findPointWithNewerMessages } from './judgement/findPointWithNewerMessages';
+import {
+  describeCandidates,
+  describeIgnoredSets,
+  describeUnselected,
+  explainChoice,
+  explainExclusion,
+  noRestorePointError,
+  offerSalvage,
+  type Explanation,
+  type RestoreAlternative,
+} from './explainRestorePoints';
+import { listRegularPoints, selectReset, type StreamHistory } from './judgement/streamHistory';
 import { selectLatestPoint } from './judgement/streamReplay';
 import type { ContextBackups } from './readLocation';
-import {
-  isDataRestorePoint,
-  isSalvaged,
-  toVerifiedBackup,
-  type CatalogSet,
-  type DataRestorePoint,
-} from './restorePoint';
-
-/**
- * Another way to restore, which the caller can show as a command. `before` is a time (RFC 3339, UTC), and `replace`
- * limits the restore to streams that must be replaced although they have held messages.
- */
-export type RestoreAlternative =
-  { stream: string; source: string } | { before: string; replace?: string[] } | { exclude: string[] };
+import { toVerifiedBackup, type CatalogSet, type DataRestorePoint } from './restorePoint';
 
 /** The latest loss among the open resets. It has no fields if no reset is open. */
 interface LatestLoss {
@@ -40,15 +30,9 @@ interface DefaultRestoreRequest extends StreamSelection {
 }
 
 /** The restore points of a restore for which the user named no backup. */
-interface DefaultRestorePoints {
+interface DefaultRestorePoints extends Explanation {
   /** The restore point of each stream, by stream name. */
   points: Map<string, VerifiedBackup>;
-  /** Sentences about the choice, such as a stream that is left out because it was deleted. */
-  notes: string[];
-  /** Sentences about backed-up messages that the restore leaves out, although the user may need them. */
-  omissions: string[];
-  /** The restores that bring back the messages from before the other open resets, or salvaged ones. */
-  alternatives: RestoreAlternative[];
   /** Sentences about ignored sets that may hold the only or the latest backup of a selected stream. */
   gaps: string[];
   /** The selected streams that have no restore point to use, each with the reason. */
@@ -91,20 +75,20 @@ export function selectDefaultRestorePoints(
     const history = catalog.histories.get(stream);
     const point = history && selectPoint(catalog, history, request.before);
     const isNamed = request.streams?.includes(stream) === true;
-    const reason = history && explainExclusion(history, point, request.before);
-    if (reason !== undefined && !isNamed) {
-      result.notes.push(`Stream ${stream} is left out, because ${reason}`);
+    const exclusion = history && explainExclusion(stream, history, point, request.before);
+    if (exclusion !== undefined && !isNamed) {
+      result.notes.push(exclusion);
     } else if (history === undefined || point === undefined) {
       result.unavailable.set(stream, noRestorePointError(catalog, stream, request.before));
     } else {
       result.points.set(stream, toVerifiedBackup(point));
-      explainChoice({ catalog, history, point, request }, result);
+      explainChoice({ catalog, history, point, before: request.before ?? Infinity }, result);
     }
     if (history !== undefined && (point === undefined || result.points.has(stream)))
       offerSalvage(history, point, request.before, result);
   }
   const unselected = known.filter((stream) => !isStreamSelected(stream, request));
-  if (unselected.length > 0) result.notes.push(`These streams are not selected: ${joinFirstNames(unselected, 20)}.`);
+  if (unselected.length > 0) result.notes.push(describeUnselected(unselected));
   return { ...result, gaps: describeIgnoredSets(location, request, result.points) };
 }
 
@@ -149,55 +133,13 @@ function selectPoint(catalog: Catalog, history: StreamHistory, before = Infinity
   return selectLatestPoint(earlier.filter(({ isComplete }) => isComplete));
 }
 
-/** Returns the end of a sentence that explains why a stream is restored only if it is named, or not at all. */
-function explainExclusion(
-  history: StreamHistory,
-  point: DataRestorePoint | undefined,
-  before = Infinity,
-): string | undefined {
-  const { points, onlyCopy, resets, missingSince = Infinity } = history;
-  if (onlyCopy !== undefined && resets.length === 0) return `its only copy ${describeOnlyCopy(onlyCopy)}`;
-  if (isDeleted(history) && missingSince < before)
-    return 'it no longer existed at a later backup. Name it to restore it.';
-  const isTooNew = point === undefined && points.every(({ time }) => time >= before);
-  return isTooNew ? `it has no backup from before ${new Date(before).toISOString()}.` : undefined;
-}
-
-function describeOnlyCopy(point: DataRestorePoint): string {
-  const kind = isSalvaged(point) ? 'was salvaged from a store directory' : 'is a safety backup';
-  return `${kind}. To restore it, specify the source ${point.set.directory}`;
-}
-
-/** Adds the restore of a salvaged set that has newer messages than the chosen restore point, or is the only copy. */
-function offerSalvage(
-  { salvaged, onlyCopy }: StreamHistory,
-  chosen: DataRestorePoint | undefined,
-  before = Infinity,
-  { notes, omissions, alternatives }: DefaultRestorePoints,
-): void {
-  const candidates = salvaged.filter(({ sample }) => !(Date.parse(sample.lastTime ?? '') >= before));
-  const point = findPointWithNewerMessages(
-    candidates,
-    chosen ?? (onlyCopy && !isSalvaged(onlyCopy) ? onlyCopy : undefined),
-  );
-  if (point === undefined) return;
-  const { stream, set, sample } = point;
-  alternatives.push({ stream, source: set.directory });
-  if (point === onlyCopy) return;
-  (chosen === undefined ? notes : omissions).push(
-    `A salvaged set has newer messages of stream ${stream}, up to sequence ${sample.lastSeq}, and is not restored: ${describePoint(point)}.`,
-  );
-}
-
 function assertUnambiguous(catalog: Catalog, streams: readonly string[]): void {
   const choices = new Map<string, string>();
   for (const stream of streams) {
     const history = catalog.histories.get(stream);
     const reset = history && selectReset(history);
     if (history?.latest === undefined || history.latest.sample.messages === 0 || reset === undefined) continue;
-    const earlier = history.resets.flatMap(({ before }) => (before === undefined ? [] : describePoint(before)));
-    const candidates = `After the loss: ${describePoint(history.latest)}. Before it: ${joinNames(earlier.reverse())}.`;
-    choices.set(stream, `Stream ${stream} lost data: ${reset.reason}. ${candidates}`);
+    choices.set(stream, describeCandidates(history.latest, reset, history.resets));
   }
   if (choices.size === 0) return;
   const advice = 'Specify the backup to restore as the source, exclude the stream, or accept the loss.';
@@ -205,175 +147,4 @@ function assertUnambiguous(catalog: Catalog, streams: readonly string[]): void {
     ...listLossAlternatives(findLatestLoss(catalog, streams)),
     ...(choices.size < streams.length ? [{ exclude: [...choices.keys()] }] : []),
   ]);
-}
-
-interface Choice {
-  catalog: Catalog;
-  history: StreamHistory;
-  point: DataRestorePoint;
-  request: DefaultRestoreRequest;
-}
-
-/** Lists the newer restore points that a choice passes over, and the messages behind the stream's other resets. */
-function explainChoice(choice: Choice, { notes, omissions, alternatives }: DefaultRestorePoints): void {
-  const { catalog, history, point, request } = choice;
-  const { stream, time, sample } = point;
-  const { before = Infinity } = request;
-  const ownReset = history.resets.find(({ lost }) => lost.includes(point));
-  if (ownReset?.kind === 'lost') notes.push(`Stream ${stream} was lost, and is restored from before the loss.`);
-  else if (ownReset !== undefined)
-    notes.push(`Stream ${stream} is restored from before it lost data: ${ownReset.reason}.`);
-
-  const newer = listRegularPoints(history).filter((each) => each.time > time);
-  for (const [reason, group] of groupBy(newer, (each) => explainPassingOver(choice, each, ownReset))) {
-    const isOmission = !reason.isIntended && group.some((each) => hasOtherMessages(each, point));
-    (isOmission ? omissions : notes).push(
-      `Stream ${stream} is restored from an older backup, because ${describeSets(group)} ${group.length === 1 ? reason.one : reason.many}.`,
-    );
-  }
-  const failedSet = catalog.findLastFailedSet(stream);
-  if (failedSet !== undefined && failedSet.started > time && !newer.some(({ set }) => set === failedSet))
-    notes.push(
-      `Stream ${stream} is restored from an older backup, because its backup failed in ${failedSet.directory}`,
-    );
-
-  for (const { lost, before: last, hadMessages, reason, seenAt } of history.resets) {
-    if (lost.includes(point) || !hadMessages || seenAt > before) continue;
-    const opening = `Stream ${stream} also lost data at ${new Date(seenAt).toISOString()}: ${reason}.`;
-    const text =
-      last === undefined
-        ? `Stream ${stream} lost data: ${reason}. It has no good backup from before the loss.`
-        : `${opening} The last good backup before that is not restored: ${describePoint(last)}.`;
-    const isIntended = before < Infinity && sample.messages > 0;
-    (isIntended ? notes : omissions).push(text);
-    if (last !== undefined) alternatives.push({ stream, source: last.set.directory });
-  }
-  const safety = findNewerSafetyBackup(catalog, history, point);
-  if (safety !== undefined)
-    notes.push(
-      `A safety backup has newer messages of stream ${stream}, up to sequence ${safety.sample.lastSeq}, and is not restored: ${describePoint(safety)}.`,
-    );
-  for (const { reason, before: last } of history.partialLosses)
-    if (last.time < time)
-      notes.push(`Stream ${stream} lost messages before this backup: ${reason}. They are in ${last.set.directory}`);
-  if (point.consumers === undefined) notes.push(describeOmittedConsumers(choice));
-}
-
-/** Reasons for passing over a newer restore point. Unless that is intended, its messages count as left out. */
-const passReasons = {
-  later: { one: 'is later than the requested time', many: 'are later than the requested time', isIntended: true },
-  failedDrill: { one: 'failed a drill', many: 'failed a drill', isIntended: false },
-  damaged: { one: 'is damaged', many: 'are damaged', isIntended: false },
-  incomplete: { one: 'is incomplete', many: 'are incomplete', isIntended: false },
-  afterReset: { one: 'is from after the loss', many: 'are from after the loss', isIntended: false },
-  noConsumers: {
-    one: 'has the same messages but no consumers',
-    many: 'have the same messages but no consumers',
-    isIntended: true,
-  },
-  replaced: {
-    one: 'holds a state that a later restore replaced',
-    many: 'hold a state that a later restore replaced',
-    isIntended: true,
-  },
-} as const;
-
-function explainPassingOver(
-  { catalog, point, request: { before = Infinity } }: Choice,
-  newer: DataRestorePoint,
-  reset: Reset | undefined,
-): (typeof passReasons)[keyof typeof passReasons] {
-  if (newer.time >= before) return passReasons.later;
-  if (catalog.input.drillFailures.has(newer)) return passReasons.failedDrill;
-  if (!catalog.isGood(newer)) return passReasons.damaged;
-  if (!newer.isComplete) return passReasons.incomplete;
-  if (reset !== undefined && newer.time >= reset.seenAt) return passReasons.afterReset;
-  const isSame = newer.consumers === undefined && newer.sample.lastSeq === point.sample.lastSeq;
-  return isSame ? passReasons.noConsumers : passReasons.replaced;
-}
-
-/** Returns whether a newer restore point ends with a message that the chosen one does not have. */
-function hasOtherMessages({ sample: newer }: DataRestorePoint, { sample: chosen }: DataRestorePoint): boolean {
-  return newer.messages > 0 && (newer.lastSeq !== chosen.lastSeq || newer.lastTime !== chosen.lastTime);
-}
-
-function listRegularPoints({ points }: StreamHistory): DataRestorePoint[] {
-  return points.filter(isDataRestorePoint).filter(({ set }) => set.safety === undefined);
-}
-
-function describePoint({ set, sample }: DataRestorePoint): string {
-  return `${set.directory} (${countOf(sample.messages, 'message')})`;
-}
-
-function describeSets(points: readonly DataRestorePoint[]): string {
-  const directories = points.map(({ set }) => set.directory);
-  if (directories.length <= 3) return joinNames(directories);
-  return `the ${directories.length} backups from ${directories[0]} to ${basename(directories.at(-1) ?? '')}`;
-}
-
-/** Describes the unreadable and future sets, unless a later backup is known to cover every selected stream. */
-function describeIgnoredSets(
-  { catalog, unreadableSets }: Pick<ContextBackups, 'catalog' | 'unreadableSets'>,
-  selection: StreamSelection,
-  points: ReadonlyMap<string, VerifiedBackup>,
-): string[] {
-  // If only named streams are selected, a set cannot hold a selected stream that the catalog does not know.
-  const isEveryStreamNamed = selection.streams?.every((name) => points.has(name)) === true;
-  const coveredUntil = isEveryStreamNamed
-    ? Math.min(...[...points.values()].map(({ takenAt }) => Date.parse(takenAt)))
-    : (catalog.findLastAccountBackup('messages')?.started ?? 0);
-  const unreadable = unreadableSets.filter(
-    ({ directory }) => basename(directory) >= formatSetFolderName(new Date(coveredUntil)),
-  );
-  const future = catalog.input.sets.filter(
-    (set) => catalog.isFuture(set) && set.points.some(({ stream }) => isStreamSelected(stream, selection)),
-  );
-  return [
-    ...unreadable.map(
-      ({ directory, problem }) => `${directory} was not used, and may have other or later data. ${problem}`,
-    ),
-    ...future.map(
-      ({ directory }) =>
-        `${directory} was not used, because its date is in the future. Check the clock, or specify it as the source.`,
-    ),
-  ];
-}
-
-function describeOmittedConsumers({ catalog, history, point }: Choice): string {
-  const earlier = history.points.findLast((each) => (each.consumers ?? 0) > 0 && catalog.isGood(each));
-  const advice = earlier === undefined ? '' : ` To create them without their positions, apply ${earlier.set.directory}`;
-  return `The backup of stream ${point.stream} was made without consumers.${advice}`;
-}
-
-function noRestorePointError(catalog: Catalog, stream: string, before = Infinity): BackupError {
-  const { points: all = [], onlyCopy, resets = [] } = catalog.histories.get(stream) ?? {};
-  const points = all.filter(({ time }) => time < before);
-  if (onlyCopy !== undefined) {
-    const text = `The only copy of stream ${stream} ${describeOnlyCopy(onlyCopy)}`;
-    return new BackupError('notABackup', text);
-  }
-  if (points.length === 0 && all.length > 0)
-    return new BackupError(
-      'notABackup',
-      `Stream ${stream} has no backup from before ${new Date(before).toISOString()}.`,
-    );
-  const reset = resets.map(({ reason }) => `Stream ${stream} lost data: ${reason}. `).at(-1) ?? '';
-  const withData = points.findLast(({ sample }) => sample !== undefined);
-  if (withData !== undefined) {
-    const missing = catalog.findMissingAncestor(withData);
-    if (missing !== undefined) return createMissingParentError(stream, missing, dirname(withData.set.directory));
-    const text = `${reset}Every backup of stream ${stream} ${catalog.input.drillFailures.has(withData) ? 'failed a drill or is damaged' : 'is damaged or incomplete'}. To use what is left, specify the source ${withData.set.directory}`;
-    return new BackupError('archiveDamaged', text);
-  }
-  const newest = points.at(-1);
-  const failure = catalog.findLastFailedSet(stream)?.failures.get(stream);
-  if (newest !== undefined) {
-    return new BackupError(
-      'notABackup',
-      `${reset}Only the configuration of stream ${stream} was backed up. Apply it from ${newest.set.directory}`,
-    );
-  }
-  if (failure !== undefined)
-    return new BackupError('notABackup', `Every backup of stream ${stream} failed. ${failure.message}`);
-  return new BackupError('streamNotFound', `There is no backup of stream ${stream} in ${catalog.input.context}.`);
 }

@@ -2,6 +2,7 @@ import { basename } from 'node:path';
 import { formatSetFolderName } from '../../../src/engine/backupSet/layout/layout';
 import { toAcceptance } from '../../../src/engine/catalog/acceptResets';
 import { Catalog } from '../../../src/engine/catalog/catalog';
+import type { RestoreAlternative } from '../../../src/engine/catalog/explainRestorePoints';
 import type { HistoryLog } from '../../../src/engine/catalog/judgement/records';
 import { deferJudgement, judgeRun } from '../../../src/engine/catalog/judgement/judgeRun';
 import type { Sighting } from '../../../src/engine/catalog/judgement/streamReplay';
@@ -11,7 +12,6 @@ import type { RetentionRule } from '../../../src/engine/catalog/retention/retent
 import {
   AmbiguousRestoreError,
   selectDefaultRestorePoints,
-  type RestoreAlternative,
 } from '../../../src/engine/catalog/selectDefaultRestorePoints';
 import { decodeSample, encodeSample } from '../../../src/engine/catalog/streamSample';
 import { exitCodes } from '../../../src/engine/jobs/report/report';

@@ -146,3 +146,8 @@ function toReset(
     reason,
   };
 }
+
+/** Returns the restore points with messages that are neither safety backups nor salvaged, oldest first. */
+export function listRegularPoints({ points }: StreamHistory): DataRestorePoint[] {
+  return points.filter(isDataRestorePoint).filter(({ set }) => set.safety === undefined);
+}
