@@ -87,8 +87,7 @@ export async function openOriginal(
       ...block,
       copyTo: async (target) => {
         await block.copyTo(target);
-        const passCount = countPasses(block.format);
-        await advance(passCount * (Number(block.lastSeq - block.firstSeq) + 1), passCount);
+        await advance(Number(block.lastSeq - block.firstSeq) + 1, countPasses(block.format));
       },
     })),
     async *readMessages(passCount, range) {

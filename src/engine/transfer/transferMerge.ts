@@ -41,6 +41,7 @@ export async function transferMerge(
     for (const [index, original] of originals.entries())
       yield* selectRanges(original.readMessages(countPasses(format), range), links[index]!.ranges);
   }
+  const subjectCount = task.state['num_subjects'];
   const content: StreamContent = {
     config,
     created,
@@ -48,6 +49,7 @@ export async function transferMerge(
     reusableBlocks: originals[0]!.reusableBlocks.filter(({ firstSeq, lastSeq }) =>
       containsRange(links[0]!.ranges, Number(firstSeq), Number(lastSeq)),
     ),
+    subjectCount: typeof subjectCount === 'number' ? subjectCount : undefined,
     last: lastMessageOf(toStreamState(task.state)),
     consumers: originals.at(-1)!.consumers,
   };

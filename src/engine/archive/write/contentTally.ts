@@ -26,7 +26,7 @@ export class ContentTally {
 
   /** @param storage Storage type whose record overhead counts toward the size of the stream. */
   constructor(
-    private readonly content: Pick<StreamContent, 'last' | 'consumers'>,
+    private readonly content: Pick<StreamContent, 'last' | 'consumers' | 'subjectCount'>,
     private readonly storage: StreamConfig['storage'],
   ) {
     const hasEntries = content.consumers.some(({ state }) => state.pending.length + state.redelivered.length > 0);
@@ -52,7 +52,7 @@ export class ContentTally {
     return this.count === 0;
   }
 
-  /** Adds a block of a file stream without reading its messages. The state then omits the number of subjects. */
+  /** Adds a block of a file stream without reading its messages. Its subjects are not counted. */
   addBlock({ firstSeq, lastSeq, size }: SequenceBounds & { size: number }): void {
     this.blocks.push({ firstSeq, lastSeq });
     this.highestSeq = lastSeq;
@@ -66,6 +66,7 @@ export class ContentTally {
     const { last } = this.content;
     if (this.highestSeq > last.seq)
       throw new BackupError('internal', `Message ${this.highestSeq} is after the last sequence, ${last.seq}.`);
+    const subjectCount = this.blocks.length === 0 ? this.subjects.size : this.content.subjectCount;
     const isUnused = last.seq === 0n;
     return {
       messages: count,
@@ -74,7 +75,7 @@ export class ContentTally {
       first_ts: first === undefined ? zeroTime : formatTime(first.nanoseconds),
       last_seq: last.seq,
       last_ts: isUnused || last.nanoseconds === 0n ? zeroTime : formatTime(last.nanoseconds),
-      ...(this.blocks.length === 0 && { num_subjects: this.subjects.size }),
+      ...(subjectCount !== undefined && { num_subjects: subjectCount }),
       num_deleted: first === undefined ? 0 : last.seq - first.seq + 1n - BigInt(count),
     };
   }

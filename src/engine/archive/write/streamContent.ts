@@ -18,6 +18,8 @@ export interface StreamContent {
   messages: (range?: SequenceBounds) => MessageBatches;
   /** Blocks of an archive or a store of the same stream whose messages all occur unchanged in `messages`. */
   reusableBlocks?: readonly ReusableBlock[];
+  /** Number of subjects, if it is known without reading the messages. */
+  subjectCount?: number | undefined;
   /** The end of the stream, which is preserved so that the restored stream does not reuse a sequence. */
   last: LastMessage;
   consumers: readonly ArchivedConsumer[];

@@ -12,14 +12,15 @@ import type { StreamContent, WriteBytes } from './streamContent';
 
 /**
  * Writes a V2 archive, and returns the stream state for its `backup.json`. Reads the messages twice, because the state
- * and the consumers depend on the messages but precede them. A reusable block is copied instead.
+ * and the consumers depend on the messages but precede them. The second pass copies the reusable blocks.
  */
 export async function writeArchiveV2(content: StreamContent, write: WriteBytes): Promise<JsonObject> {
   const parts = splitAtBlocks(content);
   const tally = new ContentTally(content, content.config.storage);
+  // A block provides neither its subjects nor its size in memory, nor the time of the first message.
+  const canSkipBlocks = content.subjectCount !== undefined && content.config.storage !== 'memory';
   for (const part of parts) {
-    // The state has the time of the first message.
-    if ('copyTo' in part && !tally.isEmpty) tally.addBlock(part);
+    if ('copyTo' in part && canSkipBlocks && !tally.isEmpty) tally.addBlock(part);
     else for await (const batch of content.messages(part)) tally.add(batch);
   }
   const state = { ...tally.buildState(), consumer_count: content.consumers.length };
@@ -37,11 +38,10 @@ export async function writeArchiveV2(content: StreamContent, write: WriteBytes):
 }
 
 /** Returns the reusable blocks and the ranges around them, in sequence order. */
-function splitAtBlocks({ config, reusableBlocks = [] }: StreamContent): (ReusableBlock | SequenceBounds)[] {
+function splitAtBlocks({ reusableBlocks = [] }: StreamContent): (ReusableBlock | SequenceBounds)[] {
   const parts: (ReusableBlock | SequenceBounds)[] = [];
   let firstSeq = 0n;
-  // The size of a block is that in a file store, which would be wrong in the state of a memory stream.
-  for (const block of config.storage === 'memory' ? [] : reusableBlocks) {
+  for (const block of reusableBlocks) {
     if (block.format !== 'v2') continue;
     parts.push({ firstSeq, lastSeq: block.firstSeq - 1n }, block);
     firstSeq = block.lastSeq + 1n;

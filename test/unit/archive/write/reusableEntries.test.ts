@@ -58,12 +58,12 @@ describe('rewriting a large V2 archive', function () {
     assert.deepEqual(messages, (await readArchive('original')).messages.slice(0, 37));
     assert.deepEqual([dropped, firstDroppedSeq, countCopiedBlocks()], [3, 38n, 2]);
     assert.deepEqual(
-      [state['messages'], state['bytes'], state['first_ts'], state['num_deleted']],
-      [37, summary.bytes, '1970-01-01T00:00:01Z', 3n],
+      [state['messages'], state['bytes'], state['first_ts'], state['num_deleted'], state['num_subjects']],
+      [37, summary.bytes, '1970-01-01T00:00:01Z', 3n, 2],
     );
   });
 
-  it('encodes a block with a gap again, so that the state has the right count @full', async () => {
+  it('keeps the gaps of a block @full', async () => {
     writeArchive('original', [...createMessages(1, 20), ...createMessages(22, 49)]);
     const { state } = await rewrite({});
     const { messages, summary } = await readArchive('copy');
@@ -103,12 +103,16 @@ describe('rewriting a large V2 archive', function () {
       },
       { archivePath: temp('increment'), sha256: undefined, ranges: [[49, 50]] },
     ];
-    const state = { messages: 47, first_seq: 3, last_seq: 50, last_ts: '1970-01-01T00:00:50Z' };
+    const state = { messages: 47, num_subjects: 2, first_seq: 3, last_seq: 50, last_ts: '1970-01-01T00:00:50Z' };
     const task = { kind: 'merge', stream: 'S', config, sent: config, state, links, path: temp('copy'), format: 'v2' };
-    await transferMerge(task as unknown as MergeTask, ignoreProgress, neverAborted, workerFile);
+    const merged = await transferMerge(task as unknown as MergeTask, ignoreProgress, neverAborted, workerFile);
     const all = [...(await readArchive('base')).messages, ...(await readArchive('increment')).messages];
     const expected = all.filter(({ seq }) => seq >= 3n && seq !== 35n);
     assert.deepEqual((await readArchive('copy')).messages, expected);
-    assert.equal(countCopiedBlocks(), 1);
+    assert.ok('copy' in merged);
+    assert.deepEqual(
+      [merged.state['num_subjects'], merged.state['bytes'], countCopiedBlocks()],
+      [2, merged.copy.summary.bytes, 1],
+    );
   });
 });
