@@ -8,6 +8,7 @@
 import { maxSequenceRanges } from '../../archive/bytes/sequenceRecorder';
 import type { SequenceRange, StreamInfo } from '../../model';
 import type { ServerConnection } from '../../nats/connection/serverConnection';
+import { isLongRun } from '../../nats/messages/isLongRun';
 import { readStreamMoment, type LiveSequences } from '../../nats/messages/readLiveSequences';
 import { TemporaryConsumer } from '../../nats/stream/temporaryConsumer';
 import { throwIfAborted } from '../../util/async/abort';
@@ -17,11 +18,6 @@ import { Declined } from './findAnchor';
 
 /** Maximum number of messages to scan. The consumer that reads the new messages expires if a scan takes 30 seconds. */
 const maxScannedMessages = 1_000_000;
-/**
- * Number of missed messages from which a scan is not repeated. The server cuts off a damaged block that the scan loads,
- * so a second scan would match the reduced count and hide the loss. A snapshot reports it instead.
- */
-const maxMissingMessages = 100;
 /** Maximum attempts to get a consumer on the stream's leader. A cluster chooses one of the replicas at random. */
 const maxPlacementAttempts = 30;
 
@@ -68,7 +64,9 @@ export async function scanSequences(request: ScanRequest): Promise<ScannedMoment
     const found: SequenceRange[] = [];
     for (const [first, last] of parts.flat()) appendRange(found, first, last);
     const missingCount = live.state.messages - countSequences(found);
-    if (missingCount >= maxMissingMessages) throw new Declined('Messages vanished during the backup.');
+    // The server cuts off a damaged block that the scan loads, so a second scan would match the reduced count and hide
+    // the loss. A snapshot reports it instead.
+    if (isLongRun(missingCount, live.state)) throw new Declined('Messages vanished during the backup.');
     return { ...live, found, ranges: missingCount === 0 ? found : undefined };
   } finally {
     await Promise.all(consumers.map((consumer) => consumer.delete()));

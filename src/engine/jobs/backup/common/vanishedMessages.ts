@@ -1,9 +1,7 @@
 import type { PlainError } from '../../../errors';
 import type { ArchiveSummary, StreamConfig, StreamInfo, StreamState } from '../../../model';
+import { isLongRun } from '../../../nats/messages/isLongRun';
 import { countOf } from '../../../util/text/countOf';
-
-/** Consecutive messages form a long run if they reach this number, or if several of them reach this size. */
-const minLongRun = { messages: 100, bytes: 1024 * 1024 };
 
 /** Messages that an archive lacks because they left the middle or the end of the stream during the snapshot. */
 export interface VanishedMessages {
@@ -35,8 +33,7 @@ export function findVanishedMessages(
   const count = Math.min(missingCount, lostInMiddle + lostAtEnd, before.messages);
   if (count <= 0) return undefined;
   const run = Math.min(count, Math.max(summary.longestGap ?? 0, lostAtEnd));
-  const runBytes = (run * before.bytes) / before.messages;
-  const hasLongRun = run >= minLongRun.messages || (run > 1 && runBytes >= minLongRun.bytes);
+  const hasLongRun = isLongRun(run, before);
   const isRoutine = removesFromMiddle(config);
   return isRoutine && !hasLongRun ? undefined : { count, hasLongRun, isRoutine };
 }
