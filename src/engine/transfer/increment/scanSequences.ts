@@ -1,9 +1,13 @@
 /**
- * Finds the sequences of a stream whose gaps the server cannot list, by reading the headers of its messages.
+ * Finds the sequences of a stream whose gaps the server cannot list, by reading its messages.
  *
  * Below the last sequence, messages only disappear. Every message that the leader delivers after a moment, up to that
  * moment's last sequence, was therefore live at that moment. If their number is the moment's message count, they are
  * exactly its messages.
+ *
+ * The scan receives the bodies although it does not need them. Never use a consumer with `headers_only`: the server
+ * crashes when such a consumer reaches a message whose header block is a single byte, which any publisher can store
+ * (`convertToHeadersOnly` in consumer.go, seen on 2.9.10 to 2.15.4).
  */
 import { maxSequenceRanges } from '../../archive/bytes/sequenceRecorder';
 import type { SequenceRange, StreamInfo } from '../../model';
@@ -18,6 +22,8 @@ import { Declined } from './findAnchor';
 
 /** Maximum number of messages to scan. The consumer that reads the new messages expires if a scan takes 30 seconds. */
 const maxScannedMessages = 1_000_000;
+/** Maximum size of a stream to scan for an increment. A stream that is read entirely has no snapshot to fall back on. */
+const maxScannedBytes = 128 * 1024 * 1024;
 /** Maximum attempts to get a consumer on the stream's leader. A cluster chooses one of the replicas at random. */
 const maxPlacementAttempts = 30;
 
@@ -39,9 +45,10 @@ interface ScannedMoment extends LiveSequences {
 }
 
 /** Returns whether the sequences of a stream have to be scanned, and can be. */
-export function shouldScan({ alwaysScans }: ReadStreamTask, { ranges, state }: LiveSequences): boolean {
+export function shouldScan({ alwaysScans, parent }: ReadStreamTask, { ranges, state }: LiveSequences): boolean {
   const isPossible = state.messages <= maxScannedMessages && state.lastSeq <= Number.MAX_SAFE_INTEGER;
-  return isPossible && (ranges === undefined || alwaysScans);
+  const isWorthwhile = parent === undefined || state.bytes <= maxScannedBytes;
+  return isPossible && isWorthwhile && (ranges === undefined || alwaysScans);
 }
 
 /** @throws Declined; BackupError */
@@ -84,7 +91,7 @@ async function createOnLeader(
 ): Promise<TemporaryConsumer> {
   for (let attempt = 1; attempt <= maxPlacementAttempts; attempt++) {
     throwIfAborted(signal, `The backup of stream ${previous.config.name}`);
-    const consumer = await TemporaryConsumer.create(connection, previous.config, start, { isHeadersOnly: true });
+    const consumer = await TemporaryConsumer.create(connection, previous.config, start);
     if (readsLeader(consumer, previous)) return consumer;
     await consumer.delete();
   }
