@@ -1,0 +1,37 @@
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { backUpWithPauses } from '../../support/engine/backUpWithPauses';
+import { backupRequest, plainSettings } from '../../support/engine/engineRun';
+import { useChain } from '../../support/engine/useChain';
+import { eachServer } from '../../support/servers/eachServer';
+
+/** Number of keys of 512 KiB. The server must not be able to read all of them ahead while a snapshot is paused. */
+const keyCount = 48;
+
+eachServer(
+  'a key that is overwritten during a snapshot',
+  (server, version) => {
+    const { folder, withServer, create, publish, backUp, observe, plan, replaceFrom } = useChain(() => server().url);
+
+    it('keeps its old revision until a restore, which warns about the removal', async function () {
+      if (!version.startsWith('2.9.')) this.skip();
+      await create('DATA', { max_msgs_per_subject: 1 });
+      await withServer(async (nc) => {
+        for (let key = 1; key <= keyCount; key++) await nc.jetstream().publish(`data.${key}`, randomBytes(512 * 1024));
+      });
+      const streams = ['DATA'];
+      const request = backupRequest(plainSettings(server().url), folder('sets'), { streams, incremental: true });
+      await backUpWithPauses(request, { duringSnapshot: () => publish(1, 'data.1') });
+      const { messages } = await observe('DATA');
+      assert.deepEqual([messages.get(1)?.subject, messages.get(keyCount + 1)?.subject], ['data.1', 'data.1']);
+
+      const { set, stream } = await backUp({ streams });
+      assert.equal(stream.messages, keyCount + 1);
+      const assertWarning = async () =>
+        assert.match((await plan(set)).streams[0]?.warnings.join() ?? '', /max_msgs_per_subject is 1: 1 of 49 /);
+      const restored = await replaceFrom(set, 'DATA', {}, assertWarning);
+      assert.deepEqual([...restored.messages.keys()], [...messages.keys()].slice(1));
+    });
+  },
+  { threads: 2 },
+);
