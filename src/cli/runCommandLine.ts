@@ -7,7 +7,7 @@ import {
   type OperationContext,
   type WorkerThreads,
 } from '../engine';
-import { setCommandFormat, setUserTerms } from '../engine/helpers';
+import { setCommandFormat } from '../engine/helpers';
 import { applyAsOf } from './applyAsOf';
 import { runApply } from './commands/apply';
 import { runAssess } from './commands/assess';
@@ -25,7 +25,6 @@ import { runSalvage } from './commands/salvage';
 import { runStatus } from './commands/status';
 import { runVerify } from './commands/verify';
 import { createKeyring } from './createKeyring';
-import { flagsByOption } from './flags';
 import { createEventLogger, printLog, printOutcome, type Outcome } from './output';
 import { readArguments, type Invocation } from './readArguments';
 import { needsRelaunch } from './startup/needsRelaunch';
@@ -59,7 +58,6 @@ const consumerAdviceCommands: readonly CommandName[] = ['backup', 'restore', 'ap
 
 /** Runs a command, prints its outcome and returns the exit code. */
 export async function runCommandLine(args: string[], threads: WorkerThreads): Promise<number> {
-  setUserTerms({ options: flagsByOption, resolveCommand: 'restore with --resolve' });
   let outcome: Outcome;
   try {
     const invocation = readArguments(args);

@@ -53,4 +53,4 @@ export { isSubjectFilter } from './util/subjectFilter';
 export { hasPatternsOrExclusions, isStreamPattern, isStreamSelected, selectStreams } from './util/streamSelection';
 export { bucketOf, bucketSubjectsOf, streamNameOf } from './util/bucketNames';
 export { isRfc3339Timestamp, isSequence, parseMessagePosition } from './util/parseMessagePosition';
-export { setCommandFormat, setUserTerms } from './util/userTerms';
+export { setCommandFormat } from './util/userTerms';

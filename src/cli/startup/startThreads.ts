@@ -1,4 +1,5 @@
-import { findHomeFolder, missingHomeFolder, WorkerThreads } from '../../engine/startup';
+import { findHomeFolder, missingHomeFolder, setUserTerms, WorkerThreads } from '../../engine/startup';
+import { flagsByOption } from '../flags';
 import { workerFile } from '../installation';
 import { needsRelaunch } from './needsRelaunch';
 
@@ -7,7 +8,9 @@ import { needsRelaunch } from './needsRelaunch';
  * then loads its code while this thread loads the engine.
  */
 export function startThreads(command: string | undefined): WorkerThreads {
+  // A thread inherits these two settings only if they are made before it starts.
   provideHomeVariable();
+  setUserTerms({ options: flagsByOption, resolveCommand: 'restore with --resolve' });
   const threads = new WorkerThreads(workerFile);
   if ((command === 'backup' || command === 'restore' || command === 'verify') && !needsRelaunch())
     threads.prepare(command);
@@ -17,7 +20,7 @@ export function startThreads(command: string | undefined): WorkerThreads {
 /**
  * Sets `HOME` for a user who has no home folder. The AWS SDK looks up that folder for every client, even if the keys are
  * in the environment, and throws if neither `HOME` nor the user database has one. The engine does not take the value
- * for a home folder. Call this before a thread starts, because a thread gets a copy of the environment.
+ * for a home folder.
  */
 function provideHomeVariable(): void {
   if (findHomeFolder() === undefined) process.env['HOME'] = missingHomeFolder;

@@ -1,10 +1,8 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { flagsByOption } from '../../../../src/cli/flags';
-import { resolveCommandName, setUserTerms } from '../../../../src/engine/util/userTerms';
 import type { BackupRequest } from '../../../../src/engine/jobs/backup/common/backupRequest';
-import { useTempDir } from '../../../support/disk/tempDir';
 import { backupRequest, plainSettings, runBackup } from '../../../support/engine/engineRun';
+import { useTool } from '../../../support/engine/useTool';
 import { withNatsServer } from '../../../support/servers/natsServer';
 import { startRelay } from '../../../support/servers/network/relay';
 import { withClient } from '../../../support/streams/sampleStreams';
@@ -17,9 +15,9 @@ const messageCount = 140;
 
 describe('the backup of a large stream over a slow network', function () {
   this.timeout(15 * 60_000);
-  const folder = useTempDir();
+  const { folder, run } = useTool();
 
-  const backUpSlowly = (version: string, extra: Partial<BackupRequest> = {}, streams = ['BIG']) =>
+  const withSlowNetwork = <T>(version: string, streams: string[], work: (url: string) => Promise<T>) =>
     withNatsServer({ version, config }, async ({ url }) => {
       await withClient(url, async (nc, jsm) => {
         for (const name of streams) {
@@ -29,11 +27,14 @@ describe('the backup of a large stream over a slow network', function () {
       });
       const relay = await startRelay({ target: new URL(url).host, bytesPerSecond: megabits * 125_000 });
       try {
-        return await runBackup(backupRequest(plainSettings(relay.url), folder(), extra));
+        return await work(relay.url);
       } finally {
         await relay.cut();
       }
     });
+
+  const backUpSlowly = (version: string, extra: Partial<BackupRequest> = {}, streams = ['BIG']) =>
+    withSlowNetwork(version, streams, (url) => runBackup(backupRequest(plainSettings(url), folder(), extra)));
 
   for (const [version, streams] of [
     ['2.14.9', ['BIG']],
@@ -55,14 +56,10 @@ describe('the backup of a large stream over a slow network', function () {
   });
 
   it('names the flag of the command-line tool in an error from the worker thread', async () => {
-    const resolveCommand = resolveCommandName();
-    setUserTerms({ options: flagsByOption, resolveCommand });
-    try {
-      const { result } = await backUpSlowly('2.15.2', { windowSize: 16 * 1024 * 1024 });
-      assert.match(result.streams[0]?.error?.message ?? '', /too slow.*Lower the option --window-size,/);
-    } finally {
-      setUserTerms({ options: new Map(), resolveCommand });
-    }
+    const { out } = await withSlowNetwork('2.15.2', ['BIG'], (url) =>
+      run(1, 'backup', '--no-context', '--name', 'slow', '--server', url, '--window-size', '16MiB'),
+    );
+    assert.match(out, /too slow.*Lower the option --window-size,/);
   });
 
   it('names write_deadline in the error on nats-server 2.9.10', async () => {
