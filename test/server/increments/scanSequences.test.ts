@@ -58,6 +58,12 @@ eachServer('a scan of the live sequences', (server) => {
     await assert.rejects(scanAfterRemoval('BIG', 4), isLoss);
   });
 
+  it('can be repeated however many messages of a memory stream it misses', async () => {
+    await createBigStream(server().url, { name: 'CACHE', megabytes: 2, messageSize: 256 * 1024, isInMemory: true });
+    const { ranges, found } = await scanAfterRemoval('CACHE', 4);
+    assert.deepEqual({ ranges, found }, { ranges: undefined, found: [[5, 8]] });
+  });
+
   it('keeps the server running if a header block is a single byte', async () => {
     await backUp();
     await publishOneByteHeader();

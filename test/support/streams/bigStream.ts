@@ -12,6 +12,7 @@ export interface BigStreamOptions {
   credentials?: { user: string; pass: string };
   /** Whether every other message body is highly compressible. */
   mixed?: boolean;
+  isInMemory?: boolean;
 }
 
 /**
@@ -24,7 +25,7 @@ export async function createBigStream(url: string, options: BigStreamOptions): P
     await jsm.streams.add({
       name,
       subjects: [`${name.toLowerCase()}.>`],
-      storage: StorageType.File,
+      storage: options.isInMemory ? StorageType.Memory : StorageType.File,
       num_replicas: replicas,
     });
     const js = nc.jetstream();

@@ -1,12 +1,14 @@
 import { BackupError } from '../../errors';
 import type { JsonObject, SequenceRange, StreamInfo, StreamState } from '../../model';
+import { isLeaderless } from '../../util/isLeaderless';
 import { appendRange, countSequences } from '../../util/sequenceRanges';
 import type { ServerConnection } from '../connection/serverConnection';
 import { apiRequest } from '../api/apiRequest';
 import { listOf, numberOf, objectOf, toStreamInfo } from '../api/replies';
 
 const defaultMaxPayload = 1024 * 1024;
-const scannedBytesPerMessage = 125;
+/** Approximate size of the protocol line with which a consumer delivers a message. */
+const deliveryBytes = 125;
 
 /** A stream at one moment. */
 export interface LiveSequences extends StreamInfo {
@@ -36,9 +38,7 @@ export async function readStreamMoment(
   const reply = await apiRequest(connection, ['STREAM', 'INFO', stream], `Reading stream ${stream}`, body, 30_000);
   const { deleted, ...stateJson } = objectOf(reply['state']);
   const info = toStreamInfo(reply);
-  // Without a leader, any replica replies, however far behind it is.
-  if (info.cluster !== undefined && info.cluster.leader === undefined)
-    throw new BackupError('serverError', `Stream ${stream} has no leader.`);
+  if (isLeaderless(info)) throw new BackupError('serverError', `Stream ${stream} has no leader.`);
   return { ...info, stateJson, ranges: buildRanges(info, listOf(deleted).map(numberOf)) };
 }
 
@@ -47,9 +47,9 @@ export function estimateBytesAfter({ bytes, messages, lastSeq }: StreamState, se
   return Math.round(bytes * Math.min(1, Math.max(0, Number(lastSeq - seq)) / Math.max(1, messages)));
 }
 
-/** Estimates the bytes of the headers that must be read because a server with default limits cannot list the gaps. */
+/** Estimates the bytes that a scan must read because a server with default limits cannot list the gaps. */
 export function estimateScanBytes(state: StreamState): number {
-  return canListGaps(state, defaultMaxPayload) ? 0 : state.messages * scannedBytesPerMessage;
+  return canListGaps(state, defaultMaxPayload) ? 0 : state.bytes + state.messages * deliveryBytes;
 }
 
 /** The list has no pages, and a reply above `max_payload` would close a leaf node connection. */

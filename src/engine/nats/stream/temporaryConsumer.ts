@@ -10,8 +10,6 @@ import { pullMessages, type PulledMessage } from './pullMessages';
 const inactiveThreshold = 30e9;
 const idleTimeoutMs = 30_000;
 const maxPullMessages = 16_384;
-/** Maximum messages of one request for headers only. It is lower, because many such requests can share a connection. */
-const maxPullHeaders = 4096;
 /** Bounds on the bytes of one request. The first is small, because a server drops a client that falls 10 s behind. */
 const minPullBytes = 256 * 1024;
 const maxPullBytes = 8 * 1024 * 1024;
@@ -37,25 +35,24 @@ export class TemporaryConsumer {
   /**
    * Creates a consumer, which reads nothing from the stream before the first call of {@link read}.
    *
-   * @param isHeadersOnly Whether the server omits the bodies. It then also adds a header.
    * @throws BackupError as `apiRequest`
    */
   static async create(
     connection: ServerConnection,
     stream: StreamConfig,
     firstSeq: number,
-    { isHeadersOnly = false } = {},
   ): Promise<TemporaryConsumer> {
     const name = generateBackupConsumerName();
     const streamLimit = numberOf(objectOf(stream['consumer_limits'])['inactive_threshold']);
     // Never set `direct`: a work queue accepts such a consumer, which then removes every message that it reads.
+    // Never set `headers_only`: the server crashes at a message whose header block is a single byte, which any
+    // publisher can store (`convertToHeadersOnly` in consumer.go, seen on 2.9.10 to 2.15.4).
     const config = {
       name,
       description: 'Temporary consumer of JetStream Backup',
       ack_policy: 'none',
       deliver_policy: 'by_start_sequence',
       opt_start_seq: firstSeq,
-      ...(isHeadersOnly && { headers_only: true }),
       mem_storage: true,
       num_replicas: 1,
       inactive_threshold: Math.min(inactiveThreshold, streamLimit || Infinity),
@@ -71,7 +68,7 @@ export class TemporaryConsumer {
       },
     );
     const serverLimit = numberOf(objectOf(reply['config'])['max_batch']);
-    const maxMessages = Math.min(isHeadersOnly ? maxPullHeaders : maxPullMessages, serverLimit || Infinity);
+    const maxMessages = Math.min(maxPullMessages, serverLimit || Infinity);
     return new TemporaryConsumer(connection, stream.name, name, maxMessages, toClusterInfo(reply['cluster'])?.leader);
   }
 

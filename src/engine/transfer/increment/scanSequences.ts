@@ -5,9 +5,7 @@
  * moment's last sequence, was therefore live at that moment. If their number is the moment's message count, they are
  * exactly its messages.
  *
- * The scan receives the bodies although it does not need them. Never use a consumer with `headers_only`: the server
- * crashes when such a consumer reaches a message whose header block is a single byte, which any publisher can store
- * (`convertToHeadersOnly` in consumer.go, seen on 2.9.10 to 2.15.4).
+ * The scan receives the bodies although it does not need them, because a consumer with `headers_only` can crash the server.
  */
 import { maxSequenceRanges } from '../../archive/bytes/sequenceRecorder';
 import type { SequenceRange, StreamInfo } from '../../model';
@@ -72,8 +70,9 @@ export async function scanSequences(request: ScanRequest): Promise<ScannedMoment
     for (const [first, last] of parts.flat()) appendRange(found, first, last);
     const missingCount = live.state.messages - countSequences(found);
     // The server cuts off a damaged block that the scan loads, so a second scan would match the reduced count and hide
-    // the loss. A snapshot reports it instead.
-    if (isLongRun(missingCount, live.state)) throw new Declined('Messages vanished during the backup.');
+    // the loss. A snapshot reports it instead. A memory stream has no blocks.
+    if (live.config.storage !== 'memory' && isLongRun(missingCount, live.state))
+      throw new Declined('Messages vanished during the backup.');
     return { ...live, found, ranges: missingCount === 0 ? found : undefined };
   } finally {
     await Promise.all(consumers.map((consumer) => consumer.delete()));

@@ -36,8 +36,7 @@ export interface StreamRead {
 /** Estimates the bytes that a consumer must read. */
 export function estimateNewBytes({ backup, parent }: StreamRead): number {
   const { state } = backup.info;
-  const scanOverhead = estimateScanBytes(state);
-  return estimateBytesAfter(state, parent?.lastSeq ?? 0n) + (scanOverhead > 0 ? scanOverhead + state.bytes : 0);
+  return estimateBytesAfter(state, parent?.lastSeq ?? 0n) + estimateScanBytes(state);
 }
 
 /**
