@@ -11,6 +11,8 @@ export interface ArchiveAdjustments extends Pick<ArchiveSummary, 'index' | 'ahea
   suspendsExpiry?: true;
   /** Whether a consumer must be changed so that the server accepts it; see `adaptConsumer`. */
   adaptsConsumers?: boolean;
+  /** Whether the `N.fss` files of a V1 archive are omitted; see `ServerRules.trustsSubjectFiles`. */
+  dropsSubjectFiles?: boolean;
 }
 
 /** A file in the archive that is rewritten as it streams through. Its size does not change. */

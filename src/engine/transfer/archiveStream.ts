@@ -135,7 +135,10 @@ export async function openArchiveForRestore(
   };
   if (changes.redirectsConsumers === true || changes.suspendsExpiry === true || changes.adaptsConsumers === true)
     return memory.track(rewriteArchiveConsumers(chunks, stream, format, changeConsumer));
-  return memory.track(isRenamed === true ? renameArchive(chunks, stream) : chunks);
+  // Every rewrite of a V1 archive drops its `N.fss` files, even if the name is unchanged.
+  return memory.track(
+    isRenamed === true || changes.dropsSubjectFiles === true ? renameArchive(chunks, stream) : chunks,
+  );
 }
 
 async function containsGzip(file: EncryptedFile): Promise<boolean> {

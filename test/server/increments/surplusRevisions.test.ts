@@ -35,3 +35,20 @@ eachServer(
   },
   { threads: 2 },
 );
+
+eachServer('the restore of a stream that exceeds max_msgs_per_subject', (server, version) => {
+  const { request, create, publish, backUp, observe, replaceFrom } = useChain(() => server().url);
+
+  it('keeps the newest message of a subject after deletes', async function () {
+    if (!version.startsWith('2.9.')) this.skip();
+    await create('DATA');
+    for (const key of ['first', 'a', 'a', 'a', 'last']) await publish(1, `data.${key}`);
+    // The server then lists 4 as the subject's first sequence, although 3 remains.
+    for (const seq of [4, 2]) await request('STREAM.MSG.DELETE.DATA', { seq, no_erase: true });
+    await publish(1, 'data.a');
+    await request('STREAM.UPDATE.DATA', { ...(await observe('DATA')).config, max_msgs_per_subject: 1 });
+    const { set, stream } = await backUp({ streams: ['DATA'], incremental: false });
+    assert.equal(stream.messages, 4);
+    assert.deepEqual([...(await replaceFrom(set, 'DATA')).messages.keys()], [1, 5, 6]);
+  });
+});

@@ -23,6 +23,11 @@ export interface ServerRules {
    */
   snapshotSuspendsLimits: boolean;
   /**
+   * Whether a restore applies `max_msgs_per_subject` from the first sequence that an `N.fss` file lists for a subject
+   * (before 2.10). After deletes, that sequence can be too high, so the server removes newer messages than it should.
+   */
+  trustsSubjectFiles: boolean;
+  /**
    * Whether a snapshot may end with a spurious `500` status without text, caused by a race on a closed error channel
    * (2.12.5 to 2.14).
    */
@@ -169,6 +174,7 @@ function buildRules(version: string): ServerRules {
     bareErrorEndsSnapshot: isVersionAtLeast(12, 5) && !isVersionAtLeast(15),
     readsTombstones: isVersionAtLeast(10),
     snapshotSuspendsLimits: !isVersionAtLeast(10),
+    trustsSubjectFiles: !isVersionAtLeast(10),
     readsPastSequenceGaps: isVersionAtLeast(9, 21),
     keepsMessagesBeforeLateConsumer: isVersionAtLeast(15, 3),
     streamIndexVersion: indexVersionMinors.filter((minor) => isVersionAtLeast(minor)).length,

@@ -143,6 +143,7 @@ export class StreamRestorer {
       adaptsConsumers: summary.consumers.some(
         (each) => adaptConsumer(each.config, config, rules.version) !== undefined,
       ),
+      dropsSubjectFiles: rules.trustsSubjectFiles && (summary.spread?.abovePerSubject?.messages ?? 0) > 0,
     };
     const renamed = format === 'v1' && source.name !== stream ? { renamed: true as const } : {};
     const archive = { archivePath, format, sha256, identity, archiveBytes, changes, ...renamed };
