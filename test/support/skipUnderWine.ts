@@ -6,6 +6,7 @@ type MissingFeature =
   | 'TCP keep-alive, which fetch enables'
   | 'taskkill /T'
   | 'git'
+  | 'the Windows build of esbuild'
   | 'renaming to another case';
 
 /**
