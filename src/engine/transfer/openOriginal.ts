@@ -72,6 +72,7 @@ export async function openOriginal(
   const archive = await openArchiveBytes(archivePath, identity, signal);
   const messageCount = summary.messages + (summary.uncounted ?? 0);
   const yielder = new EventLoopYielder();
+  const readRanges = new Set<SequenceBounds | undefined>();
   let readCount = 0;
   const advance = async (count: number, passCount: number) => {
     readCount += count;
@@ -80,17 +81,25 @@ export async function openOriginal(
     await yielder.yieldIfDue();
     throwIfAborted(signal, `Rewriting ${archivePath}`);
   };
+  const withProgress = (block: ReusableBlock): ReusableBlock => {
+    const copyTo: ReusableBlock['copyTo'] = async (target) => {
+      await block.copyTo(target);
+      // The copy of a block that no pass has read accounts for all passes.
+      const passCount = countPasses(block.format);
+      await advance(
+        (Number(block.lastSeq - block.firstSeq) + 1) * (readRanges.has(tracked) ? 1 : passCount),
+        passCount,
+      );
+    };
+    const tracked = { ...block, copyTo };
+    return tracked;
+  };
   return {
     summary,
     consumers: observer.consumers,
-    reusableBlocks: findReusableBlocks(index, archive).map((block) => ({
-      ...block,
-      copyTo: async (target) => {
-        await block.copyTo(target);
-        await advance(Number(block.lastSeq - block.firstSeq) + 1, countPasses(block.format));
-      },
-    })),
+    reusableBlocks: findReusableBlocks(index, archive).map(withProgress),
     async *readMessages(passCount, range) {
+      readRanges.add(range);
       const sections = index.sections.filter(
         ({ firstSeq, lastSeq }) => range === undefined || (firstSeq >= range.firstSeq && lastSeq <= range.lastSeq),
       );

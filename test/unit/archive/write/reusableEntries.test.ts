@@ -88,6 +88,17 @@ describe('rewriting a large V2 archive', function () {
     );
   });
 
+  it('reports progress up to the end of a merge that reads its blocks only once', async () => {
+    writeArchive('base', createMessages(1, 48));
+    const config = { name: 'S' };
+    const links = [{ archivePath: temp('base'), sha256: undefined, ranges: [[1, 48]] }];
+    const state = { messages: 48, num_subjects: 2, first_seq: 1, last_seq: 48, last_ts: '1970-01-01T00:00:48Z' };
+    const task = { kind: 'merge', stream: 'S', config, sent: config, state, links, path: temp('copy'), format: 'v2' };
+    const reported: number[] = [];
+    await transferMerge(task as unknown as MergeTask, ({ bytes }) => reported.push(bytes), neverAborted, workerFile);
+    assert.equal(reported.indexOf(statSync(temp('base')).size), reported.length - 1);
+  });
+
   it('merges a chain without the deleted messages of its base, and copies the other blocks', async () => {
     writeArchive('base', createMessages(1, 48));
     writeArchive('increment', createMessages(49, 50));
