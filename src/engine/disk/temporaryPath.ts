@@ -1,5 +1,5 @@
 import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { join, resolve, sep } from 'node:path';
 
 export const temporaryFolderPurposes = ['unpacked', 'rewritten', 'upload', 'download', 'drill'] as const;
 /** The contents of a temporary folder: an unpacked tar file, rewritten archives, remote files, or a drill's store. */
@@ -14,10 +14,20 @@ export function temporaryRoot(): string {
 }
 
 export function temporaryPathPrefixOf(purpose: TemporaryFolderPurpose): string {
-  return join(temporaryRoot(), `jetstream-backup-${purpose}-`);
+  return join(temporaryRoot(), namePrefixOf(purpose));
+}
+
+/** Returns whether an entry of the system's temporary folder has the name of a temporary folder of this product. */
+export function isTemporaryName(name: string): boolean {
+  return temporaryFolderPurposes.some((purpose) => name.startsWith(namePrefixOf(purpose)));
 }
 
 /** Returns whether a path is, or is inside, a temporary folder of this product. */
 export function isTemporaryPath(path: string): boolean {
-  return temporaryFolderPurposes.some((purpose) => path.startsWith(temporaryPathPrefixOf(purpose)));
+  const folder = join(temporaryRoot(), sep);
+  return path.startsWith(folder) && isTemporaryName(path.slice(folder.length));
+}
+
+function namePrefixOf(purpose: TemporaryFolderPurpose): string {
+  return `jetstream-backup-${purpose}-`;
 }

@@ -5,12 +5,7 @@ import { endOrphanedProcess } from './endOrphanedProcess';
 import { temporaryFolderError } from '../fileError';
 import { claimFolder, isAbandoned, mayOwnerBeSuspended } from '../owner';
 import { removeWithRetry } from '../retryWhileFileBusy';
-import {
-  temporaryFolderPurposes,
-  temporaryPathPrefixOf,
-  temporaryRoot,
-  type TemporaryFolderPurpose,
-} from '../temporaryPath';
+import { isTemporaryName, temporaryPathPrefixOf, temporaryRoot, type TemporaryFolderPurpose } from '../temporaryPath';
 
 const removeOptions = { recursive: true, force: true };
 
@@ -104,11 +99,9 @@ function removeOwnFolders(): void {
 
 async function removeAbandonedFolders(): Promise<void> {
   const folder = temporaryRoot();
-  // Finding the temporary folder is slow, and the folder can have thousands of entries.
-  const prefixes = temporaryFolderPurposes.map(temporaryPathPrefixOf);
   for (const name of await readdir(folder).catch(() => [])) {
     const path = join(folder, name);
-    if (!prefixes.some((prefix) => path.startsWith(prefix)) || ownFolders.has(path)) continue;
+    if (!isTemporaryName(name) || ownFolders.has(path)) continue;
     // The folder can belong to another user.
     if (!(await isAbandoned(path).catch(() => false)) || (await mayOwnerBeSuspended(path).catch(() => true))) continue;
     await endOrphanedProcess(path);
