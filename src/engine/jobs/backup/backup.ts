@@ -26,7 +26,12 @@ import { ServerWatch } from '../run/serverWatch';
 import { withWorkers, type WorkerPool } from '../../transfer/threads/workerPool';
 import { contextFolderOf, type BackupRequest, type StartedBackupRequest } from './common/backupRequest';
 import { compareWithCatalog, recordFindings } from './compareWithCatalog';
-import { describeDeletedConsumers, describeExpectedResets, describeLosses } from './describeLosses';
+import {
+  describeDeletedConsumers,
+  describeExpectedResets,
+  describeOtherLosses,
+  describeResets,
+} from './describeLosses';
 import { failOrphanedIncrements } from './increments/failOrphanedIncrements';
 import { findPredecessors } from './increments/findPredecessors';
 import { reportPreflight } from './reportPreflight';
@@ -50,7 +55,11 @@ export async function backup(options: BackupRequest, ctx: OperationContext): Pro
   const result = request.data
     ? await withWorkers(ctx, firstTask, (pool) => connectAndBackUp(pool, request, ctx))
     : await connectAndBackUp(undefined, request, ctx);
-  for (const text of [...describeLosses(result), ...describeDeletedConsumers(result.deletedConsumers)])
+  for (const text of [
+    ...describeResets(result.resets),
+    ...describeOtherLosses(result),
+    ...describeDeletedConsumers(result.deletedConsumers),
+  ])
     ctx.emit({ kind: 'message', level: 'warning', text });
   return result;
 }

@@ -7,8 +7,16 @@ import { consumerRestoreCommandName } from '../../util/userTerms';
 
 const maxListedStreams = 5;
 
-/** Returns the warnings about the resets, partial losses, missing streams and dropped encryption that a backup found. */
-export function describeLosses({
+/** Returns the warnings about the resets that a backup found. */
+export function describeResets(resets: readonly FoundReset[] = []): string[] {
+  if (resets.length === 0) return [];
+  const warnings = resets.slice(0, maxListedStreams).map(describeReset);
+  if (resets.length > maxListedStreams) warnings.push(`In total, ${countOf(resets.length, 'stream')} lost data.`);
+  return [...warnings, 'The backups from before the loss are kept until you restore the data or accept the loss.'];
+}
+
+/** Returns the warnings about partial losses, dropped encryption, and missing streams that are not among the resets. */
+export function describeOtherLosses({
   resets = [],
   partialLosses = [],
   missingStreams = [],
@@ -16,10 +24,7 @@ export function describeLosses({
 }: Pick<BackupResult, 'resets' | 'partialLosses' | 'missingStreams' | 'isNoLongerEncrypted'>): string[] {
   const resetStreams = new Set(resets.map(({ stream }) => stream));
   const missing = missingStreams.filter((stream) => !resetStreams.has(stream));
-  const warnings = resets.slice(0, maxListedStreams).map(describeReset);
-  if (resets.length > maxListedStreams) warnings.push(`In total, ${countOf(resets.length, 'stream')} lost data.`);
-  if (resets.length > 0)
-    warnings.push('The backups from before the loss are kept until you restore the data or accept the loss.');
+  const warnings: string[] = [];
   for (const { stream, reason, directory } of partialLosses.slice(0, maxListedStreams))
     warnings.push(`Stream ${stream} lost messages: ${reason}. Its backup in ${directory} is kept for 30 days.`);
   if (partialLosses.length > maxListedStreams)

@@ -4,7 +4,7 @@ import { formatBytes } from '../../util/text/formatBytes';
 import { groupBy } from '../../util/groupBy';
 import { joinFirstNames, joinNames } from '../../util/text/joinNames';
 import { describeComparison } from '../backup/describeComparison';
-import { describeDeletedConsumers, describeLosses } from '../backup/describeLosses';
+import { describeDeletedConsumers, describeOtherLosses, describeResets } from '../backup/describeLosses';
 import { describeRolledBackConsumers } from '../run/describeRolledBackConsumers';
 import { createAssessment, toFindings, type Assessment, type Finding } from './assessment';
 import type { RunStatus } from './report';
@@ -56,13 +56,11 @@ export function assessBackup(result: BackupResult): BackupAssessment {
 type AccountResult = Partial<AccountBackup>;
 
 function findLosses(account: AccountResult): Finding[] {
-  const { context, resets = [], expectedResets } = account;
-  const aboutResets = describeLosses({ resets });
-  const otherLosses = describeLosses(account).filter((text) => !aboutResets.includes(text));
+  const { context, resets, expectedResets } = account;
   const accepted = expectedResets && `Accepted the expected data loss of ${joinFirstNames(expectedResets, 5)}.`;
   return [
-    ...toFindings('urgent', aboutResets, { kind: 'loss', context, isAboutResets: true }),
-    ...toFindings('urgent', otherLosses, { kind: 'loss', context }),
+    ...toFindings('urgent', describeResets(resets), { kind: 'loss', context, isAboutResets: true }),
+    ...toFindings('urgent', describeOtherLosses(account), { kind: 'loss', context }),
     ...toFindings('warning', describeDeletedConsumers(account.deletedConsumers), { context }),
     ...toFindings('note', [accepted], { context }),
   ];
