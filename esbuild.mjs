@@ -38,8 +38,8 @@ const shared = {
  * until a connection uses a seed, which saves each thread about 10 ms.
  * @type {import('esbuild').Plugin}
  */
-const omitUnusedClientParts = {
-  name: 'omit unused parts of the NATS client',
+const trimNatsClient = {
+  name: 'trim the NATS client',
   setup({ onLoad }) {
     const filter = /node_modules[\\/]nats[\\/]lib[\\/](jetstream[\\/]|nats-base-client[\\/](bench|service))/;
     onLoad({ filter }, () => ({ contents: 'module.exports = {};' }));
@@ -63,7 +63,7 @@ const programs = {
   splitting: true,
   metafile: true,
   write: false,
-  plugins: [omitUnusedClientParts, { name: 'pieces as CommonJS', setup: ({ onEnd }) => onEnd(writePieces) }],
+  plugins: [trimNatsClient, { name: 'pieces as CommonJS', setup: ({ onEnd }) => onEnd(writePieces) }],
 };
 
 /**
@@ -138,7 +138,7 @@ if (flags.has('--boundaries')) {
     write: false,
   });
   console.log('boundaries: the engine and the program bundle without vscode');
-  const { metafile } = await build({ ...programs, plugins: [omitUnusedClientParts] });
+  const { metafile } = await build({ ...programs, plugins: [trimNatsClient] });
   assertLazyLoading(metafile?.outputs ?? {});
   console.log(
     'boundaries: the NATS client is loaded at the first connection, and the S3 and age libraries only by workers',

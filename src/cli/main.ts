@@ -1,6 +1,6 @@
 /** Entry point of `dist/cli.js`. Loads the engine only if a command runs, so that the help starts quickly. */
 import { findRequestedText, formatOverview } from './help';
-import { startThreads } from './startup/startThreads';
+import { prepareProcess } from './startup/prepareProcess';
 
 const okExitCode = 0;
 const failedExitCode = 1;
@@ -20,7 +20,7 @@ async function main(args: string[]): Promise<number> {
     process.stderr.write(`Node.js ${process.versions.node} is too old. Install Node.js 20.18 or later.\n`);
     return failedExitCode;
   }
-  const threads = startThreads(args[0]);
+  const threads = prepareProcess(args[0]);
   return await (await import('./runCommandLine.js')).runCommandLine(args, threads);
 }
 

@@ -1,7 +1,7 @@
 import type { Hash } from 'node:crypto';
 import { adaptArchiveForServer } from '../archive/adaptArchiveForServer';
 import type { ArchiveBytes } from '../archive/messages/readSections';
-import { renameArchive, rewriteArchiveConsumers } from '../archive/renameArchive';
+import { rewriteArchiveV1, rewriteArchiveConsumers } from '../archive/rewriteArchive';
 import { gzipToS2 } from '../archive/s2/gzipToS2';
 import { adaptConsumer } from '../config/fields/adaptConsumer';
 import { suspendExpiry } from '../config/fields/consumerSettings';
@@ -108,7 +108,7 @@ export async function openArchiveBytes(
 }
 
 /**
- * Reads an archive for a restore, transformed by {@link adaptArchiveForServer} and, if needed, by {@link renameArchive}
+ * Reads an archive for a restore, transformed by {@link adaptArchiveForServer} and, if needed, by {@link rewriteArchiveV1}
  * or {@link rewriteArchiveConsumers}.
  *
  * @param hash Updated with the archive's bytes before they are transformed, so that it can be compared with the
@@ -135,9 +135,8 @@ export async function openArchiveForRestore(
   };
   if (changes.redirectsConsumers === true || changes.suspendsExpiry === true || changes.adaptsConsumers === true)
     return memory.track(rewriteArchiveConsumers(chunks, stream, format, changeConsumer));
-  // Every rewrite of a V1 archive drops its `N.fss` files, even if the name is unchanged.
   return memory.track(
-    isRenamed === true || changes.dropsSubjectFiles === true ? renameArchive(chunks, stream) : chunks,
+    isRenamed === true || changes.dropsSubjectFiles === true ? rewriteArchiveV1(chunks, stream) : chunks,
   );
 }
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { renameArchive, convertToStoreTar } from '../../../src/engine/archive/renameArchive';
+import { rewriteArchiveV1, convertToStoreTar } from '../../../src/engine/archive/rewriteArchive';
 import type { AddedConsumer } from '../../../src/engine/archive/v1/tarRewriter';
 import { TarReader } from '../../../src/engine/archive/v1/tarReader';
 import type { ArchiveSummary, StreamConfig } from '../../../src/engine/model';
@@ -26,7 +26,7 @@ async function renameInSlices(name: string, archive: Uint8Array, slice: number):
   const slices = (async function* () {
     for (let at = 0; at < archive.length; at += slice) yield await Promise.resolve(archive.subarray(at, at + slice));
   })();
-  for await (const bytes of renameArchive(slices, name)) out.push(Buffer.from(bytes));
+  for await (const bytes of rewriteArchiveV1(slices, name)) out.push(Buffer.from(bytes));
   return Buffer.concat(out);
 }
 

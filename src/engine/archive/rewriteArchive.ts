@@ -14,22 +14,22 @@ interface ArchiveConverter {
 }
 
 /**
- * Rewrites a verified V1 archive for a stream with a different name. Needs no copy on disk, and only one or two chunks
- * in memory.
+ * Rewrites a verified V1 archive for the stream `name`, which can differ from the archived name, and without its `N.fss`
+ * files. Needs no copy on disk, and only one or two chunks in memory.
  *
  * @throws BackupError `archiveDamaged`, `archiveTruncated`, `limitExceeded`, and any error from `chunks`.
  */
-export async function* renameArchive(chunks: AsyncIterable<Uint8Array>, name: string): Chunks {
+export async function* rewriteArchiveV1(chunks: AsyncIterable<Uint8Array>, name: string): Chunks {
   yield s2Header;
   yield* convertArchive(chunks, (write) => new TarRewriter(name, write), encodeSmallestS2Chunk);
 }
 
 /**
- * Rewrites a verified archive for the stream `name`, with changed consumers. The server validates a consumer and
- * starts to deliver before the restore's reply arrives, so an update after the restore would be too late.
+ * Rewrites a verified archive with changed consumers, and a V1 archive also like {@link rewriteArchiveV1}. The server
+ * validates a consumer and starts to deliver before the restore's reply arrives, so an update after the restore would be too late.
  *
  * @param change Returns the fields to change in a consumer, or undefined to keep it as it is.
- * @throws The same errors as {@link renameArchive}.
+ * @throws The same errors as {@link rewriteArchiveV1}.
  */
 export async function* rewriteArchiveConsumers(
   chunks: AsyncIterable<Uint8Array>,
@@ -47,7 +47,7 @@ export async function* rewriteArchiveConsumers(
  * Yields the uncompressed tar of a verified V1 archive, with its files rewritten for the data directory of a stopped
  * server.
  *
- * @throws The same errors as {@link renameArchive}.
+ * @throws The same errors as {@link rewriteArchiveV1}.
  */
 export function convertToStoreTar(chunks: AsyncIterable<Uint8Array>, changes: StreamChanges): Chunks {
   const create = (write: WriteBytes) => new TarRewriter(changes.config.name, write, changes);

@@ -4,10 +4,11 @@ import { workerFile } from '../installation';
 import { needsRelaunch } from './needsRelaunch';
 
 /**
- * Creates the owner of the worker threads. If the command transfers or verifies archives, starts the first thread, which
- * then loads its code while this thread loads the engine.
+ * Makes the settings that all threads share, and creates the owner of the worker threads. If the first argument is a
+ * command that transfers or verifies archives, starts the first thread, which then loads its code while this thread loads
+ * the engine.
  */
-export function startThreads(command: string | undefined): WorkerThreads {
+export function prepareProcess(command: string | undefined): WorkerThreads {
   // A thread inherits these two settings only if they are made before it starts.
   provideHomeVariable();
   setUserTerms({ options: flagsByOption, resolveCommand: 'restore with --resolve' });
