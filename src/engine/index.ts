@@ -44,15 +44,15 @@ export {
   recentBackupCount,
   type ConsumerBackup,
   type KnownBackups,
-} from './catalog/findConsumerBackups';
+} from './catalog/queries/findConsumerBackups';
 export { acceptResets } from './catalog/acceptResets';
 export type { Catalog } from './catalog/catalog';
 export { CatalogReader, readCatalog } from './catalog/catalogReader';
 export { hasNoSoundSet, readLocation } from './catalog/readLocation';
 export type { Deployment } from './catalog/judgement/deployment';
-export type { RestoreAlternative } from './catalog/explainRestorePoints';
-export { findLostStreams, fingerprintLosses, type LostStream } from './catalog/findLostStreams';
-export { findOtherBackups, type OtherBackups } from './catalog/findOtherBackups';
+export type { RestoreAlternative } from './catalog/queries/explainRestorePoints';
+export { findLostStreams, fingerprintLosses, type LostStream } from './catalog/queries/findLostStreams';
+export { findOtherBackups, type OtherBackups } from './catalog/queries/findOtherBackups';
 export { judgeLiveStream, toLiveAccount, type LiveAccount, type LiveReading } from './catalog/liveState';
 export {
   findDataLosses,
@@ -61,14 +61,14 @@ export {
   latestBackupOf,
   listBackupsBeforeResets,
   restorableBackupOf,
-} from './catalog/recoveryBackups';
+} from './catalog/queries/recoveryBackups';
 export type { RetentionRule } from './catalog/retention/retentionSlots';
 export {
   AmbiguousRestoreError,
   listRepairAlternatives,
   selectDefaultRestorePoints,
   selectSetsBefore,
-} from './catalog/selectDefaultRestorePoints';
+} from './catalog/queries/selectDefaultRestorePoints';
 export type { Gap } from './catalog/logs/gapLog';
 export { assessSet, describeThawing, type SetHealth } from './catalog/setHealth';
 export { readSetDrills, type SetDrills } from './catalog/readSetDrills';

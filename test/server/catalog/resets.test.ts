@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { DiscardPolicy, RetentionPolicy, AckPolicy, nanos, type StreamConfig } from 'nats';
 import { acceptResets } from '../../../src/engine/catalog/acceptResets';
 import { readCatalog } from '../../../src/engine/catalog/catalogReader';
-import { findOpenResets } from '../../../src/engine/catalog/recoveryBackups';
+import { findOpenResets } from '../../../src/engine/catalog/queries/recoveryBackups';
 import { assessRecovery } from '../../../src/engine/jobs/recovery/assessRecovery';
 import { removeFromStreams, type Removal } from '../../../src/engine/jobs/delete/removeFromStreams';
 import { assessBackup } from '../../../src/engine/jobs/report/assessBackup';

@@ -2,7 +2,7 @@ import { basename } from 'node:path';
 import { formatSetFolderName } from '../../../src/engine/backupSet/layout/layout';
 import { toAcceptance } from '../../../src/engine/catalog/acceptResets';
 import { Catalog } from '../../../src/engine/catalog/catalog';
-import type { RestoreAlternative } from '../../../src/engine/catalog/explainRestorePoints';
+import type { RestoreAlternative } from '../../../src/engine/catalog/queries/explainRestorePoints';
 import type { HistoryLog } from '../../../src/engine/catalog/judgement/records';
 import { deferJudgement, judgeRun } from '../../../src/engine/catalog/judgement/judgeRun';
 import type { Sighting } from '../../../src/engine/catalog/judgement/streamReplay';
@@ -12,7 +12,7 @@ import type { RetentionRule } from '../../../src/engine/catalog/retention/retent
 import {
   AmbiguousRestoreError,
   selectDefaultRestorePoints,
-} from '../../../src/engine/catalog/selectDefaultRestorePoints';
+} from '../../../src/engine/catalog/queries/selectDefaultRestorePoints';
 import { decodeSample, encodeSample } from '../../../src/engine/catalog/streamSample';
 import { exitCodes } from '../../../src/engine/jobs/report/report';
 import { listForgottenDeletions } from '../../../src/engine/jobs/sets/cleanUpAfterPrune';

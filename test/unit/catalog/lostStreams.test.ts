@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readCatalog } from '../../../src/engine/catalog/catalogReader';
-import { findLostStreams, fingerprintLosses } from '../../../src/engine/catalog/findLostStreams';
-import { findOtherBackups } from '../../../src/engine/catalog/findOtherBackups';
+import { findLostStreams, fingerprintLosses } from '../../../src/engine/catalog/queries/findLostStreams';
+import { findOtherBackups } from '../../../src/engine/catalog/queries/findOtherBackups';
 import { toLiveAccount } from '../../../src/engine/catalog/liveState';
 import { recordObservations } from '../../../src/engine/catalog/recordObservations';
 import { encodeLiveSample } from '../../../src/engine/catalog/streamSample';

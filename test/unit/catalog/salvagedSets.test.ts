@@ -3,7 +3,7 @@ import { selectBackup } from '../../../src/engine/catalog/catalog';
 import { readCatalog } from '../../../src/engine/catalog/catalogReader';
 import { findPointWithNewerMessages } from '../../../src/engine/catalog/judgement/findPointWithNewerMessages';
 import { isDataRestorePoint } from '../../../src/engine/catalog/restorePoint';
-import { selectDefaultRestorePoints } from '../../../src/engine/catalog/selectDefaultRestorePoints';
+import { selectDefaultRestorePoints } from '../../../src/engine/catalog/queries/selectDefaultRestorePoints';
 import { toLiveSample } from '../../../src/engine/catalog/streamSample';
 import { assessStream } from '../../../src/engine/jobs/recovery/assessStreams';
 import { buildOfflineSteps } from '../../../src/engine/jobs/recovery/runbook/offlineSteps';

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { CatalogReader, HistoryReader } from '../../../src/engine';
 import { readCatalog } from '../../../src/engine/catalog/catalogReader';
-import { findLostStreams } from '../../../src/engine/catalog/findLostStreams';
+import { findLostStreams } from '../../../src/engine/catalog/queries/findLostStreams';
 import { buildHistoryView } from '../../../src/extension/commands/history/buildHistoryView';
 import { HistoryState } from '../../../src/extension/commands/history/historyState';
 import { parseHistoryMessage } from '../../../src/extension/commands/history/parseHistoryMessage';

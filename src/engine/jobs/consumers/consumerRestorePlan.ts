@@ -1,4 +1,4 @@
-import type { KnownBackups } from '../../catalog/findConsumerBackups';
+import type { KnownBackups } from '../../catalog/queries/findConsumerBackups';
 import type { ConnectionSettings, ConsumerConfig, MessageFilter } from '../../model';
 import type { RestoreConsumersResult } from '../../results/consumerResults';
 import type { MessageRange } from '../../results/recoveryResults';

@@ -1,5 +1,5 @@
 import type { SourceStream } from '../../backupSet/read/source';
-import { findConsumerBackups, recentBackupCount } from '../../catalog/findConsumerBackups';
+import { findConsumerBackups, recentBackupCount } from '../../catalog/queries/findConsumerBackups';
 import { findRewind } from '../../catalog/judgement/compareStates';
 import { decodeSample, toLiveSample } from '../../catalog/streamSample';
 import { isOnHold } from '../../config/fields/consumerSettings';

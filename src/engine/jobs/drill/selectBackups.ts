@@ -4,7 +4,7 @@ import { suggestAsOf } from '../../backupSet/read/listContextSets';
 import { backupSetFolderOf, type SourceStream } from '../../backupSet/read/source';
 import { CatalogReader } from '../../catalog/catalogReader';
 import { hasNoSoundSet, readLocation } from '../../catalog/readLocation';
-import { selectDefaultRestorePoints } from '../../catalog/selectDefaultRestorePoints';
+import { selectDefaultRestorePoints } from '../../catalog/queries/selectDefaultRestorePoints';
 import { BackupError, toPlainError } from '../../errors';
 import type { StreamDrillResult } from '../../results/drillResults';
 import { joinPath } from '../../storage/address';

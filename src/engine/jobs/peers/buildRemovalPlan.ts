@@ -1,4 +1,4 @@
-import { restorableBackupOf } from '../../catalog/recoveryBackups';
+import { restorableBackupOf } from '../../catalog/queries/recoveryBackups';
 import { BackupError } from '../../errors';
 import { serverRules } from '../../nats/api/serverRules';
 import type { ServerRemovalPlan, StreamAtStake } from '../../results/peerResults';

@@ -1,4 +1,4 @@
-import { restorableBackupOf } from '../../catalog/recoveryBackups';
+import { restorableBackupOf } from '../../catalog/queries/recoveryBackups';
 import { serverRules } from '../../nats/api/serverRules';
 import type {
   LeftByRestore,

@@ -23,7 +23,7 @@ import {
   type StreamSelection,
 } from '../../util/streamSelection';
 import { readLastFailedRun, type FailedRun } from '../schedule/failedRuns';
-import { findLatestLoss } from '../../catalog/selectDefaultRestorePoints';
+import { findLatestLoss } from '../../catalog/queries/selectDefaultRestorePoints';
 import { assessStream } from './assessStream';
 import type { BackupStatus, StreamStatus, HeldSet } from './backupStatus';
 import { findOpenJobs } from './findOpenJobs';

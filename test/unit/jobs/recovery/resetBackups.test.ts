@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { latestBackupOf } from '../../../../src/engine/catalog/recoveryBackups';
+import { latestBackupOf } from '../../../../src/engine/catalog/queries/recoveryBackups';
 import { assessStreams } from '../../../../src/engine/jobs/recovery/assessStreams';
 import { buildOfflineSteps } from '../../../../src/engine/jobs/recovery/runbook/offlineSteps';
 import { buildRunbook } from '../../../../src/engine/jobs/recovery/runbook/runbook';

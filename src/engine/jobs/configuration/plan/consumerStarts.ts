@@ -1,7 +1,11 @@
 import type { IdentifiedSource } from '../../../backupSet/manifest/identifySource';
 import { ManifestCache } from '../../../backupSet/manifest/manifestCache';
 import { listSavedConsumers } from '../../../backupSet/manifest/savedConsumers';
-import { findConsumerBackups, recentBackupCount, type KnownBackups } from '../../../catalog/findConsumerBackups';
+import {
+  findConsumerBackups,
+  recentBackupCount,
+  type KnownBackups,
+} from '../../../catalog/queries/findConsumerBackups';
 import { skipUnlessCanceled } from '../../../errors';
 import type { JsonObject, StreamInfo } from '../../../model';
 import { bigintOf, textOf } from '../../../nats/api/replies';

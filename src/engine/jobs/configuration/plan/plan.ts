@@ -1,6 +1,6 @@
 import type { SourceConfiguration } from '../../../backupSet/configuration/configurationSource';
 import type { IdentifiedSource } from '../../../backupSet/manifest/identifySource';
-import type { KnownBackups } from '../../../catalog/findConsumerBackups';
+import type { KnownBackups } from '../../../catalog/queries/findConsumerBackups';
 import type { ServerDefaults } from '../../../config/verdict/formatToMatch';
 import type { PlannedChange, SourceProblem } from '../../../results/configurationResults';
 import type { ConnectionSettings, ConsumerConfig, StreamConfig } from '../../../model';

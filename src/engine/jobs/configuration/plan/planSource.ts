@@ -1,7 +1,7 @@
 import type { SourceConfiguration } from '../../../backupSet/configuration/configurationSource';
 import { identifySource } from '../../../backupSet/manifest/identifySource';
 import type { Catalog } from '../../../catalog/catalog';
-import type { KnownBackups } from '../../../catalog/findConsumerBackups';
+import type { KnownBackups } from '../../../catalog/queries/findConsumerBackups';
 import { AccountStreams } from '../../../config/verdict/server/accountStreams';
 import { BackupError } from '../../../errors';
 import type { AccountInfo, StreamInfo } from '../../../model';

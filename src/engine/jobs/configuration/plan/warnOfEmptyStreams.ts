@@ -1,7 +1,7 @@
 import type { IdentifiedSource } from '../../../backupSet/manifest/identifySource';
 import { ManifestCache } from '../../../backupSet/manifest/manifestCache';
 import { selectBackup, type Catalog } from '../../../catalog/catalog';
-import type { KnownBackups } from '../../../catalog/findConsumerBackups';
+import type { KnownBackups } from '../../../catalog/queries/findConsumerBackups';
 import { skipUnlessCanceled } from '../../../errors';
 import { restoreCommandName } from '../../../util/userTerms';
 import { createsEmptyStream, type PlannedConfiguration } from './plan';

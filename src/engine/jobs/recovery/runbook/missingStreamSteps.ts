@@ -1,4 +1,4 @@
-import { restorableBackupOf } from '../../../catalog/recoveryBackups';
+import { restorableBackupOf } from '../../../catalog/queries/recoveryBackups';
 import type { SavedStream } from '../../../results/recoveryResults';
 import { formatNamesOrCount, singularOrPlural, type RunbookState, type StepRule } from './step';
 import {

@@ -1,4 +1,4 @@
-import { restorableBackupOf } from '../../../catalog/recoveryBackups';
+import { restorableBackupOf } from '../../../catalog/queries/recoveryBackups';
 import type { RecoveryReport, VerifiedBackup } from '../../../results/recoveryResults';
 import {
   singularOrPlural,

@@ -1,4 +1,4 @@
-import { restorableBackupOf } from '../../../catalog/recoveryBackups';
+import { restorableBackupOf } from '../../../catalog/queries/recoveryBackups';
 import type { RecoveryVerdict, SeenStream, StreamRecovery, VerifiedBackup } from '../../../results/recoveryResults';
 import { countOf } from '../../../util/text/countOf';
 import { describeSalvage } from '../describeSalvage';

@@ -1,7 +1,7 @@
-import { BackupError } from '../errors';
-import type { VerifiedBackup } from '../results/recoveryResults';
-import { isStreamSelected, selectStreams, type StreamSelection } from '../util/streamSelection';
-import type { Catalog } from './catalog';
+import { BackupError } from '../../errors';
+import type { VerifiedBackup } from '../../results/recoveryResults';
+import { isStreamSelected, selectStreams, type StreamSelection } from '../../util/streamSelection';
+import type { Catalog } from '../catalog';
 import {
   describeCandidates,
   describeIgnoredSets,
@@ -13,10 +13,10 @@ import {
   type Explanation,
   type RestoreAlternative,
 } from './explainRestorePoints';
-import { listRegularPoints, selectReset, type StreamHistory } from './judgement/streamHistory';
-import { selectLatestPoint } from './judgement/streamReplay';
-import type { ContextBackups } from './readLocation';
-import { toVerifiedBackup, type CatalogSet, type DataRestorePoint } from './restorePoint';
+import { listRegularPoints, selectReset, type StreamHistory } from '../judgement/streamHistory';
+import { selectLatestPoint } from '../judgement/streamReplay';
+import type { ContextBackups } from '../readLocation';
+import { toVerifiedBackup, type CatalogSet, type DataRestorePoint } from '../restorePoint';
 
 /** The latest loss among the open resets. It has no fields if no reset is open. */
 interface LatestLoss {

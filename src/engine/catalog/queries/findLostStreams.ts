@@ -1,11 +1,11 @@
-import type { StreamInfo } from '../model';
-import { compareNames } from '../nats/api/jetstreamApi';
-import type { SavedStream } from '../results/recoveryResults';
-import { mapYielding } from '../util/async/eventLoopYielder';
-import { dayMs } from '../util/dayMs';
-import { selectBackup, type Catalog } from './catalog';
-import { isDeleted, type StreamHistory } from './judgement/streamHistory';
-import { addLiveFindings, judgeLiveStream, type LiveAccount } from './liveState';
+import type { StreamInfo } from '../../model';
+import { compareNames } from '../../nats/api/jetstreamApi';
+import type { SavedStream } from '../../results/recoveryResults';
+import { mapYielding } from '../../util/async/eventLoopYielder';
+import { dayMs } from '../../util/dayMs';
+import { selectBackup, type Catalog } from '../catalog';
+import { isDeleted, type StreamHistory } from '../judgement/streamHistory';
+import { addLiveFindings, judgeLiveStream, type LiveAccount } from '../liveState';
 
 /** A stream whose data loss is neither repaired nor accepted. Its backup is the last one from before the loss. */
 export interface LostStream extends SavedStream {

@@ -1,8 +1,8 @@
-import type { VerifiedBackup } from '../results/recoveryResults';
-import type { Catalog } from './catalog';
-import { findPointWithNewerMessages } from './judgement/findPointWithNewerMessages';
-import type { StreamHistory } from './judgement/streamHistory';
-import { isDataRestorePoint, isSalvaged, toVerifiedBackup, type DataRestorePoint } from './restorePoint';
+import type { VerifiedBackup } from '../../results/recoveryResults';
+import type { Catalog } from '../catalog';
+import { findPointWithNewerMessages } from '../judgement/findPointWithNewerMessages';
+import type { StreamHistory } from '../judgement/streamHistory';
+import { isDataRestorePoint, isSalvaged, toVerifiedBackup, type DataRestorePoint } from '../restorePoint';
 
 /** The backups with messages that a restore of one stream leaves out, although the user may need them. */
 export interface OtherBackups {

@@ -1,8 +1,8 @@
-import type { ManifestCache } from '../backupSet/manifest/manifestCache';
-import { listSavedConsumers, type SavedConsumers } from '../backupSet/manifest/savedConsumers';
-import type { Catalog } from './catalog';
-import { ignoreUnreadable } from './logs/catalogFolder';
-import { isDataRestorePoint, type DataRestorePoint } from './restorePoint';
+import type { ManifestCache } from '../../backupSet/manifest/manifestCache';
+import { listSavedConsumers, type SavedConsumers } from '../../backupSet/manifest/savedConsumers';
+import type { Catalog } from '../catalog';
+import { ignoreUnreadable } from '../logs/catalogFolder';
+import { isDataRestorePoint, type DataRestorePoint } from '../restorePoint';
 
 /** Number of a stream's latest backups that are searched for hints and choices. */
 export const recentBackupCount = 30;

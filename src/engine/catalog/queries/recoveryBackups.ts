@@ -1,5 +1,5 @@
 /** Accessors for the backups in a recovery report. */
-import type { RecoveryReport, SavedStream, StreamRecovery, VerifiedBackup } from '../results/recoveryResults';
+import type { RecoveryReport, SavedStream, StreamRecovery, VerifiedBackup } from '../../results/recoveryResults';
 
 /** Returns the last good restore point before each open reset of a stream, newest first. */
 export function listBackupsBeforeResets(backup: VerifiedBackup | undefined): VerifiedBackup[] {

@@ -1,19 +1,19 @@
 /** Words the choices of `selectDefaultRestorePoints`, and what they leave out. */
 import { basename, dirname } from 'node:path';
-import { formatSetFolderName } from '../backupSet/layout/layout';
-import { createMissingParentError } from '../backupSet/read/ancestorFinder';
-import { BackupError } from '../errors';
-import type { VerifiedBackup } from '../results/recoveryResults';
-import { groupBy } from '../util/groupBy';
-import { isStreamSelected, type StreamSelection } from '../util/streamSelection';
-import { countOf } from '../util/text/countOf';
-import { joinFirstNames, joinNames } from '../util/text/joinNames';
-import type { Catalog } from './catalog';
+import { formatSetFolderName } from '../../backupSet/layout/layout';
+import { createMissingParentError } from '../../backupSet/read/ancestorFinder';
+import { BackupError } from '../../errors';
+import type { VerifiedBackup } from '../../results/recoveryResults';
+import { groupBy } from '../../util/groupBy';
+import { isStreamSelected, type StreamSelection } from '../../util/streamSelection';
+import { countOf } from '../../util/text/countOf';
+import { joinFirstNames, joinNames } from '../../util/text/joinNames';
+import type { Catalog } from '../catalog';
 import { findNewerSafetyBackup } from './findOtherBackups';
-import { findPointWithNewerMessages } from './judgement/findPointWithNewerMessages';
-import { isDeleted, listRegularPoints, type Reset, type StreamHistory } from './judgement/streamHistory';
-import type { ContextBackups } from './readLocation';
-import { isSalvaged, type DataRestorePoint } from './restorePoint';
+import { findPointWithNewerMessages } from '../judgement/findPointWithNewerMessages';
+import { isDeleted, listRegularPoints, type Reset, type StreamHistory } from '../judgement/streamHistory';
+import type { ContextBackups } from '../readLocation';
+import { isSalvaged, type DataRestorePoint } from '../restorePoint';
 
 /**
  * Another way to restore, which the caller can show as a command. `before` is a time (RFC 3339, UTC), and `replace`
