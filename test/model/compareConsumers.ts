@@ -126,16 +126,20 @@ function checkSavedState(
  */
 function checkMovingPosition(
   { saved, found }: ConsumerPair,
-  { before, after, ledger }: StreamBackupStates,
+  backedUp: StreamBackupStates,
   restored: ObservedStream,
 ): string[] {
+  const { before, after, ledger } = backedUp;
   const afterBackup = after.consumers.get(saved.name);
   const end = { consumer_seq: 0, stream_seq: Math.max(after.lastSeq, saved.delivered.stream_seq) };
   // A purge can move the ack floor of a consumer that is deleted later.
   const isPurged = ledger.purgedBySubject.has(saved.name);
   const deleted = { ...saved, delivered: end, ack_floor: isPurged ? end : saved.ack_floor };
   const latest = normalizePositions(afterBackup ?? deleted, restored);
-  const minSeq = before.consumers.has(saved.name) ? Math.min(saved.ack_floor.stream_seq, restored.lastSeq) : 0;
+  const resumeSeq = wasRecreated(saved, backedUp) ? findResumeSequence(saved) : saved.ack_floor.stream_seq;
+  const minSeq = before.consumers.has(saved.name)
+    ? Math.min(resumeSeq, saved.ack_floor.stream_seq, restored.lastSeq)
+    : 0;
   const seq = found.delivered.stream_seq;
   if (seq < minSeq || seq > latest.delivered.stream_seq) return describeChanges(['delivered'], saved, found);
   return isAckFloorSafe(latest, found, restored, ledger) ? [] : describeChanges(['ack_floor'], saved, found);
@@ -203,12 +207,8 @@ function checkRecreatedPosition(
     const saved = normalizePositions(original, restored);
     return checkUnknownStart({ saved, found: normalizePositions(recreated, restored, original) }, restored, ledger);
   }
-  // A purge can move an unused consumer past messages that it keeps. Without a reset, the restore uses the configured start.
-  const { deliver_policy: policy, opt_start_seq: configuredStart = Infinity } = original.config;
-  const startSeq = policy === 'all' ? 0 : Math.min(original.delivered.stream_seq, Number(configuredStart) - 1);
-  const resumeSeq = hasNoDeliveries ? startSeq : original.ack_floor.stream_seq;
   // A work queue keeps only the messages that are still to be processed.
-  const processedSeq = isWorkQueue ? 0 : resumeSeq;
+  const processedSeq = isWorkQueue ? 0 : findResumeSequence(original);
   // A position beyond the backup's last message would skip messages that are published after the restore.
   const expected = Math.max(Math.min(processedSeq, restored.lastSeq), restored.firstSeq - 1);
   const actual = Math.max(recreated.delivered.stream_seq, restored.firstSeq - 1);
@@ -217,6 +217,16 @@ function checkRecreatedPosition(
   return expected === actual || isAtOwnPosition
     ? []
     : [`consumer ${original.name} was recreated to resume after ${actual}, not ${expected}`];
+}
+
+/**
+ * Returns the sequence after which a recreated consumer resumes. A purge can move an unused consumer past messages that
+ * it keeps. Without a reset, the restore uses the configured start.
+ */
+function findResumeSequence({ config, delivered, ack_floor: floor }: ObservedConsumer): number {
+  if (delivered.consumer_seq > 0) return floor.stream_seq;
+  const { deliver_policy: policy, opt_start_seq: configuredStart = Infinity } = config;
+  return policy === 'all' ? 0 : Math.min(delivered.stream_seq, Number(configuredStart) - 1);
 }
 
 /** Checks that a consumer that was saved at its ack floor delivers every later message. */

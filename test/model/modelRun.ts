@@ -132,17 +132,24 @@ export async function backUp(
 ): Promise<{ backedUp: Map<string, StreamBackupStates>; directory: string | undefined }> {
   const readStates = () => Promise.all(streams.map(({ client, stream }) => readObservedStream(client, stream)));
   const names = streams.map(({ stream }) => stream);
-  const readStored = () =>
-    names.map((name) => (minorVersionOf(origin.version) === 9 ? readStoredSequences(origin, name) : []));
+  const stored = new Map(streams.map((stream) => [stream, new Set<number>()]));
+  const recordStored = (stream: ModelStream) => {
+    if (minorVersionOf(origin.version) !== 9) return;
+    for (const seq of readStoredSequences(origin, stream.stream)) stored.get(stream)?.add(seq);
+  };
   const before = await readStates();
-  const storedBefore = readStored();
+  streams.forEach(recordStored);
   for (const { history, ledger } of streams) {
     history.push('back up');
     ledger.configs = [];
   }
   let running = true;
   const keepStreamBusy = async (stream: ModelStream) => {
-    while (running) await applyRandomOperations(stream, 1, report);
+    while (running) {
+      await applyRandomOperations(stream, 1, report);
+      // The snapshot can copy files that the next operation replaces.
+      recordStored(stream);
+    }
   };
   const backup = runBackup(
     backupRequest(plainSettings(origin.url), folder, { streams: names, parallel: 1, ...options }),
@@ -151,7 +158,7 @@ export async function backUp(
   const backgroundLoad = inUse ? Promise.all(streams.map(keepStreamBusy)) : undefined;
   const { result } = await backup.finally(() => (running = false));
   await backgroundLoad;
-  const storedAfter = readStored();
+  streams.forEach(recordStored);
   const after = await readStates();
   const backedUp = new Map<string, StreamBackupStates>();
   for (const [index, stream] of streams.entries()) {
@@ -160,7 +167,6 @@ export async function backUp(
     const stateAfter = after[index];
     if (reported === undefined || stateBefore === undefined || stateAfter === undefined)
       throw new Error(`${stream.stream} does not exist`);
-    const stored = new Set([...(storedBefore[index] ?? []), ...(storedAfter[index] ?? [])]);
     const observation = {
       before: stateBefore,
       after: stateAfter,
@@ -168,7 +174,9 @@ export async function backUp(
       isIncremental: options.incremental === true,
       result: reported,
       ledger: structuredClone(stream.ledger),
-      unrecordedRemovals: [...stored].filter((seq) => seq <= stateBefore.lastSeq && !stateBefore.messages.has(seq)),
+      unrecordedRemovals: [...(stored.get(stream) ?? [])].filter(
+        (seq) => seq <= stateBefore.lastSeq && !stateBefore.messages.has(seq),
+      ),
     };
     report.backups += 1;
     if (!wasIdleDuringBackup(observation)) report.live += 1;

@@ -38,6 +38,7 @@ const passedPending = withConsumer({ ack_floor: buildPosition(3) });
 const purged = { ledger: buildLedger({ purgedBySubject: new Set(['C']) }) };
 const otherConfig = { max_deliver: 1 };
 const acknowledged = { inUse: true, after: withConsumer({ ack_floor: buildPosition(2) }) };
+const deleted = { inUse: true, after: buildStream() };
 
 const boundaries: Record<string, Boundary> = {
   'a consumer that was used during the backup': {
@@ -68,12 +69,27 @@ const boundaries: Record<string, Boundary> = {
   },
   'a consumer that was deleted during the backup': {
     inside: {
-      backedUp: buildBackup(withConsumer(), {}, { inUse: true, after: buildStream() }),
+      backedUp: buildBackup(withConsumer(), {}, deleted),
       restored: withConsumer(resumeAfter(2)),
     },
     outside: {
       'a changed configuration': { restored: withConsumer(resumeAfter(2, otherConfig)) },
       'an ack floor at an unacknowledged message': { restored: withConsumer(resumeAfter(3)) },
+    },
+  },
+  'an unused consumer that a purge has moved, and that is recreated from a backup during which it changed': {
+    inside: {
+      backedUp: buildBackup(withConsumer(resumeAfter(3, startAt(2))), omitted, deleted),
+      restored: withConsumer(resumeAfter(1, startAt(2))),
+    },
+    outside: {
+      'a position before its configured start': { restored: withConsumer(resumeAfter(0, startAt(1))) },
+      'a consumer that the archive has': {
+        backedUp: buildBackup(withConsumer(resumeAfter(3, startAt(2))), {}, deleted),
+      },
+      'a consumer with deliveries': {
+        backedUp: buildBackup(withConsumer({ config: startAt(2), ack_floor: buildPosition(3) }), omitted, deleted),
+      },
     },
   },
   'a consumer with memory storage that a V1 archive lacks': {
