@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Locator } from 'playwright-core';
 import { ContextMenu } from './trees/contextMenu';
@@ -138,10 +139,22 @@ export class VscodePage extends VscodePrompts {
     await this.menu.choose(entry);
   }
 
-  /** Returns the entries of a tree row's context menu from top to bottom. Each submenu is replaced with its entries. */
+  /**
+   * Returns the entries of a tree row's context menu from top to bottom. Each submenu is replaced with its entries.
+   * VS Code closes a menu whenever it lays out the window, for example to show a banner. The menu is then opened again.
+   */
   async readMenuEntries(viewTitle: string, text: string | RegExp): Promise<string[]> {
-    await this.openContextMenu(await this.treeRow(viewTitle, text));
-    const titles = await this.menu.readEntries();
+    let titles: string[] = [];
+    let isComplete = false;
+    await retryInputUntil(
+      async () => {
+        await this.openContextMenu(await this.treeRow(viewTitle, text));
+        titles = await this.menu.readEntries();
+        assert.ok(await this.menu.isOpen(), 'the menu closed while it was read');
+        isComplete = true;
+      },
+      () => Promise.resolve(isComplete),
+    );
     await this.menu.close();
     return titles;
   }

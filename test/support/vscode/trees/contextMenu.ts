@@ -45,8 +45,9 @@ export class ContextMenu {
     const submenu = item.locator('.monaco-menu');
     await retryInputUntil(
       () => item.locator('> a').hover({ timeout: inputTimeoutMs }),
-      () => submenu.isVisible(),
+      async () => (await submenu.isVisible()) || !(await this.isOpen()),
     );
+    assert.ok(await this.isOpen(), `the menu closed before "${title}" was opened`);
     return submenu;
   }
 
@@ -85,6 +86,6 @@ function itemOf(menu: Locator, title: string): Locator {
 
 async function readTitles(menu: Locator): Promise<string[]> {
   const labels = menu.locator(`${ownItems} > a > .action-label`);
-  await labels.first().waitFor();
+  await labels.first().waitFor({ timeout: inputTimeoutMs });
   return await labels.allInnerTexts();
 }
