@@ -88,10 +88,12 @@ export class VscodePage extends VscodePrompts {
 
   /** Chooses an entry of a tree row's context menu or of one of its submenus. */
   async runContextMenuEntry(viewTitle: string, text: string | RegExp, entry: string): Promise<void> {
-    await this.rowCommands.invoke(async () => {
-      await this.openContextMenu(await this.treeRow(viewTitle, text));
-      await this.chooseMenuEntry(entry);
-    });
+    await this.rowCommands.invoke(() =>
+      this.withMenu(
+        async () => this.openContextMenu(await this.treeRow(viewTitle, text)),
+        (menu) => menu.choose(entry),
+      ),
+    );
   }
 
   /** Opens the context menu of a row. If another row moves under the pointer just before the click, it clicks again. */
@@ -106,16 +108,33 @@ export class VscodePage extends VscodePrompts {
     );
   }
 
-  /** Chooses an entry of the menu in a view's title bar. VS Code closes that menu whenever it renders the title bar. */
+  /** Chooses an entry of the menu in a view's title bar. */
   async runTitleMenuEntry(viewTitle: string, entry: string): Promise<void> {
-    let isChosen = false;
-    await retryInputUntil(
+    await this.withMenu(
       async () => {
         if (!(await this.menu.isOpen())) await this.clickTitleButton(viewTitle, 'More Actions');
-        await this.menu.choose(entry);
-        isChosen = true;
       },
-      () => Promise.resolve(isChosen),
+      (menu) => menu.choose(entry),
+    );
+  }
+
+  /**
+   * Opens a menu and runs `use`, and retries both until `use` succeeds. VS Code closes a menu whenever it lays out the
+   * window, for example to show a banner, and closes the menu of a title bar whenever it renders that bar.
+   *
+   * An entry is never chosen twice: if {@link ContextMenu.choose} fails after its key press, the retries have timed out.
+   */
+  private async withMenu(open: () => Promise<void>, use: (menu: ContextMenu) => Promise<void>): Promise<void> {
+    // The short timeout leaves time to open the menu again.
+    const menu = new ContextMenu(this.page, inputTimeoutMs);
+    let isDone = false;
+    await retryInputUntil(
+      async () => {
+        await open();
+        await use(menu);
+        isDone = true;
+      },
+      () => Promise.resolve(isDone),
     );
   }
 
@@ -139,21 +158,15 @@ export class VscodePage extends VscodePrompts {
     await this.menu.choose(entry);
   }
 
-  /**
-   * Returns the entries of a tree row's context menu from top to bottom. Each submenu is replaced with its entries.
-   * VS Code closes a menu whenever it lays out the window, for example to show a banner. The menu is then opened again.
-   */
+  /** Returns the entries of a tree row's context menu from top to bottom. Each submenu is replaced with its entries. */
   async readMenuEntries(viewTitle: string, text: string | RegExp): Promise<string[]> {
     let titles: string[] = [];
-    let isComplete = false;
-    await retryInputUntil(
-      async () => {
-        await this.openContextMenu(await this.treeRow(viewTitle, text));
-        titles = await this.menu.readEntries();
-        assert.ok(await this.menu.isOpen(), 'the menu closed while it was read');
-        isComplete = true;
+    await this.withMenu(
+      async () => this.openContextMenu(await this.treeRow(viewTitle, text)),
+      async (menu) => {
+        titles = await menu.readEntries();
+        assert.ok(await menu.isOpen(), 'the menu closed while it was read');
       },
-      () => Promise.resolve(isComplete),
     );
     await this.menu.close();
     return titles;

@@ -1,11 +1,16 @@
 import assert from 'node:assert/strict';
 import type { Locator, Page } from 'playwright-core';
+import { waitTimeoutMs } from '../../waitTimeout';
 import { retryInputUntil } from '../retryInputUntil';
 import { inputTimeoutMs } from '../vscodeWindow';
 
 /** Page object for the open context menu and its submenus. */
 export class ContextMenu {
-  constructor(private readonly page: Page) {}
+  /** @param renderTimeoutMs Timeout in milliseconds for the entries of a menu to appear. */
+  constructor(
+    private readonly page: Page,
+    private readonly renderTimeoutMs = waitTimeoutMs,
+  ) {}
 
   isOpen(): Promise<boolean> {
     return this.topLevel.isVisible();
@@ -13,7 +18,7 @@ export class ContextMenu {
 
   /**
    * Chooses an entry of the menu or of one of its submenus. Uses the keyboard, because a menu ignores clicks for its
-   * first 100 ms.
+   * first 100 ms. Once the key is pressed, it fails only if the menu is still open after `waitTimeoutMs`.
    */
   async choose(title: string): Promise<void> {
     const item = itemOf(await this.openMenuWith(title), title);
@@ -31,11 +36,11 @@ export class ContextMenu {
 
   /** Returns the titles from top to bottom. Each submenu is replaced with its entries. */
   async readEntries(): Promise<string[]> {
-    const titles = await readTitles(this.topLevel);
+    const titles = await this.readTitles(this.topLevel);
     const submenus = await this.readSubmenuTitles();
     const entries: string[] = [];
     for (const title of titles)
-      entries.push(...(submenus.includes(title) ? await readTitles(await this.openSubmenu(title)) : [title]));
+      entries.push(...(submenus.includes(title) ? await this.readTitles(await this.openSubmenu(title)) : [title]));
     return entries;
   }
 
@@ -57,15 +62,21 @@ export class ContextMenu {
   }
 
   private async openMenuWith(title: string): Promise<Locator> {
-    const titles = await readTitles(this.topLevel);
+    const titles = await this.readTitles(this.topLevel);
     if (titles.includes(title)) return this.topLevel;
     for (const each of await this.readSubmenuTitles()) {
       const submenu = await this.openSubmenu(each);
-      const entries = await readTitles(submenu);
+      const entries = await this.readTitles(submenu);
       if (entries.includes(title)) return submenu;
       titles.push(...entries);
     }
     throw new Error(`the menu has no entry "${title}", only: ${titles.join(', ')}`);
+  }
+
+  private async readTitles(menu: Locator): Promise<string[]> {
+    const labels = menu.locator(`${ownItems} > a > .action-label`);
+    await labels.first().waitFor({ timeout: this.renderTimeoutMs });
+    return await labels.allInnerTexts();
   }
 
   private readSubmenuTitles(): Promise<string[]> {
@@ -82,10 +93,4 @@ const ownItems = '> .monaco-action-bar > .actions-container > .action-item';
 
 function itemOf(menu: Locator, title: string): Locator {
   return menu.locator(ownItems).filter({ has: menu.page().getByText(title, { exact: true }) });
-}
-
-async function readTitles(menu: Locator): Promise<string[]> {
-  const labels = menu.locator(`${ownItems} > a > .action-label`);
-  await labels.first().waitFor({ timeout: inputTimeoutMs });
-  return await labels.allInnerTexts();
 }
