@@ -72,7 +72,6 @@ export async function openOriginal(
   const archive = await openArchiveBytes(archivePath, identity, signal);
   const messageCount = summary.messages + (summary.uncounted ?? 0);
   const yielder = new EventLoopYielder();
-  const readRanges = new Set<SequenceBounds | undefined>();
   let readCount = 0;
   const advance = async (count: number, passCount: number) => {
     readCount += count;
@@ -81,25 +80,21 @@ export async function openOriginal(
     await yielder.yieldIfDue();
     throwIfAborted(signal, `Rewriting ${archivePath}`);
   };
-  const withProgress = (block: ReusableBlock): ReusableBlock => {
-    const copyTo: ReusableBlock['copyTo'] = async (target) => {
+  const withProgress = (block: ReusableBlock): ReusableBlock => ({
+    ...block,
+    async copyTo(target, isSkippedInFirstPass) {
       await block.copyTo(target);
-      // The copy of a block that no pass has read accounts for all passes.
       const passCount = countPasses(block.format);
-      await advance(
-        (Number(block.lastSeq - block.firstSeq) + 1) * (readRanges.has(tracked) ? 1 : passCount),
-        passCount,
-      );
-    };
-    const tracked = { ...block, copyTo };
-    return tracked;
-  };
+      // The copy of a block that no pass has read accounts for all passes.
+      const coveredPasses = isSkippedInFirstPass ? passCount : 1;
+      await advance((Number(block.lastSeq - block.firstSeq) + 1) * coveredPasses, passCount);
+    },
+  });
   return {
     summary,
     consumers: observer.consumers,
     reusableBlocks: findReusableBlocks(index, archive).map(withProgress),
     async *readMessages(passCount, range) {
-      readRanges.add(range);
       const sections = index.sections.filter(
         ({ firstSeq, lastSeq }) => range === undefined || (firstSeq >= range.firstSeq && lastSeq <= range.lastSeq),
       );
