@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { statSync, writeFileSync } from 'node:fs';
 import type { MessageRecord } from '../../../../src/engine/archive/messages/messageRecord';
+import type { TransferProgress } from '../../../../src/engine/progress';
 import { openOriginal } from '../../../../src/engine/transfer/openOriginal';
 import type { MergeTask } from '../../../../src/engine/transfer/threads/incrementTasks';
 import type { RewriteTask } from '../../../../src/engine/transfer/threads/rewriteTask';
@@ -48,6 +49,18 @@ describe('rewriting a large V2 archive', function () {
     return transferRewrite(task, ignoreProgress, neverAborted, workerFile);
   }
 
+  /** Merges the given ranges of the named archives into the file `copy`. */
+  function merge(
+    rangesByName: Record<string, number[][]>,
+    state: MergeTask['state'],
+    emit: (progress: TransferProgress) => void = ignoreProgress,
+  ) {
+    const config = { name: 'S' };
+    const links = Object.entries(rangesByName).map(([name, ranges]) => ({ archivePath: temp(name), ranges }));
+    const task = { kind: 'merge', stream: 'S', config, sent: config, state, links, path: temp('copy'), format: 'v2' };
+    return transferMerge(task as unknown as MergeTask, emit, neverAborted, workerFile);
+  }
+
   /** The original is stored without compression, and its messages compress to almost nothing. */
   const countCopiedBlocks = () => Math.round(statSync(temp('copy')).size / (16 * mib));
 
@@ -90,33 +103,21 @@ describe('rewriting a large V2 archive', function () {
 
   it('reports progress up to the end of a merge that reads its blocks only once', async () => {
     writeArchive('base', createMessages(1, 48));
-    const config = { name: 'S' };
-    const links = [{ archivePath: temp('base'), sha256: undefined, ranges: [[1, 48]] }];
     const state = { messages: 48, num_subjects: 2, first_seq: 1, last_seq: 48, last_ts: '1970-01-01T00:00:48Z' };
-    const task = { kind: 'merge', stream: 'S', config, sent: config, state, links, path: temp('copy'), format: 'v2' };
     const reported: number[] = [];
-    await transferMerge(task as unknown as MergeTask, ({ bytes }) => reported.push(bytes), neverAborted, workerFile);
+    await merge({ base: [[1, 48]] }, state, ({ bytes }) => reported.push(bytes));
     assert.equal(reported.indexOf(statSync(temp('base')).size), reported.length - 1);
   });
 
   it('merges a chain without the deleted messages of its base, and copies the other blocks', async () => {
     writeArchive('base', createMessages(1, 48));
     writeArchive('increment', createMessages(49, 50));
-    const config = { name: 'S' };
-    const links = [
-      {
-        archivePath: temp('base'),
-        sha256: undefined,
-        ranges: [
-          [3, 34],
-          [36, 48],
-        ],
-      },
-      { archivePath: temp('increment'), sha256: undefined, ranges: [[49, 50]] },
+    const base = [
+      [3, 34],
+      [36, 48],
     ];
     const state = { messages: 47, num_subjects: 2, first_seq: 3, last_seq: 50, last_ts: '1970-01-01T00:00:50Z' };
-    const task = { kind: 'merge', stream: 'S', config, sent: config, state, links, path: temp('copy'), format: 'v2' };
-    const merged = await transferMerge(task as unknown as MergeTask, ignoreProgress, neverAborted, workerFile);
+    const merged = await merge({ base, increment: [[49, 50]] }, state);
     const all = [...(await readArchive('base')).messages, ...(await readArchive('increment')).messages];
     const expected = all.filter(({ seq }) => seq >= 3n && seq !== 35n);
     assert.deepEqual((await readArchive('copy')).messages, expected);
