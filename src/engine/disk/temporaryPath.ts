@@ -1,7 +1,7 @@
 import { tmpdir } from 'node:os';
 import { join, resolve, sep } from 'node:path';
 
-export const temporaryFolderPurposes = ['unpacked', 'rewritten', 'upload', 'download', 'drill'] as const;
+const temporaryFolderPurposes = ['unpacked', 'rewritten', 'upload', 'download', 'drill'] as const;
 /** The contents of a temporary folder: an unpacked tar file, rewritten archives, remote files, or a drill's store. */
 export type TemporaryFolderPurpose = (typeof temporaryFolderPurposes)[number];
 
