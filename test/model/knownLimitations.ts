@@ -211,6 +211,14 @@ export const limitations: readonly Limitation[] = [
       ((before.miscount ?? after.miscount) !== undefined || hasReportedBlockDamage(history)),
   },
   {
+    name: '2.9 can count fewer messages than it has, which makes a complete backup differ',
+    origin: is29,
+    isRare: true,
+    matches: (difference, { backedUp }) =>
+      countExtraMessages(difference, backedUp) === 0 &&
+      (backedUp.before.miscount ?? Infinity) < backedUp.before.messages.size,
+  },
+  {
     name: '2.9 can damage its own block, which fails the backup',
     origin: is29,
     isRare: true,
@@ -261,6 +269,20 @@ export const limitations: readonly Limitation[] = [
         backedUp.unrecordedRemovals.some((seq) => seq > message.seq && restored.messages.has(seq)) &&
         listConfigs(backedUp).some((config) => isOverLimit(message, config, restored))
       );
+    },
+  },
+  {
+    // `recoverMsgs` in filestore.go applies `max_msgs` first, so the restored stream can end up below that limit.
+    name: 'messages that reappear from a 2.9 snapshot count for max_msgs before the limit per subject removes them',
+    origin: is29,
+    isRare: true,
+    matches: (difference, { backedUp, planned, restored }) => {
+      const missing = parseMissingSequence(difference);
+      if (restored === undefined || planned?.trimmed !== true || !(missing < restored.firstSeq)) return false;
+      const reappeared = backedUp.unrecordedRemovals.filter((seq) => seq > missing);
+      const newerCount = reappeared.length + findKeptMessages(backedUp).filter(({ seq }) => seq > missing).length;
+      const { max_msgs: limit, max_msgs_per_subject: subjectLimit } = restored.config;
+      return reappeared.length > 0 && Number(subjectLimit) > 0 && Number(limit) > 0 && newerCount >= Number(limit);
     },
   },
   {

@@ -50,6 +50,7 @@ const miscount = fail('it does not match the state that the server reported');
 const damaged = fail('it is damaged: msgs/1.blk');
 const damageReport = 'delete message 1, refused: partial cache';
 const twoPerSubject = { max_msgs_per_subject: 2 };
+const twoLimits = { max_msgs: 3, max_msgs_per_subject: 2 };
 const interest = { retention: 'interest' };
 
 const boundaries: Record<string, Boundary> = {
@@ -241,6 +242,16 @@ const boundaries: Record<string, Boundary> = {
     inside: { origin: v29, backedUp: buildBackup({ ...buildStream(), miscount: 6 }, miscount) },
     outside: { 'a correct count': { backedUp: buildBackup(buildStream(), miscount) } },
   },
+  '2.9 can count fewer messages than it has, which makes a complete backup differ': {
+    inside: { origin: v29, backedUp: buildBackup({ ...buildStream(), miscount: 4 }, reappeared) },
+    outside: {
+      'a correct count': { backedUp: buildBackup(buildStream(), reappeared) },
+      'a higher count': { backedUp: buildBackup({ ...buildStream(), miscount: 6 }, reappeared) },
+      'a backup without a message': {
+        backedUp: buildBackup({ ...buildStream(), miscount: 4 }, { ...reappeared, messages: 4 }),
+      },
+    },
+  },
   '2.9 can damage its own block, which fails the backup': {
     inside: { origin: v29, backedUp: buildBackup(buildStream(), damaged), history: ['recreate', damageReport] },
     outside: {
@@ -290,6 +301,25 @@ const boundaries: Record<string, Boundary> = {
     outside: {
       'a missing message within the limit': { restored: buildStream([1, 2], twoPerSubject) },
       'no reappeared message': { restored: buildStream([5], twoPerSubject) },
+    },
+  },
+  'messages that reappear from a 2.9 snapshot count for max_msgs before the limit per subject removes them': {
+    inside: {
+      origin: v29,
+      target: v29,
+      backedUp: buildBackup(buildStream([1, 5], twoLimits), reappeared, { unrecordedRemovals: [2, 3] }),
+      planned: trimmed,
+      restored: buildStream([5], twoLimits),
+    },
+    outside: {
+      'too few reappeared messages': {
+        backedUp: buildBackup(buildStream([1, 5], twoLimits), reappeared, { unrecordedRemovals: [2] }),
+      },
+      'no limit per subject': {
+        backedUp: buildBackup(buildStream([1, 5], { max_msgs: 3 }), reappeared, { unrecordedRemovals: [2, 3] }),
+        restored: buildStream([5], { max_msgs: 3 }),
+      },
+      'a missing message after a restored one': { restored: buildStream([1], twoLimits) },
     },
   },
   'a limit that was added later can remove more messages during a restore': {
