@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import { AckPolicy, type StreamConfig } from 'nats';
 import { backupConfiguration } from '../../../src/engine/jobs/configuration/backupConfiguration';
 import { buildFailbackSteps, buildPromotionSteps } from '../../../src/engine/jobs/recovery/promotionSteps';
@@ -108,7 +110,12 @@ describe("promotion of a mirror whose origin's servers are lost", () => {
       assert.deepEqual(messagesAfterPublish.slice(0, messageCount), before);
       assert.equal(messagesAfterPublish.length, messageCount + 2);
       // The origin's old data stays deleted even if its server comes back.
-      if (promotedName === 'MIRROR') started.push(await thirdServer?.restart());
+      if (promotedName === 'MIRROR' && thirdServer !== undefined) {
+        const returned = await thirdServer.restart();
+        started.push(returned);
+        const oldMessages = join(returned.storeDirectory, 'jetstream', '$G', 'streams', 'ORDERS', 'msgs', '1.blk');
+        await eventually(() => assert.ok(!existsSync(oldMessages), 'the server has deleted the old messages'));
+      }
       await runSteps(buildFailbackSteps(inspected, promotedName), targets);
       assert.deepEqual(await readMessages(url, 'ORDERS'), messagesAfterPublish);
       await publish(url, 1);

@@ -1,6 +1,7 @@
-import { isBackupError } from '../../errors';
+import { BackupError, isBackupError } from '../../errors';
 import type { StreamInfo } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
+import { orDenial } from '../../nats/api/orDenial';
 import { unavailableStreamError } from './streamAvailability';
 
 /**
@@ -12,10 +13,22 @@ import { unavailableStreamError } from './streamAvailability';
 export async function findAssignedStream(api: JetStreamApi, stream: string): Promise<StreamInfo | undefined> {
   const info = await api.findStream(stream);
   if (info !== undefined || !api.clustered) return info;
-  const names = await api.streamNames().catch((error: unknown): string[] => {
-    if (isBackupError(error) && error.code === 'permissionDenied') return [];
-    throw error;
-  });
-  if (names.includes(stream)) throw unavailableStreamError(stream);
+  const names = await orDenial(api.streamNames());
+  if (!isBackupError(names) && names.includes(stream)) throw unavailableStreamError(stream);
   return undefined;
+}
+
+/**
+ * Returns whether a server responds for a stream that has not been deleted. A server that returns to its cluster responds
+ * for the streams that were deleted in its absence until it has caught up, which takes about a second.
+ *
+ * @throws BackupError `timeout` if a server responds for a stream that the cluster does not list
+ */
+export async function hasLiveStream(api: JetStreamApi, stream: string): Promise<boolean> {
+  if ((await api.findStream(stream)) === undefined) return false;
+  if (!api.clustered) return true;
+  const names = await orDenial(api.streamNames());
+  if (isBackupError(names) || names.includes(stream)) return true;
+  const text = `The cluster has deleted stream ${stream}, but one of its servers still responds for it. Wait until all servers have caught up, and try again.`;
+  throw new BackupError('timeout', text);
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { BackupError } from '../../../../src/engine/errors';
 import { restoreOriginalSubjects } from '../../../../src/engine/jobs/delete/intake/intakePause';
-import { findAssignedStream } from '../../../../src/engine/jobs/run/findAssignedStream';
+import { findAssignedStream, hasLiveStream } from '../../../../src/engine/jobs/run/findAssignedStream';
 import type { JetStreamApi } from '../../../../src/engine/nats/api/jetstreamApi';
 
 /** Returns an API that replies "not found" for every stream, and replies to a request for the stream names with `names`. */
@@ -41,5 +41,22 @@ describe('a stream that the server reports as not found', () => {
 
   it('counts as deleted on a standalone server, without a request for the stream names', async () => {
     assert.equal(await findAssignedStream(createApi(timeout, false), 'ORDERS'), undefined);
+  });
+});
+
+describe('a stream that a server responds for', () => {
+  const hasOrders = (...args: Parameters<typeof createApi>) =>
+    hasLiveStream(Object.assign(createApi(...args), { findStream: () => Promise.resolve({}) }), 'ORDERS');
+
+  it('is neither live nor gone while the cluster does not list its name', async () => {
+    await assert.rejects(hasOrders(['OTHER']), { code: 'timeout', message: /has deleted stream ORDERS/ });
+  });
+
+  it('is live if the user lacks permission to list the stream names', async () => {
+    assert.equal(await hasOrders(new BackupError('permissionDenied', 'Denied.')), true);
+  });
+
+  it('is live on a standalone server, regardless of the stream names', async () => {
+    assert.equal(await hasOrders([], false), true);
   });
 });

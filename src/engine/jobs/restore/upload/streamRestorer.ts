@@ -29,6 +29,7 @@ import {
 } from '../plan/restorePlan';
 import { isSmallUpload } from './restoreScheduler';
 import { stopCreatorAdvice } from '../../run/emptyStreams';
+import { hasLiveStream } from '../../run/findAssignedStream';
 import type { RunMeter } from '../../run/runMeter';
 import type { ServerLockHandle } from '../../run/serverLock';
 import type {
@@ -153,10 +154,10 @@ export class StreamRestorer {
       throwIfAborted(this.ctx.signal, description);
       // The plan may be minutes old. A stream that was created since then must not be mistaken for the leftover of a
       // failure.
-      const existing = await retryRequest(this.api.connection, description, this.ctx.signal, () =>
-        this.api.findStream(stream),
+      const exists = await retryRequest(this.api.connection, description, this.ctx.signal, () =>
+        hasLiveStream(this.api, stream),
       );
-      if (existing !== undefined) {
+      if (exists) {
         throw new BackupError('streamExists', `Stream ${stream} already exists`, { serverCode: 10058 });
       }
       throwIfAborted(this.ctx.signal, description);

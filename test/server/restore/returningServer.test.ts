@@ -1,0 +1,58 @@
+import assert from 'node:assert/strict';
+import { mock } from 'node:test';
+import { planRestore } from '../../../src/engine/jobs/restore/plan/planRestore';
+import { uploadStreams } from '../../../src/engine/jobs/restore/upload/uploadStreams';
+import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
+import { withApi } from '../../../src/engine/jobs/delete/withApi';
+import { neverAborted } from '../../../src/engine/util/async/abort';
+import { useTempDir } from '../../support/disk/tempDir';
+import { backupRequest, finishRun, plainSettings, restoreRequest, runBackup } from '../../support/engine/engineRun';
+import { eventually } from '../../support/eventually';
+import { eachCluster } from '../../support/servers/cluster';
+import { deleteStream, withClient } from '../../support/streams/sampleStreams';
+
+// A real server does this for about a second, and its reply races with that of the cluster. The tests replay its reply.
+eachCluster('a restore while a returning server responds for the deleted stream', (cluster) => {
+  const temp = useTempDir();
+  afterEach(() => mock.restoreAll());
+
+  /** Creates a stream with one message. */
+  const createStream = (name: string) =>
+    withClient(cluster().url, async (_, jsm) => {
+      await jsm.streams.add({ name, subjects: [name] });
+      await publish(name);
+    });
+  const publish = (subject: string) =>
+    withClient(cluster().url, (nc) => eventually(() => nc.jetstream().publish(subject, 'order')));
+
+  /** Backs up and deletes a stream with two messages, and plans its restore. `outdated` is its info after one message. */
+  async function prepareRestore(name: string) {
+    const settings = plainSettings(cluster().url);
+    await createStream(name);
+    const outdated = await withApi({ settings }, neverAborted, (api) => api.streamInfo(name));
+    await publish(name);
+    const { result } = await runBackup(backupRequest(settings, temp(name), { streams: [name] }));
+    await deleteStream(cluster().url, name);
+    const request = restoreRequest(settings, result.directory ?? '');
+    const plan = (await finishRun((ctx) => planRestore(request, ctx))).result;
+    const restore = async () => (await finishRun((ctx) => uploadStreams(request, plan, ctx))).result.streams[0];
+    return { outdated, restore };
+  }
+
+  for (const [index, step] of ['the check of the name', 'the comparison'].entries()) {
+    it(`succeeds if that server answers ${step}`, async () => {
+      const { outdated, restore } = await prepareRestore(`ORDERS${index}`);
+      const streamInfo = mock.method(JetStreamApi.prototype, 'streamInfo');
+      streamInfo.mock.mockImplementationOnce(() => Promise.resolve(outdated), index);
+      const result = await restore();
+      assert.deepEqual([result?.error, result?.compared, result?.actual?.messages], [undefined, 'equal', 2]);
+    });
+  }
+
+  it('fails if another client has really created the stream', async () => {
+    const { restore } = await prepareRestore('TAKEN');
+    await createStream('TAKEN');
+    const result = await restore();
+    assert.deepEqual([result?.error?.code, result?.leftBehind], ['streamExists', 'nothing']);
+  });
+});
