@@ -136,7 +136,7 @@ function checkMovingPosition(
   const isPurged = ledger.purgedBySubject.has(saved.name);
   const deleted = { ...saved, delivered: end, ack_floor: isPurged ? end : saved.ack_floor };
   const latest = normalizePositions(afterBackup ?? deleted, restored);
-  const resumeSeq = wasRecreated(saved, backedUp) ? findResumeSequence(saved) : saved.ack_floor.stream_seq;
+  const resumeSeq = wasRecreated(saved, backedUp) ? findResumeSequence(saved) : Infinity;
   const minSeq = before.consumers.has(saved.name)
     ? Math.min(resumeSeq, saved.ack_floor.stream_seq, restored.lastSeq)
     : 0;

@@ -18,7 +18,10 @@ export function hasReportedBlockDamage(history: readonly string[]): boolean {
     .some((step) => /refused: (sequence numbers for cache load|partial cache|no message cache)/.test(step));
 }
 
-/** Follows the record lengths in a block of the server's own store, independently of the engine. */
+/**
+ * Follows the record lengths and sequences in a block of a 2.9 server's own store, independently of the engine. A gap is
+ * damage, because that server finds a record by its position (`cacheLookup` in filestore.go).
+ */
 export function isBlockDamagedOnDisk(server: Store, stream: string, block: string): boolean {
   const path = join(streamFolderOf(server, stream), block);
   return existsSync(path) && readBlock(readFileSync(path)).isDamaged;
@@ -55,15 +58,20 @@ function readIfPresent(path: string): Buffer {
 function readBlock(bytes: Buffer): { sequences: number[]; isDamaged: boolean } {
   const sequences: number[] = [];
   let offset = 0;
+  let nextSeq: bigint | undefined;
+  let hasGap = false;
   while (offset + minRecordBytes <= bytes.length) {
     const length = bytes.readUInt32LE(offset) & 0x7fff_ffff;
     if (length < minRecordBytes) break;
     // The highest bit marks an erased record.
     const seq = bytes.readBigInt64LE(offset + 4);
     if (seq > 0n) sequences.push(Number(seq));
+    const storedSeq = BigInt.asUintN(63, seq);
+    hasGap ||= nextSeq !== undefined && storedSeq > nextSeq;
+    nextSeq = storedSeq === 0n ? undefined : storedSeq + 1n;
     offset += length;
   }
-  return { sequences, isDamaged: offset !== bytes.length };
+  return { sequences, isDamaged: hasGap || offset !== bytes.length };
 }
 
 /** Decodes the index of a block, as `readIndexInfo` in the server's filestore.go does. */
