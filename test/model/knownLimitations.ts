@@ -214,9 +214,11 @@ export const limitations: readonly Limitation[] = [
     name: '2.9 can count fewer messages than it has, which makes a complete backup differ',
     origin: is29,
     isRare: true,
-    matches: (difference, { backedUp }) =>
-      countExtraMessages(difference, backedUp) === 0 &&
-      (backedUp.before.miscount ?? Infinity) < backedUp.before.messages.size,
+    matches: (difference, context) => {
+      const { miscount = Infinity, messages } = context.backedUp.before;
+      const isComplete = countExtraMessages(difference, context.backedUp) === 0;
+      return isComplete && miscount < messages.size && isReappearanceReported(context);
+    },
   },
   {
     name: '2.9 can damage its own block, which fails the backup',

@@ -17,7 +17,7 @@ import { groupDigits } from '../../../util/text/groupDigits';
 import { poll } from '../../../util/async/retry';
 
 /**
- * Time without progress after which differences are final. A cluster proposes restored consumers one by one
+ * Time without progress after which consumer differences are final. A cluster proposes restored consumers one by one
  * after its success reply, and a consumer shows no position until it has a leader.
  */
 const consumerSettleTimeoutMs = 10_000;
@@ -102,8 +102,6 @@ async function readAndCompareOnce(
     explained: [...messages.explained, ...explainLostLastSequence(upload, state)],
     earlyConsumers: [],
   };
-  // A server that has just returned to its cluster can reply for a deleted stream of the same name.
-  const unsettledMessages = messages.lost ? 0 : messages.differences.length;
   if (isUnlisted) {
     const unchecked =
       messages.notComparedBecause === undefined
@@ -112,13 +110,13 @@ async function readAndCompareOnce(
     const notComparedBecause =
       `${unchecked}: the backup has ${expected.consumers}, and the server ` +
       `reports ${state.consumerCount}. ${listing.message}`;
-    return { comparison: { ...comparison, notComparedBecause }, unsettled: unsettledMessages };
+    return { comparison: { ...comparison, notComparedBecause }, unsettled: 0 };
   }
   const ageMs = performance.now() - reply.recoveryStartTime;
   const { differences, explained, earlyConsumers, unsettled } = compareConsumers(expected, upload, info, listed, ageMs);
   comparison.differences.push(...differences);
   comparison.explained.push(...explained);
-  return { comparison: { ...comparison, earlyConsumers }, unsettled: unsettled + unsettledMessages };
+  return { comparison: { ...comparison, earlyConsumers }, unsettled };
 }
 
 /**
