@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
+import { BackupError } from '../../../src/engine/errors';
 import { planRestore } from '../../../src/engine/jobs/restore/plan/planRestore';
 import { uploadStreams } from '../../../src/engine/jobs/restore/upload/uploadStreams';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
@@ -40,7 +41,7 @@ eachCluster('a restore while a returning server responds for the deleted stream'
   }
 
   for (const [index, step] of ['the check of the name', 'the comparison'].entries()) {
-    it(`succeeds if that server answers ${step}`, async () => {
+    it(`succeeds if that server responds to ${step}`, async () => {
       const { outdated, restore } = await prepareRestore(`ORDERS${index}`);
       const streamInfo = mock.method(JetStreamApi.prototype, 'streamInfo');
       streamInfo.mock.mockImplementationOnce(() => Promise.resolve(outdated), index);
@@ -48,6 +49,16 @@ eachCluster('a restore while a returning server responds for the deleted stream'
       assert.deepEqual([result?.error, result?.compared, result?.actual?.messages], [undefined, 'equal', 2]);
     });
   }
+
+  it('reports missing messages even if later replies have more', async () => {
+    const { outdated, restore } = await prepareRestore('GROWN');
+    const grown = { ...outdated, state: { ...outdated.state, messages: 3, lastSeq: 3n } };
+    const streamInfo = mock.method(JetStreamApi.prototype, 'streamInfo', () => Promise.resolve(grown));
+    streamInfo.mock.mockImplementationOnce(() => Promise.reject(new BackupError('streamNotFound', 'Not found.')), 0);
+    streamInfo.mock.mockImplementationOnce(() => Promise.resolve(outdated), 1);
+    const result = await restore();
+    assert.deepEqual([result?.compared, result?.actual?.messages], ['differs', 1]);
+  });
 
   it('fails if another client has really created the stream', async () => {
     const { restore } = await prepareRestore('TAKEN');

@@ -48,12 +48,12 @@ describe('a stream that a server responds for', () => {
   const hasOrders = (...args: Parameters<typeof createApi>) =>
     hasLiveStream(Object.assign(createApi(...args), { findStream: () => Promise.resolve({}) }), 'ORDERS');
 
-  it('is neither live nor gone while the cluster does not list its name', async () => {
+  it('causes a timeout while the cluster does not list its name', async () => {
     await assert.rejects(hasOrders(['OTHER']), { code: 'timeout', message: /has deleted stream ORDERS/ });
   });
 
-  it('is live if the user lacks permission to list the stream names', async () => {
-    assert.equal(await hasOrders(new BackupError('permissionDenied', 'Denied.')), true);
+  it('is live if the request for the stream names fails', async () => {
+    assert.equal(await hasOrders(new BackupError('timeout', 'No reply.')), true);
   });
 
   it('is live on a standalone server, regardless of the stream names', async () => {

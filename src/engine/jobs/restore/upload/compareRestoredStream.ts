@@ -8,6 +8,7 @@ import { compareConsumers } from './compareConsumers';
 import { diffValues } from './diffValues';
 import { findRollup } from './findRollup';
 import { explainMessageDifference, type RestoredStream } from './messageCauses';
+import { readRestoredInfo } from './readRestoredInfo';
 import type { PlannedUpload } from '../plan/restorePlan';
 import { hasLostLastSequence } from '../../run/announcedState';
 import { hasNoConsumers } from '../../run/hasNoConsumers';
@@ -84,7 +85,7 @@ async function readAndCompareOnce(
   const { summary, config: sent } = upload;
   // Read the stream before its consumers, so that the consumer positions account for every message that has been
   // removed.
-  const info = await api.streamInfo(sent.name);
+  const info = await readRestoredInfo(api, sent.name, reply.state);
   const { state } = info;
   const listing = hasNoConsumers(api, info) ? [] : await orDenial(api.listConsumers(sent.name));
   const isUnlisted = isBackupError(listing) && expected.consumers + state.consumerCount > 0;
