@@ -14,6 +14,13 @@ import { withClient } from '../../support/streams/sampleStreams';
 
 const backupCount = Number(process.env['JETSTREAM_TEST_BUSY_BACKUPS'] ?? 3);
 
+/**
+ * Reports of the two faults of servers before 2.15: a snapshot that cannot be extended, and a block that every attempt
+ * skips. The second occurs because `removeMsgBlock` in filestore.go shifts the list that `streamSnapshot` is reading.
+ */
+const reportedServerFault =
+  /^incomplete: .*requires nats-server 2\.15 or later|^(incomplete|failed): .*Servers before 2\.15 skip a block/;
+
 eachServer('backups of a bucket that is written all the time', (server, version) => {
   const folder = useTempDir();
 
@@ -40,7 +47,7 @@ eachServer('backups of a bucket that is written all the time', (server, version)
           const { directory = '', streams } = result;
           const { status, details } = assessBackup(result);
           if (status !== 'ok') {
-            assert.match(`${status}: ${details.join(' ')}`, /^incomplete: .*requires nats-server 2\.15 or later/);
+            assert.match(`${status}: ${details.join(' ')}`, reportedServerFault);
             continue;
           }
           totals.complete += 1;
@@ -102,7 +109,7 @@ eachServer('backups of a bucket that is written all the time', (server, version)
       );
       assert.equal(lost, 0);
       // Snapshots before 2.15 can omit the chunks of a replaced object and cannot be extended, so those backups are
-      // reported as incomplete. This is common on 2.9.10 and rare on later versions.
+      // reported as incomplete or failed. This is common on 2.9.10 and rare on later versions.
       if (isServerVersionAtLeast(version, 15)) assert.equal(complete, backupCount);
       else if (version !== '2.9.10') assert.ok(complete > 0, 'every backup was incomplete');
     });
