@@ -45,9 +45,12 @@ for (const version of natsServerVersions) {
     it('reports the true state after a removal that the server could not place, and recovers as advised', async () => {
       const { messages } = await remove(await assessOrders('waitsForPeerRemoval', false));
       assert.match(messages.join(), /10075.* No other server can host the replica/);
-      const { orders } = await assessOrders('noFreeServer');
       const hasShrunk = !serverRules(version).refusedRemovalKeepsPeer;
-      assert.equal(orders.peers.length, hasShrunk ? 2 : 3);
+      // The server replies before the cluster applies the change (`removePeerFromStreamLocked` in jetstream_cluster.go).
+      await eventually(async () => {
+        const { orders } = await assessOrders('noFreeServer');
+        assert.equal(orders.peers.length, hasShrunk ? 2 : 3);
+      });
 
       await deployment.startServer('n5', ['az:3']);
       if (!hasShrunk) await remove(await assessOrders('waitsForPeerRemoval'));
