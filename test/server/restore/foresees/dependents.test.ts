@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { StorageType, type StreamConfig } from 'nats';
 import { planRestore } from '../../../../src/engine/jobs/restore/plan/planRestore';
+import type { PlannedStream } from '../../../../src/engine/jobs/restore/plan/restorePlan';
 import { uploadStreams } from '../../../../src/engine/jobs/restore/upload/uploadStreams';
 import { useTempDir } from '../../../support/disk/tempDir';
 import {
@@ -169,6 +170,27 @@ eachServer('the restore of a stream that is mirrored or sourced', (server, versi
       /^ALL .* ALL will never receive new messages .* sequences 6 to 7\b.* opt_start_seq 6 on source ORDERS of ALL before the restore/,
     );
   });
+
+  for (const order of [['ORDERS', 'MIRROR'] as const, ['MIRROR', 'ORDERS'] as const]) {
+    it(`warns if a mirror from another backup is ahead of its origin, and ${order[0]} is replaced first`, async () => {
+      await addStream({ name: 'MIRROR', mirror: { name: 'ORDERS' } });
+      const older = await backUp('ORDERS');
+      await publish(6, 8);
+      await waitForOrder('MIRROR', 8);
+      const sets = { ORDERS: older, MIRROR: await backUp('MIRROR') };
+      await deleteStream(server().url, order[1]);
+      const before: PlannedStream[] = [];
+      for (const name of order) {
+        const request = restoreRequest(settings(), sets[name], { existing: 'replace', before });
+        before.push(...(await finishRun((ctx) => planRestore(request, ctx))).result.streams);
+      }
+      assert.equal(before[0]?.action, 'replace');
+      assert.match(
+        before[1]?.warnings.join('\n') ?? '',
+        /^MIRROR has read ORDERS up to sequence 8.*only the configuration of MIRROR/m,
+      );
+    });
+  }
 
   it('warns if a mirror or sourcing stream in the same restore is ahead of the restored origin', async () => {
     await addStream({ name: 'MIRROR', mirror: { name: 'ORDERS' } });

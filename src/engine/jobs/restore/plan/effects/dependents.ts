@@ -6,7 +6,7 @@ import { bigintOf } from '../../../../nats/api/replies';
 import type { ServerRules } from '../../../../nats/api/serverRules';
 import { readSourcePosition } from '../../../../nats/api/sourcePosition';
 import { inParallel } from '../../../../util/async/inParallel';
-import type { PlannedStream, PlannedUpload } from '../restorePlan';
+import { uploadsOf, type PlannedStream, type PlannedUpload } from '../restorePlan';
 import {
   describeFullRecopy,
   adviseRecreatingDependent,
@@ -72,10 +72,6 @@ export async function addDependentWarnings(
 
 function filterMirrorsAndSourcingStreams<T extends Pick<StreamInfo, 'config'>>(streams: readonly T[]): T[] {
   return streams.filter(({ config }) => originStreamNamesOf(config).length > 0);
-}
-
-function uploadsOf(planned: readonly PlannedStream[]): PlannedUpload[] {
-  return planned.flatMap(({ action, upload }) => (action === 'restore' && upload !== undefined ? [upload] : []));
 }
 
 async function collectLiveDependentWarnings(
