@@ -60,7 +60,7 @@ export function updateHash(at: u32, size: u32, isLast: bool): u64 {
       high = v128.load(at, 16);
       at += 32;
     } else if (remainderBytes !== 0) {
-      const count = i64x2.splat(((<u64>remainderBytes) << 32) | (<u64>remainderBytes));
+      const count = i64x2.splat(((<u64>remainderBytes) << 32) | <u64>remainderBytes);
       v0Low = i64x2.add(v0Low, count);
       v0High = i64x2.add(v0High, count);
       v1Low = rotateLanesLeft(v1Low, remainderBytes);
@@ -79,7 +79,7 @@ export function updateHash(at: u32, size: u32, isLast: bool): u64 {
         if (trailingBytes !== 0) {
           const from = at + (remainderBytes & ~3);
           const bytes =
-            (<u32>load<u8>(from)) |
+            <u32>load<u8>(from) |
             ((<u32>load<u8>(from + (trailingBytes >>> 1))) << 8) |
             ((<u32>load<u8>(from + trailingBytes - 1)) << 16);
           high = i32x4.replace_lane(high, 0, bytes);

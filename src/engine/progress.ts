@@ -97,6 +97,7 @@ export interface RunProgress {
 
 /** A log message or the progress of an operation. */
 export type RunEvent =
-  { kind: 'message'; level: 'info' | 'warning' | 'error'; text: string } | { kind: 'progress'; progress: RunProgress };
+  | { kind: 'message'; level: 'info' | 'warning' | 'error'; text: string }
+  | { kind: 'progress'; progress: RunProgress };
 
 export type Emit = (event: RunEvent) => void;

@@ -49,7 +49,12 @@ type ScreenCommandName = (typeof screenCommandNames)[number];
 
 /** Commands of a plan document. */
 export type PlanCommandName =
-  'applyPlan' | 'applyPlanCreations' | 'cancelPlan' | 'showPlanDifferences' | 'togglePlanUpdates' | 'undoPlan';
+  | 'applyPlan'
+  | 'applyPlanCreations'
+  | 'cancelPlan'
+  | 'showPlanDifferences'
+  | 'togglePlanUpdates'
+  | 'undoPlan';
 
 /**
  * Commands of a messages document. They appear above the messages, and in the Command Palette for the active document.
@@ -262,7 +267,8 @@ export type BucketTarget = {
   /** Whether to read from the server even if a large reply could close a leaf node connection. */
   readonly force?: boolean;
 } & (
-  { readonly source: string; readonly context?: string } | { readonly source?: undefined; readonly context: string }
+  | { readonly source: string; readonly context?: string }
+  | { readonly source?: undefined; readonly context: string }
 );
 
 /** A key or object. */

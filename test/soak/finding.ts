@@ -1,6 +1,11 @@
 /** Kinds of invariant violation. Any violation fails the soak test. */
 export type ViolationKind =
-  'false success' | 'lost messages' | 'stream of others deleted' | 'lost set' | 'no result' | 'left-over';
+  | 'false success'
+  | 'lost messages'
+  | 'stream of others deleted'
+  | 'lost set'
+  | 'no result'
+  | 'left-over';
 
 export interface Finding {
   broken: ViolationKind;

@@ -6,7 +6,15 @@ import { renderFieldChange, formatPlanValue } from './planValues';
 
 /** The section of a plan document that lists a stream or consumer, according to its planned action or its outcome. */
 export type PlanSection =
-  'failed' | 'refused' | 'update' | 'updated' | 'create' | 'created' | 'notSent' | 'differs' | 'unchanged';
+  | 'failed'
+  | 'refused'
+  | 'update'
+  | 'updated'
+  | 'create'
+  | 'created'
+  | 'notSent'
+  | 'differs'
+  | 'unchanged';
 
 export interface PlanEntry {
   part: PlanSection;

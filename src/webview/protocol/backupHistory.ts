@@ -18,7 +18,12 @@ export type Mark =
   | 'drillInconclusive';
 
 export type ActionName =
-  'restore' | 'restoreConfiguration' | 'browse' | 'compareWithLive' | 'compareBackups' | 'verify';
+  | 'restore'
+  | 'restoreConfiguration'
+  | 'browse'
+  | 'compareWithLive'
+  | 'compareBackups'
+  | 'verify';
 
 /** An event, or one stream at an event. The values are identifiers, and are never displayed. */
 export interface Point {

@@ -16,7 +16,16 @@ export type MapMessage =
 
 /** The shape next to a text. Each has its own outline, so that color is never the only difference. */
 export type Shape =
-  'leader' | 'current' | 'lagging' | 'offline' | 'simulated' | 'ok' | 'warning' | 'error' | 'notMet' | 'unknown';
+  | 'leader'
+  | 'current'
+  | 'lagging'
+  | 'offline'
+  | 'simulated'
+  | 'ok'
+  | 'warning'
+  | 'error'
+  | 'notMet'
+  | 'unknown';
 
 export interface Mark {
   shape: Shape;

@@ -6,7 +6,15 @@ import type { Note } from './note';
 export type RowAction = 'restore' | 'rename' | 'replace' | 'replaceEmpty' | 'update' | 'skip';
 
 export type FieldName =
-  'name' | 'subjects' | 'replicas' | 'cluster' | 'tags' | 'until' | 'filter' | 'outputs' | 'config';
+  | 'name'
+  | 'subjects'
+  | 'replicas'
+  | 'cluster'
+  | 'tags'
+  | 'until'
+  | 'filter'
+  | 'outputs'
+  | 'config';
 
 /** The position of a stream in the review, or `all` for the row that changes every stream. */
 export type RowId = number | 'all';

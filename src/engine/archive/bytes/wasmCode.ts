@@ -1,7 +1,7 @@
 // Written by `npm run wasm` from assembly/. Do not edit.
 
 /** SHA-256 of that source. */
-export const wasmSource = '508210f8c42234bc65a5a402ee9412ea51697cc3d123dc64541b632a9fe060a2';
+export const wasmSource = '1939a9c9dab7266d52d14aaaf7fbc36904655bc9c50ca128d3e8b5ecc669d6e5';
 
 /** The module, in base64. */
 export const wasmCode =

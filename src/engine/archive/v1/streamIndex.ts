@@ -68,7 +68,15 @@ export interface StreamIndex {
 }
 
 type ParseStep =
-  'head' | 'subject' | 'subjectPlace' | 'blockCount' | 'block' | 'deletedHead' | 'deletedNode' | 'tail' | 'end';
+  | 'head'
+  | 'subject'
+  | 'subjectPlace'
+  | 'blockCount'
+  | 'block'
+  | 'deletedHead'
+  | 'deletedNode'
+  | 'tail'
+  | 'end';
 
 /** The first seven numbers of the `index.db` header or of a block entry. */
 type SevenNumbers = [bigint, bigint, bigint, bigint, bigint, bigint, bigint];

@@ -19,7 +19,8 @@ export const maxConfigurationBytes = 1024 * 1024;
 
 /** Result of reading a file: the parsed configuration or a problem. */
 export type ConfigurationReadResult = { file: string } & (
-  { parsed: ParsedConfiguration; sha256: string } | { problem: ConfigurationProblem }
+  | { parsed: ParsedConfiguration; sha256: string }
+  | { problem: ConfigurationProblem }
 );
 
 /**

@@ -20,7 +20,9 @@ import { isSalvaged, type DataRestorePoint } from '../restorePoint';
  * limits the restore to streams that must be replaced although they have held messages.
  */
 export type RestoreAlternative =
-  { stream: string; source: string } | { before: string; replace?: string[] } | { exclude: string[] };
+  | { stream: string; source: string }
+  | { before: string; replace?: string[] }
+  | { exclude: string[] };
 
 /** The reasons for a choice of restore points, and the other ways to restore. */
 export interface Explanation {

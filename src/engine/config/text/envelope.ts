@@ -9,7 +9,8 @@ import { isObject } from '../../util/isObject';
  * A consumer envelope also names its stream.
  */
 type EnvelopeContents =
-  { kind: 'stream'; config: JsonObject } | { kind: 'consumer'; stream: string; config: JsonObject };
+  | { kind: 'stream'; config: JsonObject }
+  | { kind: 'consumer'; stream: string; config: JsonObject };
 
 /** Returns whether a JSON object is the envelope that `nats backup` wrote around each configuration until 2022. */
 export function isEnvelope({ type, configuration }: JsonObject): boolean {

@@ -7,7 +7,14 @@ export type CredentialsKind = 'none' | 'user' | 'token' | 'creds' | 'nkey' | 'jw
 
 /** Optional context settings other than the address and credentials. */
 export type OptionalContextSetting =
-  'ca' | 'clientCert' | 'tlsFirst' | 'socksProxy' | 'domain' | 'apiPrefix' | 'inboxPrefix' | 'description';
+  | 'ca'
+  | 'clientCert'
+  | 'tlsFirst'
+  | 'socksProxy'
+  | 'domain'
+  | 'apiPrefix'
+  | 'inboxPrefix'
+  | 'description';
 
 const fieldsByCredentialsKind: Readonly<Record<CredentialsKind, readonly string[]>> = {
   none: [],

@@ -23,7 +23,8 @@ export type LossEvidence = 'peersOffline' | 'noReply' | 'noQuorum' | 'unlisted';
 
 /** A stream that cannot be backed up, and that may be lost. */
 export type UnreachableStream =
-  { kind: 'peersOffline' | 'noReply' } | { kind: 'noQuorum' | 'unlisted'; info: StreamInfo };
+  | { kind: 'peersOffline' | 'noReply' }
+  | { kind: 'noQuorum' | 'unlisted'; info: StreamInfo };
 
 /** Whether a stream can be read, and if not, why. */
 export type StreamAvailability =

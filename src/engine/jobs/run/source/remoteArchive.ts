@@ -5,7 +5,8 @@ import { traitsOf } from '../../../storage/traits';
 
 /** The fields of a stream that describe its archive. */
 export type StreamArchive =
-  SourceStream | (Pick<SourceStream, 'name' | 'archivePath' | 'archiveBytes' | 'problem'> & Pick<RemoteFile, 'sha256'>);
+  | SourceStream
+  | (Pick<SourceStream, 'name' | 'archivePath' | 'archiveBytes' | 'problem'> & Pick<RemoteFile, 'sha256'>);
 
 export interface NamedArchive extends RemoteFile {
   stream: string;

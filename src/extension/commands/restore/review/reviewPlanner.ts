@@ -24,7 +24,8 @@ export interface PlanningEngine {
 
 /** The planned stream of a row and the plan that it is part of, or the reason why no plan could be created. */
 export type RowPlan =
-  { planned: PlannedStream; plan: RestorePlan; error?: never } | { planned?: never; error: BackupError };
+  | { planned: PlannedStream; plan: RestorePlan; error?: never }
+  | { planned?: never; error: BackupError };
 
 /**
  * Keeps a plan for each row while the user edits. Planning verifies archives, so a row is planned again only if its
