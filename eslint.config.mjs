@@ -1,5 +1,5 @@
-// ESLint rules. The allowed imports between modules are defined in scripts/arrows.txt, which
-// scripts/arrows.mjs enforces.
+// The lint rules that need no type information, which makes ESLint's cache safe. The rules that need types are in
+// .oxlintrc.json, and the allowed imports between modules are in scripts/arrows.txt.
 import js from '@eslint/js';
 import tseslint from 'typescript-eslint';
 
@@ -94,15 +94,11 @@ export default tseslint.config(
   // The AssemblyScript in assembly/ looks like TypeScript but has different types.
   { ignores: ['out/**', 'dist/**', 'node_modules/**', 'assembly/**'] },
   js.configs.recommended,
-  ...tseslint.configs.recommendedTypeChecked.map((config) => ({ ...config, files: ['**/*.ts'] })),
+  ...tseslint.configs.recommended.map((config) => ({ ...config, files: ['**/*.ts'] })),
   {
     files: ['**/*.ts'],
-    languageOptions: { parserOptions: { projectService: true, tsconfigRootDir: import.meta.dirname } },
     rules: {
       '@typescript-eslint/consistent-type-imports': 'error',
-      '@typescript-eslint/no-floating-promises': 'error',
-      '@typescript-eslint/switch-exhaustiveness-check': ['error', { considerDefaultExhaustiveForUnions: true }],
-      '@typescript-eslint/only-throw-error': 'error',
       'no-restricted-syntax': ['error', ...syntax],
       'max-lines': ['error', { max: 400, skipBlankLines: true, skipComments: true }],
       'no-console': 'error',

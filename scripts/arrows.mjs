@@ -1,13 +1,15 @@
 // Checks imports against the dependency diagram in scripts/arrows.txt. Fails on an import that the arrows do not allow, a
-// module that is missing from the diagram, or a circular import. Type-only imports count too.
+// module that is missing from the diagram, or a circular import. Type-only imports count too. The optional argument is
+// the root of another project to check.
 import { readFileSync, readdirSync } from 'node:fs';
-import { dirname, join, sep } from 'node:path';
-import { cruise } from 'dependency-cruiser';
+import { dirname, join, posix, sep } from 'node:path';
+import ts from 'typescript';
 
-const root = join(import.meta.dirname, '..');
+const root = process.argv[2] ?? join(import.meta.dirname, '..');
 const files = readdirSync(join(root, 'src'), { recursive: true, encoding: 'utf8' })
   .filter((name) => name.endsWith('.ts'))
   .map((name) => `src/${name.split(sep).join('/')}`);
+const fileSet = new Set(files);
 
 /**
  * Parses the diagram into a map from each module to the modules that it points to. The comment at the top of
@@ -55,35 +57,55 @@ function findReachableModules(moduleName) {
   return reached;
 }
 
+/**
+ * Returns the source files that a file imports, statically or dynamically.
+ * @param {string} file
+ */
+function readImports(file) {
+  const { importedFiles } = ts.preProcessFile(readFileSync(join(root, file), 'utf8'), true, true);
+  return importedFiles
+    .filter(({ fileName }) => fileName.startsWith('.'))
+    .map(({ fileName }) => posix.join(dirname(file), fileName).replace(/\.js$/, ''))
+    .flatMap((path) => [`${path}.ts`, posix.join(path, 'index.ts')].find((each) => fileSet.has(each)) ?? []);
+}
+
+/**
+ * Returns at least one cycle from each group of files that import each other.
+ * @param {Map<string, string[]>} imports
+ */
+function findCycles(imports) {
+  /** @type {string[][]} */
+  const cycles = [];
+  const visited = new Set();
+  /** @param {string} file @param {string[]} importers */
+  function visit(file, importers) {
+    if (importers.includes(file)) cycles.push([...importers.slice(importers.indexOf(file)), file]);
+    if (visited.has(file)) return;
+    visited.add(file);
+    for (const imported of imports.get(file) ?? []) visit(imported, [...importers, file]);
+  }
+  for (const file of imports.keys()) visit(file, []);
+  return cycles;
+}
+
 const arrows = readDiagram();
 /**
  * Returns the module of a file: the file itself if the diagram names it, otherwise its directory.
  * @param {string} file
  */
 const moduleOf = (file) => (arrows.has(file.slice(0, -3)) ? file.slice(0, -3) : dirname(file));
-/** @param {Set<string>} moduleNames */
-const buildFilePatterns = (moduleNames) =>
-  files.filter((file) => moduleNames.has(moduleOf(file))).map((file) => `^${file.replace('.', '\\.')}$`);
+const imports = new Map(files.map((file) => [file, readImports(file)]));
 
-const missingFromDiagram = new Set(files.map(moduleOf).filter((moduleName) => !arrows.has(moduleName)));
-const { output, exitCode } = await cruise(['src'], {
-  baseDir: root,
-  validate: true,
-  ruleSet: {
-    forbidden: [
-      { name: 'circular import', severity: 'error', from: {}, to: { circular: true } },
-      ...[...arrows.keys()].map((moduleName) => ({
-        name: 'import not allowed by the diagram',
-        severity: /** @type {const} */ ('error'),
-        from: { path: buildFilePatterns(new Set([moduleName])) },
-        to: { path: '^src/', pathNot: buildFilePatterns(findReachableModules(moduleName)) },
-      })),
-    ],
-  },
-  tsPreCompilationDeps: true,
-  doNotFollow: { path: 'node_modules' },
-  outputType: 'err',
-});
-for (const moduleName of missingFromDiagram) console.log(`  error ${moduleName} is missing from scripts/arrows.txt`);
-console.log(String(output).trim());
-process.exitCode = exitCode > 0 || missingFromDiagram.size > 0 ? 1 : 0;
+const problems = new Set(findCycles(imports).map((cycle) => `Circular import: ${cycle.join(' -> ')}`));
+for (const [file, importedFiles] of imports) {
+  if (!arrows.has(moduleOf(file))) {
+    problems.add(`${moduleOf(file)} is missing from scripts/arrows.txt`);
+    continue;
+  }
+  const allowed = findReachableModules(moduleOf(file));
+  for (const imported of importedFiles.filter((each) => !allowed.has(moduleOf(each))))
+    problems.add(`scripts/arrows.txt does not allow ${file} to import ${imported}`);
+}
+for (const problem of problems) console.error(problem);
+console.log(`arrows: ${problems.size} problems in the imports of ${files.length} files`);
+process.exitCode = problems.size > 0 ? 1 : 0;

@@ -4,7 +4,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { build } from 'esbuild';
-import { format, resolveConfig } from 'prettier';
+import { formatText } from './tools/formatText.mjs';
 import { mergeVersions } from './fields/merge.mjs';
 import { reflectServers } from './fields/reflect.mjs';
 import { messageOf, logStatus } from './tools/say.mjs';
@@ -58,7 +58,7 @@ async function writeSchemas() {
  * @param {string} text
  */
 async function writeFormattedFile(file, text) {
-  writeFileSync(file, await format(text, { ...(await resolveConfig(file)), filepath: file }));
+  writeFileSync(file, await formatText(file, text));
   logStatus(file, 'written');
 }
 

@@ -4,7 +4,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { format, resolveConfig } from 'prettier';
+import { formatText } from './tools/formatText.mjs';
 import { root } from './launch.mjs';
 import { runProgramOrThrow } from './tools/runProgram.mjs';
 import { messageOf, logStatus } from './tools/say.mjs';
@@ -47,7 +47,7 @@ try {
 
     /** The module, in base64. */
     export const wasmCode = '${readFileSync(file).toString('base64')}';`;
-  writeFileSync(target, await format(text, { ...(await resolveConfig(target)), filepath: target }));
+  writeFileSync(target, await formatText(target, text));
   logStatus(target, 'written');
 } catch (error) {
   console.error(messageOf(error));

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { build } from 'esbuild';
-import { format, resolveConfig } from 'prettier';
+import { formatText } from '../tools/formatText.mjs';
 
 /**
  * @typedef {{ type: string, short?: string, value?: string, help: string }} Flag
@@ -40,7 +40,7 @@ export async function renderGeneratedPages() {
       const end = page.indexOf(endMarker);
       if (start < 0 || end < start) throw new Error(`${path} lacks the comments around its generated part.`);
       const text = [page.slice(0, start) + startMarker, part, page.slice(end)].join('\n\n');
-      return { path, text: await format(text, { ...(await resolveConfig(path)), filepath: path }) };
+      return { path, text: await formatText(path, text) };
     }),
   );
 }

@@ -7,7 +7,7 @@ import { runTimed } from '../tools/say.mjs';
 /** Compiles the source and the tests into `out`, and bundles the product into `dist`. The tests need both. */
 export async function build() {
   removeStaleTests();
-  const compiler = join(root, 'node_modules', 'typescript', 'bin', 'tsc');
+  const compiler = join(root, 'node_modules', '@typescript', 'native', 'bin', 'tsc');
   await runTimed('build', 'tsc -b and the bundle', () =>
     Promise.all([
       runProgramOrThrow(process.execPath, [compiler, '-b'], { cwd: root }),

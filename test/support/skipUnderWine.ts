@@ -7,6 +7,7 @@ type MissingFeature =
   | 'taskkill /T'
   | 'git'
   | 'the Windows build of esbuild'
+  | 'the Windows builds of the linters'
   | 'renaming to another case';
 
 /**
