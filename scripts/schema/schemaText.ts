@@ -2,6 +2,7 @@ import type { ConfigurationKind } from '../../src/engine/results/configurationRe
 import { stringifyJson } from '../../src/engine/util/json/losslessJson';
 import type { Field, FieldType } from '../../src/engine/config/fields/fieldTypes';
 import { structFields } from '../../src/engine/config/fields/knownFields';
+import { streamFields } from '../../src/engine/config/fields/streamFields';
 import * as checks from './checks';
 import { describeInSchema, describeMinServerVersion, unknownFieldWarning } from './describeInSchema';
 import { fieldTexts, type EnumDocumentation, type FieldDocumentation } from './fieldTexts';
@@ -18,6 +19,14 @@ const schemaRoots = {
     identifyingFields:
       'durable_name deliver_policy ack_policy replay_policy ack_wait max_deliver deliver_subject filter_subject filter_subjects max_ack_pending',
     extraKeywords: { anyOf: [{ required: ['durable_name'] }, { required: ['name'] }] },
+  },
+};
+
+/** The fields with which a consumer file names its stream. They are not `properties`, which lists the server's fields. */
+const streamFieldPatterns = {
+  [`^(${streamFields.join('|')})$`]: {
+    type: 'string',
+    markdownDescription: 'The stream that this consumer belongs to. This field is not sent to the server.',
   },
 };
 
@@ -96,6 +105,7 @@ function buildStructSchema(struct: string): object {
     type: 'object',
     ...(required.length === 0 ? {} : { required }),
     properties: Object.fromEntries(fields.map(({ name, field, text }) => [name, buildFieldSchema(field, text)])),
+    ...(struct === 'ConsumerConfig' && { patternProperties: streamFieldPatterns }),
     additionalProperties: { $ref: '#/definitions/unknownField' },
   };
 }

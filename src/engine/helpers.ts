@@ -50,7 +50,13 @@ export { stringifyRedacted } from './util/json/stringifyRedacted';
 export { RepeatedNameError } from './util/json/repeatedName';
 export { isPlainVersion } from './util/serverVersion';
 export { isSubjectFilter } from './util/subjectFilter';
-export { hasPatternsOrExclusions, isStreamPattern, isStreamSelected, selectStreams } from './util/streamSelection';
+export {
+  hasPatternsOrExclusions,
+  isStreamPattern,
+  isStreamSelected,
+  onlyNamedStreamOf,
+  selectStreams,
+} from './util/streamSelection';
 export { bucketOf, bucketSubjectsOf, streamNameOf } from './util/bucketNames';
 export { isRfc3339Timestamp, isSequence, parseMessagePosition } from './util/parseMessagePosition';
 export { setCommandFormat } from './util/userTerms';

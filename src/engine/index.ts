@@ -83,6 +83,8 @@ export { firstUnacknowledgedSequence } from './config/fields/consumerSettings';
 export { isServerOwnedConsumer, isUsersDurableConsumer } from './config/names/serverOwned';
 export { hasNoConsumers } from './jobs/run/hasNoConsumers';
 export { findMissingUrlWarning } from './contexts/contextFile';
+export { looksLikeConfiguration } from './config/text/looksLikeConfiguration';
+export { withStreamName } from './config/text/streamFieldEdits';
 export { findQuantityAt } from './config/text/findQuantityAt';
 export { listQuantities, type WrittenQuantity } from './config/text/listQuantities';
 export {

@@ -10,7 +10,7 @@ import {
   type ConfigurationPlan,
   type OperationContext,
 } from '../../engine';
-import { countOf } from '../../engine/helpers';
+import { countOf, onlyNamedStreamOf } from '../../engine/helpers';
 import { approvePlan } from '../approvePlan';
 import {
   assertUsableSafetyLocation,
@@ -28,12 +28,13 @@ export async function runApply(invocation: Invocation, ctx: OperationContext): P
   const overrides = await readOverrides(invocation);
   const settings = await resolveWritableSettings(invocation, ctx.signal, invocation.source && unnamedServer);
   const source = invocation.source ?? findDefaultConfigurationSource(invocation, await resolveBackupName(invocation));
-  const streams = await expandStreamSelection(invocation, { source }, ctx.signal);
+  const streams = await expandStreamSelection(invocation, { source, target: settings }, ctx.signal);
   const updateStreams = flags['update-streams'] === true;
   const request = {
     settings,
     source,
     ...(streams && { streams }),
+    defaultStream: onlyNamedStreamOf(invocation),
     overrides,
     updateStreams,
     backups: createKnownBackups(invocation),

@@ -1,4 +1,5 @@
 import { assessDrift, compareConfiguration, expandStreamSelection, type OperationContext } from '../../engine';
+import { onlyNamedStreamOf } from '../../engine/helpers';
 import { type Outcome } from '../output';
 import type { Invocation } from '../readArguments';
 import { resolveReadOnlySettings, unnamedServer } from '../resolveConnection';
@@ -8,7 +9,7 @@ export async function runDrift(invocation: Invocation, ctx: OperationContext): P
   const settings = await resolveReadOnlySettings(invocation, ctx.signal, invocation.source && unnamedServer);
   const source = invocation.source ?? findDefaultConfigurationSource(invocation, settings.context);
   const streams = await expandStreamSelection(invocation, { settings, source }, ctx.signal);
-  const request = { settings, source, ...(streams && { streams }) };
+  const request = { settings, source, ...(streams && { streams }), defaultStream: onlyNamedStreamOf(invocation) };
   const { pairs, problems } = await compareConfiguration(request, ctx);
   const result = { compared: pairs.map(({ compared }) => compared), problems };
   return { ...assessDrift(result, streams), result };

@@ -1,4 +1,5 @@
 import { assessExport, backupConfiguration, expandStreamSelection, type OperationContext } from '../../engine';
+import { onlyNamedStreamOf } from '../../engine/helpers';
 import { findDefaultConfigurationFolder } from '../locations';
 import { type Outcome } from '../output';
 import type { Invocation } from '../readArguments';
@@ -8,6 +9,7 @@ export async function runExport(invocation: Invocation, ctx: OperationContext): 
   const settings = await resolveReadOnlySettings(invocation, ctx.signal, invocation.source && unnamedServer);
   const directory = invocation.source ?? findDefaultConfigurationFolder(invocation, settings.context);
   const streams = await expandStreamSelection(invocation, { settings }, ctx.signal);
-  const result = await backupConfiguration({ settings, directory, ...(streams && { streams }) }, ctx);
+  const request = { settings, directory, ...(streams && { streams }), defaultStream: onlyNamedStreamOf(invocation) };
+  const result = await backupConfiguration(request, ctx);
   return { ...assessExport(result), result };
 }

@@ -51,11 +51,19 @@ export interface MessagesAtStake {
   reason: string;
 }
 
+/**
+ * How the stream of a consumer file was determined: by the name of the file or its folder, as the only stream in the
+ * surrounding files, by the user's `answer` for that file, or as the one `selected` stream.
+ */
+export type StreamChoice = 'fileName' | 'folderName' | 'onlyStream' | 'answer' | 'selected';
+
 /** One stream or consumer of a plan. */
 export interface PlannedChange {
   kind: ConfigurationKind;
   stream: string;
   consumer?: string;
+  /** Present if a consumer's file neither names its stream nor is named after a stream file next to it. */
+  streamChosenBy?: StreamChoice;
   action: PlanAction;
   judgedBy: JudgedBy;
   changes: FieldChange[];
@@ -75,6 +83,8 @@ export interface SourceProblem extends PlainError {
   file: string;
   /** Line number, starting at 1, if known. */
   line?: number;
+  /** Possible streams, likeliest first. Present only for a valid consumer file whose stream is unknown. */
+  candidates?: string[];
 }
 
 /** A change that was applied. */
@@ -158,6 +168,8 @@ export interface ComparisonProblem extends PlainError {
   line?: number;
   /** Name of a stream that the server did not report, or to which the file appears to belong. */
   stream?: string;
+  /** Possible streams, likeliest first. Present only for a valid consumer file whose stream is unknown. */
+  candidates?: string[];
 }
 
 /** Result of a comparison with the server. `onlyInBackup`: missing on the server. `onlyLive`: missing in the backup. */

@@ -15,6 +15,11 @@ export function hasPatternsOrExclusions({ streams = [], exclude = [] }: StreamSe
   return exclude.length > 0 || streams.some(isStreamPattern);
 }
 
+/** Returns the stream's name if the user named exactly one stream, without a pattern. */
+export function onlyNamedStreamOf({ streams = [] }: StreamSelection): string | undefined {
+  return streams.length === 1 ? streams.find((name) => !isStreamPattern(name)) : undefined;
+}
+
 export function isStreamSelected(name: string, { streams, exclude = [] }: StreamSelection): boolean {
   const matchesName = (pattern: string) => matchesPattern(name, pattern);
   return (streams?.some(matchesName) ?? true) && !exclude.some(matchesName);

@@ -35,6 +35,16 @@ export function restoreCommandName(): string {
   return readTerms() === undefined ? '"Restore Streams…"' : '"jetstream-backup restore"';
 }
 
+/** Returns the command that writes a server's configuration to files. */
+export function saveCommandName(): string {
+  return readTerms() === undefined ? '"Save Configuration…"' : '"jetstream-backup export"';
+}
+
+/** Returns the option that specifies the stream of a consumer file. Undefined in VS Code, which prompts instead. */
+export function consumerStreamOptionName(): string | undefined {
+  return readTerms() === undefined ? undefined : '--stream';
+}
+
 /** Returns a complete command line of the tool, with the connection and location options of the current command. */
 type FormatCommand = (words: readonly string[]) => string;
 

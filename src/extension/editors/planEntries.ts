@@ -1,4 +1,11 @@
-import type { AppliedChange, FieldChange, MessagesAtStake, PlainError, PlannedChange } from '../../engine';
+import type {
+  AppliedChange,
+  FieldChange,
+  MessagesAtStake,
+  PlainError,
+  PlannedChange,
+  StreamChoice,
+} from '../../engine';
 import { countOf, withLocalTimes } from '../ui/format';
 import { t } from '../ui/l10n';
 import { styled, type PageLine } from './page/pageLine';
@@ -73,11 +80,20 @@ function renderGroupNames(group: readonly PlanEntry[]): string[] {
   return [...lines, line].map((text) => `    ${text}`);
 }
 
+const streamChoiceNotes: Readonly<Record<StreamChoice, string>> = {
+  fileName: t('Its file is named after this stream.'),
+  folderName: t('Its folder is named after this stream.'),
+  onlyStream: t('The files around it define only this stream.'),
+  answer: t('You specified this stream for its file.'),
+  selected: t('Its file names no stream, so the selected stream is used.'),
+};
+
 function renderEntryDetails({ part, change, error, differences }: PlanEntry): PageLine[] {
-  const { deletes, warnings, changes } = change;
+  const { deletes, warnings, changes, streamChosenBy } = change;
   const explanation = error ?? change.error;
   const deletionStyle = part === 'update' || part === 'updated' ? 'error' : 'warning';
   return [
+    ...(streamChosenBy === undefined ? [] : [styled('detail', `      ${streamChoiceNotes[streamChosenBy]}`)]),
     ...(explanation === undefined ? [] : [styled('error', `      ${withLocalTimes(explanation.message)}`)]),
     ...(deletes === undefined ? [] : [styled(deletionStyle, `      ⚠ ${describeDeletion(part, deletes)}`)]),
     ...warnings.map((text) => styled('warning', `      ⚠ ${withLocalTimes(text)}`)),

@@ -12,6 +12,9 @@ export interface CollectedConfigurations {
   sets?: string[];
 }
 
+/** The usable and the unusable configuration files of a source. */
+export type CollectedFiles = Pick<CollectedConfigurations, 'found' | 'problems'>;
+
 export function mergeCollectedConfigurations(
   parts: readonly Partial<CollectedConfigurations>[],
 ): CollectedConfigurations {

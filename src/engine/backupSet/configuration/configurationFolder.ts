@@ -17,6 +17,7 @@ import { decodeConfiguration, maxConfigurationBytes } from './readConfigurationF
 import { createPrivateFolder } from '../../disk/privateFile';
 import { ifExists, readSmallFile } from '../../disk/readJson';
 import { replaceFile } from '../../disk/replaceFile';
+import type { SourceConfiguration } from './configurationSource';
 
 /** Returns the folder for a context's version-controlled configuration: `<backupFolder>/<context>/config`. */
 export function configurationFolderOf(backupFolder: string, context: string): string {
@@ -24,9 +25,10 @@ export function configurationFolderOf(backupFolder: string, context: string): st
 }
 
 /** Name and contents of one file in a configuration folder. */
-interface ConfigurationFile {
+export interface ConfigurationFile {
   name: string;
   text: string;
+  config: StreamConfig | ConsumerConfig;
   /** Name of the consumer that the file defines. Absent for a stream's file. */
   consumer?: string;
 }
@@ -55,49 +57,65 @@ export class ConfigurationFiles {
       consumers.map((consumer) => [consumer.durable_name ?? consumer.name ?? '', consumer]),
     );
     const parts = assignConsumerFileNameParts(consumersByName.keys());
-    yield { name: streamFileName(part), text: canonicalStreamConfig(config) };
+    yield { name: streamFileName(part), text: canonicalStreamConfig(config), config };
     for (const [name, consumer] of consumersByName) {
       yield {
         name: consumerFileName(part, parts.get(name) ?? name),
         text: canonicalConsumerConfig(consumer),
+        config: consumer,
         consumer: name,
       };
     }
   }
 }
 
+interface UpdateOptions {
+  /** Returns the text that replaces the contents of an existing file. Default: the text of a new file. */
+  revise?: (existingText: string) => string;
+  /** Called with the previous contents before the file is overwritten. */
+  saveOriginal?: (name: string, text: string) => Promise<void>;
+}
+
 /**
  * Updates one file in a configuration folder. Never overwrites a file that is not a configuration or that belongs to a
- * different stream or consumer.
+ * different stream or consumer. An existing file keeps its permissions.
  *
- * @param saveOriginal Called with the previous contents before the file is overwritten.
  * @returns True if the file was written, false if it was already up to date.
  * @throws BackupError `notABackup` if an unrelated file has this name; `diskFull`, `fileAccess`
  */
 export async function updateConfigurationFile(
   folder: string,
-  { name, text }: ConfigurationFile,
-  saveOriginal?: (name: string, text: string) => Promise<void>,
+  { name, text }: Pick<ConfigurationFile, 'name' | 'text'>,
+  { revise, saveOriginal }: UpdateOptions = {},
 ): Promise<boolean> {
   const path = join(folder, name);
-  const existingText = await readExistingText(path);
-  if (existingText !== undefined) {
-    if (matchesCanonicalText(existingText, text)) return false;
-    assertSameEntity(path, existingText, text);
-    await saveOriginal?.(name, existingText);
+  const existing = await readExistingFile(path);
+  if (existing === undefined) {
+    await createPrivateFolder(folder);
+    await replaceFile(path, text);
+    return true;
   }
-  await createPrivateFolder(folder);
-  await replaceFile(path, text);
+  if (!matchesCanonicalText(existing.text, text)) assertSameEntity(path, existing.text, text);
+  const revised = revise?.(existing.text) ?? text;
+  if (matchesCanonicalText(existing.text, revised)) return false;
+  await saveOriginal?.(name, existing.text);
+  await replaceFile(path, revised, existing.mode);
   return true;
+}
+
+/** Returns whether a save can update a file: a plain configuration, or a consumer's `config` next to its `stream_name`. */
+export function isUpdatable({ kind, form }: Pick<SourceConfiguration, 'kind' | 'form'>): boolean {
+  return form === 'plain' || (kind === 'consumer' && form === 'backupJson');
 }
 
 const overwriteRemedy = 'Move it elsewhere, or choose another folder.';
 
-async function readExistingText(path: string): Promise<string | undefined> {
+async function readExistingFile(path: string): Promise<{ text: string; mode: number } | undefined> {
   const found = await withFileErrors('read the file', path, () => ifExists(lstat(path)));
   if (found === undefined) return undefined;
   if (found.isFile() && found.size <= maxConfigurationBytes) {
-    return decodeConfiguration(await readSmallFile(path, maxConfigurationBytes), path);
+    const text = decodeConfiguration(await readSmallFile(path, maxConfigurationBytes), path);
+    return { text, mode: found.mode & 0o777 };
   }
   const what = found.isFile() ? 'too large to be a configuration file' : 'not a regular file';
   throw new BackupError('notABackup', `Cannot overwrite ${path} because it is ${what}. ${overwriteRemedy}`);
@@ -108,7 +126,7 @@ function assertSameEntity(path: string, existingText: string, text: string): voi
   const newConfig = parseConfiguration(text, path);
   const notOverwrittenError = (what: string) =>
     new BackupError('notABackup', `Cannot overwrite ${path} because it is ${what}. ${overwriteRemedy}`);
-  if (existingConfig.form !== 'plain') throw notOverwrittenError('a backup in an older format');
+  if (!isUpdatable(existingConfig)) throw notOverwrittenError('a backup in an older format');
   if (existingConfig.kind === newConfig.kind && existingConfig.name === newConfig.name) return;
   throw notOverwrittenError(`the configuration of ${existingConfig.kind} ${existingConfig.name}`);
 }

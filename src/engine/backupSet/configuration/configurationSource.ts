@@ -1,5 +1,6 @@
 import type { BackupError } from '../../errors';
 import type { ConsumerConfig, StreamConfig } from '../../model';
+import type { StreamChoice } from '../../results/configurationResults';
 
 /** The configuration of one stream or consumer, and the file it was read from. */
 export type SourceConfiguration = {
@@ -16,7 +17,16 @@ export type SourceConfiguration = {
   sha256?: string;
   /** Warnings to show the user before the configuration is applied. */
   warnings?: string[];
+  /** Present if the stream of a consumer file was inferred. */
+  inference?: StreamInference;
 } & ({ kind: 'stream'; config: StreamConfig } | { kind: 'consumer'; consumer: string; config: ConsumerConfig });
+
+/** The evidence for the stream of a consumer file. */
+export interface StreamInference {
+  chosenBy: StreamChoice;
+  /** The folder in which a file for another stream would invalidate the evidence. */
+  scope?: string;
+}
 
 /** A file that is not a valid configuration. It does not prevent other files from being used. */
 export interface ConfigurationProblem {
@@ -28,6 +38,10 @@ export interface ConfigurationProblem {
   stream?: string;
   /** The stream or consumer that the file appears to define. A consumer's stream is absent if it is unknown. */
   defines?: { stream?: string; consumer?: string };
+  /** Contents of a consumer file whose only problem is that its stream is unknown. */
+  unassigned?: { config: ConsumerConfig; sha256: string };
+  /** Possible streams of the `unassigned` consumer, likeliest first. */
+  candidates?: string[];
   error: BackupError;
 }
 

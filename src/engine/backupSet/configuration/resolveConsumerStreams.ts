@@ -4,7 +4,6 @@ import { ConfigurationError } from '../../config/text/configurationError';
 import type { FoundConfiguration } from './collectedConfigurations';
 import { isSetFolderName, undoFolderName } from '../layout/layout';
 import {
-  assignConsumerFileNameParts,
   isConsumerPart,
   isStreamFileName,
   listStreamFileNameParts,
@@ -30,10 +29,10 @@ type StreamFiles = ReadonlyMap<string, StreamFile>;
 const consumerSeparator = '_consumer_';
 
 /**
- * Determines the stream of each configuration in one folder. A file's contents decide what it configures, but a plain
- * consumer file does not name its stream, so the stream file with the same name prefix is used, or else the stream that
- * the prefix names. If a file's name does not match its contents, the contents win and a warning is added. Yields to the
- * event loop periodically.
+ * Determines the stream of each configuration in one folder. If a consumer file does not name its stream, the stream
+ * file with the same name prefix is used, or else the stream that the prefix names. Any other consumer file becomes a
+ * problem, which `inferConsumerStreams` may resolve. If a file's name does not match its contents, the contents win and a
+ * warning is added. Yields to the event loop periodically.
  *
  * @param siblings Stream files that are read only to resolve the streams of consumers.
  */
@@ -72,7 +71,7 @@ export async function resolveConsumerStreams(
 /** Adds the stream that the file name suggests to the problem of a consumer file. */
 function withLikelyStream(problem: ConfigurationProblem, streams: StreamFiles): ConfigurationProblem {
   const { file, defines: { consumer } = {} } = problem;
-  if (consumer === undefined) return problem;
+  if (consumer === undefined || problem.defines?.stream !== undefined) return problem;
   const prefix = findStreamPrefix(file, consumer, streams);
   const parts = parseConfigurationFileName(basename(file));
   const namedStream = parts?.consumer === undefined ? undefined : unescapeStreamName(parts.stream);
@@ -90,14 +89,23 @@ function resolveStream(read: ParsedFile, streams: StreamFiles): FoundConfigurati
     return { ...base, ...toWarnings(checkStreamFileName(read)), kind: 'stream', stream, config };
   }
   const { name: consumer, config } = parsed;
-  const prefix = parsed.stream === undefined ? findStreamPrefix(file, consumer, streams) : undefined;
+  const prefix = form === 'plain' ? findStreamPrefix(file, consumer, streams) : undefined;
   const streamFile = prefix === undefined ? undefined : streams.get(prefix);
   const stream = parsed.stream ?? (streamFile ? streamFile.stream : inferStreamOfUndoFile(file, consumer));
-  if (stream === undefined || streamFile?.isUsable === false) {
-    const error = missingStreamError(file, consumer, streamFile, streams, line);
-    return { problem: withLikelyStream({ file, ...lineField, defines: { consumer }, error }, streams) };
+  if (stream === undefined || (parsed.stream === undefined && streamFile?.isUsable === false)) {
+    const error = missingStreamError(file, consumer, streamFile, line);
+    const problem = {
+      file,
+      ...lineField,
+      defines: { consumer },
+      ...(!streamFile && { unassigned: { config, sha256 } }),
+      error,
+    };
+    return { problem: withLikelyStream(problem, streams) };
   }
-  const isMisnamed = prefix !== undefined && !isConsumerPart(consumerPartAfter(prefix, file), consumer);
+  const isMisnamed =
+    prefix !== undefined &&
+    (streamFile?.stream !== stream || !isConsumerPart(consumerPartAfter(prefix, file), consumer));
   return {
     ...base,
     ...toWarnings(isMisnamed ? formatNameMismatchWarning(read) : undefined),
@@ -127,11 +135,22 @@ function inferStreamOfUndoFile(file: string, consumer: string): string | undefin
  * separator. Tools that do not escape names can also have it inside the stream name.
  */
 function findStreamPrefix(file: string, consumer: string, streams: ReadonlyMap<string, unknown>): string | undefined {
-  const name = fileStemOf(file);
-  const prefixes = [...name.matchAll(/_(?=consumer_)/g)].map(({ index }) => name.slice(0, index));
-  const known = prefixes.filter((prefix) => streams.has(prefix));
+  const known = listPrefixes(file).filter((prefix) => streams.has(prefix));
   const matchesConsumer = (prefix: string) => isConsumerPart(consumerPartAfter(prefix, file), consumer);
   return known.find(matchesConsumer) ?? known[0];
+}
+
+/** Returns the part of a consumer's file name that stands for its stream, such as `orders` in `orders_consumer_NEW.json`. */
+export function findNamedPrefix(file: string, consumer: string): string | undefined {
+  const prefixes = listPrefixes(file);
+  const exact = prefixes.find((prefix) => isConsumerPart(consumerPartAfter(prefix, file), consumer));
+  return exact ?? prefixes.find((prefix) => prefix.startsWith('stream_'));
+}
+
+/** Returns each start of a file name that is followed by `_consumer_`. */
+export function listPrefixes(file: string): string[] {
+  const name = fileStemOf(file);
+  return [...name.matchAll(/_(?=consumer_)/g)].map(({ index }) => name.slice(0, index));
 }
 
 function consumerPartAfter(prefix: string, file: string): string {
@@ -142,36 +161,18 @@ function missingStreamError(
   file: string,
   consumer: string,
   streamFile: StreamFile | undefined,
-  streams: StreamFiles,
   line?: number,
 ): ConfigurationError {
-  const [namedPrefix = '', consumerPart] = fileStemOf(file).split(consumerSeparator);
-  const reason =
-    streamFile !== undefined
-      ? `the stream file ${streamFile.fileName} cannot be used. Correct that file.`
-      : consumerPart !== undefined
-        ? `its folder has no stream file such as ${namedPrefix}.json. ` +
-          `Move this file to the folder of its stream's file, or add a stream file.`
-        : describeConsumerFileNaming(file, consumer, streams);
-  const what = `defines consumer ${JSON.stringify(consumer)}, but its stream is unknown: ${reason}`;
-  return new ConfigurationError('notABackup', file, what, line);
+  const reason = streamFile
+    ? `the stream file ${streamFile.fileName} cannot be used. Correct that file.`
+    : `its folder has no stream file that it is named after. Add "stream_name" to the file.`;
+  return unknownStreamError(file, consumer, reason, line);
 }
 
-/** Explains how a file name ties a consumer to its stream, using the likeliest stream file of the folder as the example. */
-function describeConsumerFileNaming(file: string, consumer: string, streams: StreamFiles): string {
-  const stem = fileStemOf(file).toLowerCase();
-  let example: [prefix: string, stream: string] | undefined;
-  for (const { fileName, stream, isUsable } of streams.values()) {
-    const prefix = fileStemOf(fileName);
-    if (isUsable && stream !== undefined && (example === undefined || stem.includes(prefix.toLowerCase())))
-      example = [prefix, stream];
-  }
-  const [prefix, stream] = example ?? ['stream_ORDERS', 'ORDERS'];
-  const part = assignConsumerFileNameParts([consumer]).get(consumer) ?? consumer;
-  return (
-    `a consumer file must be in the folder of its stream's file and be named after that file. ` +
-    `For stream ${stream} in ${prefix}.json, name it ${prefix}${consumerSeparator}${part}.json.`
-  );
+/** @param reason The cause and the remedy, starting in lowercase. */
+export function unknownStreamError(file: string, consumer: string, reason: string, line?: number): ConfigurationError {
+  const what = `defines consumer ${JSON.stringify(consumer)}, but its stream is unknown: ${reason}`;
+  return new ConfigurationError('notABackup', file, what, line);
 }
 
 function checkStreamFileName(read: ParsedFile): string | undefined {
@@ -194,6 +195,6 @@ function toWarnings(warning: string | undefined): { warnings?: string[] } {
   return warning === undefined ? {} : { warnings: [warning] };
 }
 
-function fileStemOf(file: string): string {
+export function fileStemOf(file: string): string {
   return basename(file).replace(/\.json$/i, '');
 }

@@ -1,14 +1,16 @@
 import { stat } from 'node:fs/promises';
 import { basename } from 'node:path';
 import type { ConfigurationProblem, SourceConfiguration } from '../configuration/configurationSource';
-import { readConfigurationFiles, readIfConfiguration, type CandidateReadResult } from './readConfigurationFiles';
+import { readIfConfiguration, type CandidateReadResult } from './readConfigurationFiles';
 import { listFolder } from '../layout/listFolder';
-import { resolveConsumerStreams } from '../configuration/resolveConsumerStreams';
+import { inferConsumerStreams } from '../configuration/inferConsumerStreams';
 import { deduplicateConfigurations } from '../configuration/deduplicateConfigurations';
 import { readFileFingerprint } from '../../disk/readFileFingerprint';
 import { ifExists } from '../../disk/readJson';
+import type { StreamConfig } from '../../model';
+import { readFolderConfigurations } from './fromFolder';
 
-/** The configuration files in one folder. */
+/** The configuration files in a folder and its subfolders. */
 export interface FolderConfigurations {
   /** Absolute path of the folder. */
   folder: string;
@@ -18,12 +20,19 @@ export interface FolderConfigurations {
    */
   configurations: SourceConfiguration[];
   problems: ConfigurationProblem[];
-  /** Names of all files that were read, valid or not. */
+  /** Base names of all files that were read, valid or not. */
   files: ReadonlySet<string>;
 }
 
+interface ReadOptions {
+  /** Called with the path of each folder before it is listed, so that the caller can watch it. */
+  visit?: (folder: string) => void;
+  /** The server's streams, after which the folder of a consumer file can be named. */
+  serverStreams?: readonly StreamConfig[];
+}
+
 /**
- * Reads the configuration files in one folder, without subfolders, and caches them. A file is read again only when its
+ * Reads the same files of a folder as a plan does, and caches them. A file is read again only when its
  * file system metadata changes. Each file is parsed in a separate event loop iteration, so that thousands of files do
  * not block the thread.
  */
@@ -39,19 +48,19 @@ export class ConfigurationReader {
    * @returns Undefined if the folder does not exist.
    * @throws BackupError `fileAccess` if the folder cannot be listed.
    */
-  async read(): Promise<FolderConfigurations | undefined> {
+  async read({ visit, serverStreams = [] }: ReadOptions = {}): Promise<FolderConfigurations | undefined> {
     if ((await ifExists(stat(this.folder)))?.isDirectory() !== true) {
       this.cache.clear();
       return undefined;
     }
     const previousCache = this.cache;
     this.cache = new Map();
-    const read = await readConfigurationFiles(await listFolder(this.folder), (file) =>
-      this.readFileCached(file, previousCache),
-    );
-    const resolved = await resolveConsumerStreams(read);
+    visit?.(this.folder);
+    const readFile = (file: string) => this.readFileCached(file, previousCache);
+    const collected = await readFolderConfigurations(await listFolder(this.folder), { readFile, visit });
+    const resolved = await inferConsumerStreams(collected, { listServerStreams: () => Promise.resolve(serverStreams) });
     const { configurations, problems } = await deduplicateConfigurations(resolved.found);
-    const files = new Set(read.map(({ file }) => basename(file)));
+    const files = new Set([...resolved.found, ...resolved.problems].map(({ file }) => basename(file)));
     return { folder: this.folder, configurations, problems: [...resolved.problems, ...problems], files };
   }
 

@@ -2,13 +2,13 @@ import { stat } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
 import { traitsOf } from '../../storage/traits';
 import { addBackupJson } from './fromData';
-import type { CollectedConfigurations } from '../configuration/collectedConfigurations';
+import type { CollectedConfigurations, CollectedFiles } from '../configuration/collectedConfigurations';
 import { backupJsonName, configFolder, manifestName, streamNameOfStandaloneArchive } from '../layout/layout';
 import { readCompressionFormat } from '../../disk/compressionFormat';
-import { resolveConsumerStreams } from '../configuration/resolveConsumerStreams';
+import { listPrefixes, resolveConsumerStreams } from '../configuration/resolveConsumerStreams';
 import { toConfigurationProblem, readConfigurationFile } from '../configuration/readConfigurationFile';
 import { listFolder } from '../layout/listFolder';
-import { readConfigurationFiles } from './readConfigurationFiles';
+import { readConfigurationFiles, readIfConfiguration } from './readConfigurationFiles';
 import { joinPath, parentOf } from '../../storage/address';
 import { localOnlyError, pathExists } from '../../storage/storedFiles';
 
@@ -34,12 +34,9 @@ export async function readFileConfigurations(path: string): Promise<CollectedCon
 }
 
 /** Reads a configuration file. For a consumer, the stream is taken from the stream file in the same folder. */
-async function readTextFile(path: string): Promise<Pick<CollectedConfigurations, 'found' | 'problems'>> {
+async function readTextFile(path: string): Promise<CollectedFiles> {
   const enclosingSet = await findEnclosingSet(path);
-  const stem = basename(path, '.json');
-  const candidates = [...stem.matchAll(/_(?=consumer_)/g)].map(({ index }) =>
-    joinPath(dirname(path), `${stem.slice(0, index)}.json`),
-  );
+  const candidates = listPrefixes(path).map((prefix) => joinPath(dirname(path), `${prefix}.json`));
   const existing = await Promise.all(candidates.map(async (file) => ((await pathExists(file)) ? [file] : [])));
   const [read, ...others] = await Promise.all(
     [path, ...existing.flat()].map((file) => readConfigurationFile(file, enclosingSet)),
@@ -48,6 +45,15 @@ async function readTextFile(path: string): Promise<Pick<CollectedConfigurations,
   const shouldSearch = candidates.length > 0 && others.length === 0 && enclosingSet === undefined;
   const siblings = shouldSearch ? await readConfigurationFiles(await listFolder(dirname(path))) : others;
   return await resolveConsumerStreams(read === undefined ? [] : [read], siblings);
+}
+
+/** Reads the configuration files in the folder of a file. Omits subfolders, because the folder can be a home folder. */
+export async function readSiblingFiles(path: string): Promise<CollectedFiles> {
+  const enclosingSet = await findEnclosingSet(path);
+  const listing = await listFolder(dirname(path));
+  return await resolveConsumerStreams(
+    await readConfigurationFiles(listing, (file) => readIfConfiguration(file, enclosingSet)),
+  );
 }
 
 /** Returns the backup set whose `config` folder contains the file. Symlinks must not point outside that set. */

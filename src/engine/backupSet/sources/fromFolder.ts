@@ -18,14 +18,21 @@ import { listFolderIfExists, listSubfolders, type FolderListing, type FolderList
 import { resolveFolderLinks, type FolderLink } from '../layout/resolveFolderLinks';
 import { resolveConsumerStreams } from '../configuration/resolveConsumerStreams';
 import { readSetConfigurations } from './fromSet';
-import { readConfigurationFiles } from './readConfigurationFiles';
+import { readConfigurationFiles, type CandidateReadResult } from './readConfigurationFiles';
 
 const maxConcurrentFolders = 16;
 
 /** Number of levels whose folders are read concurrently. Each such level multiplies the number of open files. */
 const maxConcurrentDepth = 2;
 
-interface FolderSearch {
+interface SearchHooks {
+  /** Reads one file. Default: `readIfConfiguration`. */
+  readFile?: (file: string) => Promise<CandidateReadResult | undefined>;
+  /** Called with the path of each subfolder before it is listed. */
+  visit?: ((folder: string) => void) | undefined;
+}
+
+interface FolderSearch extends SearchHooks {
   /** The folder that the user chose. */
   root: string;
   /** Receives the links to folders, which are not followed. */
@@ -39,8 +46,11 @@ interface FolderSearch {
  *
  * @throws BackupError `fileAccess` if the top-level folder cannot be listed.
  */
-export async function readFolderConfigurations(listing: FolderListing): Promise<CollectedConfigurations> {
-  const search: FolderSearch = { root: listing.path, links: [] };
+export async function readFolderConfigurations(
+  listing: FolderListing,
+  hooks: SearchHooks = {},
+): Promise<CollectedConfigurations> {
+  const search: FolderSearch = { ...hooks, root: listing.path, links: [] };
   const collected = await readFolder(listing, 0, search);
   const searched = [await realPathOf(listing.path)];
   // The search behind a link can append more links. No folder is searched twice, so the loop ends.
@@ -66,10 +76,12 @@ async function readFolder(
   // Editors and file servers keep old copies of files in folders such as `.history` and `#recycle`.
   const isHidden = relative(search.root, listing.path).split(sep).some(isSystemFolderName);
   const files = isHidden ? listing.files.filter(isConfigurationFileName) : listing.files;
-  const resolved = await resolveConsumerStreams(await readConfigurationFiles({ path: listing.path, files }));
+  const resolved = await resolveConsumerStreams(
+    await readConfigurationFiles({ path: listing.path, files }, search.readFile),
+  );
   const data = await readDataConfigurations(listing, resolved.found);
   search.links.push(...(await resolveFolderLinks(listing)).filter(({ path }) => shouldSearch(basename(path))));
-  const listings = await listSubfolders(listing.path, listing.folders.filter(shouldSearch));
+  const listings = await listSubfolders(listing.path, listing.folders.filter(shouldSearch), search.visit);
   const below = await inParallel(listings, depth < maxConcurrentDepth ? maxConcurrentFolders : 1, (each) =>
     readSubfolder(each, depth + 1, search),
   );

@@ -14,17 +14,24 @@ import type { FolderListing } from '../layout/listFolder';
 import { joinPath } from '../../storage/address';
 import { assertNoLinkOutside, readStoredStart } from '../../storage/storedFiles';
 import { isStorageFailure } from '../../storage/storage';
+import { findForeignFormat } from '../../config/text/findForeignFormat';
 
 const maxConcurrentReads = 16;
 
 /** Extensions of the files that can hold a configuration. Notepad appends `.txt` to a name that the user typed. */
 const extensionPattern = /\.(json[c5]?|(json\.)?txt|ya?ml)$/i;
 
+const terraformNamePattern = /\.(tf|tofu)$/i;
+
 /** Names that imply no format. Such a file counts only if it starts like JSON, which excludes a server's configuration. */
 const genericNamePattern = /^[^.]+$|\.(conf|config|cfg)$/i;
 
-/** `isEmpty` is set for an empty JSON file that is not named like a configuration. */
-export type CandidateReadResult = ConfigurationReadResult & { isEmpty?: true };
+export type CandidateReadResult = ConfigurationReadResult & {
+  /** Set for an empty JSON file that is not named like a configuration. */
+  isEmpty?: true;
+  /** For a configuration in another syntax, the name of the JSON file of which it would be the source or a copy. */
+  jsonName?: string;
+};
 
 /** Reads the files in one folder that are named like a configuration or look like one. Other files are ignored. */
 export async function readConfigurationFiles(
@@ -35,12 +42,10 @@ export async function readConfigurationFiles(
   const candidates = files.filter((name) => {
     // macOS stores a file's attributes in `._<name>`, and Emacs locks a file with the broken link `.#<name>`.
     if (name === backupJsonName || /^\.[_#]/.test(name)) return false;
-    if (!extensionPattern.test(name) && !genericNamePattern.test(name)) return false;
-    // A file in another format is the source or a copy of the JSON file with the same name.
-    return isJsonFileName(name) || !names.has(toJsonFileName(name));
+    return [extensionPattern, genericNamePattern, terraformNamePattern].some((pattern) => pattern.test(name));
   });
   const read = await inParallel(candidates, maxConcurrentReads, (name) => readOne(joinPath(path, name)));
-  const results = read.filter((each) => each !== undefined);
+  const results = read.filter((each) => each !== undefined).filter(({ jsonName = '' }) => !names.has(jsonName));
   // A failed export leaves an empty file. It has no contents to judge by, so it counts only next to a configuration.
   return results.every(({ isEmpty }) => isEmpty) ? [] : results;
 }
@@ -61,16 +66,19 @@ export async function readIfConfiguration(file: string, rootFolder?: string): Pr
     if (bytes.length === 0) return read && { ...read, isEmpty: true };
     const contents = decodeTextLeniently(bytes);
     if (genericNamePattern.test(name) && !/^\s*[{[]/.test(contents)) return undefined;
-    if (!looksLikeConfiguration(contents)) return undefined;
+    const foreignFormat = findForeignFormat(contents, file);
+    if (foreignFormat !== undefined) return { file, problem: { file, error: foreignFormat } };
+    if (terraformNamePattern.test(name) || !looksLikeConfiguration(contents)) return undefined;
   } catch (error) {
     if (isStorageFailure(error)) throw error;
     return read;
   }
   if (read !== undefined) return read;
+  const jsonName = toJsonFileName(name);
   const text =
     `looks like a stream or consumer configuration, but only .json files are read. ` +
-    `Save it as JSON in ${toJsonFileName(name)}, or move it out of this folder.`;
-  return { file, problem: toConfigurationProblem(file, new ConfigurationError('notABackup', file, text)) };
+    `Save it as JSON in ${jsonName}, or move it out of this folder.`;
+  return { file, jsonName, problem: toConfigurationProblem(file, new ConfigurationError('notABackup', file, text)) };
 }
 
 function isJsonFileName(name: string): boolean {

@@ -10,7 +10,7 @@ import type { ConfigurationSource } from '../configuration/configurationSource';
 import { locationOf } from '../location/locationOf';
 import { awaitSource, classifySource, type ClassifiedSource } from '../read/classifySource';
 import { skippedFolderNames } from '../read/findBackups';
-import { readFileConfigurations } from './fromFile';
+import { readFileConfigurations, readSiblingFiles } from './fromFile';
 import { readFolderConfigurations } from './fromFolder';
 import type { CollectedConfigurations } from '../configuration/collectedConfigurations';
 import { configFolder, dataFolder, isSystemFolderName, manifestName } from '../layout/layout';
@@ -19,6 +19,7 @@ import { isStandaloneFile, deduplicateConfigurations } from '../configuration/de
 import { readSetConfigurations, type SetConfigurations } from './fromSet';
 import { isWithin, joinPath, parentOf } from '../../storage/address';
 import { pathExists } from '../../storage/storedFiles';
+import { inferConsumerStreams, type StreamHints } from '../configuration/inferConsumerStreams';
 
 /**
  * Reads the configurations at a path. The path can be a backup set or part of one, a folder of `stream_*.json` files
@@ -34,25 +35,55 @@ export async function readConfigurations(
   source: string,
   signal?: AbortSignal,
   copies?: CopyHolder,
+  hints: StreamHints = {},
 ): Promise<ConfigurationSource> {
   const classified = classifySource(source, { noun: 'configuration', signal, copies });
-  return await awaitSource(source, classified.then(readClassifiedConfigurations), signal, 'configuration');
+  const reading = classified.then((each) => readClassifiedConfigurations(each, hints));
+  return await awaitSource(source, reading, signal, 'configuration');
 }
 
-async function readClassifiedConfigurations(source: ClassifiedSource): Promise<ConfigurationSource> {
+async function readClassifiedConfigurations(
+  source: ClassifiedSource,
+  hints: StreamHints,
+): Promise<ConfigurationSource> {
   const { path } = source;
-  if (source.kind === 'packed') return await readPackedConfigurations(source.copy);
-  if (source.kind === 'file') return await buildSource('file', path, await readFileConfigurations(path));
+  if (source.kind === 'packed') return await readPackedConfigurations(source.copy, hints);
+  if (source.kind === 'file') return await readFileSource(path, hints);
   const set = await readEnclosingSet(path);
   if (set !== undefined) return set;
-  if (!locationOf(path).mayBeUnfinishedSet(source.listing)) return await readFolderSource(source.listing);
+  if (!locationOf(path).mayBeUnfinishedSet(source.listing)) return await readFolderSource(source.listing, hints);
   const text = `${path} is not a complete backup set: it has no ${manifestName}. Choose another backup, or its ${configFolder} folder.`;
   throw new BackupError('notABackup', text);
 }
 
-async function readFolderSource(listing: FolderListing): Promise<ConfigurationSource> {
+async function readFileSource(path: string, hints: StreamHints): Promise<ConfigurationSource> {
+  const { defaultStream } = hints;
+  const consumerStreams = { ...(defaultStream !== undefined && { [path]: defaultStream }), ...hints.consumerStreams };
+  const readSurroundings = createRootReader(path, hints) ?? (() => readSiblingFiles(path));
+  const collected = await readFileConfigurations(path);
+  return await buildSource(
+    'file',
+    path,
+    await inferConsumerStreams(collected, { ...hints, consumerStreams }, readSurroundings),
+  );
+}
+
+/** Returns a function that reads the whole configuration folder, if the path is only a part of one. */
+function createRootReader(
+  path: string,
+  { root = path }: StreamHints,
+): (() => Promise<CollectedConfigurations>) | undefined {
+  if (root === path || !isWithin(path, root)) return undefined;
+  return async () => await readFolderConfigurations(await listFolder(root));
+}
+
+async function readFolderSource(listing: FolderListing, hints: StreamHints): Promise<ConfigurationSource> {
   const { path } = listing;
-  const collected = await readFolderConfigurations(listing);
+  const collected = await inferConsumerStreams(
+    await readFolderConfigurations(listing),
+    hints,
+    createRootReader(path, hints),
+  );
   const { found, problems, archives } = collected;
   if (found.length + problems.length + archives.length === 0) throw noConfigurationError(listing);
   assertSingleBackup(path, collected);
@@ -146,9 +177,9 @@ function noConfigurationError(listing: FolderListing): BackupError {
  * Reads the configurations in an unpacked tar file like those of the folder that was packed. Each entry that was not
  * unpacked is a problem, unless it is hidden or is a link to a folder that is read.
  */
-async function readPackedConfigurations(copy: UnpackedCopy): Promise<ConfigurationSource> {
+async function readPackedConfigurations(copy: UnpackedCopy, hints: StreamHints): Promise<ConfigurationSource> {
   const folder = await skipWrapperFolders(copy.folder);
-  const source = await readConfigurations(folder).catch((error: unknown) => {
+  const source = await readConfigurations(folder, undefined, undefined, hints).catch((error: unknown) => {
     throw toPackedFileError(copy, error);
   });
   const problems = [...source.problems];

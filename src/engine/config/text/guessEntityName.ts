@@ -1,8 +1,9 @@
 import { createScanner } from 'jsonc-parser';
 import { consumerConfigOrder, streamConfigOrder } from '../fields/fieldOrder';
+import { streamFields } from '../fields/streamFields';
 
 /** Returns the name of the stream or consumer that an invalid configuration was meant to define, if it has one. */
-export function guessEntityName(text: string): { stream: string } | { consumer: string } | undefined {
+export function guessEntityName(text: string): { stream: string } | { stream?: string; consumer: string } | undefined {
   const fields = scanTopLevelFields(text);
   const name = fields.get('durable_name') ?? fields.get('name');
   if (name === undefined) return undefined;
@@ -11,7 +12,9 @@ export function guessEntityName(text: string): { stream: string } | { consumer: 
   const isStream = hasFieldOnlyIn(streamConfigOrder, consumerConfigOrder);
   const isConsumer = hasFieldOnlyIn(consumerConfigOrder, streamConfigOrder);
   if (isStream === isConsumer) return undefined;
-  return isStream ? { stream: name } : { consumer: name };
+  if (isStream) return { stream: name };
+  const [stream] = streamFields.flatMap((field) => fields.get(field) ?? []);
+  return { ...(stream !== undefined && { stream }), consumer: name };
 }
 
 /** Returns the lowercase names of the top-level properties, each with its value if that is a non-empty string. */

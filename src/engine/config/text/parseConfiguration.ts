@@ -11,6 +11,7 @@ import { findInvalidValue } from '../fields/findInvalidValue';
 import { commonFields } from './looksLikeConfiguration';
 import { withoutNullFields } from '../fields/withoutNullFields';
 import { isObject } from '../../util/isObject';
+import { streamFields, withoutStreamFields } from '../fields/streamFields';
 
 /** A parsed configuration file. The kind is determined from its contents. */
 export type ParsedConfiguration = {
@@ -29,10 +30,7 @@ export type ParsedConfiguration = {
    */
   (
     | { kind: 'stream'; name: string; config: StreamConfig; uncertain?: true }
-    /**
-     * A consumer configuration. `stream` is set only for forms other than `plain`, because a plain consumer file does
-     * not name its stream.
-     */
+    /** A consumer configuration. `stream` is set if the file names its stream. */
     | { kind: 'consumer'; name: string; stream?: string; config: ConsumerConfig }
   );
 
@@ -75,7 +73,11 @@ export function parseConfiguration(text: string, file: string): ParsedConfigurat
         ...(hasOnlyCommonFields(value) ? { uncertain: true } : {}),
       };
     case 'consumer':
-      return { ...validateConsumer(value, file, lineOf), form: 'plain' };
+      return {
+        ...validateConsumer(withoutStreamFields(value), file, lineOf),
+        ...readStreamField(json, file),
+        form: 'plain',
+      };
     case undefined: {
       const errorText =
         'has no stream or consumer fields at its top level and may belong to another tool. ' +
@@ -104,12 +106,34 @@ function inferConfigKind(config: JsonObject): 'stream' | 'consumer' | undefined 
   // Ignore case here. A name in the wrong case is rejected after the kind is known.
   const fields = Object.keys(config).map(foldName);
   const known = (order: object) => fields.filter((field) => Object.hasOwn(order, field) && !commonFields.has(field));
-  const streamFields = known(streamConfigOrder);
-  const consumerFields = known(consumerConfigOrder);
-  const hasStreamOnlyField = streamFields.some((field) => !Object.hasOwn(consumerConfigOrder, field));
-  const hasConsumerOnlyField = consumerFields.some((field) => !Object.hasOwn(streamConfigOrder, field));
+  const knownStreamFields = known(streamConfigOrder);
+  const knownConsumerFields = known(consumerConfigOrder);
+  const hasStreamOnlyField = knownStreamFields.some((field) => !Object.hasOwn(consumerConfigOrder, field));
+  const hasConsumerOnlyField = knownConsumerFields.some((field) => !Object.hasOwn(streamConfigOrder, field));
   if (hasConsumerOnlyField && !hasStreamOnlyField) return 'consumer';
-  return streamFields.length > 0 || hasOnlyCommonFields(config) ? 'stream' : undefined;
+  return knownStreamFields.length > 0 || hasOnlyCommonFields(config) ? 'stream' : undefined;
+}
+
+/** Returns the stream that a plain consumer file names, if any. */
+function readStreamField({ value, lineOf }: ParsedJsonText, file: string): { stream?: string } {
+  let stream: string | undefined;
+  for (const field of streamFields) {
+    const name = value[field] ?? '';
+    if (name === '') continue;
+    const line = lineOf([field]);
+    if (typeof name !== 'string')
+      throw new ConfigurationError(
+        'notABackup',
+        file,
+        `has a "${field}" that is not a string. Write the stream's name.`,
+        line,
+      );
+    assertValidName('stream', name, file, line);
+    if (stream !== undefined && stream !== name)
+      throw new ConfigurationError('notABackup', file, `names two streams, ${stream} and ${name}. Remove one.`, line);
+    stream = name;
+  }
+  return stream === undefined ? {} : { stream };
 }
 
 function hasOnlyCommonFields(config: JsonObject): boolean {

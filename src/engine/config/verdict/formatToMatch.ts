@@ -11,6 +11,7 @@ import { valueAt } from '../fields/valueAt';
 import { evaluateConsumerUpdate, evaluateStreamUpdate, type RuleContext } from './evaluateConfiguration';
 import { copyMemberIntoText } from '../text/jsonEdits';
 import { isObject } from '../../util/isObject';
+import { withoutStreamFields } from '../fields/streamFields';
 
 /**
  * Formats a configuration to match an existing text, so that a diff of the two shows only real differences. If the two
@@ -86,7 +87,8 @@ export function findEffectiveChanges(
 function tryParseConfiguration(kind: ConfigurationKind, text: string): JsonObject | undefined {
   try {
     const value = parseJson(text);
-    return isObject(value) && findMisspelling(kind, value) === undefined ? value : undefined;
+    if (!isObject(value) || findMisspelling(kind, value) !== undefined) return undefined;
+    return kind === 'consumer' ? withoutStreamFields(value) : value;
   } catch {
     return undefined;
   }

@@ -14,8 +14,8 @@ import { undoFolderName } from '../../backupSet/layout/layout';
 import { hasPlaceholderSubject, createPlaceholderSubjectError } from '../../config/names/pausedSubject';
 import { ConfigurationError } from '../../config/text/configurationError';
 import type { BackupConfigurationResult, GoneFile } from '../../results/configurationResults';
-import { isBackupError, toBackupError, toPlainError } from '../../errors';
-import type { ConnectionSettings } from '../../model';
+import { isBackupError, toBackupError, toPlainError, type PlainError } from '../../errors';
+import type { ConnectionSettings, StreamConfig } from '../../model';
 import { JetStreamApi } from '../../nats/api/jetstreamApi';
 import type { StreamBackupResult } from '../../results/runResults';
 import { checkStreamNames } from '../../util/existingName';
@@ -27,11 +27,21 @@ import { StreamCountMeter } from '../run/streamCountMeter';
 import { confirmOrphans } from './confirmOrphans';
 import { readConsumers, type LiveStream } from './read/readConsumers';
 import { unavailableConsumerError } from '../run/streamAvailability';
+import type { ConsumerStreamChoices } from '../../backupSet/configuration/inferConsumerStreams';
+import { relatedStreamName } from '../../config/names/origins';
+import { canonicalConsumerConfig } from '../../config/text/canonicalJson';
+import { withStreamName } from '../../config/text/streamFieldEdits';
+import type { ServerDefaults } from '../../config/verdict/formatToMatch';
+import { isWithin } from '../../storage/address';
+import { createStreamHints } from './read/createStreamHints';
+import { reviseFileText } from './reviseFileText';
 
-export interface BackupConfigurationRequest {
+export interface BackupConfigurationRequest extends ConsumerStreamChoices {
   settings: ConnectionSettings;
   /** Absolute path of the version-controlled folder. It is created if it does not exist. */
   directory: string;
+  /** Absolute path of the folder for the copies of overwritten files. Default: `undo` next to `directory`. */
+  undoFolder?: string | undefined;
   /** Streams to back up. Default: all streams in the account. */
   streams?: string[];
   /**
@@ -39,6 +49,17 @@ export interface BackupConfigurationRequest {
    * again. `true` removes every file whose stream or consumer does not exist, once the server has confirmed that.
    */
   removeGone?: boolean | readonly GoneFile[];
+}
+
+/** The state that the writes of one run share. */
+interface SaveRun {
+  files: ConfigurationFiles;
+  existing: ExistingFiles;
+  replaced: ReplacedFiles;
+  server: ServerDefaults;
+  /** Configurations of the saved streams, by name. */
+  streams: ReadonlyMap<string, StreamConfig>;
+  result: BackupConfigurationResult;
 }
 
 const maxConcurrentWrites = 8;
@@ -55,7 +76,8 @@ export async function backupConfiguration(
   ctx: OperationContext,
 ): Promise<BackupConfigurationResult> {
   checkStreamNames(request.streams);
-  const { directory } = request;
+  const { directory, undoFolder = join(dirname(directory), undoFolderName) } = request;
+  const hints = createStreamHints(request, ctx.signal);
   await assertOutsideSets(directory);
   const result: BackupConfigurationResult = {
     directory,
@@ -80,15 +102,21 @@ export async function backupConfiguration(
     const files = new ConfigurationFiles(names);
     const consumers = collectConsumerNames(live);
     const renamed = await renameConfigurationFiles(directory, files.fileNameParts, consumers);
-    const existing = await ExistingFiles.read(directory);
-    const replaced = new ReplacedFiles(directory, join(dirname(directory), undoFolderName), existing);
+    const existing = await ExistingFiles.read(directory, hints);
+    const replaced = new ReplacedFiles(directory, undoFolder, existing);
+    const account = await api.accountInfo().catch(() => undefined);
+    const server = { version: api.rules.version, clustered: api.clustered, ...(account && { account }) };
+    const configs = new Map(streams.map(({ config }) => [config.name, config]));
+    const run: SaveRun = { files, existing, replaced, server, streams: configs, result };
+    const named = await recordInferredStreams(run, consumers);
     await inParallel(live, maxConcurrentWrites, async (stream) => {
       throwIfAborted(ctx.signal, 'The configuration backup');
-      await writeStreamFiles(directory, files, existing, replaced, stream, result);
+      await writeStreamFiles(run, stream);
     });
     const moved = result.unchanged.filter((name) => renamed.has(name));
-    result.written.push(...moved);
-    result.unchanged = result.unchanged.filter((name) => !renamed.has(name));
+    const written = new Set([...result.written, ...moved, ...named]);
+    result.written = [...written];
+    result.unchanged = result.unchanged.filter((name) => !written.has(name));
     await handleOrphanedFiles(request, api, { streams: names, consumers }, replaced, result, ctx.signal);
     if (replaced.path !== undefined) {
       result.replaced = replaced.path;
@@ -149,13 +177,49 @@ async function handleOrphanedFiles(
   result.gone = orphans.filter(({ name }) => !removed.has(name)).map(({ name, sha256 }) => ({ name, sha256 }));
 }
 
+/**
+ * Adds `stream_name` to the consumer files whose stream could not be inferred again: because the user chose it, or
+ * because this run adds the file of another stream. Runs before those files are written, so that an interrupted run
+ * leaves no consumer file without a stream.
+ *
+ * @returns The names of the changed files.
+ */
+async function recordInferredStreams(
+  { existing, replaced, streams, result }: SaveRun,
+  consumers: LiveNames['consumers'],
+): Promise<string[]> {
+  const added = [...streams.keys()].filter((stream) => !existing.hasStream(stream));
+  const changed: string[] = [];
+  for (const [name, each] of existing.inferred) {
+    if (each.kind !== 'consumer' || each.inference === undefined) continue;
+    const {
+      stream,
+      consumer,
+      config,
+      inference: { chosenBy, scope },
+    } = each;
+    const isChosen =
+      chosenBy === 'answer' || (chosenBy === 'selected' && consumers.get(stream)?.has(consumer) === true);
+    const becomesAmbiguous =
+      scope !== undefined && isWithin(result.directory, scope) && added.some((other) => other !== stream);
+    if (!isChosen && !becomesAmbiguous) continue;
+    try {
+      const file = { name, text: canonicalConsumerConfig(config) };
+      await updateConfigurationFile(result.directory, file, {
+        revise: (text) => withStreamName(text, stream),
+        saveOriginal: (_, text) => replaced.saveOriginal(name, text),
+      });
+      changed.push(name);
+    } catch (thrown) {
+      result.failed.push({ stream, consumer, error: toFileFailure(thrown) });
+    }
+  }
+  return changed;
+}
+
 async function writeStreamFiles(
-  directory: string,
-  files: ConfigurationFiles,
-  existing: ExistingFiles,
-  replaced: ReplacedFiles,
+  { files, existing, replaced, server, streams, result }: SaveRun,
   { info, consumers, missing, error }: LiveStream,
-  result: BackupConfigurationResult,
 ): Promise<void> {
   const stream = info.config.name;
   if (hasPlaceholderSubject(info.config)) {
@@ -168,22 +232,31 @@ async function writeStreamFiles(
   const configs = consumers.map((consumer) => consumer.config);
   const saveOriginal = (name: string, text: string) => replaced.saveOriginal(name, text);
   let streamFile = '';
-  for (const { name: defaultName, text, consumer } of files.generateFiles(info.config, configs)) {
+  const origin = streams.get(relatedStreamName({ kind: 'stream', config: info.config }) ?? '');
+  for (const generated of files.generateFiles(info.config, configs)) {
+    const { name: defaultName, consumer } = generated;
+    const related = consumer === undefined ? origin : info.config;
     try {
       if (consumer === undefined) streamFile = await existing.chooseStreamFile(stream, defaultName);
       const name =
         consumer === undefined
           ? streamFile
           : await existing.chooseConsumerFile({ stream, consumer }, defaultName, streamFile);
-      const written = await updateConfigurationFile(directory, { name, text }, saveOriginal);
+      const revise = (text: string) =>
+        reviseFileText({ name, text }, generated, { ...server, ...(related && { related }) });
+      const written = await updateConfigurationFile(result.directory, { ...generated, name }, { revise, saveOriginal });
       (written ? result.written : result.unchanged).push(name);
     } catch (thrown) {
-      const isFileProblem =
-        thrown instanceof ConfigurationError || (isBackupError(thrown) && thrown.code === 'notABackup');
-      if (!isFileProblem) throw toBackupError(thrown);
-      result.failed.push({ stream, error: toPlainError(thrown) });
+      result.failed.push({ stream, error: toFileFailure(thrown) });
       // Without a stream file, the consumer files would belong to no stream or to the wrong one.
       if (streamFile === '') return;
     }
   }
+}
+
+/** Returns the error of one unusable file. Throws any other error, because it would affect the remaining files too. */
+function toFileFailure(thrown: unknown): PlainError {
+  const isFileProblem = thrown instanceof ConfigurationError || (isBackupError(thrown) && thrown.code === 'notABackup');
+  if (!isFileProblem) throw toBackupError(thrown);
+  return toPlainError(thrown);
 }

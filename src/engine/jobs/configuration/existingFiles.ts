@@ -2,7 +2,7 @@ import { lstat } from 'node:fs/promises';
 import { basename, dirname, join, posix, relative, sep } from 'node:path';
 import { entityKey } from '../../config/names/entityKey';
 import { BackupError } from '../../errors';
-import { isSetFolderName } from '../../backupSet/layout/layout';
+import { isConfigurationFileName, isSetFolderName } from '../../backupSet/layout/layout';
 import { listFolderIfExists } from '../../backupSet/layout/listFolder';
 import {
   consumerFileName,
@@ -14,6 +14,9 @@ import { readFolderConfigurations } from '../../backupSet/sources/fromFolder';
 import { withFileErrors } from '../../disk/fileError';
 import { ifExists } from '../../disk/readJson';
 import { foldCase } from '../../util/text/foldCase';
+import { isUpdatable } from '../../backupSet/configuration/configurationFolder';
+import type { ConfigurationProblem, SourceConfiguration } from '../../backupSet/configuration/configurationSource';
+import { inferConsumerStreams, type StreamHints } from '../../backupSet/configuration/inferConsumerStreams';
 
 interface Entity {
   stream: string;
@@ -27,6 +30,10 @@ const maxFileNameBytes = 255;
  * All names are relative to the folder and use `/` as the separator.
  */
 export class ExistingFiles {
+  /** The consumers whose stream was inferred, by file name. */
+  readonly inferred = new Map<string, SourceConfiguration>();
+  /** The problems of the consumer files whose stream is unknown, by consumer name. */
+  private readonly unassigned = new Map<string, ConfigurationProblem>();
   private readonly namesByEntity = new Map<string, string[]>();
   private readonly entitiesByName = new Map<string, Entity>();
   private readonly foldedNames = new Set<string>();
@@ -40,32 +47,34 @@ export class ExistingFiles {
    * @param folder Absolute path. The folder does not have to exist.
    * @throws BackupError `fileAccess`
    */
-  static async read(folder: string): Promise<ExistingFiles> {
+  static async read(folder: string, hints: StreamHints): Promise<ExistingFiles> {
     const existing = new ExistingFiles(folder);
     const listing = await listFolderIfExists(folder);
     if (listing === undefined) return existing;
     if ('problem' in listing) throw listing.problem;
-    const { found, problems, archives, sets = [] } = await readFolderConfigurations(listing);
+    const collected = await inferConsumerStreams(await readFolderConfigurations(listing), hints);
+    const { found, problems, archives, sets = [] } = collected;
     const backups = new Set([...sets, ...archives.map(({ path }) => dirname(path))]);
-    const add = (file: string, entity: Entity) => {
-      const segments = relative(folder, file).split(sep);
-      let parent = folder;
-      for (const segment of segments.slice(0, -1)) {
-        parent = join(parent, segment);
-        // The name also identifies a set that has lost its manifest.
-        if (backups.has(parent) || isSetFolderName(segment)) return;
-      }
-      const name = segments.join('/');
-      const key = entityKey(entity);
-      existing.entitiesByName.set(name, entity);
-      existing.foldedNames.add(foldCase(name));
-      existing.namesByEntity.set(key, [...(existing.namesByEntity.get(key) ?? []), name]);
-    };
-    for (const each of found) if (each.form === 'plain') add(each.file, each);
-    for (const { file, defines } of problems) {
-      if (defines?.stream !== undefined) add(file, { ...defines, stream: defines.stream });
+    const isOutsideBackups = ({ file }: { file: string }) => !isInBackup(file, folder, backups);
+    const updatable = found.filter(isUpdatable).filter(isOutsideBackups);
+    const withPlainFile = new Set(updatable.filter(({ form }) => form === 'plain').map(entityKey));
+    for (const each of updatable) {
+      // A plain file takes precedence, as it does in a plan.
+      if (each.form === 'plain' || !withPlainFile.has(entityKey(each))) existing.add(each.file, each);
+      if (each.inference) existing.inferred.set(existing.nameOf(each.file), each);
+    }
+    for (const problem of problems.filter(isOutsideBackups)) {
+      const { file, defines } = problem;
+      if (defines?.stream !== undefined) existing.add(file, { ...defines, stream: defines.stream });
+      else if (defines?.consumer !== undefined && !isConfigurationFileName(basename(file)))
+        existing.unassigned.set(defines.consumer, problem);
     }
     return existing;
+  }
+
+  /** Returns whether a file defines the stream. */
+  hasStream(stream: string): boolean {
+    return this.namesByEntity.has(entityKey({ stream }));
   }
 
   /**
@@ -80,22 +89,26 @@ export class ExistingFiles {
       ((await this.isTakenInOtherCase(defaultName)) ? streamFileName(hashedStreamPartOf(stream)) : defaultName);
     const owner = this.entitiesByName.get(name);
     if (owner === undefined || owner.consumer !== undefined || owner.stream === stream) return name;
-    const text =
-      `Cannot overwrite ${join(this.folder, name)} because it is the configuration of stream ${owner.stream}. ` +
-      `Move it elsewhere, or choose another folder.`;
-    throw new BackupError('notABackup', text);
+    throw this.takenError(name, `stream ${owner.stream}`);
   }
 
   /**
    * Returns the name of a consumer's file. A new file is placed next to the stream's file and named after it. Its name
    * gets a hash if the volume does not distinguish it from the name of another file.
    *
-   * @throws BackupError `notABackup` if the choice is ambiguous.
+   * @throws BackupError `notABackup` if the choice is ambiguous, or if the name is taken by a consumer of another stream.
    */
   async chooseConsumerFile(consumer: Required<Entity>, defaultName: string, streamFile: string): Promise<string> {
     const newName = placeNextTo(streamFile, defaultName);
     const found = this.findFile(consumer, newName);
-    if (found !== undefined || !(await this.isTakenInOtherCase(newName))) return found ?? newName;
+    if (found !== undefined) return found;
+    // A new file could be a duplicate of the file whose stream is unknown.
+    const unassigned = this.unassigned.get(consumer.consumer);
+    if (unassigned !== undefined) throw unassigned.error;
+    const owner = this.entitiesByName.get(newName);
+    if (owner?.consumer !== undefined && owner.stream !== consumer.stream)
+      throw this.takenError(newName, `consumer ${owner.consumer} of stream ${owner.stream}`);
+    if (!(await this.isTakenInOtherCase(newName))) return newName;
     return placeNextTo(
       streamFile,
       consumerFileName(hashedStreamPartOf(consumer.stream), hashedConsumerPartOf(consumer.consumer)),
@@ -108,6 +121,25 @@ export class ExistingFiles {
     if (entity?.consumer === undefined) return undefined;
     const names = this.namesByEntity.get(entity.stream) ?? [];
     return names.find((each) => posix.dirname(each) === posix.dirname(name)) ?? names[0];
+  }
+
+  private add(file: string, entity: Entity): void {
+    const name = this.nameOf(file);
+    const key = entityKey(entity);
+    this.entitiesByName.set(name, entity);
+    this.foldedNames.add(foldCase(name));
+    this.namesByEntity.set(key, [...(this.namesByEntity.get(key) ?? []), name]);
+  }
+
+  private nameOf(file: string): string {
+    return relative(this.folder, file).replaceAll(sep, '/');
+  }
+
+  private takenError(name: string, owner: string): BackupError {
+    const text =
+      `Cannot overwrite ${join(this.folder, name)} because it is the configuration of ${owner}. ` +
+      `Move it elsewhere, or choose another folder.`;
+    return new BackupError('notABackup', text);
   }
 
   private async isTakenInOtherCase(name: string): Promise<boolean> {
@@ -128,6 +160,16 @@ export class ExistingFiles {
       `Keep only the file you want, or choose another folder.`;
     throw new BackupError('notABackup', text);
   }
+}
+
+function isInBackup(file: string, folder: string, backups: ReadonlySet<string>): boolean {
+  let parent = folder;
+  for (const segment of relative(folder, file).split(sep).slice(0, -1)) {
+    parent = join(parent, segment);
+    // The name also identifies a set that has lost its manifest.
+    if (backups.has(parent) || isSetFolderName(segment)) return true;
+  }
+  return false;
 }
 
 /** Moves the name of a consumer's file next to the stream's file, and names it after that file unless it would be too long. */

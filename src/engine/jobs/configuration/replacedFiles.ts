@@ -9,6 +9,7 @@ import {
 import { createPrivateFolder, flush, writePrivateFile } from '../../disk/privateFile';
 import { readSmallFile } from '../../disk/readJson';
 import { createUndoFolder } from '../../backupSet/configuration/saveConfigurations';
+import { withStreamName } from '../../config/text/streamFieldEdits';
 
 /**
  * Saves the contents of files before they are overwritten or removed, because they may contain uncommitted edits. The
@@ -36,12 +37,16 @@ export class ReplacedFiles {
   }
 
   /**
-   * Saves a file. A consumer file does not name its stream, so the stream file is saved with it. Callers must therefore
-   * save a stream's file before its consumer files.
+   * Saves the first version of a file. The copy of a consumer file must identify its stream, so an inferred stream is
+   * written into the copy. Otherwise the stream file is saved with it. Callers must therefore save a stream's file
+   * before its consumer files.
    *
    * @throws BackupError `diskFull`, `fileAccess`
    */
   async saveOriginal(name: string, text: string): Promise<void> {
+    if (this.savedNames.has(name)) return;
+    const inferred = this.existing.inferred.get(name);
+    if (inferred !== undefined) return await this.write(name, withStreamName(text, inferred.stream));
     await this.write(name, text);
     const streamFile = this.existing.findStreamFileOf(name);
     if (streamFile === undefined || this.savedNames.has(streamFile)) return;

@@ -3,12 +3,21 @@ import type {
   BackupConfigurationResult,
   PlannedChange,
   RestoreConfigurationResult,
+  StreamChoice,
 } from '../../results/configurationResults';
 import { countOf } from '../../util/text/countOf';
 import { optionName } from '../../util/userTerms';
 import { createAssessment, toFindings, type Assessment } from './assessment';
 
 type NamedItem = Pick<PlannedChange, 'stream' | 'consumer'>;
+
+const streamChoiceNotes: Readonly<Record<StreamChoice, string>> = {
+  fileName: 'Its file is named after this stream.',
+  folderName: 'Its folder is named after this stream.',
+  onlyStream: 'The files around it define only this stream.',
+  answer: 'You specified this stream for its file.',
+  selected: 'Its file names no stream, so the selected stream is used.',
+};
 
 function labelOf({ stream, consumer }: NamedItem): string {
   return consumer === undefined ? `stream ${stream}` : `consumer ${consumer} of ${stream}`;
@@ -26,10 +35,11 @@ export function describePlannedChanges(changes: readonly PlannedChange[]): strin
   return changes
     .filter(({ action, warnings }) => action !== 'unchanged' || warnings.length > 0)
     .flatMap((change) => {
-      const { kind, action, error, deletes, warnings } = change;
+      const { kind, action, error, deletes, warnings, streamChosenBy } = change;
       const fields =
         action === 'create' ? change.changes.filter(({ verdict }) => verdict !== 'applies') : change.changes;
       const notes = [
+        ...(streamChosenBy === undefined ? [] : [streamChoiceNotes[streamChosenBy]]),
         ...fields.map(
           (each) =>
             `${each.field}: ${formatChangedValues(kind, each)}${each.reason === undefined ? '' : ` (${each.reason})`}`,

@@ -96,9 +96,15 @@ eachServer('renamed and moved configuration files', (server) => {
   it('are not duplicated if a consumer file is in another folder than its stream file', async () => {
     move(streamFile, 'eu/orders.json');
     assert.deepEqual((await backUp()).written, []);
-    const { details } = await checkDrift();
-    assert.equal(details.length, 1);
-    assert.match(details.join(), /Move this file to the folder of its stream's file/);
+    await assertNoDrift();
+  });
+
+  it('record the stream that the user chose, and are copied to the given undo folder', async () => {
+    move(consumerFile, 'new.json');
+    const consumerStreams = { [pathOf('new.json')]: 'ORDERS' };
+    const { written, unchanged, replaced = '' } = await backUp({ consumerStreams, undoFolder: temp('elsewhere') });
+    assert.deepEqual([written, unchanged.length, dirname(replaced)], [['new.json'], 2, temp('elsewhere')]);
+    await assertNoDrift();
   });
 
   it('are not updated in a backup set, an undo folder or a linked folder', async () => {

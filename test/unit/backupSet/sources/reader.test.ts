@@ -21,16 +21,26 @@ describe('ConfigurationReader', () => {
     write('mine.json', { name: 'B', subjects: ['b'] });
     writeFileSync(temp('config', 'below', 'stream_X.json'), '{"name":"X"}');
     const before = await reader.read();
-    assert.deepEqual(fileNamesOf(before), ['stream_A.json', 'stream_A_consumer_C.json', 'mine.json']);
+    assert.deepEqual(fileNamesOf(before), ['stream_A.json', 'stream_A_consumer_C.json', 'mine.json', 'stream_X.json']);
     write('stream_A.json', { name: 'A', max_msgs: 5 });
     const after = await reader.read();
     const isReusedByFile = before?.configurations.map(
       ({ config }, index) => config === after?.configurations[index]?.config,
     );
-    assert.deepEqual(isReusedByFile, [false, true, true]);
+    assert.deepEqual(isReusedByFile, [false, true, true, true]);
     assert.equal(after?.configurations[0]?.config['max_msgs'], 5);
     rmSync(temp('config'), { recursive: true });
     assert.equal(await reader.read(), undefined);
+  });
+
+  it('announces each folder that it reads, and matches folder names with the streams of the server', async () => {
+    for (const name of ['ORDERS', 'undo']) mkdirSync(temp('config', name), { recursive: true });
+    write('ORDERS/new.json', { durable_name: 'NEW' });
+    const visited: string[] = [];
+    const options = { visit: (folder: string) => visited.push(folder), serverStreams: [{ name: 'ORDERS' }] };
+    const content = await new ConfigurationReader(temp('config')).read(options);
+    assert.deepEqual(visited, [temp('config'), temp('config', 'ORDERS')]);
+    assert.equal(content?.configurations[0]?.stream, 'ORDERS');
   });
 
   it('lists every configuration file and reports the invalid ones', async () => {

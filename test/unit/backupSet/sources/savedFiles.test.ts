@@ -41,6 +41,37 @@ describe('configuration files as users save them', () => {
     assert.deepEqual(await read(), { names: ['A', 'A/NEW', 'B', 'C', 'C/NEW', 'D', 'E'], problems: new Map() });
   });
 
+  const nackStream = 'apiVersion: jetstream.nats.io/v1beta2\nkind: Stream\nspec:\n  name: RETURNS\n';
+  for (const [name, content, format] of [
+    ['returns.yaml', nackStream, 'NACK'],
+    ['ok.yaml', nackStream, 'NACK'],
+    ['all.yml', `apiVersion: v1\nkind: Namespace\n---\n${nackStream}`.replaceAll('\n', '\r\n'), 'NACK'],
+    ['list.yaml', 'items:\n- apiVersion: "jetstream.nats.io/v1beta2"\n  kind: Consumer\n', 'NACK'],
+    ['returns.json', { apiVersion: 'jetstream.nats.io/v1beta2', kind: 'KeyValue', spec: {} }, 'NACK'],
+    ['main.tf', 'resource "jetstream_stream" "returns" {\n  name = "RETURNS"\n}\n', 'Terraform'],
+    ['main.tf.json', { resource: { jetstream_consumer: { a: {} } } }, 'Terraform'],
+  ] as const) {
+    it(`names the format ${format} for ${name}, in a folder or alone`, async () => {
+      write('f/ok.json', stream('OK'));
+      write(`f/${name}`, content);
+      const expected = new RegExp(`was not read, because .*${format}.* run "Save Configuration…"`);
+      assert.match((await read()).problems.get(name) ?? '', expected);
+      assert.match((await read(temp('f', name))).problems.get('') ?? '', expected);
+    });
+  }
+
+  it('ignores Kubernetes and Terraform files that define no stream or consumer', async () => {
+    write('f/ok.json', stream('OK'));
+    write('f/account.yaml', nackStream.replace('Stream', 'Account'));
+    write('f/disabled.yaml', nackStream.replaceAll(/^/gm, '# '));
+    write(
+      'f/crd.yaml',
+      'apiVersion: apiextensions.k8s.io/v1\nspec:\n  group: jetstream.nats.io\n  names:\n    kind: Stream\n',
+    );
+    write('f/main.tf', 'provider "jetstream" {}\n# resource "jetstream_stream" "old" {}\n');
+    assert.deepEqual(await read(), { names: ['OK'], problems: new Map() });
+  });
+
   it('reads a valid stream file that also has unknown fields', async () => {
     write('f/a.json', { name: 'A', storage: 'file', max_age: 0, version: 1 });
     write('f/b.json', { name: 'B', subject: ['p.*'], replicas: 3, storage: 'file', maxAge: 5 });
@@ -94,7 +125,10 @@ describe('configuration files as users save them', () => {
     ['source.json', { name: 'A', sources: [{ name: 1 }] }, /sources/],
     ['sourced.yaml', 'name: A\nsources:\n  - name: B\n', /only \.json files are read/],
     ['a.yaml', 'name: A\nsubjects:\n  - a\n', /only \.json files are read/],
-    ['ok-new.json', consumer, /For stream OK in ok\.json, name it ok_consumer_NEW\.json/],
+    ['ok-new.json', consumer, /Candidates: FIRST, OK\. Add "stream_name" to the file/],
+    ['number.json', { ...consumer, stream_name: 5 }, /"stream_name" that is not a string/],
+    ['dotted.json', { ...consumer, stream: 'a.b' }, /invalid stream name "a\.b"/],
+    ['both.json', { ...consumer, stream_name: 'OK', stream: 'FIRST' }, /names two streams, OK and FIRST/],
   ];
   for (const [name, content, cause] of unusableFiles) {
     it(`reports the cause if it cannot use ${name}`, async () => {

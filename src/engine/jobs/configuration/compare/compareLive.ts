@@ -14,7 +14,12 @@ import { createDamageCheck, mayAffectStreams } from './coverage';
 import { readServerDefaults } from './readServerDefaults';
 import { ServerWatch } from '../../run/serverWatch';
 import { StreamCountMeter } from '../../run/streamCountMeter';
-import { readConfigurationSource, requestedStreams, type ConfigurationSourceRequest } from '../read/readSource';
+import {
+  readConfigurationSource,
+  requestedStreams,
+  toSourceProblem,
+  type ConfigurationSourceRequest,
+} from '../read/readSource';
 import { readConsumers } from '../read/readConsumers';
 import { unavailableStreamError, unavailableConsumerError } from '../../run/streamAvailability';
 
@@ -79,11 +84,9 @@ export async function compareConfiguration(
 function listFileProblems({ problems }: ConfigurationSource, streams: string[] | undefined): ComparisonProblem[] {
   return problems
     .filter((problem) => streams === undefined || mayAffectStreams(problem, streams))
-    .map(({ file, line, defines, error }) => ({
-      file,
-      ...(line !== undefined && { line }),
-      ...(defines?.stream !== undefined && { stream: defines.stream }),
-      ...toPlainError(error),
+    .map((problem) => ({
+      ...toSourceProblem(problem),
+      ...(problem.defines?.stream !== undefined && { stream: problem.defines.stream }),
     }));
 }
 

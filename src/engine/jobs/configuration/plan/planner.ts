@@ -111,6 +111,7 @@ export class Planner {
       kind: source.kind,
       stream: source.stream,
       ...(source.kind === 'consumer' ? { consumer: source.consumer } : {}),
+      ...(source.inference && { streamChosenBy: source.inference.chosenBy }),
       warnings: source.warnings ?? [],
       ...(source.file === '' ? {} : { file: source.file }),
     };

@@ -4,6 +4,15 @@ import type { ConnectionSettings } from '../../../model';
 import { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { hasPatternsOrExclusions, selectStreams, type StreamSelection } from '../../../util/streamSelection';
 import { connectForRun } from '../../run/connectForRun';
+import { createStreamHints } from './createStreamHints';
+
+interface StreamOrigins {
+  /** The server whose streams can be selected. */
+  settings?: ConnectionSettings;
+  source?: string;
+  /** The server that the source is meant for. Default: that of `settings`. */
+  target?: ConnectionSettings;
+}
 
 /**
  * Returns the names of the selected streams among those of a server, of a configuration source, or of both. Returns
@@ -13,11 +22,11 @@ import { connectForRun } from '../../run/connectForRun';
  */
 export async function expandStreamSelection(
   selection: StreamSelection,
-  { settings, source }: { settings?: ConnectionSettings; source?: string },
+  { settings, source, target = settings }: StreamOrigins,
   signal: AbortSignal,
 ): Promise<string[] | undefined> {
   if (!hasPatternsOrExclusions(selection)) return selection.streams && [...selection.streams];
-  const inSource = source === undefined ? [] : await readSourceStreamNames(source, signal);
+  const inSource = source === undefined ? [] : await readSourceStreamNames(source, target, signal);
   const onServer = settings === undefined ? [] : await readServerStreamNames(settings, signal);
   const streams = selectStreams([...inSource, ...onServer], selection);
   if (streams.length === 0)
@@ -25,8 +34,13 @@ export async function expandStreamSelection(
   return streams;
 }
 
-async function readSourceStreamNames(source: string, signal: AbortSignal): Promise<string[]> {
-  const { configurations, archives, problems } = await readConfigurations(source, signal);
+async function readSourceStreamNames(
+  source: string,
+  settings: ConnectionSettings | undefined,
+  signal: AbortSignal,
+): Promise<string[]> {
+  const hints = createStreamHints({ settings }, signal);
+  const { configurations, archives, problems } = await readConfigurations(source, signal, undefined, hints);
   return [...configurations, ...archives, ...problems.flatMap(({ defines }) => defines ?? [])].flatMap(
     ({ stream }) => stream ?? [],
   );

@@ -17,6 +17,8 @@ import { WorkerPool } from '../../../transfer/threads/workerPool';
 import { isWithin, parentOf } from '../../../storage/address';
 import type { OpenedBackup } from '../../run/source/openBackup';
 import { openBackup } from '../../run/source/openBackup';
+import { inferConsumerStreams, type StreamHints } from '../../../backupSet/configuration/inferConsumerStreams';
+import { createStreamHints, type StreamHintRequest } from './createStreamHints';
 
 /** A configuration source and the streams to read from it. */
 interface SourceSelection {
@@ -26,7 +28,7 @@ interface SourceSelection {
   streams?: string[];
 }
 
-export interface ConfigurationSourceRequest extends SourceSelection {
+export interface ConfigurationSourceRequest extends SourceSelection, StreamHintRequest {
   /**
    * Additional sources, which are read as if all were in one folder. Used for a selection of files or for streams from
    * several backup sets.
@@ -70,17 +72,21 @@ async function readAllSources(
   ctx: OperationContext,
 ): Promise<ConfigurationSource> {
   const choices = sourceSelectionsOf(request);
-  if (choices.length === 1) return await readSingleSource(request, ctx);
+  const hints = createStreamHints(request, ctx.signal);
+  if (choices.length === 1) return await readSingleSource(request, hints, ctx);
   const found: FoundConfiguration[] = [];
   const problems: ConfigurationProblem[] = [];
   for (const { source, streams } of choices) {
-    const read = await readSingleSource({ source, ...(streams && { streams }) }, ctx);
+    const read = await readSingleSource({ source, ...(streams && { streams }) }, hints, ctx);
     found.push(...read.configurations.filter(({ stream }) => streams?.includes(stream) ?? true));
     problems.push(...read.problems);
   }
-  const { configurations, problems: duplicates } = await deduplicateConfigurations(found, 'sources');
+  // One source can define the stream of a consumer file in another. A root has already supplied all streams.
+  const merged =
+    hints.root === undefined ? await inferConsumerStreams({ found, problems }, hints) : { found, problems };
+  const { configurations, problems: duplicates } = await deduplicateConfigurations(merged.found, 'sources');
   const path = commonAncestor(choices.map(({ source }) => source));
-  return { kind: 'file', path, configurations, problems: [...problems, ...duplicates], archives: [] };
+  return { kind: 'file', path, configurations, problems: [...merged.problems, ...duplicates], archives: [] };
 }
 
 /** Returns the deepest path that contains or equals each of the given paths. */
@@ -92,19 +98,21 @@ function commonAncestor([first = '', ...others]: readonly string[]): string {
 }
 
 async function readSingleSource(
-  request: Omit<ConfigurationSourceRequest, 'also'>,
+  request: SourceSelection,
+  hints: StreamHints,
   ctx: OperationContext,
 ): Promise<ConfigurationSource> {
   const backup = openBackup(request.source);
-  return await backup.use(() => readOpenedSource(backup, request.streams, ctx)).finally(() => backup.release());
+  return await backup.use(() => readOpenedSource(backup, request.streams, hints, ctx)).finally(() => backup.release());
 }
 
 async function readOpenedSource(
   backup: OpenedBackup,
   streams: string[] | undefined,
+  hints: StreamHints,
   ctx: OperationContext,
 ): Promise<ConfigurationSource> {
-  const source = await backup.readConfigurations(ctx.signal);
+  const source = await backup.readConfigurations(ctx.signal, hints);
   const selected = source.archives.filter(
     ({ stream, configurationKnown }) => streams === undefined || !configurationKnown || streams.includes(stream),
   );
@@ -207,9 +215,14 @@ function unreadableArchiveError(
 
 /** Converts a source's problems to the form used in results. */
 export function toSourceProblems({ problems }: ConfigurationSource): SourceProblem[] {
-  return problems.map(({ file, line, error }) => ({
+  return problems.map(toSourceProblem);
+}
+
+export function toSourceProblem({ file, line, defines, candidates, error }: ConfigurationProblem): SourceProblem {
+  return {
     file,
-    ...(line === undefined ? {} : { line }),
+    ...(line !== undefined && { line }),
+    ...(candidates && defines?.consumer !== undefined && { consumer: defines.consumer, candidates }),
     ...toPlainError(error),
-  }));
+  };
 }

@@ -6,6 +6,7 @@ import { ManifestCache } from '../../../backupSet/manifest/manifestCache';
 import { awaitSource, classifySource, type ClassifiedSource } from '../../../backupSet/read/classifySource';
 import { inspectClassifiedSource } from '../../../backupSet/read/inspectSource';
 import type { BackupSource } from '../../../backupSet/read/source';
+import type { StreamHints } from '../../../backupSet/configuration/inferConsumerStreams';
 import { readConfigurations } from '../../../backupSet/sources/readConfigurations';
 import { CopyHolder } from '../../../disk/temporary/copyHolder';
 import { createTemporaryFile, type TemporaryEntry } from '../../../disk/temporary/temporaryFolder';
@@ -82,8 +83,8 @@ export class OpenedBackup {
    *
    * @throws BackupError as `readConfigurations`
    */
-  readConfigurations(signal?: AbortSignal): Promise<ConfigurationSource> {
-    return readConfigurations(this.path, signal, this.copies);
+  readConfigurations(signal?: AbortSignal, hints?: StreamHints): Promise<ConfigurationSource> {
+    return readConfigurations(this.path, signal, this.copies, hints);
   }
 
   /**

@@ -1,0 +1,106 @@
+import assert from 'node:assert/strict';
+import { readdirSync, readFileSync, statSync } from 'node:fs';
+import type { BackupConfigurationResult, RestoreConfigurationResult } from '../../../../src/engine';
+import { writeFiles, type FileTree } from '../../../support/disk/writeFiles';
+import { useTool } from '../../../support/engine/useTool';
+import { eachServerTiered } from '../../../support/servers/eachServer';
+import { runNatsCliOrThrow } from '../../../support/servers/natsCli';
+import { withClient } from '../../../support/streams/sampleStreams';
+
+const orders = '{ "name": "ORDERS", "subjects": ["orders.>"] }\n';
+const jobs = '{ "name": "JOBS", "subjects": ["jobs.>"] }\n';
+const fields = '"durable_name": "NEW", "ack_policy": "explicit", "max_ack_pending": 50';
+const consumer = `{ ${fields} }\n`;
+const namedConsumer = `{ "stream_name": "ORDERS", ${fields} }\n`;
+
+eachServerTiered('handwritten configuration files', (server) => {
+  const tool = useTool();
+  const write = (files: FileTree) => writeFiles(tool.folder('nats'), files);
+  const read = (name: string) => readFileSync(tool.folder('nats', name), 'utf8');
+  const run = async (exitCode: number, ...args: string[]) => {
+    const { out, log } = await tool.run(exitCode, ...args, '--server', server().url);
+    return out + log;
+  };
+  const apply = (...args: string[]) => run(0, 'apply', ...args, '--yes');
+  const save = async (...args: string[]) =>
+    (await tool.runWithJson<BackupConfigurationResult>(0, 'export', 'nats', '--server', server().url, ...args)).result;
+  const addStream = (name: string) => withClient(server().url, (_, jsm) => jsm.streams.add({ name }));
+  const raiseLimit = () =>
+    withClient(server().url, (_, jsm) => jsm.consumers.update('ORDERS', 'NEW', { max_ack_pending: 70 }));
+  const readLimit = async () =>
+    (await withClient(server().url, (_, jsm) => jsm.consumers.info('ORDERS', 'NEW'))).config.max_ack_pending;
+
+  beforeEach(() =>
+    withClient(server().url, async (_, jsm) => {
+      for await (const name of jsm.streams.names()) await jsm.streams.delete(name);
+    }),
+  );
+
+  for (const [layout, name, text, planned] of [
+    ["in its stream's folder @quick", 'consumers/ORDERS/new.json', consumer, /folder is named after this stream/],
+    ['next to the only stream', 'streams/new.json', consumer, /define only this stream/],
+    ['that names its stream', 'new.json', namedConsumer, /create consumer NEW of ORDERS/],
+    ['in a create request', 'new.json', `{ "stream_name": "ORDERS", "config": { ${fields} } }`, /NEW of ORDERS/],
+  ] as const) {
+    it(`are applied and saved in place, with a consumer ${layout}`, async () => {
+      write({ 'streams/orders.json': orders, [name]: text });
+      const { mode } = statSync(tool.folder('nats', name));
+      assert.match(await apply('nats'), planned);
+      assert.deepEqual((await save()).written, []);
+      await raiseLimit();
+      await run(5, 'drift', 'nats');
+      const { written, replaced = '' } = await save();
+      assert.deepEqual([written, read(name)], [[name], text.replace('50', '70')]);
+      assert.equal(statSync(tool.folder('nats', name)).mode, mode);
+      await apply(replaced, '--update-streams');
+      assert.equal(await readLimit(), 50);
+    });
+  }
+
+  it('get a stream_name that the NATS CLI accepts, if a save adds a second stream', async () => {
+    write({ 'stream.json': orders, 'consumer.json': consumer });
+    await apply('nats/stream.json');
+    await addStream('JOBS');
+    assert.deepEqual((await save()).written, ['consumer.json', 'stream_JOBS.json']);
+    assert.equal(read('consumer.json'), namedConsumer);
+    const file = tool.folder('nats', 'consumer.json');
+    await runNatsCliOrThrow(['--server', server().url, 'consumer', 'add', 'ORDERS', '--config', file]);
+    await run(0, 'drift', 'nats');
+  });
+
+  it('keep their stream field if a save writes the canonical text', async () => {
+    const name = 'stream_ORDERS_consumer_NEW.json';
+    write({ 'orders.json': orders, [name]: `{ "stream": "ORDERS", ${fields} }` });
+    await apply('nats');
+    assert.deepEqual((await save()).written, [name]);
+    assert.match(read(name), /^\{\n {2}"stream": "ORDERS",\n/);
+    assert.deepEqual((await save()).written, []);
+  });
+
+  it('are neither applied nor duplicated while their stream is ambiguous', async () => {
+    write({ 'orders.json': orders, 'jobs.json': jobs, 'new.json': consumer });
+    const args = ['apply', 'nats', '--yes', '--server', server().url];
+    const { problems, applied } = (await tool.runWithJson<RestoreConfigurationResult>(3, ...args)).result;
+    assert.deepEqual([applied.length, problems[0]?.candidates], [2, ['JOBS', 'ORDERS']]);
+    assert.match(await apply('nats/new.json', '--stream', 'ORDERS'), /You specified this stream/);
+    assert.match(await run(3, 'export', 'nats'), /Candidates: JOBS, ORDERS\..*--stream/);
+    assert.equal(readdirSync(tool.folder('nats')).length, 3);
+    await run(0, 'drift', 'nats', '--stream', 'ORDERS');
+    assert.deepEqual((await save('--stream', 'JOBS')).written, []);
+    assert.deepEqual((await save('--stream', 'ORDERS')).written, ['new.json']);
+    await run(0, 'drift', 'nats');
+  });
+
+  it('are selected by a pattern if only the server has the stream of their folder', async () => {
+    await addStream('ORDERS');
+    write({ 'jobs.json': jobs, 'orders/new.json': consumer });
+    await apply('nats', '--stream', '*S');
+    assert.equal(await readLimit(), 50);
+  });
+
+  it('make a drift check incomplete if one is a NACK resource', async () => {
+    write({ 'orders.json': orders, 'returns.yaml': 'apiVersion: jetstream.nats.io/v1beta2\nkind: Stream\n' });
+    await apply('nats/orders.json');
+    assert.match(await run(3, 'drift', 'nats'), /returns\.yaml was not read.*NACK.*"jetstream-backup export"/);
+  });
+});
