@@ -12,6 +12,7 @@ const operationNames = [
   'removeFromStreams',
   'restore',
   'runBackupJob',
+  'salvageStore',
   'verifyBackup',
 ] as const;
 

@@ -3,18 +3,16 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join, relative, sep } from 'node:path';
 import { repositoryRoot } from '../support/servers/tools';
 import type { RestorableStreamState } from '../support/streams/sampleStreams';
-import type { Configurations } from './serverConfigurations';
+import type { Configurations, ServerContents } from './serverConfigurations';
 
 export const releasesFolder = join(repositoryRoot, 'test', 'fixtures', 'releases');
 export const recordFileName = 'record.json';
 /** Subfolder of a fixture that holds the files written by the release. */
 export const storedFolderName = 'stored';
-
-/** Streams and configurations as the plain NATS client read them from the server. */
-export interface ServerContents {
-  streams: Record<string, RestorableStreamState>;
-  configurations: Configurations;
-}
+/** Subfolder of the stored folder that holds one backup location for each incident. */
+export const incidentsFolderName = 'incidents';
+/** The only context in the location of an incident. */
+export const incidentContext = 'prod';
 
 /** A file or folder written by a release, and what a restore of it must produce. */
 export interface StoredItem {
@@ -54,6 +52,42 @@ export interface StoredSchedule {
   problem: string;
 }
 
+/**
+ * A location with an index and eight sets. The stream RECREATED was recreated after the second set, DELETED was deleted
+ * after the fourth, and SHRUNK lost 30 of its 100 messages after the sixth. Nothing was accepted.
+ */
+export interface StoredLoss {
+  path: string;
+  /** Folder names of the sets, oldest first. */
+  sets: string[];
+  /** Time shortly after the last backup, in Unix milliseconds. */
+  recordedAt: number;
+}
+
+/** A location with a backup of the stream ORDERS, and a later set from a store in which message 5 was damaged. */
+export interface StoredSalvage {
+  path: string;
+  /** Folder name of the backup. */
+  backup: string;
+  /** Folder name of the salvaged set. */
+  salvaged: string;
+  /** The stream without its damaged message. */
+  stream: RestorableStreamState;
+  /** Time shortly after the salvage, in Unix milliseconds. */
+  recordedAt: number;
+}
+
+/** A location in the middle of a replace or deletion of the stream ORDERS. */
+export interface StoredOperation {
+  path: string;
+  /** The server's `host:port` in the operation's record. */
+  address: string;
+  /** Configuration of the stream with its placeholder subject. Absent if the stream was already deleted. */
+  pausedConfig?: Configurations[string];
+  /** Contents of the server after each possible value of `--resolve`. */
+  outcomes: Record<string, ServerContents>;
+}
+
 /** Expected contents of one fixture. */
 export interface FixtureRecord extends ServerContents {
   commit: string;
@@ -63,6 +97,9 @@ export interface FixtureRecord extends ServerContents {
   items: StoredItem[];
   schedule?: StoredSchedule;
   reset?: StoredReset;
+  loss?: StoredLoss;
+  salvage?: StoredSalvage;
+  operations?: StoredOperation[];
 }
 
 /** Returns every checked-in fixture with its absolute folder. */

@@ -1,6 +1,6 @@
 // npm run fixtures -- <commit>: adds the fixtures of a release. See test/fixtures/releases/README.md.
 import { cpSync, existsSync, mkdtempSync, realpathSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import os from 'node:os';
 import { join } from 'node:path';
 import { withNatsServer } from '../support/servers/natsServer';
 import { natsServerVersions } from '../support/servers/tools';
@@ -10,7 +10,9 @@ import { writeFixture } from './writeFixture';
 
 async function main(revision: string | undefined): Promise<void> {
   if (revision === undefined) throw new Error('Specify the commit of the release: npm run fixtures -- <commit>');
-  const temp = realpathSync(mkdtempSync(join(tmpdir(), 'release-')));
+  // Locks and operation records contain the host name, which does not belong in the repository.
+  os.hostname = () => 'fixture';
+  const temp = realpathSync(mkdtempSync(join(os.tmpdir(), 'release-')));
   try {
     const release = await buildRelease(revision, temp);
     const target = join(releasesFolder, release.commit);

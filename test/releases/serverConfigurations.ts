@@ -1,7 +1,21 @@
-import { withClient } from '../support/streams/sampleStreams';
+import { readStream, withClient, type RestorableStreamState } from '../support/streams/sampleStreams';
 
 /** Configurations as the server returns them. A key is `<stream>` or `<stream>/<consumer>`. */
 export type Configurations = Record<string, Record<string, unknown>>;
+
+/** Streams and configurations as the plain NATS client read them from the server. */
+export interface ServerContents {
+  streams: Record<string, RestorableStreamState>;
+  configurations: Configurations;
+}
+
+/** Reads the messages, consumer positions and configurations of every stream. */
+export async function readServerContents(url: string): Promise<ServerContents> {
+  const configurations = await readServerConfigurations(url);
+  const streams: ServerContents['streams'] = {};
+  for (const key of Object.keys(configurations)) if (!key.includes('/')) streams[key] = await readStream(url, key);
+  return { streams, configurations };
+}
 
 /** Reads the configuration of every stream and consumer with the plain NATS client. */
 export async function readServerConfigurations(url: string): Promise<Configurations> {

@@ -13,6 +13,8 @@ import { readServerConfigurations } from './serverConfigurations';
 import { writeEncryptedSet, writeIncrement, writeSafetyBackup, writeSet, writeTgz } from './writeBackups';
 import { writeConfigurationFolder, writeUndoFolders } from './writeConfigurations';
 import { writeAcceptedReset, writeEncryptedChain } from './writeHistories';
+import { writeOpenLoss, writeSalvage } from './writeIncidents';
+import { writeOperations } from './writeOperations';
 import { writeScheduleState } from './writeScheduleState';
 
 /**
@@ -45,6 +47,10 @@ export async function writeFixture(release: Release, { url, version }: NatsServe
   const schedule = hasAllItems ? await writeScheduleState(run) : undefined;
   const { items: resetSets, reset } = await writeAcceptedReset(run);
   written.push(...resetSets, ...(await writeEncryptedChain(run)));
+  const incidents = release.engine.salvageStore && {
+    salvage: await writeSalvage(run, version),
+    ...(hasAllItems && { loss: await writeOpenLoss(run, version), operations: await writeOperations(run, version) }),
+  };
 
   const record: FixtureRecord = {
     commit: release.commit,
@@ -56,6 +62,7 @@ export async function writeFixture(release: Release, { url, version }: NatsServe
     })),
     ...(schedule && { schedule }),
     ...(reset && { reset }),
+    ...incidents,
     streams,
     configurations,
   };

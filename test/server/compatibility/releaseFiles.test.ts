@@ -16,8 +16,16 @@ const fixtures = readFixtures();
 describe('release fixtures @quick', () => {
   it('include every release', () => {
     const commits = new Set(fixtures.map(({ record }) => record.commit));
-    for (const commit of ['066f190', 'fcc6d35', 'fe4dc63'])
+    for (const commit of ['066f190', 'fcc6d35', 'fe4dc63', 'fb52ec9'])
       assert.ok(commits.has(commit), `Commit ${commit} has no fixture.`);
+  });
+
+  it('include every kind of incident', () => {
+    for (const kind of ['loss', 'salvage', 'operations'] as const)
+      assert.ok(
+        fixtures.some(({ record }) => record[kind] !== undefined),
+        kind,
+      );
   });
 
   it('include every manifest version up to the current one', () => {

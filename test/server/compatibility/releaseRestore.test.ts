@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { applyConfiguration } from '../../../src/engine/jobs/configuration/apply';
 import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
-import { readFixtures, type FixtureRecord, type ServerContents, type StoredItem } from '../../releases/fixtureRecord';
-import { readServerConfigurations } from '../../releases/serverConfigurations';
+import { readFixtures, type FixtureRecord, type StoredItem } from '../../releases/fixtureRecord';
+import { readServerConfigurations, type ServerContents } from '../../releases/serverConfigurations';
 import { testKey, useKeys } from '../../support/encryption/testKeys';
 import { finishRun, plainSettings, restoreRequest, runRestore } from '../../support/engine/engineRun';
 import { withNatsServer } from '../../support/servers/natsServer';

@@ -1,7 +1,6 @@
-import { readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { damageStoredText } from '../streams/damageMessage';
 import { withClient } from '../streams/sampleStreams';
-import { streamFolderOf, type useStoreSite } from './storeSite';
+import type { useStoreSite } from './storeSite';
 
 /** Returns a store whose stream S has 20 messages, of which the 15th is damaged. Calls `backUp` after the 10th. */
 export async function writeDamagedStore(
@@ -17,9 +16,6 @@ export async function writeDamagedStore(
       }
     }),
   );
-  const block = join(streamFolderOf(store, 'S'), 'msgs', '1.blk');
-  const bytes = readFileSync(block);
-  bytes[bytes.indexOf('message 15')]! ^= 1;
-  writeFileSync(block, bytes);
+  damageStoredText(store, 'S', 'message 15');
   return store;
 }

@@ -6,11 +6,16 @@ import type { NatsServer } from '../servers/natsServer';
 /** Stops a standalone server, flips one bit of `text` in the first block of a stream, and starts the server again. */
 export async function damageMessage(server: NatsServer, stream: string, text: string): Promise<NatsServer> {
   await server.end();
-  const block = join(server.storeDirectory, 'jetstream', '$G', 'streams', stream, 'msgs', '1.blk');
+  damageStoredText(server.storeDirectory, stream, text);
+  return await server.restart();
+}
+
+/** Flips one bit of `text` in the first block of a stream whose server is stopped. */
+export function damageStoredText(storeDirectory: string, stream: string, text: string): void {
+  const block = join(storeDirectory, 'jetstream', '$G', 'streams', stream, 'msgs', '1.blk');
   const bytes = readFileSync(block);
   const offset = bytes.indexOf(text);
   assert.ok(offset >= 0);
   bytes.writeUInt8(bytes.readUInt8(offset) ^ 1, offset);
   writeFileSync(block, bytes);
-  return await server.restart();
 }

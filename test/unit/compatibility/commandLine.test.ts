@@ -47,10 +47,27 @@ describe('the command line of release fcc6d35', () => {
   });
 });
 
+const common = '--context= --no-context --directory= --name= --allow-programs --json --quiet --no-progress';
+const storage = '--s3-endpoint= --s3-region= --s3-profile= --s3-path-style --no-s3-path-style --s3-instance-metadata';
+
+/** Defines a test for each command. A flag that ends in `=` has a value, and one that ends in `=+` may be repeated. */
+function itKeepsFlags(flagsByCommand: Record<string, string>): void {
+  for (const [usage, commandFlags] of Object.entries(flagsByCommand)) {
+    it(`keeps the arguments and flags of ${usage}`, () => {
+      const words = usage.split(' ');
+      assert.deepEqual(readArguments(words).positionals, words.slice(1));
+      const required = words.filter((word) => !word.startsWith('['));
+      for (const flag of `${common} ${commandFlags}`.split(/\s+/)) {
+        const [name = '', repeats] = flag.split('=');
+        const args = repeats === undefined ? [name] : [name, '1', ...(repeats === '+' ? [name, '2'] : [])];
+        const expected = repeats === undefined ? true : repeats === '+' ? ['1', '2'] : '1';
+        assert.deepEqual(Object.values(readArguments([...required, ...args]).flags), [expected], flag);
+      }
+    });
+  }
+}
+
 describe('the command line of release fe4dc63', () => {
-  // A flag that ends in `=` has a value, and one that ends in `=+` may be repeated.
-  const common = '--context= --no-context --directory= --name= --allow-programs --json --quiet --no-progress';
-  const storage = '--s3-endpoint= --s3-region= --s3-profile= --s3-path-style --no-s3-path-style --s3-instance-metadata';
   const connection = `--server= -s= --user= --password= --password-file= --token= --token-file= --creds= --nkey= --jwt=
     --seed= --tlscert= --tlskey= --tlsca= --tlsfirst --socks-proxy= --js-domain= --js-api-prefix= --inbox-prefix=`;
   const selection = '--stream=+ --exclude=+';
@@ -78,21 +95,30 @@ describe('the command line of release fe4dc63', () => {
     assess: `${storage} ${connection} --system-context=`,
   };
 
-  for (const [usage, commandFlags] of Object.entries(flagsByCommand)) {
-    it(`keeps the arguments and flags of ${usage}`, () => {
-      const words = usage.split(' ');
-      assert.deepEqual(readArguments(words).positionals, words.slice(1));
-      const required = words.filter((word) => !word.startsWith('['));
-      for (const flag of `${common} ${commandFlags}`.split(/\s+/)) {
-        const [name = '', repeats] = flag.split('=');
-        const args = repeats === undefined ? [name] : [name, '1', ...(repeats === '+' ? [name, '2'] : [])];
-        const expected = repeats === undefined ? true : repeats === '+' ? ['1', '2'] : '1';
-        assert.deepEqual(Object.values(readArguments([...required, ...args]).flags), [expected], flag);
-      }
-    });
-  }
+  itKeepsFlags(flagsByCommand);
 
   it('keeps the status names and exit codes that it added', () => {
     assert.deepEqual(exitCodes, { ...exitCodes, overdue: 6, reset: 7, degraded: 8, incompatible: 9 });
+  });
+});
+
+// This release added no exit code.
+describe('the command line of release fb52ec9', () => {
+  const encryption = '--s3-sse= --s3-sse-kms-key-id=';
+  itKeepsFlags({
+    backup: `${encryption} --expect-resets=+`,
+    'restore [source]': `${encryption} --before= --as-of= --consumer=+ --start-sequence --accept-damaged=+`,
+    list: `${encryption} --as-of=`,
+    'verify [source]': `${encryption} --as-of=`,
+    'drill [source]': `${encryption} --as-of=`,
+    'get source bucket name': `${encryption} --as-of=`,
+    prune: `${encryption} --keep-deleted=`,
+    status: encryption,
+    'copy source target': `${encryption} --as-of=`,
+    'drift [source]': encryption,
+    'apply [source]': encryption,
+    assess: encryption,
+    'salvage source': `${storage} ${encryption} --stream=+ --exclude=+ --account= --dry-run --store-key-file= --config=
+      --recipient=+ --recipients-file=+`,
   });
 });

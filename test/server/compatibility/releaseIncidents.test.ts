@@ -1,0 +1,116 @@
+import assert from 'node:assert/strict';
+import { cpSync, rmSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { mock } from 'node:test';
+import { checkStatus, planPruning, verifyBackup } from '../../../src/engine';
+import { readManifest } from '../../../src/engine/backupSet/manifest/manifestFile';
+import { summarizeManifest } from '../../../src/engine/backupSet/manifest/summarizeManifest';
+import { readCatalogSet } from '../../../src/engine/catalog/readCatalogSet';
+import { decodeCatalogSet, encodeCatalogSet, readSetIndex } from '../../../src/engine/catalog/setIndex';
+import { incidentContext as context, readFixtures, storedFolderName } from '../../releases/fixtureRecord';
+import { useTempDir } from '../../support/disk/tempDir';
+import { finishRun, plainSettings, restoreRequest, runRestore } from '../../support/engine/engineRun';
+import { withNatsServer } from '../../support/servers/natsServer';
+import { natsServerVersions } from '../../support/servers/tools';
+import { readStream } from '../../support/streams/sampleStreams';
+
+/** Gives each test a copy of a stored location, and reads it as of the time at which it was written. */
+function useLocation(fixture: string, { path, recordedAt }: { path: string; recordedAt: number }) {
+  const temp = useTempDir();
+  beforeEach(() => cpSync(join(fixture, storedFolderName, path), temp(), { recursive: true }));
+  return {
+    pathOf: (...names: string[]) => temp(context, ...names),
+    readStatus: async (acceptResets: string[] = []) => {
+      const now = mock.method(Date, 'now', () => recordedAt);
+      const outcome = await checkStatus({ location: temp(), context, acceptResets }).finally(() => now.mock.restore());
+      assert.ok('result' in outcome, outcome.summary);
+      return { status: outcome.status, ...outcome.result };
+    },
+    listKeptSets: async () => {
+      const planned = await planPruning({ folders: [temp(context)], rule: { keepLast: 1 }, now: recordedAt });
+      return planned.flatMap(({ action, directory }) => (action === 'keep' ? basename(directory) : [])).reverse();
+    },
+  };
+}
+
+for (const { folder, record } of readFixtures()) {
+  const { commit, serverVersion: version, loss, salvage } = record;
+
+  if (loss !== undefined) {
+    describe(`an open data loss recorded by ${commit} @quick`, () => {
+      const { pathOf, readStatus, listKeptSets } = useLocation(folder, loss);
+      const [, beforeReset, afterReset, beforeDeletion, , beforePurge, , newest] = loss.sets;
+      const readFindings = async () => {
+        const { status, streams, notes } = await readStatus();
+        const states = streams.map(({ name, state }) => `${name} ${state}`);
+        return { status, states, partialLoss: notes.find((note) => note.startsWith('SHRUNK')) };
+      };
+
+      it('is reported by status, with the deletion and the partial loss', async () => {
+        const { status, states, partialLoss = '' } = await readFindings();
+        assert.deepEqual([status, states], ['reset', ['DELETED missing', 'RECREATED reset', 'SHRUNK ok']]);
+        assert.match(partialLoss, /70 of the 100 messages/);
+      });
+
+      it('keeps its recorded findings without the catalog and the sets that revealed the changes', async () => {
+        const findings = await readFindings();
+        const revealing = loss.sets.filter((_, index) => [2, 4, 6].includes(index));
+        for (const name of ['.catalog', ...revealing]) rmSync(pathOf(name), { recursive: true });
+        assert.deepEqual(await readFindings(), findings);
+      });
+
+      it('keeps the last set before each change from being pruned', async () => {
+        assert.deepEqual(await listKeptSets(), [beforeReset, afterReset, beforeDeletion, beforePurge, newest]);
+      });
+
+      it('can be accepted, which releases only the sets around the reset', async () => {
+        assert.equal((await readStatus(['RECREATED'])).status, 'ok');
+        assert.deepEqual(await listKeptSets(), [beforeDeletion, beforePurge, newest]);
+      });
+
+      // The entries are compared directly: in a copy, the manifests are new files, so readers would discard them.
+      it('has an index whose entries mean the same as the manifests', async function () {
+        const index = await readSetIndex(pathOf());
+        // An index in an earlier format is ignored.
+        if (index.size === 0) this.skip();
+        assert.deepEqual([...index.keys()].reverse(), loss.sets);
+        for (const [name, { summary, encoded }] of index) {
+          const set = pathOf(name);
+          const manifest = await readManifest(set);
+          const current = encodeCatalogSet(await readCatalogSet(set, manifest));
+          assert.deepEqual(decodeCatalogSet(set, encoded), decodeCatalogSet(set, current));
+          assert.deepEqual(summary, JSON.parse(JSON.stringify(summarizeManifest(manifest))));
+        }
+      });
+    });
+  }
+
+  if (salvage !== undefined) {
+    describe(`a set that ${commit} salvaged from nats-server ${version} @quick`, () => {
+      const { pathOf, readStatus, listKeptSets } = useLocation(folder, salvage);
+
+      it('passes verification', async () => {
+        const { result } = await finishRun((ctx) =>
+          verifyBackup({ source: pathOf(salvage.salvaged), parallel: 1 }, ctx),
+        );
+        assert.deepEqual([result.problems, result.whole], [[], true]);
+      });
+
+      it('restores the intact messages after a warning about the lost one', async function () {
+        if (!natsServerVersions.includes(version)) this.skip();
+        await withNatsServer({ version }, async ({ url }) => {
+          const { plan, result } = await runRestore(restoreRequest(plainSettings(url), pathOf(salvage.salvaged)));
+          assert.match(plan.streams[0]?.warnings.join() ?? '', /Lost 1 sequence: 5\./);
+          assert.equal(result.streams[0]?.outcome, 'restored');
+          assert.deepEqual(await readStream(url, 'ORDERS'), salvage.stream);
+        });
+      });
+
+      it('does not take the place of the last good backup', async () => {
+        const { status, streams } = await readStatus();
+        assert.deepEqual([status, streams[0]?.directory], ['ok', pathOf(salvage.backup)]);
+        assert.deepEqual(await listKeptSets(), [salvage.backup, salvage.salvaged]);
+      });
+    });
+  }
+}
