@@ -10,8 +10,13 @@ const retryDelayMs = 10_000;
  *
  * @param act The user action. It is retried if it fails.
  * @param isDone Returns whether VS Code has reached the expected state. No further input is sent after that.
+ * @param isRetryable Returns whether a failure of `act` can be temporary. Default: every failure can.
  */
-export async function retryInputUntil(act: () => Promise<unknown>, isDone: () => Promise<boolean>): Promise<void> {
+export async function retryInputUntil(
+  act: () => Promise<unknown>,
+  isDone: () => Promise<boolean>,
+  isRetryable: (error: Error) => boolean = () => true,
+): Promise<void> {
   const deadline = Date.now() + waitTimeoutMs;
   let failure: Error | undefined;
   while (!(await isDone())) {
@@ -20,6 +25,7 @@ export async function retryInputUntil(act: () => Promise<unknown>, isDone: () =>
       () => undefined,
       (error: Error) => error,
     );
+    if (failure !== undefined && !isRetryable(failure)) throw failure;
     for (const end = Date.now() + retryDelayMs; failure === undefined && Date.now() < end; await delay(20)) {
       if (await isDone()) return;
     }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Locator } from 'playwright-core';
-import { ContextMenu } from './trees/contextMenu';
+import { ContextMenu, MissingEntryError } from './trees/contextMenu';
 import { RowCommands } from './trees/rowCommands';
 import { retryInputUntil } from './retryInputUntil';
 import { VscodePrompts } from './vscodePrompts';
@@ -86,12 +86,13 @@ export class VscodePage extends VscodePrompts {
     await selected.nth(texts.length - 1).waitFor();
   }
 
-  /** Chooses an entry of a tree row's context menu or of one of its submenus. */
+  /** Chooses an entry of a tree row's context menu or of one of its submenus. Fails immediately if it is missing. */
   async runContextMenuEntry(viewTitle: string, text: string | RegExp, entry: string): Promise<void> {
     await this.rowCommands.invoke(() =>
       this.withMenu(
         async () => this.openContextMenu(await this.treeRow(viewTitle, text)),
         (menu) => menu.choose(entry),
+        (error) => !(error instanceof MissingEntryError),
       ),
     );
   }
@@ -124,7 +125,11 @@ export class VscodePage extends VscodePrompts {
    *
    * An entry is never chosen twice: if {@link ContextMenu.choose} fails after its key press, the retries have timed out.
    */
-  private async withMenu(open: () => Promise<void>, use: (menu: ContextMenu) => Promise<void>): Promise<void> {
+  private async withMenu(
+    open: () => Promise<void>,
+    use: (menu: ContextMenu) => Promise<void>,
+    isRetryable?: (error: Error) => boolean,
+  ): Promise<void> {
     // The short timeout leaves time to open the menu again.
     const menu = new ContextMenu(this.page, inputTimeoutMs);
     let isDone = false;
@@ -135,6 +140,7 @@ export class VscodePage extends VscodePrompts {
         isDone = true;
       },
       () => Promise.resolve(isDone),
+      isRetryable,
     );
   }
 

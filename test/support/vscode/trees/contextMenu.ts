@@ -4,6 +4,9 @@ import { waitTimeoutMs } from '../../waitTimeout';
 import { retryInputUntil } from '../retryInputUntil';
 import { inputTimeoutMs } from '../vscodeWindow';
 
+/** The error for a menu that was read completely and lacks the requested entry. */
+export class MissingEntryError extends Error {}
+
 /** Page object for the open context menu and its submenus. */
 export class ContextMenu {
   /** @param renderTimeoutMs Timeout in milliseconds for the entries of a menu to appear. */
@@ -70,7 +73,8 @@ export class ContextMenu {
       if (entries.includes(title)) return submenu;
       titles.push(...entries);
     }
-    throw new Error(`the menu has no entry "${title}", only: ${titles.join(', ')}`);
+    assert.ok(await this.isOpen(), `the menu closed before "${title}" was found`);
+    throw new MissingEntryError(`the menu has no entry "${title}", only: ${titles.join(', ')}`);
   }
 
   private async readTitles(menu: Locator): Promise<string[]> {
