@@ -1,6 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { NatsServer } from '../support/servers/natsServer';
+import { streamFolderOf } from '../support/servers/streamFolderOf';
 
 type Store = Pick<NatsServer, 'storeDirectory'>;
 
@@ -23,7 +24,7 @@ export function hasReportedBlockDamage(history: readonly string[]): boolean {
  * damage, because that server finds a record by its position (`cacheLookup` in filestore.go).
  */
 export function isBlockDamagedOnDisk(server: Store, stream: string, block: string): boolean {
-  const path = join(streamFolderOf(server, stream), block);
+  const path = join(streamFolderOf(server.storeDirectory, stream), block);
   return existsSync(path) && readBlock(readFileSync(path)).isDamaged;
 }
 
@@ -32,16 +33,12 @@ export function isBlockDamagedOnDisk(server: Store, stream: string, block: strin
  * block's index does not list as deleted. A snapshot copies these files.
  */
 export function readStoredSequences(server: Store, stream: string): number[] {
-  const folder = join(streamFolderOf(server, stream), 'msgs');
+  const folder = join(streamFolderOf(server.storeDirectory, stream), 'msgs');
   const blocks = existsSync(folder) ? readdirSync(folder).filter((name) => name.endsWith('.blk')) : [];
   return blocks.flatMap((name) => {
     const { firstSeq, deleted } = readIndex(readIfPresent(join(folder, name.replace('.blk', '.idx'))));
     return readBlock(readIfPresent(join(folder, name))).sequences.filter((seq) => seq >= firstSeq && !deleted.has(seq));
   });
-}
-
-function streamFolderOf({ storeDirectory }: Store, stream: string): string {
-  return join(storeDirectory, 'jetstream', '$G', 'streams', stream);
 }
 
 /** Reads a file that the server may delete at any time, because messages expire. */

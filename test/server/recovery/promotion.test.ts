@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
-import { join } from 'node:path';
 import { AckPolicy, type StreamConfig } from 'nats';
 import { backupConfiguration } from '../../../src/engine/jobs/configuration/backupConfiguration';
 import { buildFailbackSteps, buildPromotionSteps } from '../../../src/engine/jobs/recovery/promotionSteps';
@@ -14,6 +13,7 @@ import { startCluster } from '../../support/servers/cluster';
 import { eachServerTiered } from '../../support/servers/eachServer';
 import { startNatsServer } from '../../support/servers/natsServer';
 import { pickStablePort } from '../../support/servers/stablePort';
+import { firstBlockOf } from '../../support/servers/streamFolderOf';
 import { natsServerVersions } from '../../support/servers/tools';
 import { createSampleStreams, readStream, withClient } from '../../support/streams/sampleStreams';
 
@@ -111,9 +111,9 @@ describe("promotion of a mirror whose origin's servers are lost", () => {
       assert.equal(messagesAfterPublish.length, messageCount + 2);
       // The origin's old data stays deleted even if its server comes back.
       if (promotedName === 'MIRROR' && thirdServer !== undefined) {
-        const returned = await thirdServer.restart();
-        started.push(returned);
-        const oldMessages = join(returned.storeDirectory, 'jetstream', '$G', 'streams', 'ORDERS', 'msgs', '1.blk');
+        const oldMessages = firstBlockOf(thirdServer.storeDirectory, 'ORDERS');
+        assert.ok(existsSync(oldMessages), 'the stopped server still has the old messages');
+        started.push(await thirdServer.restart());
         await eventually(() => assert.ok(!existsSync(oldMessages), 'the server has deleted the old messages'));
       }
       await runSteps(buildFailbackSteps(inspected, promotedName), targets);

@@ -18,8 +18,9 @@ import { encodeConsumerState } from '../../../src/engine/archive/v1/consumerStat
 import { runDrill } from '../../support/engine/drillRun';
 import { backupRequest, finishRun, plainSettings, runBackup } from '../../support/engine/engineRun';
 import { SeededRandom } from '../../support/mutation/seededRandom';
-import { streamFolderOf, useStoreSite } from '../../support/salvage/storeSite';
+import { useStoreSite } from '../../support/salvage/storeSite';
 import { withNatsServer } from '../../support/servers/natsServer';
+import { firstBlockOf, streamFolderOf } from '../../support/servers/streamFolderOf';
 import { natsServerVersions } from '../../support/servers/tools';
 import { readStream, withClient, type RestorableStreamState } from '../../support/streams/sampleStreams';
 
@@ -261,7 +262,7 @@ describe('salvaging a compressed block', () => {
         await nc.jetstream().publish('LOG', 'last');
       }),
     );
-    const file = (store: string) => join(streamFolderOf(store, 'LOG'), 'msgs', '1.blk');
+    const file = (store: string) => firstBlockOf(store, 'LOG');
     const block = readFileSync(file(template));
     assert.equal(block.toString('latin1', 0, 3), 'cmp');
     const secondChunk = 22 + block.readUintLE(19, 3);

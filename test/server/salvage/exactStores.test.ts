@@ -4,10 +4,11 @@ import { join } from 'node:path';
 import { assessSalvage } from '../../../src/engine';
 import { eventually } from '../../support/eventually';
 import { SeededRandom } from '../../support/mutation/seededRandom';
-import { readStreams, streamFolderOf, useStoreSite } from '../../support/salvage/storeSite';
+import { readStreams, useStoreSite } from '../../support/salvage/storeSite';
 import { runWorkload, workloadStreams } from '../../support/salvage/workload';
 import { startCluster } from '../../support/servers/cluster';
 import { withNatsServer } from '../../support/servers/natsServer';
+import { firstBlockOf } from '../../support/servers/streamFolderOf';
 import { natsServerVersions } from '../../support/servers/tools';
 import { readStream, withClient, type RestorableStreamState } from '../../support/streams/sampleStreams';
 
@@ -62,7 +63,7 @@ for (const version of natsServerVersions) {
         });
         const { messages } = await readStream(cluster.url, 'ORDERS');
         const store = cluster.servers[1]!.storeDirectory;
-        const block = join(streamFolderOf(store, 'ORDERS'), 'msgs', '1.blk');
+        const block = firstBlockOf(store, 'ORDERS');
         await eventually(() => assert.ok(readFileSync(block).includes('order 19')));
         for (const server of cluster.servers) server.signal('SIGKILL');
         await eventually(() => assert.throws(() => process.kill(cluster.servers[1]!.pid, 0)));

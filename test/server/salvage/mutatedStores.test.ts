@@ -6,8 +6,9 @@ import { assessSalvage } from '../../../src/engine';
 import { plainSettings, restoreRequest, runRestore } from '../../support/engine/engineRun';
 import { mutateBytes } from '../../support/mutation/mutateBytes';
 import { SeededRandom } from '../../support/mutation/seededRandom';
-import { streamFolderOf, useStoreSite } from '../../support/salvage/storeSite';
+import { useStoreSite } from '../../support/salvage/storeSite';
 import { withNatsServer } from '../../support/servers/natsServer';
+import { streamFolderOf } from '../../support/servers/streamFolderOf';
 import { natsServerVersions } from '../../support/servers/tools';
 import { readStream, withClient, type RestorableStreamState } from '../../support/streams/sampleStreams';
 

@@ -11,8 +11,9 @@ import { runDrill } from '../../support/engine/drillRun';
 import { backupRequest, finishRun, plainSettings, restoreRequest, runBackup } from '../../support/engine/engineRun';
 import { useTool } from '../../support/engine/useTool';
 import { writeDamagedStore } from '../../support/salvage/damagedStore';
-import { streamFolderOf, useStoreSite } from '../../support/salvage/storeSite';
+import { useStoreSite } from '../../support/salvage/storeSite';
 import { withNatsServer } from '../../support/servers/natsServer';
+import { streamFolderOf } from '../../support/servers/streamFolderOf';
 import { withDamagedStream } from '../../support/streams/damagedStream';
 import { withClient } from '../../support/streams/sampleStreams';
 

@@ -18,6 +18,7 @@ import type { StreamConfig } from 'nats';
 import type { BackupResult } from '../../../src/engine';
 import { toolFile } from '../engine/useTool';
 import { startNatsServer, type NatsServer } from '../servers/natsServer';
+import { firstBlockOf } from '../servers/streamFolderOf';
 import { natsServerVersions } from '../servers/tools';
 import { deleteStream, withClient } from '../streams/sampleStreams';
 import { writeContextFiles } from '../vscode/contextFiles';
@@ -75,7 +76,7 @@ export class ToolSite {
   /** Restarts the server with one flipped bit in the length of a record. The record must be in the stream's first block. */
   async damageRecord(stream: string, sequence: number): Promise<void> {
     await this.restart(() => {
-      const path = join(this.server.storeDirectory, 'jetstream', '$G', 'streams', stream, 'msgs', '1.blk');
+      const path = firstBlockOf(this.server.storeDirectory, stream);
       const block = readFileSync(path);
       const offset = (sequence - 1) * (recordOverheadBytes + stream.length + body.length) + 3;
       block.writeUInt8(block.readUInt8(offset) ^ 0x40, offset);

@@ -1,13 +1,12 @@
 import assert from 'node:assert/strict';
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { withNatsServer } from '../servers/natsServer';
+import { firstBlockOf, streamFolderOf } from '../servers/streamFolderOf';
 import { createSampleStreams } from '../streams/sampleStreams';
-import { streamFolderOf } from './storeSite';
 
 /** Flips one bit in the body of a message of ORDERS, in a store with the sample streams. */
 export function damageOrder(store: string, sequence: number): void {
-  const path = join(streamFolderOf(store, 'ORDERS'), 'msgs', '1.blk');
+  const path = firstBlockOf(store, 'ORDERS');
   const block = readFileSync(path);
   const offset = block.indexOf(`order ${sequence} `);
   assert.ok(offset > 0, `${path} has no order ${sequence}`);

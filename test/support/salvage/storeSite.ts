@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { mkdtempSync } from 'node:fs';
-import { join } from 'node:path';
 import { salvageStore, type RestoreRequest, type SalvageRequest, type SalvageResult } from '../../../src/engine';
 import { useSuiteTempDir } from '../disk/tempDir';
 import { finishRun, plainSettings, restoreRequest, runRestore } from '../engine/engineRun';
@@ -62,8 +61,4 @@ export async function readStreams(
   const states: Record<string, RestorableStreamState> = {};
   for (const name of names) states[name] = await readStream(url, name);
   return states;
-}
-
-export function streamFolderOf(store: string, stream: string, account = '$G'): string {
-  return join(store, 'jetstream', account, 'streams', stream);
 }

@@ -21,8 +21,8 @@ export const natsServerVersions: readonly string[] = versions.natsServer.filter(
 );
 
 /**
- * Latest patch release of each minor server version between those in {@link natsServerVersions}. Only extended runs
- * such as `npm run prove` use these versions.
+ * Latest patch release of each minor server version between those in {@link natsServerVersions}. The runner does not
+ * fetch these versions.
  */
 export const intermediateServerVersions: readonly string[] = versions.natsServerBetween;
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import type { NatsServer } from '../servers/natsServer';
+import { firstBlockOf } from '../servers/streamFolderOf';
 
 /** Stops a standalone server, flips one bit of `text` in the first block of a stream, and starts the server again. */
 export async function damageMessage(server: NatsServer, stream: string, text: string): Promise<NatsServer> {
@@ -12,7 +12,7 @@ export async function damageMessage(server: NatsServer, stream: string, text: st
 
 /** Flips one bit of `text` in the first block of a stream whose server is stopped. */
 export function damageStoredText(storeDirectory: string, stream: string, text: string): void {
-  const block = join(storeDirectory, 'jetstream', '$G', 'streams', stream, 'msgs', '1.blk');
+  const block = firstBlockOf(storeDirectory, stream);
   const bytes = readFileSync(block);
   const offset = bytes.indexOf(text);
   assert.ok(offset >= 0);

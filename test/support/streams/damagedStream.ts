@@ -1,7 +1,7 @@
 import { readFileSync, statSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import type { StreamConfig } from 'nats';
 import { startNatsServer, type NatsServer } from '../servers/natsServer';
+import { firstBlockOf } from '../servers/streamFolderOf';
 import { withClient } from './sampleStreams';
 
 /** Size of each record: 30 bytes of overhead, the subject `s.x` and the body. */
@@ -34,7 +34,7 @@ export async function withDamagedStream(
 ): Promise<void> {
   const servers: NatsServer[] = [await startNatsServer({ version })];
   const { url, storeDirectory } = servers[0]!;
-  const block = join(storeDirectory, 'jetstream', '$G', 'streams', 'S', 'msgs', '1.blk');
+  const block = firstBlockOf(storeDirectory, 'S');
   const restart = async () => {
     await servers[0]!.end();
     servers.unshift(await servers[0]!.restart());

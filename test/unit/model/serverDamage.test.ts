@@ -3,6 +3,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isBlockDamagedOnDisk } from '../../model/serverDamage';
 import { useTempDir } from '../../support/disk/tempDir';
+import { streamFolderOf } from '../../support/servers/streamFolderOf';
 
 describe("the model's check of a block in a 2.9 store", () => {
   const temp = useTempDir();
@@ -10,7 +11,7 @@ describe("the model's check of a block in a 2.9 store", () => {
 
   function isDamaged(...sequences: bigint[]): boolean {
     const storeDirectory = temp('store');
-    const folder = join(storeDirectory, 'jetstream', '$G', 'streams', 'S', 'msgs');
+    const folder = join(streamFolderOf(storeDirectory, 'S'), 'msgs');
     const records = sequences.map((seq) => {
       const record = Buffer.alloc(30);
       record.writeUInt32LE(record.length);

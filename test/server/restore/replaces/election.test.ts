@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
-import { join } from 'node:path';
 import { deleteLostStream } from '../../../../src/engine/jobs/delete/deleteLostStream';
 import { promoteInPlace } from '../../../../src/engine/jobs/promote/promoteInPlace';
 import { connectForRun } from '../../../../src/engine/jobs/run/connectForRun';
@@ -12,6 +11,7 @@ import { backUpForReplace } from '../../../support/engine/replaceRun';
 import { eventually } from '../../../support/eventually';
 import { startCluster, type Cluster } from '../../../support/servers/cluster';
 import { startNatsServer, type NatsServer } from '../../../support/servers/natsServer';
+import { firstBlockOf } from '../../../support/servers/streamFolderOf';
 import { natsServerVersions } from '../../../support/servers/tools';
 import { markStreamAsRequiringNewerServer } from '../../../support/streams/requireNewerServer';
 import { withClient } from '../../../support/streams/sampleStreams';
@@ -150,7 +150,7 @@ describe('replacing a stream that is listed as missing', () => {
       const { outcome, error } = await (await plan({ assumeLost: ['ORDERS'] })).run();
       assert.equal(outcome, 'failed');
       assert.match(error?.message ?? '', /keeps it offline: .*required API level: 99.*Upgrade the server/);
-      assert.ok(existsSync(join(server.storeDirectory, 'jetstream', '$G', 'streams', 'ORDERS', 'msgs', '1.blk')));
+      assert.ok(existsSync(firstBlockOf(server.storeDirectory, 'ORDERS')));
 
       const api = await JetStreamApi.open(await connectForRun(plainSettings(server.url), neverAborted));
       const deleted = deleteLostStream(api, 'ORDERS', neverAborted, { isAssumedLost: true }).finally(() =>

@@ -12,6 +12,7 @@ import {
 } from '../../../support/engine/replaceRun';
 import { startNatsServer, type NatsServer } from '../../../support/servers/natsServer';
 import { startRelay, type Relay } from '../../../support/servers/network/relay';
+import { streamFolderOf } from '../../../support/servers/streamFolderOf';
 import { natsServerVersions } from '../../../support/servers/tools';
 import { withClient } from '../../../support/streams/sampleStreams';
 
@@ -19,7 +20,7 @@ const publish = (url: string, from: number, to: number) =>
   withClient(url, async (nc) => {
     for (let id = from; id <= to; id += 1) await nc.jetstream().publish('orders', `order ${id}`);
   });
-const folderOf = (server: NatsServer) => join(server.storeDirectory, 'jetstream', '$G', 'streams', 'ORDERS');
+const folderOf = (server: NatsServer) => streamFolderOf(server.storeDirectory, 'ORDERS');
 
 describe('restoring a V2 archive over a stream that the server skipped at startup', () => {
   const cleanUp = useCleanUp();
