@@ -274,20 +274,6 @@ export const limitations: readonly Limitation[] = [
     },
   },
   {
-    // `recoverMsgs` in filestore.go applies `max_msgs` first, so the restored stream can end up below that limit.
-    name: 'messages that reappear from a 2.9 snapshot count for max_msgs before the limit per subject removes them',
-    origin: is29,
-    isRare: true,
-    matches: (difference, { backedUp, planned, restored }) => {
-      const missing = parseMissingSequence(difference);
-      if (restored === undefined || planned?.trimmed !== true || !(missing < restored.firstSeq)) return false;
-      const reappeared = backedUp.unrecordedRemovals.filter((seq) => seq > missing);
-      const newerCount = reappeared.length + findKeptMessages(backedUp).filter(({ seq }) => seq > missing).length;
-      const { max_msgs: limit, max_msgs_per_subject: subjectLimit } = restored.config;
-      return reappeared.length > 0 && Number(subjectLimit) > 0 && Number(limit) > 0 && newerCount >= Number(limit);
-    },
-  },
-  {
     name: 'a limit that was added later can remove more messages during a restore',
     matches: (difference, context) => {
       const { backedUp, planned, restored } = context;

@@ -60,7 +60,9 @@ export async function runResolve(invocation: Invocation, ctx: OperationContext):
     const summary = `Dry run: ${countText} would be resolved. Nothing was changed.`;
     return { status: 'ok', details: [...lines, ...problems], summary, result: { operations: [] } };
   }
-  const destroyed = plans.flatMap(({ deletesStream, operation }) => (deletesStream ? operation.stream : []));
+  const destroyed = plans.flatMap(({ deletesStream, limitReset, operation }) =>
+    deletesStream || limitReset?.removesMessages ? operation.stream : [],
+  );
   const question = `${resolution === 'finish' ? 'Finish' : 'Roll back'} ${countText}?`;
   await approvePlan(invocation, { lines, question, destroyed }, ctx.signal);
 
@@ -90,10 +92,18 @@ function readResolution({ flags, source }: Invocation): Resolution {
   throw usageError('--resolve must be finish or roll-back.');
 }
 
-function describeResolution({ operation, original, restore, deletesStream, warnings }: ResolutionPlan): string[] {
+function describeResolution({
+  operation,
+  original,
+  restore,
+  limitReset,
+  deletesStream,
+  warnings,
+}: ResolutionPlan): string[] {
   return [
     describeOperation(operation),
     ...(original?.isPaused ? [`  give ${operation.stream} its own subjects again`] : []),
+    ...(limitReset?.limits ?? []).map(({ field, planned }) => `  set ${field} of ${operation.stream} to ${planned}`),
     ...(restore?.plan === undefined ? [] : describeRestorePlan(restore.plan)),
     ...(deletesStream && restore?.plan === undefined ? [`  delete the existing stream ${operation.stream}`] : []),
     ...(restore !== undefined && restore.plan === undefined

@@ -50,7 +50,6 @@ const miscount = fail('it does not match the state that the server reported');
 const damaged = fail('it is damaged: msgs/1.blk');
 const damageReport = 'delete message 1, refused: partial cache';
 const twoPerSubject = { max_msgs_per_subject: 2 };
-const twoLimits = { max_msgs: 3, max_msgs_per_subject: 2 };
 const interest = { retention: 'interest' };
 
 const boundaries: Record<string, Boundary> = {
@@ -301,25 +300,6 @@ const boundaries: Record<string, Boundary> = {
     outside: {
       'a missing message within the limit': { restored: buildStream([1, 2], twoPerSubject) },
       'no reappeared message': { restored: buildStream([5], twoPerSubject) },
-    },
-  },
-  'messages that reappear from a 2.9 snapshot count for max_msgs before the limit per subject removes them': {
-    inside: {
-      origin: v29,
-      target: v29,
-      backedUp: buildBackup(buildStream([1, 5], twoLimits), reappeared, { unrecordedRemovals: [2, 3] }),
-      planned: trimmed,
-      restored: buildStream([5], twoLimits),
-    },
-    outside: {
-      'too few reappeared messages': {
-        backedUp: buildBackup(buildStream([1, 5], twoLimits), reappeared, { unrecordedRemovals: [2] }),
-      },
-      'no limit per subject': {
-        backedUp: buildBackup(buildStream([1, 5], { max_msgs: 3 }), reappeared, { unrecordedRemovals: [2, 3] }),
-        restored: buildStream([5], { max_msgs: 3 }),
-      },
-      'a missing message after a restored one': { restored: buildStream([1], twoLimits) },
     },
   },
   'a limit that was added later can remove more messages during a restore': {

@@ -4,7 +4,7 @@ import { offlineDetectionTimeoutMs } from '../../nats/cluster/replicaActivity';
 import { retry } from '../../util/async/retry';
 import { planRestore } from '../restore/plan/planRestore';
 import { uploadStreams } from '../restore/upload/uploadStreams';
-import type { EmptyOriginal, PlannedUpload, RestoreRequest } from '../restore/plan/restorePlan';
+import type { EmptyOriginal, PlannedStream, PlannedUpload, RestoreRequest } from '../restore/plan/restorePlan';
 import { withoutCancellation, type OperationContext } from '../run/operationContext';
 import { undecryptableSafetyBackupError } from './assertKeyAvailable';
 import { retryWhileUnavailable } from './retryWhileUnavailable';
@@ -12,12 +12,13 @@ import { withDeleteLock } from './deleteStreamIfUnchanged';
 import type { ServerTarget } from './withApi';
 
 /** Connection and upload options for a rollback. */
-type RollbackRequest = ServerTarget & Pick<RestoreRequest, 'parallel'>;
+type RollbackRequest = ServerTarget & Pick<RestoreRequest, 'parallel' | 'safetyFolder'>;
 
 /**
  * Checks that the safety backup can be restored. A server can reject even an intact archive, and that must be detected
  * while the stream still exists. This also decrypts all of an encrypted backup, which only the user's private key can do.
  *
+ * @returns The planned rollback.
  * @throws BackupError if the restore would fail.
  */
 export async function assertRollbackPossible(
@@ -25,12 +26,13 @@ export async function assertRollbackPossible(
   savedIn: string,
   stream: string,
   ctx: OperationContext,
-): Promise<void> {
-  const rollback = { ...buildRollbackRequest(request, savedIn, stream), existing: 'replace' as const };
+): Promise<PlannedStream | undefined> {
+  const rollback = { ...buildRollbackRequest(request, savedIn, stream), existing: 'replace' as const, isTrial: true };
   const [planned] = (await planRestore(rollback, ctx)).streams;
   if (planned?.error?.code === 'keyRequired') throw undecryptableSafetyBackupError(stream, planned.error.message);
   if (planned?.error !== undefined)
     throw unusableSafetyBackupError(stream, 'would fail to restore', planned.error.message);
+  return planned;
 }
 
 export function unusableSafetyBackupError(stream: string, reason: string, details = ''): BackupError {
@@ -60,12 +62,14 @@ export async function rollBackStream(
 ): Promise<string[]> {
   const ctx = withoutCancellation(cancelableContext);
   const restoreRequest = buildRollbackRequest(request, source, stream);
+  const { safetyFolder } = request;
+  const uploadRequest = { ...restoreRequest, ...(safetyFolder !== undefined && { safetyFolder }) };
   let unfinishedUpload = upload;
   const attempt = async () => {
     if (unfinishedUpload !== undefined) await removeLeftover(unfinishedUpload);
     unfinishedUpload = undefined;
     const plan = await planRestore(restoreRequest, ctx);
-    const [result] = (await uploadStreams(restoreRequest, { ...plan, server: request.server ?? plan.server }, ctx))
+    const [result] = (await uploadStreams(uploadRequest, { ...plan, server: request.server ?? plan.server }, ctx))
       .streams;
     if (result?.outcome === 'restored') return result.nextSteps ?? [];
     if (result?.leftBehind !== 'nothing') unfinishedUpload = plan.streams[0]?.upload;
@@ -103,6 +107,6 @@ export function buildRollbackRequest(
   source: string,
   stream: string,
 ): RestoreRequest {
-  const options = { settings, parallel, askServer: false };
+  const options = { settings, parallel, askServer: false, followsDeletion: true };
   return { ...options, source, streams: [stream], existing: 'fail', overrides: {}, cleanUp: [stream] };
 }

@@ -21,6 +21,7 @@ import { retryWhileUnavailable } from './retryWhileUnavailable';
 import { assertRollbackPossible } from './rollback';
 import { removeUnverifiedCopy, saveUnverifiedCopy } from './saveUnverifiedCopy';
 import { withApi } from './withApi';
+import type { PlannedStream } from '../restore/plan/restorePlan';
 
 /** Maximum number of safety backups of a stream that keeps changing. */
 const maxAttempts = 3;
@@ -36,6 +37,8 @@ export class SafeDeletion {
   readonly report: Pick<ReplacedStream, 'savedIn' | 'unverifiedCopy' | 'wasEmpty' | 'warnings' | 'unfinished'> = {};
   /** The stream as it was last read. Undefined for a lost stream. */
   original: StreamInfo | undefined;
+  /** The planned restore of the latest safety backup. */
+  plannedRollback: PlannedStream | undefined;
   private operation: RecordedOperation | undefined;
 
   /**
@@ -161,7 +164,7 @@ export class SafeDeletion {
       ctx.emit({ kind: 'message', level: 'warning', text });
       return copy;
     }
-    await assertRollbackPossible(request, this.report.savedIn, stream, ctx);
+    this.plannedRollback = await assertRollbackPossible(request, this.report.savedIn, stream, ctx);
     return this.report.savedIn;
   }
 

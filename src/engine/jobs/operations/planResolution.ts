@@ -23,6 +23,7 @@ import { describeLeftover } from './uploadLeftover';
 import { buildRollbackRequest } from '../delete/rollback';
 import { withApi } from '../delete/withApi';
 import { resolutionsOf, type Resolution } from './resolutionsOf';
+import { planLimitReset, type LimitReset } from './limitReset';
 
 export interface ResolutionRequest extends Omit<SafetyBackupRequest, 'server'> {
   /** Absolute path of the operation's folder. */
@@ -40,6 +41,8 @@ export interface ResolutionPlan {
   original?: { server: KnownServer; isPaused: boolean };
   /** The restore to run, if any. `plan` is undefined if a leftover of the interrupted upload must be deleted first. */
   restore?: { request: RestoreRequest; plan?: RestorePlan };
+  /** The only step for an interrupted restore, with either resolution. */
+  limitReset?: LimitReset;
   /** True if the resolution deletes the existing stream, which requires confirmation. */
   deletesStream: boolean;
   warnings: string[];
@@ -54,6 +57,10 @@ export interface ResolutionPlan {
 export async function planResolution(request: ResolutionRequest, ctx: OperationContext): Promise<ResolutionPlan> {
   const { resolution } = request;
   const operation = await readInterruptedOperation(request.folder);
+  if (operation.kind === 'restore') {
+    const limitReset = await withApi(request, ctx.signal, (api) => planLimitReset(api, operation));
+    return { operation, limitReset, deletesStream: false, warnings: limitReset.warnings };
+  }
   if (!resolutionsOf(operation).includes(resolution)) throw noSafetyBackupError(operation);
   const found = await withApi(request, ctx.signal, (api) => findOriginalStream(api, operation));
   const originalField = found && { original: { server: found.server, isPaused: found.isPaused } };
@@ -110,7 +117,11 @@ async function findOriginalStream(
   if (original === undefined || live === undefined || (!isPaused && live.created !== original.created))
     return undefined;
   const config: StreamConfig = isPaused ? { ...live.config, subjects: original.config.subjects ?? [] } : live.config;
-  return { server: identifyServer(api, [live]), isPaused, warnings: await planIntakeWarnings(api, config, kind) };
+  return {
+    server: identifyServer(api, [live]),
+    isPaused,
+    warnings: await planIntakeWarnings(api, config, kind === 'delete' ? kind : 'replace'),
+  };
 }
 
 function noSafetyBackupError({ stream, original }: UnfinishedOperation): BackupError {

@@ -5,12 +5,13 @@ import { omitStreamFromIdentity } from '../run/knownServer';
 import { restoreOriginalSubjects } from '../delete/intake/intakePause';
 import type { OperationContext } from '../run/operationContext';
 import type { ResolutionPlan, ResolutionRequest } from './planResolution';
-import { readInterruptedOperation } from './record/findOperations';
+import { findInterruptedUploads, readInterruptedOperation } from './record/findOperations';
 import { removeRecord } from './record/recordedOperation';
 import { removeFromStreams } from '../delete/removeFromStreams';
 import { restore } from '../restore/restore';
 import { deleteLeftover } from './uploadLeftover';
 import { withApi } from '../delete/withApi';
+import { applyLimitReset } from './limitReset';
 
 export interface ResolutionResult {
   /**
@@ -26,7 +27,7 @@ export interface ResolutionResult {
  * Finishes or rolls back an operation as planned, and removes its record. An existing stream of the same name is
  * replaced or deleted like any other, with its own safety backup.
  *
- * @param request.confirmed Must contain the stream's name if the plan deletes it.
+ * @param request.confirmed Must contain the stream's name if the plan deletes the stream or some of its messages.
  * @throws BackupError `confirmationRequired`, or the error that prevented restoring the subjects.
  */
 export async function resolveOperation(
@@ -45,7 +46,12 @@ export async function resolveOperation(
     await withApi(target, ctx.signal, (api) => restoreOriginalSubjects(api, original.config, original.pausedSubject));
   }
   let result: ResolutionResult = { isResolved: true };
-  if (plan.restore !== undefined) {
+  if (plan.limitReset !== undefined) {
+    await withApi(request, ctx.signal, (api) =>
+      applyLimitReset(api, plan.operation, request.confirmed.includes(stream)),
+    );
+  } else if (plan.restore !== undefined) {
+    const earlierUploads = await findInterruptedUploads(plan.operation);
     const replaceRequest = { ...request, ...plan.restore.request, settings: request.settings };
     let restorePlan = plan.restore.plan;
     if (restorePlan === undefined) {
@@ -55,6 +61,7 @@ export async function resolveOperation(
     }
     const restored = await restore(replaceRequest, restorePlan, ctx);
     result = { isResolved: restored.streams.every(({ outcome }) => outcome === 'restored'), restore: restored };
+    if (result.isResolved) for (const upload of earlierUploads) await removeRecord(upload.folder);
   } else if (plan.deletesStream) {
     const removeRequest = { ...target, streams: [stream], removal: { kind: 'stream' as const }, backUpFirst: true };
     const removal = await removeFromStreams(removeRequest, ctx);

@@ -23,6 +23,7 @@ import {
   type PointInTimePlan,
   type PointInTimeRequest,
 } from './planPointInTime';
+import { ReplacementSpace } from '../replace/replacementSpace';
 
 export interface RollBackRequest extends PointInTimeRequest {
   /** Names that the user confirmed. Must contain the stream's name. */
@@ -51,6 +52,7 @@ export async function rollBackToPoint(request: RollBackRequest, ctx: OperationCo
   let cut: PlannedCut | undefined;
   const discardCut = () => discardRestorePlan({ streams: cut === undefined ? [] : [cut.planned] });
   const awaitStableCluster = createStabilityCheck(target, ctx);
+  const space = new ReplacementSpace(target, stream, ctx);
   const planReplacement = async (savedIn: string) => {
     await discardCut();
     cut = await planCut(target, savedIn, ctx);
@@ -58,6 +60,7 @@ export async function rollBackToPoint(request: RollBackRequest, ctx: OperationCo
     if (summary.dropped > maxDropped) throw moreMessagesError(stream, summary.dropped - maxDropped);
     await awaitStableCluster(planned);
     if (planned.needsPlacementProbe === true) await withApi(target, ctx.signal, (api) => probePlacement(api, planned));
+    await space.checkSafetyBackup(planned, deletion.plannedRollback);
     return buildReplacement(plan, planned);
   };
   const deletion = new SafeDeletion(target, stream, planReplacement, ctx);
@@ -66,6 +69,7 @@ export async function rollBackToPoint(request: RollBackRequest, ctx: OperationCo
     seconds: (performance.now() - startTime) / 1000,
   });
   try {
+    await space.checkEstimate();
     await deletion.backUpAndDelete();
   } catch (thrown) {
     await discardCut();

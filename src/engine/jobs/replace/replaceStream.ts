@@ -24,6 +24,7 @@ import { encodeArchiveSample } from '../../catalog/streamSample';
 import type { OperationContext } from '../run/operationContext';
 import { createStabilityCheck } from './createStabilityCheck';
 import { rollBackReplacement } from './rollBackReplacement';
+import { ReplacementSpace } from './replacementSpace';
 
 export type ReplaceRequest = RestoreRequest & Omit<SafetyBackupRequest, 'server'>;
 
@@ -41,9 +42,11 @@ export async function replaceStream(
   const target = { ...request, server: plan.server };
   const replacement = buildReplacement(plan, planned);
   const awaitStableCluster = createStabilityCheck(target, ctx);
-  const planReplacement = async () => {
+  const space = new ReplacementSpace(target, name, ctx);
+  const planReplacement = async (): Promise<Replacement> => {
     // A server can crash during the safety backup too.
     await awaitStableCluster(planned);
+    await space.checkSafetyBackup(planned, deletion.plannedRollback);
     return replacement;
   };
   const deletion = new SafeDeletion(target, name, planReplacement, ctx);
@@ -52,6 +55,7 @@ export async function replaceStream(
     if (needsConfirmation(planned) && !isConfirmed) throw notConfirmedError(name);
     await awaitStableCluster(planned);
     if (planned.needsPlacementProbe === true) await withApi(target, ctx.signal, (api) => probePlacement(api, planned));
+    await space.checkEstimate(planned);
     if (planned.unanswered === true) await deletion.deleteWithoutBackup(planned, replacement);
     else if (planned.emptyOriginal === undefined)
       await deletion.backUpAndDelete((copy) => isDamageAccepted(request, name, copy));
@@ -165,7 +169,7 @@ async function tryRestore(
   ctx: OperationContext,
 ): Promise<StreamRestoreResult[]> {
   try {
-    return (await uploadStreams(request, plan, ctx)).streams;
+    return (await uploadStreams({ ...request, followsDeletion: true }, plan, ctx)).streams;
   } catch (thrown) {
     const error = toPlainError(thrown instanceof ServerMismatchError ? changedAfterDeleteError(thrown) : thrown);
     return plan.streams.map((planned) => ({ ...createNotRestoredResult(planned), outcome: outcomeOf(error), error }));

@@ -32,7 +32,18 @@ export const serverCodes = {
   consumerOffline: 10119,
   /** The server has the stream but does not load it, for example after a downgrade (2.12+). */
   keptOffline: 10194,
+  invalidStreamConfig: 10052,
+  ackPendingAboveLimit: 10121,
+  batchAboveLimit: 10125,
+  tooManyStreams: 10027,
+  insufficientMemory: 10028,
+  insufficientStorage: 10047,
 } as const;
+
+/** Returns whether an `err_code` means that the server or the account has too little memory or file storage. */
+export function isOutOfSpace(serverCode: number | undefined): boolean {
+  return serverCode === serverCodes.insufficientStorage || serverCode === serverCodes.insufficientMemory;
+}
 
 /** Returns whether an `err_code` means that another stream already has the name. */
 export function isNameTaken(serverCode: number | undefined): boolean {

@@ -62,10 +62,17 @@ export interface ServerRules {
    */
   allowsEarlyRestoreRequest: boolean;
   /**
-   * Whether the size of an incoming V1 archive counts against the account's limit in addition to the stream's
-   * `max_bytes` reservation (2.10.27+ and 2.11.1+). Older servers do not check.
+   * Whether the unpacked size of a V1 archive counts against the limits of the server and the account in addition to
+   * every `max_bytes` reservation, including the stream's own (2.10.27+ and 2.11.1+). Older servers do not check.
    */
   restoreCountsMaxBytes: boolean;
+  /** Whether a compressed archive must fit next to the messages that the server stores (seen on 2.10.29, up to 2.12.5). */
+  restoreCountsCompressedBytes: boolean;
+  /**
+   * Whether an update from `max_bytes` -1 reserves one byte more than the new value (seen on 2.10.29, fixed in 2.11.12
+   * and 2.12.4 at the latest).
+   */
+  updateReservesExtraByte: boolean;
   /** Whether a tier's storage limits apply to one replica (2.10+). Older servers count every replica against them. */
   tierLimitsArePerReplica: boolean;
   /** Whether a consumer request can specify create or update (2.10+). Older servers do whichever applies. */
@@ -182,6 +189,8 @@ function buildRules(version: string): ServerRules {
     requiresExclusiveRestore: isVersionAtLeast(10),
     allowsEarlyRestoreRequest: isVersionAtLeast(15),
     restoreCountsMaxBytes: (isVersionAtLeast(10, 27) && !isVersionAtLeast(11)) || isVersionAtLeast(11, 1),
+    restoreCountsCompressedBytes: isVersionAtLeast(10) && !isVersionAtLeast(12, 6),
+    updateReservesExtraByte: !isVersionAtLeast(11, 12) || (isVersionAtLeast(12) && !isVersionAtLeast(12, 4)),
     tierLimitsArePerReplica: isVersionAtLeast(10),
     supportsConsumerActions: isVersionAtLeast(10),
     supportsConsumerReset: isVersionAtLeast(14),

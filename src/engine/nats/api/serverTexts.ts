@@ -47,6 +47,19 @@ export function isUnknownArchiveFormat({ serverText = '' }: ServerError): boolea
   return serverText.includes('archive/tar: invalid tar header');
 }
 
+/** Returns whether a cluster could not place a stream because a server has less free space than its `max_bytes`. */
+export function isTooLargeToPlace({ serverText = '' }: ServerError): boolean {
+  return /no suitable peers.*insufficient storage/.test(serverText);
+}
+
+/** Returns whether the tags of a cluster's servers are the only reason why it could not place a stream. */
+export function isExcludedByTags({ serverText = '' }: ServerError): boolean {
+  return (
+    /no suitable peers.*\btags?\b/.test(serverText) &&
+    !/peer offline|insufficient storage|miscellaneous/.test(serverText)
+  );
+}
+
 /** Returns the server's reason for keeping a stream offline. */
 export function offlineReasonOf({ serverText = '' }: ServerError): string {
   return serverText.replace(/^.*?stream is offline: /s, '');

@@ -79,7 +79,11 @@ export class OperationPrompts {
 
   private async dismiss(operation: UnfinishedOperation): Promise<void> {
     const question = t('Dismiss the unfinished operation on stream {0}?', operation.stream);
-    const detail = `${escapeInvisible(describeOperation(operation))}\n\n${t('Its backups can then be pruned like any other backup.')}`;
+    const effect =
+      operation.kind === 'restore'
+        ? t('The stream keeps its current limits.')
+        : t('Its backups can then be pruned like any other backup.');
+    const detail = `${escapeInvisible(describeOperation(operation))}\n\n${effect}`;
     if (await confirm(question, detail, t('Dismiss'))) await this.operations.dismiss(operation);
   }
 
@@ -102,10 +106,13 @@ export class OperationPrompts {
     if (permit === undefined) return;
     const confirmationStep = createTypedConfirmationStep(
       stream,
-      t('Stream {0} will be deleted. Type its name to confirm.', escapeInvisible(stream)),
+      plan.deletesStream
+        ? t('Stream {0} will be deleted. Type its name to confirm.', escapeInvisible(stream))
+        : t('The oldest messages of stream {0} may be deleted. Type its name to confirm.', escapeInvisible(stream)),
     );
-    if (plan.deletesStream && !(await runPromptSteps(title, () => [confirmationStep]))) return;
-    this.reportResult(plan, await this.operations.resolve(permit, plan, plan.deletesStream ? [stream] : []));
+    const needsName = plan.deletesStream || plan.limitReset?.removesMessages === true;
+    if (needsName && !(await runPromptSteps(title, () => [confirmationStep]))) return;
+    this.reportResult(plan, await this.operations.resolve(permit, plan, needsName ? [stream] : []));
   }
 
   private reportResult(plan: ResolutionPlan, result: ResolutionResult): void {
@@ -122,6 +129,7 @@ function buildResolutionChoice({ kind }: UnfinishedOperation, resolution: Resolu
   if (resolution === 'rollBack') {
     return { label: t('Roll Back…'), detail: t('Return the stream to its state before the operation.') };
   }
+  if (kind === 'restore') return { label: t('Finish…'), detail: t('Set back the limits that the restore changed.') };
   const detail = kind === 'replace' ? t('Replace the stream with the backup.') : t('Delete the stream.');
   return { label: t('Finish…'), detail };
 }
@@ -142,7 +150,13 @@ function buildResolutionDialog(plan: ResolutionPlan, resolution: Resolution) {
   return { question, detail: [describeResolutionPlan(plan), ...warnings].map(escapeInvisible).join('\n\n'), button };
 }
 
-function describeResolutionPlan({ original, restore, deletesStream }: ResolutionPlan): string {
+function describeResolutionPlan({ original, restore, limitReset, deletesStream }: ResolutionPlan): string {
+  if (limitReset !== undefined) {
+    const values = limitReset.limits.map(({ field, planned }) => `${field} ${planned}`).join(', ');
+    return values === ''
+      ? t('No limit needs to be set back. Only the record of the operation will be removed.')
+      : t('These values will be set back: {0}.', values);
+  }
   if (restore !== undefined) {
     const source = workspace.asRelativePath(restore.request.source);
     const messages = restore.plan?.streams[0]?.expected.messages;

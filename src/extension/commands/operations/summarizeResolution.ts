@@ -5,19 +5,29 @@ import { summarizeRemoval } from '../delete/removalTexts';
 import { summarizeRestore } from '../restore/summarizeRestore';
 
 export function summarizeResolution(
-  { operation: { context, stream }, original }: ResolutionPlan,
+  plan: ResolutionPlan,
   result: ResolutionResult,
   formatPath: (path: string) => string,
 ): Summary {
+  const { context } = plan.operation;
   const { restore, removal } = result;
   const change = restore
     ? summarizeRestore(context, restore, formatPath)
     : removal && summarizeRemoval({ kind: 'stream' }, removal);
-  const noChange = original
-    ? t('Stream {0} has its original subjects and messages.', stream)
-    : t('The deletion of stream {0} is complete.', stream);
   const assessment = assessResolution(context, result);
-  const text = change?.text ?? noChange;
+  const text = change?.text ?? describeResolvedStream(plan);
   const headline = change?.headline ?? buildHeadline(assessment, text);
   return { text, headline, needsAttention: needsAttention(assessment) };
+}
+
+/** Describes the result of a resolution that neither restores nor deletes the stream. */
+function describeResolvedStream({ operation: { stream }, original, limitReset }: ResolutionPlan): string {
+  if (limitReset !== undefined) {
+    return limitReset.limits.length > 0
+      ? t('The limits of stream {0} were set back.', stream)
+      : t('The record of the unfinished restore of stream {0} was removed.', stream);
+  }
+  return original
+    ? t('Stream {0} has its original subjects and messages.', stream)
+    : t('The deletion of stream {0} is complete.', stream);
 }

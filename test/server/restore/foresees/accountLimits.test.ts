@@ -101,11 +101,8 @@ eachServer(
       await assertRestored(request('SIZED', set, { overrides: { config: { max_bytes: 100_000 } } }));
     });
 
-    it('requires space for its data in addition to max_bytes if the server counts both', async () => {
-      const options = request('RESERVED', await backUp('ROOM'), { overrides: { config: { max_bytes: 70_000 } } });
-      if (version.startsWith('2.14.'))
-        return await assertRejected(options, /Stream ROOM.*max_bytes/, /insufficient storage/);
-      await assertRestored(options);
+    it('needs no space for its data in addition to max_bytes', async () => {
+      await assertRestored(request('RESERVED', await backUp('ROOM'), { overrides: { config: { max_bytes: 70_000 } } }));
     });
 
     it('is checked against the memory and file storage limits separately', async function () {

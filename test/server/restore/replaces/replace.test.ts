@@ -32,6 +32,7 @@ const config = `
   authorization { users: [
     { user: all, password: all }
     { user: no_delete, password: p, permissions: { publish: { deny: ["$JS.API.STREAM.DELETE.>"] } } }
+    { user: no_upload, password: p, permissions: { publish: { deny: ["$JS.SNAPSHOT.RESTORE.>"] } } }
     { user: no_restore, password: p, permissions: { publish: { deny: ["$JS.API.STREAM.RESTORE.>"] } } }
   ] }`;
 
@@ -160,10 +161,23 @@ const defineReplaceTests = (server: () => NatsServer) => {
     assert.deepEqual(await readOrdersStream(), before);
   });
 
+  it('is unchanged if the user may delete it but not restore it @quick', async () => {
+    const { source } = await backUpThenPublish();
+    const before = await readOrdersStream();
+    const denied = { no_restore: '"$JS.API.STREAM.RESTORE.ORDERS"', no_upload: '"$JS.SNAPSHOT.RESTORE.ORDERS.>"' };
+    for (const [user, subject] of Object.entries(denied)) {
+      const { error } = (await replace(source, requestAsUser(user))).result;
+      assert.equal(error?.code, 'permissionDenied');
+      assert.ok(error.message.includes(subject), error.message);
+      assert.deepEqual(await readOrdersStream(), before);
+    }
+  });
+
   it('can be restored from the reported safety backup if both the restore and the rollback fail @quick', async () => {
     const { source } = await backUpThenPublish();
     const before = await readOrdersStream();
-    const { result } = await replace(source, requestAsUser('no_restore'));
+    // A trial plan does not check the permission, which is the same as losing it after the plan.
+    const { result } = await replace(source, { ...requestAsUser('no_restore'), isTrial: true });
     assert.deepEqual(stepsOf(result), ['backUp', 'delete', 'restore: permissionDenied', 'putBack: permissionDenied']);
     assert.equal(result.replaced?.now, 'onlyInBackup');
     const { result: again } = await runRestore(restoreRequest(settings(), result.replaced.savedIn ?? ''));

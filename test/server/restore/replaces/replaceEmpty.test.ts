@@ -235,7 +235,8 @@ eachServerTiered(
     it('is created again with its settings and consumers if the restore fails', async () => {
       await stream.recreate({ description: 'new' });
       await stream.addConsumer('NEW');
-      const { outcome, replaced } = await runReplace(await stream.plan({}, 'no_restore'));
+      // A trial plan does not check the permission, which is the same as losing it after the plan.
+      const { outcome, replaced } = await runReplace(await stream.plan({ isTrial: true }, 'no_restore'));
       assert.deepEqual([outcome, replaced?.now, await stream.listOperations()], ['failed', 'putBack', []]);
       const { description, subjects } = (await stream.readInfo()).config;
       assert.deepEqual([description, subjects, await stream.listConsumers()], ['new', [stream.name()], ['NEW']]);

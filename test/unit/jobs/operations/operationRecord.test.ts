@@ -50,6 +50,19 @@ describe('an operation record', () => {
     }
   });
 
+  it('of a restore can set back only the fields that a restore relaxes', () => {
+    const parseLimits = (limits: JsonObject[string]) =>
+      parseRecord(
+        { ...serialize(temp('any'), temp()), kind: 'restore', replacement: undefined, limits },
+        temp(),
+        'operation.json',
+      ).limits;
+    const limit = { field: 'max_age', relaxed: 0, planned: 2n ** 60n };
+    assert.deepEqual(parseLimits([limit]), [limit]);
+    for (const limits of [undefined, [], [null], [{ ...limit, field: 'num_replicas' }], [{ ...limit, planned: '1' }]])
+      assert.throws(() => parseLimits(limits), { code: 'archiveDamaged' });
+  });
+
   it('resolves a relative path with either separator', () => {
     assert.equal(parseStoredSource('prod/set'), temp('prod', 'set'));
     assert.equal(parseStoredSource('prod\\set'), temp('prod', 'set'));

@@ -26,8 +26,27 @@ export interface FoundOperations {
 
 const maxRecordBytes = 16 * 1024 * 1024;
 
-/** Reads the operation records of a backup location. Never throws. */
+/**
+ * Reads the unfinished operations of a backup location. Omits the upload of an unfinished replace, because resolving the
+ * replace restores the stream again. Never throws.
+ */
 export async function findOperations(location: string): Promise<FoundOperations> {
+  const { operations, problems } = await readRecords(location);
+  const replaces = operations.filter(({ kind, isDeleted }) => kind === 'replace' && isDeleted);
+  return { operations: operations.filter((each) => !replaces.some((replace) => isUploadOf(replace, each))), problems };
+}
+
+/** Returns the records of the interrupted uploads of an operation's stream. Never throws. */
+export async function findInterruptedUploads(operation: UnfinishedOperation): Promise<UnfinishedOperation[]> {
+  const { operations } = await readRecords(dirname(dirname(operation.folder)));
+  return operations.filter((each) => !each.isRunning && isUploadOf(operation, each));
+}
+
+function isUploadOf({ context, stream }: OperationRecord, other: OperationRecord): boolean {
+  return other.kind === 'restore' && other.context === context && other.stream === stream;
+}
+
+async function readRecords(location: string): Promise<FoundOperations> {
   const found: FoundOperations = { operations: [], problems: [] };
   const parent = join(location, operationsFolderName);
   const recordProblem = (thrown: unknown) => {

@@ -9,10 +9,12 @@ import { isInsideFolder } from '../../../util/isInsideFolder';
 import { stringifyJson } from '../../../util/json/losslessJson';
 import type { RestoreOverrides } from '../../configuration/plan/overrides';
 import type { KnownServer } from '../../run/knownServer';
+import { isTemporaryValue, type TemporaryValue } from '../../../config/fields/temporaryValue';
 
-/** Everything that is needed to finish or roll back the replace or deletion of one stream. Contains no secrets. */
+/** Everything that is needed to finish or roll back an operation on one stream. Contains no secrets. */
 export interface OperationRecord {
-  kind: 'replace' | 'delete';
+  /** A `restore` is an upload with temporary limits. It can be a part of a replace, which has its own record. */
+  kind: 'replace' | 'delete' | 'restore';
   context: string;
   stream: string;
   /** Start time in RFC 3339 format, UTC. */
@@ -22,6 +24,8 @@ export interface OperationRecord {
   original?: OriginalStream;
   /** The backup that replaces the stream. Undefined for a deletion. */
   replacement?: Replacement;
+  /** The limits to set back. Present only for a restore. */
+  limits?: TemporaryValue[];
   /** True once the server has confirmed the deletion. A stream of this name is then no longer the original. */
   isDeleted: boolean;
   /** True if the operation ended without finishing, although its process may still be running. */
@@ -104,7 +108,7 @@ function mapPaths(record: OperationRecord, mapLocal: (path: string) => string): 
 }
 
 function isOperationRecord(json: JsonObject): boolean {
-  const { kind, stream, server, original, replacement } = json;
+  const { kind, stream, server, original, replacement, limits } = json;
   const isOriginalValid =
     hasStringFields(original, 'created', 'pausedSubject') &&
     (typeof original['savedIn'] === 'string' || (kind === 'replace' && original['savedIn'] === undefined)) &&
@@ -115,6 +119,11 @@ function isOperationRecord(json: JsonObject): boolean {
     isObject(replacement['overrides']) &&
     typeof (replacement['until'] ?? '') === 'string' &&
     isStringArray(replacement['subjects'] ?? []);
+  const areLimitsValid = Array.isArray(limits) && limits.length > 0 && limits.every(isTemporaryValue);
+  const hasValidDetails =
+    (kind === 'delete' && isOriginalValid && replacement === undefined) ||
+    (kind === 'replace' && isReplacementValid && (original === undefined || isOriginalValid)) ||
+    (kind === 'restore' && areLimitsValid && original === undefined && replacement === undefined);
   return (
     json['format'] === recordFormatVersion &&
     hasStringFields(json, 'context', 'startedAt') &&
@@ -124,9 +133,7 @@ function isOperationRecord(json: JsonObject): boolean {
     isStringArray(server['addresses']) &&
     Array.isArray(server['created']) &&
     server['created'].every(isStringArray) &&
-    (kind === 'delete'
-      ? isOriginalValid && replacement === undefined
-      : kind === 'replace' && isReplacementValid && (original === undefined || isOriginalValid))
+    hasValidDetails
   );
 }
 

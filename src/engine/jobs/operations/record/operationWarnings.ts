@@ -1,6 +1,8 @@
 import { resolveCommandName } from '../../../util/userTerms';
 import { findOperations, type UnfinishedOperation } from './findOperations';
 
+const operationNouns = { replace: 'replacement', delete: 'deletion', restore: 'restore' };
+
 /**
  * Returns a plan's warnings about the unfinished operations of a context, by stream name. Never throws.
  *
@@ -25,10 +27,14 @@ export async function findOperationWarnings(
 
 /** Describes an operation from its record alone, including the state that it may have left the stream in. */
 export function describeOperation(operation: UnfinishedOperation): string {
-  const { kind, stream, context, startedAt, original, isDeleted, isRunning } = operation;
+  const { kind, stream, context, startedAt, original, limits = [], isDeleted, isRunning } = operation;
   const started = startedAt.replace(/\.\d+Z$/, 'Z');
-  const subject = `The ${kind === 'replace' ? 'replacement' : 'deletion'} of stream ${stream} in ${context}`;
+  const subject = `The ${operationNouns[kind]} of stream ${stream} in ${context}`;
   if (isRunning) return `${subject} has been in progress since ${started}.`;
+  if (kind === 'restore') {
+    const values = limits.map(({ field, relaxed, planned }) => `${field} ${relaxed} instead of ${planned}`);
+    return `${subject}, started at ${started}, did not finish. The stream may have ${values.join(' and ')}.`;
+  }
   const state = !isDeleted
     ? 'The stream may be missing or reject publishers.'
     : kind === 'replace'

@@ -22,18 +22,20 @@ import { predictLimitRemovals, describeLimitRemovals } from './limitRemovals';
 import { checkMessages } from './messageChecks';
 import type { StreamToRestore, TargetServer } from './targetServer';
 import { countOf } from '../../../util/text/countOf';
+import type { UploadVariant } from './listUploadVariants';
 
 /**
  * Checks a stream for anything that the server would reject, possibly only after the entire upload, or would accept and
  * then lose.
  *
  * @throws BackupError if the stream cannot be restored.
- * @returns Warnings for the user, and whether the stream's limits will remove messages of the backup.
+ * @returns Warnings for the user, whether the stream's limits will remove messages of the backup, and the ways to upload
+ * the stream that the account allows.
  */
 export async function checkAgainstServer(
   stream: StreamToRestore,
   server: TargetServer,
-): Promise<{ warnings: string[]; trimmed: boolean }> {
+): Promise<{ warnings: string[]; trimmed: boolean; variants: UploadVariant[] }> {
   const { config, summary, state, missingConsumers } = stream;
   const consumers = [...summary.consumers, ...missingConsumers];
   checkArchive(config, summary, server.rules);
@@ -42,11 +44,13 @@ export async function checkAgainstServer(
   assertNoRollupRisk(config, consumers, server);
   checkReplicas(config, server);
   checkSubjects(config, server.streams);
-  checkQuota(stream, server);
+  const variants = checkQuota(stream, server);
   checkMessages(stream, server);
   const configWarnings = await checkConfiguration(stream, server);
   const limitedArchive = { summary, sent: config, now: server.now.getTime(), rules: server.rules };
-  const limitWarnings = describeLimitRemovals(limitedArchive);
+  const relaxed = findRelaxedLimits(stream, server.rules);
+  const relaxedLimits = [...relaxed, ...(variants[0]?.limits ?? [])];
+  const limitWarnings = describeLimitRemovals({ ...limitedArchive, relaxedLimits });
   const warnings = [
     ...configWarnings,
     ...checkPlacement(config, server),
@@ -57,10 +61,10 @@ export async function checkAgainstServer(
     ...buildStateMismatchWarnings(summary, state, predictLimitRemovals(limitedArchive)),
     ...(summary.oddMessages === undefined ? [] : [`The archive ${describeMalformedMessages(summary.oddMessages)}`]),
     ...limitWarnings,
-    ...findRelaxedLimits(stream, server.rules).map(describeRelaxedLimit),
+    ...relaxed.map(describeRelaxedLimit),
     ...describeLaterEffects(stream, server),
   ];
-  return { warnings, trimmed: limitWarnings.length > 0 };
+  return { warnings, trimmed: limitWarnings.length > 0, variants };
 }
 
 function checkReplicas(config: StreamConfig, server: TargetServer): void {

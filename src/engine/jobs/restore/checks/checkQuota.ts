@@ -1,10 +1,11 @@
 import { tierNameOf } from '../../../config/verdict/server/accountRules';
-import { integerField } from '../../../config/verdict/server/normalForm';
 import { BackupError } from '../../../errors';
 import type { StreamConfig } from '../../../model';
 import { formatBytes } from '../../../util/text/formatBytes';
-import { computeStoredBytes } from './storedBytes';
-import type { StreamToRestore, TargetServer } from './targetServer';
+import { serverCodes } from '../../../nats/api/apiRequest';
+import { listUploadVariants, type UploadVariant } from './listUploadVariants';
+import { computeStoredBytes, type SizedStream } from './storedBytes';
+import type { TargetServer } from './targetServer';
 
 /** The account limit that applies to a stream. Byte counts include all replicas. */
 interface Quota {
@@ -14,19 +15,22 @@ interface Quota {
   used: number;
   /** Name of the limit tier, if the account has tiered limits. */
   tier?: string;
+  isMaxBytesRequired: boolean;
 }
 
 /**
- * Checks that the account has enough storage for the stream. Ignores the server's own limits, which clients cannot read.
+ * Checks that the account has enough storage for the stream. The server's own limits need a `SpaceProbe`.
  *
+ * @returns The ways to upload the stream that the account allows, the preferred one first.
  * @throws BackupError `serverError`
  */
-export function checkQuota(stream: StreamToRestore, server: TargetServer): void {
+export function checkQuota(stream: SizedStream, server: TargetServer): UploadVariant[] {
   const { name, storage } = stream.config;
   const quota = findQuota(stream.config, server);
-  if (quota === undefined || quota.limit < 0) return;
+  const variants = listUploadVariants(stream, server.rules, quota?.isMaxBytesRequired === true);
+  if (quota === undefined || quota.limit < 0) return variants;
   const { limit, used, tier } = quota;
-  const [storageType, code] = storage === 'memory' ? ['memory', 10028] : ['file storage', 10047];
+  const { storageType, code } = storageTermsOf(stream.config);
   const storageLabel = tier === undefined ? storageType : `${storageType} in tier ${tier}`;
   const streamBytes = computeStoredBytes(stream)[storage === 'memory' ? 'memory' : 'file'];
   const createRejection = (text: string) =>
@@ -39,12 +43,23 @@ export function checkQuota(stream: StreamToRestore, server: TargetServer): void 
       `needs ${formatBytes(streamBytes)} of ${storageLabel}; ${usageText}. Free space or raise the limit.`,
     );
   }
-  const reserved = computeReservedBytes(stream, server, quota);
-  if (reserved + streamBytes <= limit) return;
+  const replicas = stream.config.num_replicas || 1;
+  const reserved = computeOtherReservations(stream.config, server, quota);
+  // The configuration rules check the stream's final `max_bytes`.
+  const fitting = variants.filter(({ uploadBytes }) => uploadBytes === 0 || reserved + uploadBytes * replicas <= limit);
+  if (fitting.length > 0) return fitting;
+  const needed = Math.min(...variants.map(({ uploadBytes }) => uploadBytes)) * replicas;
   throw createRejection(
-    `needs ${formatBytes(streamBytes)} of ${storageLabel} during the restore, in addition to the ${formatBytes(reserved)} that ` +
-      `streams reserve with max_bytes. The account limit is ${formatBytes(limit)}. Lower max_bytes, or raise the limit.`,
+    `needs ${formatBytes(needed)} of ${storageLabel} during the restore, in addition to the ${formatBytes(reserved)} that other ` +
+      `streams reserve with max_bytes. The account limit is ${formatBytes(limit)}. Raise it${reserved > 0 ? ', or lower max_bytes of another stream' : ''}.`,
   );
+}
+
+/** Returns the name of a stream's storage type, the server's setting for its size, and the `err_code` for a lack of it. */
+export function storageTermsOf({ storage }: StreamConfig): { storageType: string; setting: string; code: number } {
+  return storage === 'memory'
+    ? { storageType: 'memory', setting: 'max_memory_store', code: serverCodes.insufficientMemory }
+    : { storageType: 'file storage', setting: 'max_file_store', code: serverCodes.insufficientStorage };
 }
 
 /** Returns undefined if the account has no limit tier for the stream, which the configuration rules report. */
@@ -54,31 +69,29 @@ function findQuota(config: StreamConfig, { account, plannedBytes, rules }: Targe
       ? (['maxMemory', 'memory', 'memory'] as const)
       : (['maxStorage', 'storage', 'file'] as const);
   if (account.tiers === undefined)
-    return { limit: Number(account.limits[limitKey]), used: account[usageKey] + plannedBytes[plannedKey] };
+    return {
+      limit: Number(account.limits[limitKey]),
+      used: account[usageKey] + plannedBytes[plannedKey],
+      isMaxBytesRequired: account.limits.maxBytesRequired,
+    };
   const replicas = config.num_replicas || 1;
   const tier = tierNameOf(replicas);
   const limits = account.tiers[tier];
   if (limits === undefined) return undefined;
   const used = (account.tierUsage?.[tier]?.[usageKey] ?? 0) + (plannedBytes.byTier?.[tier]?.[plannedKey] ?? 0);
-  return { limit: Number(limits[limitKey]) * (rules.tierLimitsArePerReplica ? replicas : 1), used, tier };
+  return {
+    limit: Number(limits[limitKey]) * (rules.tierLimitsArePerReplica ? replicas : 1),
+    used,
+    tier,
+    isMaxBytesRequired: limits.maxBytesRequired,
+  };
 }
 
-/**
- * Returns the reserved bytes that count against the account's limit during the restore, in addition to the restored
- * messages.
- */
-function computeReservedBytes(
-  { config, summary }: StreamToRestore,
-  { rules, streams }: TargetServer,
-  { tier }: Quota,
-): number {
+/** Returns the bytes that the other streams reserve of the same account limit. */
+function computeOtherReservations(config: StreamConfig, { streams }: TargetServer, { tier }: Quota): number {
   const inMemory = config.storage === 'memory';
   const others = streams
     .reservedWithout(config.name)
     .filter((each) => each.inMemory === inMemory && (tier === undefined || tierNameOf(each.replicas) === tier));
-  const reserved = others.reduce((sum, { bytes, replicas }) => sum + Number(bytes * replicas), 0);
-  if (summary.format === 'v2') return reserved;
-  if (!rules.restoreCountsMaxBytes) return 0;
-  const streamBytes = integerField(config, 'max_bytes');
-  return reserved + (streamBytes > 0n ? Number(streamBytes) * (config.num_replicas ?? 1) : 0);
+  return others.reduce((sum, { bytes, replicas }) => sum + Number(bytes * replicas), 0);
 }

@@ -1,29 +1,28 @@
 import { isSourcingConsumer } from '../../../config/names/serverOwned';
 import { defaultMaxConsumers } from '../../../config/verdict/consumers/consumerLimitRules';
-import type { Integer, StreamConfig } from '../../../model';
+import type { StreamConfig } from '../../../model';
 import type { ServerRules } from '../../../nats/api/serverRules';
 import { countOf } from '../../../util/text/countOf';
-import { mayIgnoreTtls } from './limitRemovals';
+import { exceedsTotalBeforeSubjectLimit, mayIgnoreTtls } from './limitRemovals';
 import type { StreamToRestore } from './targetServer';
+import type { TemporaryValue } from '../../../config/fields/temporaryValue';
 
 /** A limit that has another value during the upload, because the server would otherwise reject or lose part of the backup. */
-export interface RelaxedLimit {
-  field: 'max_msg_size' | 'max_consumers' | 'max_age';
-  /** The value during the upload. */
-  relaxed: number;
-  /** The value that the restored stream must have. */
-  planned: Integer;
+export interface RelaxedLimit extends TemporaryValue {
   /** Clause that continues "because". */
   reason: string;
 }
 
+export const subjectLimitReason =
+  'the server would otherwise count the messages that max_msgs_per_subject removes, and remove others in their place';
+
 /**
  * Returns the limits that a stream needs relaxed for its upload. A live stream keeps its larger messages and its extra
- * consumers if a limit is lowered, but a restore applies the limit to them.
+ * consumers if a limit is lowered, but a restore applies the limit to them. `listUploadVariants` decides on `max_bytes`.
  */
 export function findRelaxedLimits(
   { config, summary, missingConsumers }: Omit<StreamToRestore, 'state'>,
-  rules: Pick<ServerRules, 'canUpdateMaxConsumers'>,
+  rules: Pick<ServerRules, 'canUpdateMaxConsumers' | 'streamIndexVersion' | 'discardNewKeepsAll'>,
 ): RelaxedLimit[] {
   const limits: RelaxedLimit[] = [];
   const raise = (field: RelaxedLimit['field'], needed: number, reason: string, relaxed = needed) => {
@@ -44,6 +43,8 @@ export function findRelaxedLimits(
     const reason = 'the server would otherwise remove old messages with "Nats-TTL: never"';
     limits.push({ field: 'max_age', relaxed: 0, planned: maxAge, reason });
   }
+  if (exceedsTotalBeforeSubjectLimit('max_msgs', { summary, sent: config, rules }))
+    limits.push({ field: 'max_msgs', relaxed: -1, planned: config.max_msgs ?? -1, reason: subjectLimitReason });
   return limits;
 }
 
@@ -52,10 +53,7 @@ export function withRelaxedLimits(config: StreamConfig, limits: readonly Relaxed
 }
 
 export function describeRelaxedLimit({ field, relaxed, planned, reason }: RelaxedLimit): string {
-  return (
-    `The stream is uploaded with ${field} ${relaxed}, because ${reason}. The restore then sets ${field} back to ` +
-    `${planned}. If it is interrupted, check that value.`
-  );
+  return `The stream is uploaded with ${field} ${relaxed}, because ${reason}. The restore then sets ${field} back to ${planned}.`;
 }
 
 /** Returns the next step after a failed upload that may have left a stream with a relaxed limit. */

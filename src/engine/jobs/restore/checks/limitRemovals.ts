@@ -19,6 +19,12 @@ export interface LimitRemoval {
   exact: boolean;
 }
 
+/** The part of an archive's summary that determines how much a server stores when it loads the archive. */
+export type ArchiveSize = Pick<
+  ArchiveSummary,
+  'format' | 'messages' | 'bytes' | 'uncompressedBytes' | 'archiveBytes' | 'uncounted' | 'index' | 'spread'
+>;
+
 /** An archive and the configuration that it is restored with. */
 export interface ArchiveWithLimits {
   summary: Pick<ArchiveSummary, 'messages' | 'bytes' | 'exact' | 'spread' | 'lastTime' | 'declared' | 'expiring'>;
@@ -26,13 +32,21 @@ export interface ArchiveWithLimits {
   /** Current time in milliseconds since the Unix epoch: the server's time if known, otherwise this machine's. */
   now: number;
   rules: Pick<ServerRules, 'discardNewKeepsAll'>;
+  /** The limits that are set only after the upload, when `max_msgs_per_subject` has been applied. Default: none. */
+  relaxedLimits?: readonly { field: string }[];
 }
 
 /**
  * Returns how many messages each configured limit removes, including limits that remove none. Every limit except
  * `max_msgs_per_subject` removes the oldest messages, so their combined effect is the largest of their counts.
  */
-export function predictLimitRemovals({ summary, sent, now, rules }: ArchiveWithLimits): LimitRemoval[] {
+export function predictLimitRemovals({
+  summary,
+  sent,
+  now,
+  rules,
+  relaxedLimits = [],
+}: ArchiveWithLimits): LimitRemoval[] {
   const { messages, bytes, spread } = summary;
   const parts = spread?.parts ?? [];
   const hasOnePartPerMessage = parts.length === messages && parts.reduce((sum, part) => sum + part.bytes, 0) === bytes;
@@ -45,13 +59,17 @@ export function predictLimitRemovals({ summary, sent, now, rules }: ArchiveWithL
     const removed = Math.min(messages, count(limit));
     removals.push({ field, cause: `${field} is ${text}`, messages: removed, exact: exact || removed === 0 });
   };
+  const above = spread?.abovePerSubject ?? { messages: 0, exact: false };
+  const isAppliedLast = (field: LimitField) => above.messages > 0 && relaxedLimits.some((each) => each.field === field);
   if (!keepsAll) {
-    addRemoval('max_msgs', (limit) => Math.max(0, messages - limit), summary.exact);
+    const counted = isAppliedLast('max_msgs') && above.exact ? messages - above.messages : messages;
+    const isCountExact = summary.exact && (above.exact || !isAppliedLast('max_msgs'));
+    addRemoval('max_msgs', (limit) => Math.max(0, counted - limit), isCountExact);
     // Memory storage counts fewer bytes per message, so the count is not exact there.
     addRemoval(
       'max_bytes',
       (limit) => (bytes <= limit ? 0 : messages - countNewestThatFit(limit, parts)),
-      hasOnePartPerMessage && sent.storage !== 'memory',
+      hasOnePartPerMessage && sent.storage !== 'memory' && !isAppliedLast('max_bytes'),
     );
   }
   const isEntirelyExpired = haveAllExpired(summary, sent, now);
@@ -62,8 +80,7 @@ export function predictLimitRemovals({ summary, sent, now, rules }: ArchiveWithL
     (limit) => (isEntirelyExpired ? messages : countOlderThan(now - limit / 1e6, parts)),
     (hasOnePartPerMessage || isEntirelyExpired) && !mayOutliveMaxAge,
   );
-  const { messages: above, exact } = spread?.abovePerSubject ?? { messages: 0, exact: false };
-  addRemoval('max_msgs_per_subject', () => above, exact);
+  addRemoval('max_msgs_per_subject', () => above.messages, above.exact);
   return removals;
 }
 
@@ -79,6 +96,31 @@ export function describeLimitRemovals(archive: ArchiveWithLimits): string[] {
       `${cause}: ${exact ? '' : 'up to '}${groupDigits(messages)} of ${totalText} ${effect}.${inexactNote}${advice}`,
     ];
   });
+}
+
+/**
+ * Returns whether a limit on the whole stream may remove live messages in place of superseded ones. A V1 archive can
+ * contain messages that `max_msgs_per_subject` had removed, if its index does not record that (mainly on 2.9) or the
+ * target cannot read the index. Every server applies `max_msgs` and `max_bytes` before it removes those messages again.
+ */
+export function exceedsTotalBeforeSubjectLimit(
+  field: 'max_msgs' | 'max_bytes',
+  {
+    summary,
+    sent,
+    rules,
+  }: {
+    summary: ArchiveSize;
+    sent: StreamConfig;
+    rules: Pick<ServerRules, 'streamIndexVersion' | 'discardNewKeepsAll'>;
+  },
+): boolean {
+  if (summary.format !== 'v1' || normalizeLimit(sent.max_msgs_per_subject) === Infinity) return false;
+  if (sent.discard === 'new' && rules.discardNewKeepsAll) return false;
+  const hidden = (summary.uncounted ?? 0) + (rules.streamIndexVersion > 0 ? 0 : (summary.index?.hides ?? 0));
+  if (hidden + (summary.spread?.abovePerSubject.messages ?? 0) === 0) return false;
+  const bytes = hidden > 0 ? summary.uncompressedBytes : summary.bytes;
+  return (field === 'max_msgs' ? summary.messages + hidden : bytes) > normalizeLimit(sent[field]);
 }
 
 /**

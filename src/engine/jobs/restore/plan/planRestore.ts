@@ -40,6 +40,7 @@ import { prepareUpload, type PreparedStream, type PreparedUpload } from './prepa
 import { chooseStreams } from './chooseStreams';
 import {
   createRejectedStream,
+  toSizedStream,
   uploadsOf,
   type PlannedStream,
   type PlannedUpload,
@@ -52,6 +53,8 @@ import { identifyServer } from '../../run/knownServer';
 import { planUpdates } from './updateExisting';
 import { statisticsOfArchive } from '../../verify/archiveStatistics';
 import { assignedStreamsOf } from '../../run/streamAvailability';
+import { probeReplacements } from './probeReplacements';
+import { planRollbackSpace, planServerSpace } from '../space/planSpace';
 
 /** A restore request whose source may be open already. */
 export type PlanRequest = Omit<RestoreRequest, 'source'> & { source: string | OpenedBackup };
@@ -159,9 +162,10 @@ async function createPlan(
         ? server.validations
         : await validateNewStreamsOnServer(api, preparedStreams, server, ctx.signal);
     const kept = new Map(staying.map((live) => [live.config.name, live]));
-    const checked = await planStreams(preparedStreams, request, { ...server, validations }, kept);
-    const streamsWithWarnings = await addDependentWarnings(api, checked, request.before ?? [], staying);
     const replaced = new Map(going.map((live) => [live.config.name, live]));
+    const accepted = await planStreams(preparedStreams, request, { ...server, validations }, { kept, replaced });
+    const checked = await planServerSpace(api, accepted, request, listing.streams, ctx.signal);
+    const streamsWithWarnings = await addDependentWarnings(api, checked, request.before ?? [], staying);
     const run = [...(request.before ?? []), ...checked];
     const planned = await inParallel(streamsWithWarnings, maxConcurrentApiRequests, async (stream) => {
       const live = replaced.get(stream.name);
@@ -172,7 +176,8 @@ async function createPlan(
       const annotated = isFilled ? { ...stream, warnings: [filledByRunWarning, ...stream.warnings] } : stream;
       return await planReplacement(api, annotated, live, listing.streams, request, isEmptyOnly && !isFilled);
     });
-    const streams = (await planServerOwnedObjects(api, planned, request.before ?? [], found)).map((stream) => ({
+    const probed = await probeReplacements(api, planned, replaced, request);
+    const streams = (await planServerOwnedObjects(api, probed, request.before ?? [], found)).map((stream) => ({
       ...stream,
       warnings: [...warnings, ...stream.warnings, ...found.unchecked],
       ...(nextSteps.length > 0 && { nextSteps: [...nextSteps, ...(stream.nextSteps ?? [])] }),
@@ -203,8 +208,8 @@ async function withOperationWarnings(
   });
 }
 
-function storedBytesOf({ summary, config, source }: PlannedUpload): StoredBytes {
-  return computeStoredBytes({ config, summary, state: toStreamState(source.state) });
+function storedBytesOf(upload: PlannedUpload): StoredBytes {
+  return computeStoredBytes(toSizedStream(upload));
 }
 
 /** Has the server validate the configurations of the streams that do not exist yet. Creates nothing. */
@@ -229,7 +234,7 @@ async function planStreams(
   preparedStreams: readonly PreparedStream[],
   request: RestoreRequest,
   server: TargetServer,
-  kept: ReadonlyMap<string, StreamInfo>,
+  { kept, replaced }: Record<'kept' | 'replaced', ReadonlyMap<string, StreamInfo>>,
 ): Promise<PlannedStream[]> {
   let { plannedBytes: bytes } = server;
   const ordered = sortOriginsFirst(preparedStreams, (each) =>
@@ -239,10 +244,12 @@ async function planStreams(
   const yielder = new EventLoopYielder();
   for (const each of ordered) {
     await yielder.yieldIfDue();
-    const planned =
+    const current = { ...server, plannedBytes: bytes };
+    const checked =
       'error' in each
         ? { ...each, ...createRejectedStream(each.name, each.error) }
-        : await planStream(each, request, { ...server, plannedBytes: bytes }, kept.get(each.name));
+        : await planStream(each, request, current, kept.get(each.name));
+    const planned = planRollbackSpace(checked, replaced.get(each.name), request, current);
     streams.push(planned);
     if (planned.action !== 'restore' || planned.upload === undefined) continue;
     server.streams.set(planned.upload.config);

@@ -1,9 +1,12 @@
 import { BackupError, toBackupError } from '../../../errors';
-import type { StreamConfig } from '../../../model';
 import { serverCodes } from '../../../nats/api/apiRequest';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { countOf } from '../../../util/text/countOf';
 import type { PlannedStream } from './restorePlan';
+import { buildProbeStream } from '../space/spaceProbe';
+import type { StreamConfig } from '../../../model';
+import { isExcludedByTags } from '../../../nats/api/serverTexts';
+import { assertMayDelete } from '../../../nats/api/dryRun';
 
 /**
  * Checks that a cluster can place a planned stream, before the stream that it replaces is deleted. Servers have no dry
@@ -12,29 +15,39 @@ import type { PlannedStream } from './restorePlan';
  *
  * @throws BackupError `serverError` with code 10005 if the cluster has too few suitable servers.
  */
-export async function probePlacement(api: JetStreamApi, { name, upload }: PlannedStream): Promise<void> {
-  if (upload === undefined || !api.clustered) return;
-  const { num_replicas: replicas = 1, storage = 'file', placement } = upload.config;
-  const probeName = `placement-check-${crypto.randomUUID()}`;
-  const probe: StreamConfig = {
-    name: probeName,
-    subjects: [probeName],
-    num_replicas: replicas,
-    storage,
-    // Some accounts require `max_bytes`. Use a small value, because the existing stream still reserves its own
-    // `max_bytes`.
-    max_bytes: 1024,
-    description: `Temporary stream that JetStream Backup uses to check the placement of ${name}. Safe to delete.`,
-    ...(placement && { placement }),
-  };
+export async function probePlacement(api: JetStreamApi, { upload }: PlannedStream): Promise<void> {
+  if (upload !== undefined)
+    await placeProbe(api, upload.config, ({ serverCode }) => serverCode === serverCodes.noPeers);
+}
+
+/**
+ * Checks that the servers' tags still admit a stream. An existing stream does not prove that, because it stays on a
+ * server whose tags have changed. Ignores the obstacles that deleting that stream may remove, such as `max_ha_assets`.
+ *
+ * @throws BackupError as {@link probePlacement}
+ */
+export async function probeServerTags(api: JetStreamApi, config: StreamConfig): Promise<void> {
+  await placeProbe(api, config, isExcludedByTags);
+}
+
+async function placeProbe(
+  api: JetStreamApi,
+  config: StreamConfig,
+  isObstacle: (error: BackupError) => boolean,
+): Promise<void> {
+  if (!api.clustered) return;
+  const { name, num_replicas: replicas = 1 } = config;
+  // Some accounts require `max_bytes`. Use a small value, because the existing stream still reserves its own.
+  const probe = buildProbeStream(config, 1024);
   try {
+    await assertMayDelete(api, probe.name);
     await api.createStream(probe);
   } catch (thrown) {
     const error = toBackupError(thrown);
-    if (error.serverCode === serverCodes.noPeers) throw placementError(name, replicas, error);
+    if (isObstacle(error)) throw placementError(name, replicas, error);
     if (error.serverCode !== undefined || error.code === 'permissionDenied') return;
   }
-  await api.deleteStream(probeName).catch(() => undefined);
+  await api.deleteStream(probe.name).catch(() => undefined);
 }
 
 function placementError(stream: string, replicas: number, cause: BackupError): BackupError {

@@ -20,6 +20,9 @@ import type { OpenedBackup } from '../../run/source/openBackup';
 import { emptyStatistics } from '../../verify/archiveStatistics';
 import { type RewrittenArchive } from '../rewrite/rewriteArchive';
 import type { LossEvidence } from './streamAvailability';
+import type { UploadVariant } from '../checks/listUploadVariants';
+import type { SizedStream } from '../checks/storedBytes';
+import { toStreamState } from '../../../nats/api/replies';
 
 export interface RestoreRequest {
   settings: ConnectionSettings;
@@ -67,13 +70,23 @@ export interface RestoreRequest {
   inactive?: boolean | 'copiesInSameAccount';
   /** Absolute path of the folder in which the configuration is saved before an update. Required for `update`. */
   undoFolder?: string;
-  /** Absolute path of the folder with safety backups. A plan reports the unfinished operations that are recorded there. */
+  /**
+   * Absolute path of the folder with safety backups. A plan reports the unfinished operations that are recorded there,
+   * and a restore records the limits that it relaxes.
+   */
   safetyFolder?: string;
   /**
    * Whether the source is a current backup of the streams that it replaces. The plan then has no warning about their
    * deletion, because the caller reports the messages that its filter drops. Default: false.
    */
   isRollback?: boolean;
+  /**
+   * Whether the restore brings back a stream that was deleted for it. It then lifts `max_bytes` even if setting it back
+   * may fail, because the stream would otherwise be missing. Default: false.
+   */
+  followsDeletion?: boolean;
+  /** Whether the plan only tests a safety backup and never runs, so that it needs no permission to restore. Default: false. */
+  isTrial?: boolean;
   /** Whether the server validates configurations before they are sent. Default: true. */
   askServer?: boolean;
   /** Number of streams that are restored concurrently. At least 1. */
@@ -134,6 +147,10 @@ export interface PlannedStream {
   trimmed: boolean;
   /** The reason why the stream was rejected. */
   error?: PlainError;
+  /** The ways to upload the stream that may fit, the preferred one first. Absent if the plan did not get that far. */
+  variants?: UploadVariant[];
+  /** The ways to upload the safety backup of a replace, estimated from the existing stream. */
+  rollbackVariants?: UploadVariant[];
   /** The data to upload. Undefined if the source could not be read. */
   upload?: PlannedUpload;
 }
@@ -295,4 +312,8 @@ export function uploadsOf(planned: readonly PlannedStream[]): PlannedUpload[] {
   return planned.flatMap(({ action, upload }) =>
     (action === 'restore' || action === 'replace') && upload !== undefined ? [upload] : [],
   );
+}
+
+export function toSizedStream({ config, summary, source }: PlannedUpload): SizedStream {
+  return { config, summary, state: toStreamState(source.state) };
 }

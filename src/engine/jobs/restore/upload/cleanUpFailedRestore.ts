@@ -6,6 +6,7 @@ import type { RestoreTaskFailure } from '../../../transfer/threads/transferTasks
 import { retryRequest } from './retryRequest';
 import type { PlannedUpload } from '../plan/restorePlan';
 import { holdsOnlyArchiveData, isLoadedFromExistingFiles, type PossibleLeftover } from './classifyLeftover';
+import { classifyStream } from '../../run/findAssignedStream';
 
 /**
  * Checks what a failed restore left on the server, and deletes it if the user confirmed the cleanup. A V2 archive
@@ -58,8 +59,7 @@ export async function cleanUpFailedRestore(
  */
 async function findLeftover(api: JetStreamApi, stream: string): Promise<StreamInfo | 'name' | undefined> {
   const info = await api.findStream(stream);
-  if (info !== undefined || !api.clustered) return info;
-  return (await api.streamNames()).includes(stream) ? 'name' : undefined;
+  return info ?? ((await classifyStream(api, stream, info)) === 'nameOnly' ? 'name' : undefined);
 }
 
 async function deleteIfExists(api: JetStreamApi, stream: string): Promise<void> {

@@ -1,5 +1,5 @@
 import { isBackupError } from '../../../errors';
-import type { ConsumerSnapshot, StreamState } from '../../../model';
+import type { ConsumerSnapshot, StreamInfo, StreamState } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { orDenial } from '../../../nats/api/orDenial';
 import { toStreamState } from '../../../nats/api/replies';
@@ -8,14 +8,16 @@ import { compareConsumers } from './compareConsumers';
 import { diffValues } from './diffValues';
 import { findRollup } from './findRollup';
 import { explainMessageDifference, type RestoredStream } from './messageCauses';
-import { readRestoredInfo } from './readRestoredInfo';
+import { createRestoredInfoReader } from './createRestoredInfoReader';
 import type { PlannedUpload } from '../plan/restorePlan';
-import { hasLostLastSequence } from '../../run/announcedState';
+import { countRemovedMessages, hasLostLastSequence } from '../../run/announcedState';
 import { hasNoConsumers } from '../../run/hasNoConsumers';
 import { statisticsOfState } from '../../verify/archiveStatistics';
 import { countOf } from '../../../util/text/countOf';
 import { groupDigits } from '../../../util/text/groupDigits';
 import { poll } from '../../../util/async/retry';
+import type { RelaxedLimit } from '../checks/findRelaxedLimits';
+import { predictLimitRemovals } from '../checks/limitRemovals';
 
 /**
  * Time without progress after which consumer differences are final. A cluster proposes restored consumers one by one
@@ -30,6 +32,8 @@ export interface RestoreSuccessReply {
   clockAhead: number;
   /** Value of `performance.now()` at which the upload ended. The server starts the consumers only after that. */
   recoveryStartTime: number;
+  /** The limits that were relaxed for the upload, and that `state` therefore does not reflect. Default: none. */
+  limits?: readonly RelaxedLimit[];
 }
 
 interface RestoreComparison {
@@ -57,11 +61,12 @@ export async function compareRestoredStream(
   let minUnsettled = Infinity;
   let deadline = Infinity;
   let startedAt = 0;
+  const readInfo = createRestoredInfoReader(api, upload.config.name, reply.state);
   const read = () => {
     // Listing consumers waits 4 seconds for a consumer that has no leader yet, so compare the deadline with the start
     // of the read, not its end.
     startedAt = performance.now();
-    return readAndCompareOnce(api, expected, upload, reply);
+    return readAndCompareOnce(api, readInfo, expected, upload, reply);
   };
   const isDone = ({ unsettled }: { unsettled: number }) => {
     if (unsettled === 0 || !api.clustered) return true;
@@ -78,6 +83,7 @@ export async function compareRestoredStream(
 /** Reads and compares the stream once. `unsettled` counts the differences that a cluster may still resolve. */
 async function readAndCompareOnce(
   api: JetStreamApi,
+  readInfo: () => Promise<StreamInfo>,
   expected: StreamFigures,
   upload: PlannedUpload,
   reply: RestoreSuccessReply,
@@ -85,13 +91,20 @@ async function readAndCompareOnce(
   const { summary, config: sent } = upload;
   // Read the stream before its consumers, so that the consumer positions account for every message that has been
   // removed.
-  const info = await readRestoredInfo(api, sent.name, reply.state);
+  const info = await readInfo();
   const { state } = info;
   const listing = hasNoConsumers(api, info) ? [] : await orDenial(api.listConsumers(sent.name));
   const isUnlisted = isBackupError(listing) && expected.consumers + state.consumerCount > 0;
   const listed = isBackupError(listing) ? [] : listing;
   const consumers = isUnlisted ? undefined : listed;
-  const restoredStream = { summary, sent, consumers, now: Date.now() + reply.clockAhead, rules: api.rules };
+  const restoredStream = {
+    summary,
+    sent,
+    consumers,
+    now: Date.now() + reply.clockAhead,
+    rules: api.rules,
+    relaxedLimits: reply.limits ?? [],
+  };
   let messages = compareMessages(restoredStream, expected, reply.state, state);
   if (messages.differences.length > 0 && state.lastSeq > summary.lastSeq) {
     const rollups = await findRollup(api, info, summary.lastSeq);
@@ -99,6 +112,7 @@ async function readAndCompareOnce(
   }
   const comparison: RestoreComparison = {
     ...messages,
+    differences: [...messages.differences, ...findDisplacedMessages(restoredStream, upload, state)],
     actual: statisticsOfState(state, consumers?.length ?? state.consumerCount),
     explained: [...messages.explained, ...explainLostLastSequence(upload, state)],
     earlyConsumers: [],
@@ -174,6 +188,32 @@ function compareStatistics(
   const areEmpty = expected.messages === 0 && actual.messages === 0;
   const compared = areEmpty ? fields.filter((field) => field !== 'firstSeq') : fields;
   return compared.flatMap((field) => diffValues(field, expected[field], actual[field]));
+}
+
+/**
+ * Returns a difference if removed messages have reappeared and pushed the stream's oldest live messages over a limit.
+ * The limit explains that removal from the archive, but the original stream had those messages under the same limit.
+ */
+function findDisplacedMessages(
+  stream: RestoredStream,
+  { source, summary }: PlannedUpload,
+  state: StreamState,
+): Difference[] {
+  const announced = toStreamState(source.state);
+  if (countRemovedMessages(summary, announced) === 0 || announced.messages === 0) return [];
+  if (state.lastSeq !== announced.lastSeq || state.firstSeq <= announced.firstSeq) return [];
+  const { sent } = stream;
+  const removals = predictLimitRemovals(stream).filter(({ messages }) => messages > 0);
+  const hasOtherCause =
+    (sent.retention ?? 'limits') !== 'limits' ||
+    summary.expiring !== undefined ||
+    removals.some(({ field }) => field === 'max_age' || sent[field] !== source.config[field]);
+  if (removals.length === 0 || hasOtherCause) return [];
+  return diffValues(
+    'firstSeq, after reappearing messages exceeded a limit',
+    String(announced.firstSeq),
+    String(state.firstSeq),
+  );
 }
 
 function explainLostLastSequence({ source, summary }: PlannedUpload, state: StreamState): Explained[] {

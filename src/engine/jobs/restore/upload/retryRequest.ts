@@ -3,6 +3,7 @@ import type { ServerConnection } from '../../../nats/connection/serverConnection
 import { raceWithAbort } from '../../../util/async/abort';
 import { withTimeout } from '../../../util/async/withTimeout';
 import { retry } from '../../../util/async/retry';
+import { isOutOfSpace } from '../../../nats/api/apiRequest';
 
 /** Maximum time to keep retrying while the server is reachable. */
 const retryTimeoutMs = 60_000;
@@ -37,7 +38,13 @@ export async function retryRequest<T>(
   const deadline = performance.now() + retryTimeoutMs;
   let lastPongAt = performance.now();
   const shouldRetry = async (error: unknown) => {
-    if (nonRetryableCodes.has(toBackupError(error).code) || connection.lostReason !== undefined || signal.aborted)
+    const { code, serverCode } = toBackupError(error);
+    if (
+      nonRetryableCodes.has(code) ||
+      isOutOfSpace(serverCode) ||
+      connection.lostReason !== undefined ||
+      signal.aborted
+    )
       return false;
     if (await respondsToPing(connection)) lastPongAt = performance.now();
     const now = performance.now();

@@ -1,26 +1,24 @@
 import { withAddress } from '../../../backupSet/location/bucket/downloadArchive';
 import { adaptConsumer } from '../../../config/fields/adaptConsumer';
-import { BackupError, fromPlainError, toBackupError, toPlainError, type PlainError } from '../../../errors';
+import { BackupError, fromPlainError, toPlainError, type PlainError } from '../../../errors';
 import type { StreamInfo, StreamState } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
-import type { Compared, StreamFigures, StreamRestoreResult } from '../../../results/runResults';
+import type { StreamFigures, StreamRestoreResult } from '../../../results/runResults';
 import { onAbort, throwIfAborted } from '../../../util/async/abort';
 import { formatBytes } from '../../../util/text/formatBytes';
 import { withFinalPeriod } from '../../../util/text/withFinalPeriod';
 import { reportProgress, type OperationContext } from '../../run/operationContext';
-import {
-  describeLimitToReset,
-  findRelaxedLimits,
-  withRelaxedLimits,
-  type RelaxedLimit,
-} from '../checks/findRelaxedLimits';
-import { awaitExpiry } from './awaitExpiry';
-import { resetLimits } from './resetLimits';
+import { isOutOfSpace } from '../../../nats/api/apiRequest';
+import { isTooLargeToPlace } from '../../../nats/api/serverTexts';
+import { poll } from '../../../util/async/retry';
+import type { KnownServer } from '../../run/knownServer';
+import { findRelaxedLimits, withRelaxedLimits, type RelaxedLimit } from '../checks/findRelaxedLimits';
+import { storageReportDelayMs } from '../space/spaceProbe';
+import { RestoreFinisher } from './restoreFinisher';
+import { TemporaryLimits } from './temporaryLimits';
 import { retryRequest } from './retryRequest';
 import { FinalStateDetector } from './finalStateDetector';
 import { describeLeftBehind, cleanUpFailedRestore } from './cleanUpFailedRestore';
-import { compareRestoredStream, type RestoreSuccessReply } from './compareRestoredStream';
-import { recreateConsumers } from './recreateConsumers';
 import {
   createNotRestoredResult,
   type PlannedStream,
@@ -38,17 +36,17 @@ import type {
   RestoreTaskSuccess,
 } from '../../../transfer/threads/transferTasks';
 import type { WorkerPool } from '../../../transfer/threads/workerPool';
-import { statisticsOfState } from '../../verify/archiveStatistics';
 import { classifyLeftover, isLoadedFromExistingFiles, startsWithArchiveData } from './classifyLeftover';
 import { countOf } from '../../../util/text/countOf';
+import type { UploadVariant } from '../checks/listUploadVariants';
 
-/** Maximum attempts to create a consumer if it starts at an earlier sequence than expected. */
-const maxConsumerAttempts = 5;
 /** Grace period after cancellation for querying the stream's state on the server. */
 const queryGraceMs = 1500;
 /** Grace period after cancellation for a cleanup that the user confirmed, and for setting limits back. */
 const cleanupGraceMs = 10_000;
 const cleanupAbortReplyTimeoutMs = 3000;
+/** Maximum number of restore requests while a cluster may still count the storage of the deleted stream. */
+const maxPlacementAttempts = 3;
 
 /**
  * Restores the individual streams of a run: uploads each archive, waits for the server to recover it, compares the
@@ -57,16 +55,18 @@ const cleanupAbortReplyTimeoutMs = 3000;
 export class StreamRestorer {
   private readonly querySignal: AbortSignal;
   private readonly cleanupSignal: AbortSignal;
+  private readonly finisher: RestoreFinisher;
 
   constructor(
     private readonly api: JetStreamApi,
-    private readonly request: RestoreRequest,
+    private readonly request: RestoreRequest & { server: KnownServer },
     private readonly pool: WorkerPool,
     private readonly meter: RunMeter,
     private readonly ctx: OperationContext,
   ) {
     this.querySignal = createDelayedSignal(ctx.signal, queryGraceMs);
     this.cleanupSignal = createDelayedSignal(ctx.signal, cleanupGraceMs);
+    this.finisher = new RestoreFinisher(api, ctx, this.querySignal, this.cleanupSignal);
   }
 
   /**
@@ -76,14 +76,21 @@ export class StreamRestorer {
    * After a failure it is still held during the cleanup.
    */
   async restore(planned: PlannedStream, lock: ServerLockHandle): Promise<StreamRestoreResult> {
-    const { name, upload } = planned;
+    const { name, upload, variants: [variant] = [] } = planned;
     if (upload === undefined) return createNotRestoredResult(planned);
-    const uploadResult = withSourceAddress(await this.uploadArchive(planned, upload, lock), upload);
+    const { config, summary, source } = upload;
+    const limits = [
+      ...findRelaxedLimits({ config, summary, missingConsumers: source.missingConsumers }, this.api.rules),
+      ...(variant?.limits ?? []),
+    ];
+    const temporary = new TemporaryLimits(config, limits);
+    await temporary.record(this.request, this.ctx.emit);
+    const uploadResult = withSourceAddress(await this.uploadOncePlaced(planned, upload, limits, lock), upload);
     if (uploadResult.error === undefined) {
       await lock.release();
       this.reportUpload(name, uploadResult);
       const recoveryStartTime = performance.now() - 1000 * uploadResult.recoverSeconds;
-      return await this.compareWithBackup(planned, upload, { ...uploadResult, recoveryStartTime });
+      return await this.finisher.finish(planned, upload, { ...uploadResult, recoveryStartTime, limits }, temporary);
     }
     const recoveryStartTime = performance.now();
     const possibleLeftover = classifyLeftover(uploadResult, upload.summary.format, this.api.clustered);
@@ -93,7 +100,12 @@ export class StreamRestorer {
       const text = `${uploadResult.error.message} However, the server had already received all of stream ${name} and restored it.`;
       this.ctx.emit({ kind: 'message', level: 'warning', text });
       await lock.release();
-      return await this.compareWithBackup(planned, upload, { state: completedState, clockAhead: 0, recoveryStartTime });
+      return await this.finisher.finish(
+        planned,
+        upload,
+        { state: completedState, clockAhead: 0, recoveryStartTime, limits },
+        temporary,
+      );
     }
     const confirmed = this.request.cleanUp.includes(name);
     const abortSignal = confirmed ? this.cleanupSignal : this.querySignal;
@@ -105,8 +117,14 @@ export class StreamRestorer {
       confirmed,
       abortSignal,
     );
-    const nextSteps =
-      leftBehind === 'nothing' ? [] : this.findRelaxedLimits(upload).map((limit) => describeLimitToReset(name, limit));
+    const nextSteps = await temporary.abandon(leftBehind !== 'nothing');
+    const variants = this.selectFallbacks(planned, uploadResult);
+    if (leftBehind === 'nothing' && variants.length > 0) {
+      const text = `${withFinalPeriod(uploadResult.error.serverText ?? '')} Retrying with a temporary max_bytes.`;
+      this.ctx.emit({ kind: 'message', level: 'warning', text: `The server rejected stream ${name}: ${text}` });
+      await lock.release();
+      return await this.restore({ ...planned, variants }, lock);
+    }
     const notRestored = { ...createNotRestoredResult(planned), ...(nextSteps.length > 0 && { nextSteps }) };
     if (typeof leftBehind !== 'string') {
       const error = loadedFromFilesError(leftBehind, planned.expected);
@@ -120,9 +138,30 @@ export class StreamRestorer {
     return { ...notRestored, outcome, leftBehind, error };
   }
 
+  /** Returns the variants that may avoid a failure for lack of space, which a probe cannot always predict. */
+  private selectFallbacks(
+    { variants: [failed, ...others] = [] }: PlannedStream,
+    { error, step }: RestoreTaskFailure,
+  ): UploadVariant[] {
+    if (failed === undefined || !(isOutOfSpace(error.serverCode) || isTooLargeToPlace(error))) return [];
+    // A server that accepts the request has space for the requested `max_bytes`, so only the archive did not fit.
+    if (step !== 'asked') return others.filter(({ uploadBytes }) => uploadBytes < failed.uploadBytes);
+    return this.request.followsDeletion === true ? others : [];
+  }
+
+  /** Uploads an archive, and repeats the request while a cluster may still count the stream that was deleted for it. */
+  private async uploadOncePlaced(...upload: Parameters<StreamRestorer['uploadArchive']>): Promise<RestoreTaskResult> {
+    let attemptsLeft = this.request.followsDeletion === true ? maxPlacementAttempts : 1;
+    return await poll(() => this.uploadArchive(...upload), {
+      delayMs: storageReportDelayMs,
+      isDone: ({ error }) => error === undefined || !isTooLargeToPlace(error) || (attemptsLeft -= 1) === 0,
+    });
+  }
+
   private async uploadArchive(
     planned: PlannedStream,
     upload: PlannedUpload,
+    limits: readonly RelaxedLimit[],
     lock: ServerLockHandle,
   ): Promise<RestoreTaskResult> {
     const { name: stream } = planned;
@@ -134,7 +173,7 @@ export class StreamRestorer {
     const idleTimeoutOption = idleTimeoutMs === undefined ? {} : { idleTimeoutMs };
     const abortOptions = cleanUp.includes(stream) ? { abortReplyTimeoutMs: cleanupAbortReplyTimeoutMs } : {};
     const { rules, clustered } = this.api;
-    const uploadedConfig = withRelaxedLimits(config, this.findRelaxedLimits(upload));
+    const uploadedConfig = withRelaxedLimits(config, limits);
     const baseFields = { settings, serverVersion: rules.version, clustered, stream, config: uploadedConfig, state };
     const changes = {
       ...(index && { index }),
@@ -215,107 +254,6 @@ export class StreamRestorer {
     }
   }
 
-  private findRelaxedLimits({ config, summary, source }: PlannedUpload): RelaxedLimit[] {
-    return findRelaxedLimits({ config, summary, missingConsumers: source.missingConsumers }, this.api.rules);
-  }
-
-  /**
-   * Recreates missing consumers, sets limits back and compares the restored stream with its backup. The server has already confirmed the
-   * restore, so an error during these steps is reported as `notCompared` instead of a failure.
-   */
-  private async compareWithBackup(
-    planned: PlannedStream,
-    upload: PlannedUpload,
-    reply: RestoreSuccessReply,
-  ): Promise<StreamRestoreResult> {
-    const { name, renamedFrom = name, expected } = planned;
-    const baseFields = {
-      name: renamedFrom,
-      restoredAs: name,
-      outcome: 'restored' as const,
-      expected,
-      ...(planned.filtered && { filtered: planned.filtered }),
-      leftBehind: 'nothing' as const,
-    };
-    const withRetries = <T>(description: string, sendRequest: () => Promise<T>) =>
-      retryRequest(
-        this.api.connection,
-        description,
-        this.ctx.signal.aborted ? this.querySignal : this.ctx.signal,
-        sendRequest,
-      );
-    const recreating = withRetries(`Creating the consumers of stream ${name}`, () =>
-      recreateConsumers(this.api, upload.config, upload.source.missingConsumers),
-    );
-    // The consumers may need a relaxed `max_consumers`, and the limits are set back even if creating them fails.
-    await recreating.catch(() => undefined);
-    const unreset = await resetLimits(this.api, upload.config, this.findRelaxedLimits(upload), this.cleanupSignal);
-    try {
-      const notes = await recreating;
-      for (const text of notes) this.ctx.emit({ kind: 'message', level: 'warning', text });
-      const expired = await withRetries(`Reading stream ${name}`, () =>
-        awaitExpiry(this.api, upload, Date.now() + reply.clockAhead),
-      );
-      const found = await withRetries(`Comparing stream ${name}`, () =>
-        this.compareAndFixConsumers(planned, upload, reply),
-      );
-      const { actual, explained, lost, notComparedBecause } = found;
-      const differences = [...unreset.differences, ...found.differences];
-      const compared: Compared = differences.length === 0 ? 'equal' : 'differs';
-      const result = {
-        ...baseFields,
-        ...unreset,
-        ...(expired && { expired }),
-        actual,
-        compared,
-        differences,
-        explained,
-      };
-      if (!lost && compared === 'equal' && notComparedBecause !== undefined) {
-        this.warnNotCompared(name, notComparedBecause);
-        return { ...result, compared: 'notCompared', notComparedBecause };
-      }
-      if (!lost) return result;
-      const error = restoredDiffersError(name, reply.state, expected);
-      this.ctx.emit({ kind: 'message', level: 'error', text: error.message });
-      return { ...result, outcome: 'failed', leftBehind: 'partial', error };
-    } catch (thrown) {
-      // A cluster creates the consumers after its reply, and can lose their positions if a server fails in between.
-      const mayLosePositions = this.api.clustered && expected.consumers > 0;
-      const advice = mayLosePositions ? ' Check the positions of its consumers, which a failing server can reset.' : '';
-      const notComparedBecause = toBackupError(thrown).message + advice;
-      this.warnNotCompared(name, notComparedBecause);
-      const actual = statisticsOfState(reply.state);
-      return { ...baseFields, ...unreset, actual, compared: 'notCompared', notComparedBecause, explained: [] };
-    }
-  }
-
-  /**
-   * Reads the stream back, and recreates unused consumers that start too early. If a cluster places a consumer on a
-   * replica that is still catching up, the consumer may start at the first message regardless of its configured start
-   * (seen on 2.9.10). On an interest stream the difference is only reported, because deleting the consumer would remove
-   * messages.
-   */
-  private async compareAndFixConsumers(
-    { name, expected }: PlannedStream,
-    upload: PlannedUpload,
-    reply: RestoreSuccessReply,
-  ) {
-    const { config } = upload;
-    for (let attempt = 1; ; attempt += 1) {
-      const found = await compareRestoredStream(this.api, expected, upload, reply);
-      if (found.earlyConsumers.length === 0 || config.retention === 'interest' || attempt === maxConsumerAttempts)
-        return found;
-      for (const consumer of found.earlyConsumers) await this.api.deleteConsumer(name, consumer.name);
-      await recreateConsumers(this.api, config, found.earlyConsumers);
-    }
-  }
-
-  private warnNotCompared(stream: string, reason: string): void {
-    const text = `Stream ${stream} was restored, but not compared with the backup. ${reason}`;
-    this.ctx.emit({ kind: 'message', level: 'warning', text });
-  }
-
   private reportUpload(
     stream: string,
     { chunks, archiveBytes, uploadSeconds, recoverSeconds }: RestoreTaskSuccess,
@@ -353,18 +291,6 @@ function loadedFromFilesError({ config, state }: StreamInfo, expected: StreamFig
 
 function canceledError(stream: string): PlainError {
   return { code: 'cancelled', message: `The restore of stream ${stream} was canceled.` };
-}
-
-/**
- * Returns the error for a stream that the server restored successfully but that differs from the archive. Such a stream
- * is not deleted automatically.
- */
-function restoredDiffersError(stream: string, { messages, lastSeq }: StreamState, expected: StreamFigures): PlainError {
-  const message =
-    `Stream ${stream} was restored with ${countOf(messages, 'message')} up to sequence ${lastSeq}, but the backup has ` +
-    `${expected.messages} up to ${expected.lastSeq}. Limits, message age and consumers do not explain the difference. ` +
-    `Compare the stream with the backup before you use it.`;
-  return { code: 'restoredDiffers', message };
 }
 
 /** Makes the error of an upload name the remote archive instead of its local copy. */

@@ -25,6 +25,7 @@ import { ServerLock } from '../../run/serverLock';
 import { ServerWatch } from '../../run/serverWatch';
 import { buildUpdateResult } from '../plan/updateExisting';
 import { withWorkers, type WorkerPool } from '../../../transfer/threads/workerPool';
+import { isSpaceTight, selectFittingVariant } from '../space/uploadSpace';
 
 /**
  * Time until a cluster has confirmed the consumers of a restored stream. It checks after 1 second (2.14) or 5 seconds
@@ -86,9 +87,12 @@ async function restoreAll(
     pool.connect(request.settings);
     const api = await JetStreamApi.open(server.connection);
     const locks = new ServerLock(api, ctx);
-    const restorer = new StreamRestorer(api, request, pool, meter, { ...ctx, emit: onEvent });
+    const restorer = new StreamRestorer(api, { ...request, server: plan.server }, pool, meter, {
+      ...ctx,
+      emit: onEvent,
+    });
     const yielder = new EventLoopYielder();
-    const restoreOne = async (planned: PlannedStream) => {
+    const restoreOne = async (planned: PlannedStream, isTight = false) => {
       // Yield to the event loop. After cancellation or loss of the server, thousands of streams can finish in a row
       // without any I/O.
       await yielder.yieldIfDue();
@@ -97,12 +101,14 @@ async function restoreAll(
       const waitProgress = () => meter.report({ stream, phase: 'wait', bytes: 0, total, archiveBytes: 0, chunks: 0 });
       const onWait = () => reportProgress(ctx, waitProgress());
       const lock = locks.createHandle(`The restore of stream ${stream}`, onWait);
-      const restoreStream = () =>
-        restoreWithSourceStarts(api, planned, (adjustedStream) => restorer.restore(adjustedStream, lock));
+      const restoreStream = async () => {
+        const fitted = isTight ? await selectFittingVariant(api, planned) : planned;
+        return await restoreWithSourceStarts(api, fitted, (adjustedStream) => restorer.restore(adjustedStream, lock));
+      };
       const uploaded = await restoreIfReachable(planned, server, ctx.emit, restoreStream).finally(() => lock.release());
       const result = await deleteStaleConsumers(api, planned, uploaded, ctx.signal);
       for (const text of result.nextSteps ?? []) ctx.emit({ kind: 'message', level: 'warning', text });
-      const { warnings } = planned;
+      const warnings = [...new Set([...planned.warnings, ...(result.warnings ?? [])])];
       recordResult(result.outcome === 'restored' && warnings.length > 0 ? { ...result, warnings } : result);
       reportProgress(ctx, meter.end(stream));
       return result.outcome === 'restored';
@@ -112,7 +118,8 @@ async function restoreAll(
     // flight.
     const listing = api.clustered ? await orDenial(api.listStreams()) : undefined;
     if (listing !== undefined && !isBackupError(listing)) await api.detectLeaderVersions(listing.streams);
-    await new RestoreScheduler(request.parallel, api.requiresExclusiveRestore).runAll(toRestore, restoreOne);
+    if (await isSpaceTight(api, toRestore)) for (const planned of toRestore) await restoreOne(planned, true);
+    else await new RestoreScheduler(request.parallel, api.requiresExclusiveRestore).runAll(toRestore, restoreOne);
   } finally {
     await server.close();
   }

@@ -1,0 +1,26 @@
+import type { Integer } from '../../model';
+import { isObject } from '../../util/isObject';
+
+const numericFields = ['max_msg_size', 'max_consumers', 'max_age', 'max_msgs', 'max_bytes'] as const;
+
+/** A field of a stream's configuration that has another value while the stream is uploaded. */
+export interface TemporaryValue {
+  field: (typeof numericFields)[number] | 'discard';
+  /** The value during the upload. */
+  relaxed: number | 'new';
+  /** The value that the restored stream must have. */
+  planned: Integer | 'old';
+}
+
+export function isTemporaryValue(value: unknown): value is TemporaryValue {
+  if (!isObject(value)) return false;
+  const { field, relaxed, planned } = value;
+  if (field === 'discard') return relaxed === 'new' && planned === 'old';
+  const isPlannedValid = typeof planned === 'bigint' || Number.isInteger(planned);
+  return numericFields.some((each) => each === field) && Number.isInteger(relaxed) && isPlannedValid;
+}
+
+/** Returns a phrase that continues "set", such as "max_bytes to 1024 and discard to old". */
+export function describePlannedValues(values: readonly TemporaryValue[]): string {
+  return values.map(({ field, planned }) => `${field} to ${planned}`).join(' and ');
+}

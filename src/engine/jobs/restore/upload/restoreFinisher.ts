@@ -1,0 +1,142 @@
+import { toBackupError, type PlainError } from '../../../errors';
+import type { StreamState } from '../../../model';
+import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import type { Compared, StreamFigures, StreamRestoreResult } from '../../../results/runResults';
+import { countOf } from '../../../util/text/countOf';
+import type { OperationContext } from '../../run/operationContext';
+import { statisticsOfState } from '../../verify/archiveStatistics';
+import { describeRelaxedLimit } from '../checks/findRelaxedLimits';
+import type { PlannedStream, PlannedUpload } from '../plan/restorePlan';
+import { awaitExpiry } from './awaitExpiry';
+import { compareRestoredStream, type RestoreSuccessReply } from './compareRestoredStream';
+import { recreateConsumers } from './recreateConsumers';
+import { retryRequest } from './retryRequest';
+import type { TemporaryLimits } from './temporaryLimits';
+
+/** Maximum attempts to create a consumer if it starts at an earlier sequence than expected. */
+const maxConsumerAttempts = 5;
+
+/** Completes the streams that the server has restored, and compares them with their backups. */
+export class RestoreFinisher {
+  /**
+   * @param querySignal Aborts reading a stream after the run was canceled.
+   * @param cleanupSignal Aborts setting limits back.
+   */
+  constructor(
+    private readonly api: JetStreamApi,
+    private readonly ctx: OperationContext,
+    private readonly querySignal: AbortSignal,
+    private readonly cleanupSignal: AbortSignal,
+  ) {}
+
+  /**
+   * Recreates missing consumers, sets limits back and compares the restored stream with its backup. The server has already confirmed the
+   * restore, so an error during these steps is reported as `notCompared` instead of a failure.
+   */
+  async finish(
+    planned: PlannedStream,
+    upload: PlannedUpload,
+    reply: RestoreSuccessReply,
+    temporary: TemporaryLimits,
+  ): Promise<StreamRestoreResult> {
+    const { name, renamedFrom = name, expected } = planned;
+    const baseFields = {
+      name: renamedFrom,
+      restoredAs: name,
+      outcome: 'restored' as const,
+      expected,
+      ...(planned.filtered && { filtered: planned.filtered }),
+      leftBehind: 'nothing' as const,
+      ...(temporary.limits.length > 0 && { warnings: temporary.limits.map(describeRelaxedLimit) }),
+    };
+    const withRetries = <T>(description: string, sendRequest: () => Promise<T>) =>
+      retryRequest(
+        this.api.connection,
+        description,
+        this.ctx.signal.aborted ? this.querySignal : this.ctx.signal,
+        sendRequest,
+      );
+    const recreating = withRetries(`Creating the consumers of stream ${name}`, () =>
+      recreateConsumers(this.api, upload.config, upload.source.missingConsumers),
+    );
+    // The consumers may need a relaxed `max_consumers`, and the limits are set back even if creating them fails.
+    await recreating.catch(() => undefined);
+    const unreset = await temporary.reset(this.api, this.cleanupSignal);
+    try {
+      const notes = await recreating;
+      for (const text of notes) this.ctx.emit({ kind: 'message', level: 'warning', text });
+      const expired = await withRetries(`Reading stream ${name}`, () =>
+        awaitExpiry(this.api, upload, Date.now() + reply.clockAhead),
+      );
+      const found = await withRetries(`Comparing stream ${name}`, () =>
+        this.compareAndFixConsumers(planned, upload, reply),
+      );
+      const { actual, explained, lost, notComparedBecause } = found;
+      const differences = [...unreset.differences, ...found.differences];
+      const compared: Compared = differences.length === 0 ? 'equal' : 'differs';
+      const result = {
+        ...baseFields,
+        ...unreset,
+        ...(expired && { expired }),
+        actual,
+        compared,
+        differences,
+        explained,
+      };
+      if (!lost && compared === 'equal' && notComparedBecause !== undefined) {
+        this.warnNotCompared(name, notComparedBecause);
+        return { ...result, compared: 'notCompared', notComparedBecause };
+      }
+      if (!lost) return result;
+      const error = restoredDiffersError(name, reply.state, expected);
+      this.ctx.emit({ kind: 'message', level: 'error', text: error.message });
+      return { ...result, outcome: 'failed', leftBehind: 'partial', error };
+    } catch (thrown) {
+      // A cluster creates the consumers after its reply, and can lose their positions if a server fails in between.
+      const mayLosePositions = this.api.clustered && expected.consumers > 0;
+      const advice = mayLosePositions ? ' Check the positions of its consumers, which a failing server can reset.' : '';
+      const notComparedBecause = toBackupError(thrown).message + advice;
+      this.warnNotCompared(name, notComparedBecause);
+      const actual = statisticsOfState(reply.state);
+      return { ...baseFields, ...unreset, actual, compared: 'notCompared', notComparedBecause, explained: [] };
+    }
+  }
+
+  /**
+   * Reads the stream back, and recreates unused consumers that start too early. If a cluster places a consumer on a
+   * replica that is still catching up, the consumer may start at the first message regardless of its configured start
+   * (seen on 2.9.10). On an interest stream the difference is only reported, because deleting the consumer would remove
+   * messages.
+   */
+  private async compareAndFixConsumers(
+    { name, expected }: PlannedStream,
+    upload: PlannedUpload,
+    reply: RestoreSuccessReply,
+  ) {
+    const { config } = upload;
+    for (let attempt = 1; ; attempt += 1) {
+      const found = await compareRestoredStream(this.api, expected, upload, reply);
+      if (found.earlyConsumers.length === 0 || config.retention === 'interest' || attempt === maxConsumerAttempts)
+        return found;
+      for (const consumer of found.earlyConsumers) await this.api.deleteConsumer(name, consumer.name);
+      await recreateConsumers(this.api, config, found.earlyConsumers);
+    }
+  }
+
+  private warnNotCompared(stream: string, reason: string): void {
+    const text = `Stream ${stream} was restored, but not compared with the backup. ${reason}`;
+    this.ctx.emit({ kind: 'message', level: 'warning', text });
+  }
+}
+
+/**
+ * Returns the error for a stream that the server restored successfully but that differs from the archive. Such a stream
+ * is not deleted automatically.
+ */
+function restoredDiffersError(stream: string, { messages, lastSeq }: StreamState, expected: StreamFigures): PlainError {
+  const message =
+    `Stream ${stream} was restored with ${countOf(messages, 'message')} up to sequence ${lastSeq}, but the backup has ` +
+    `${expected.messages} up to ${expected.lastSeq}. Limits, message age and consumers do not explain the difference. ` +
+    `Compare the stream with the backup before you use it.`;
+  return { code: 'restoredDiffers', message };
+}

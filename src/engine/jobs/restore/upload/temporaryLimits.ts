@@ -1,0 +1,82 @@
+import { describePlannedValues } from '../../../config/fields/temporaryValue';
+import { messageOf, toBackupError } from '../../../errors';
+import type { StreamConfig } from '../../../model';
+import { isOutOfSpace } from '../../../nats/api/apiRequest';
+import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import type { Emit } from '../../../progress';
+import type { Difference } from '../../../results/runResults';
+import { resolveCommandName } from '../../../util/userTerms';
+import { RecordedOperation } from '../../operations/record/recordedOperation';
+import type { KnownServer } from '../../run/knownServer';
+import { describeLimitToReset, type RelaxedLimit } from '../checks/findRelaxedLimits';
+import type { RestoreRequest } from '../plan/restorePlan';
+import { diffValues } from './diffValues';
+import { retryRequest } from './retryRequest';
+
+/**
+ * The limits that are relaxed for one upload, and their record on disk, from which they can be set back if the process
+ * is killed. The caller must call {@link reset} or {@link abandon} after {@link record}. No method throws.
+ */
+export class TemporaryLimits {
+  private operation: RecordedOperation | undefined;
+
+  /** @param config The configuration that the restored stream must have. */
+  constructor(
+    private readonly config: StreamConfig,
+    readonly limits: readonly RelaxedLimit[],
+  ) {}
+
+  /** Writes the record. A failure is only a warning, because a restore must also work from a read-only location. */
+  async record(
+    { safetyFolder, settings, server }: RestoreRequest & { server: KnownServer },
+    emit: Emit,
+  ): Promise<void> {
+    if (this.limits.length === 0 || safetyFolder === undefined) return;
+    const { name: stream } = this.config;
+    const limits = this.limits.map(({ field, relaxed, planned }) => ({ field, relaxed, planned }));
+    try {
+      this.operation = await RecordedOperation.begin(safetyFolder, {
+        kind: 'restore',
+        context: settings.context,
+        stream,
+        server,
+        limits,
+      });
+    } catch (error) {
+      const text = `If the restore of stream ${stream} is interrupted, set ${describePlannedValues(limits)}, because the temporary change could not be recorded.`;
+      emit({ kind: 'message', level: 'warning', text: `${text} ${messageOf(error)}` });
+    }
+  }
+
+  /** Sets the limits back. Returns those that still differ, with advice, and keeps their record. */
+  async reset(api: JetStreamApi, signal: AbortSignal): Promise<{ differences: Difference[]; nextSteps?: string[] }> {
+    const { config, limits } = this;
+    if (limits.length === 0) return { differences: [] };
+    try {
+      await retryRequest(api.connection, `Updating stream ${config.name}`, signal, () => api.updateStream(config));
+      await this.operation?.end();
+      return { differences: [] };
+    } catch (thrown) {
+      await this.operation?.interrupt();
+      const { message, serverCode } = toBackupError(thrown);
+      const sentences = [
+        `Set ${describePlannedValues(limits)} in stream ${config.name}, because the restore could not undo its temporary change.`,
+        message,
+        ...(isOutOfSpace(serverCode) ? ['Raise the storage limit, or lower max_bytes of another stream.'] : []),
+        ...(this.operation === undefined ? [] : [`To try again, run ${resolveCommandName()}.`]),
+      ];
+      return {
+        differences: limits.flatMap(({ field, planned, relaxed }) =>
+          diffValues(field, String(planned), String(relaxed)),
+        ),
+        nextSteps: [sentences.join(' ')],
+      };
+    }
+  }
+
+  /** Ends a failed upload. If it may have left a stream, keeps the record and returns the next steps. */
+  async abandon(mayHaveStream: boolean): Promise<string[]> {
+    await (mayHaveStream ? this.operation?.interrupt() : this.operation?.end());
+    return mayHaveStream ? this.limits.map((limit) => describeLimitToReset(this.config.name, limit)) : [];
+  }
+}
