@@ -6,6 +6,7 @@ import { listTestFiles } from './testFiles.mjs';
  * @typedef {object} Job
  * @property {string} title
  * @property {import('./levels.mjs').Level} level
+ * @property {import('./options.mjs').Tier} tier
  * @property {string[]} files Names of the test files.
  * @property {string | undefined} grep Regular expression that selects tests by their full title.
  * @property {number} seconds Estimated duration.
@@ -33,6 +34,7 @@ export function planJobs({ tier, areas, grep, shard }, seconds) {
       return (tier === 'quick' ? batchShortFiles(processes) : processes).map((job) => ({
         ...job,
         level,
+        tier,
         grep: pattern,
       }));
     })

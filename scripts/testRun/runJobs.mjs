@@ -54,8 +54,9 @@ async function dropJobsWithoutTests(jobs, env) {
  */
 function runInNode(job, env) {
   const args = [
-    ...['--enable-source-maps', join(root, 'node_modules', 'mocha', 'bin', 'mocha.js'), '--no-config'],
+    ...[join(root, 'node_modules', 'mocha', 'bin', 'mocha.js'), '--no-config'],
     ...['--timeout', String(job.level.timeout), '--reporter', 'out/test/support/tallyReporter.js', '--forbid-only'],
+    ...(job.tier === 'quick' ? ['--require', './out/test/support/enlargeYoungGeneration.js'] : []),
     ...(job.grep === undefined ? [] : ['--grep', job.grep]),
     ...job.files.map(compiledPathOf),
   ];

@@ -10,7 +10,6 @@ import { printTestOutput } from '../support/vscode/printTestOutput';
  * the result to a file, because VS Code exits with 0 even if its extension host was killed.
  */
 export async function run(): Promise<void> {
-  process.setSourceMapsEnabled(true);
   isolateFromAwsFiles();
   const grep = process.env['JETSTREAM_TEST_GREP'];
   const mocha = new Mocha({

@@ -1,5 +1,6 @@
-import { existsSync, renameSync, writeFileSync } from 'node:fs';
-import { dirname } from 'node:path';
+import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { SourceMap, type SourceMapPayload } from 'node:module';
+import { dirname, join } from 'node:path';
 import { reporters, Runner, type MochaOptions, type Runnable, type Suite, type Test } from 'mocha';
 import { collectFailureDiagnostics } from './failureDiagnostics';
 
@@ -47,6 +48,7 @@ class TallyReporter extends reporters.Spec {
   }
 
   private recordFailure(test: Runnable, error: Error): void {
+    if (error.stack !== undefined) error.stack = mapToSources(error.stack);
     const failure = { title: test.fullTitle(), error: error.stack ?? String(error), evidence: '' };
     // A failed root hook belongs to no file, and it ends the tests of all of them.
     const root = this.runner.suite;
@@ -83,6 +85,21 @@ class TallyReporter extends reporters.Spec {
     writeFileSync(`${path}.new`, JSON.stringify({ finished: this.isFinished, files: this.files }));
     renameSync(`${path}.new`, path);
   }
+}
+
+/**
+ * Replaces the compiled positions in a stack trace with those in the sources. `--enable-source-maps` would read the map of
+ * every module in every process, and apply it to every error, including one for each request of the NATS client.
+ */
+function mapToSources(stack: string): string {
+  const positions = /([^\s(]+\.js):(\d+):(\d+)/g;
+  return stack.replace(positions, (position, file: string, line: string, column: string) => {
+    if (!existsSync(`${file}.map`)) return position;
+    const map = new SourceMap(JSON.parse(readFileSync(`${file}.map`, 'utf8')) as SourceMapPayload);
+    const origin = map.findOrigin(Number(line), Number(column));
+    if (!('fileName' in origin)) return position;
+    return `${join(dirname(file), origin.fileName)}:${origin.lineNumber}:${origin.columnNumber}`;
+  });
 }
 
 // Mocha requires this export form for a reporter that it loads by path.

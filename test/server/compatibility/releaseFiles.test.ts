@@ -9,6 +9,7 @@ import { verifyBackup } from '../../../src/engine/jobs/verify/verify';
 import { hashFolder, readFixtures, storedFolderName, type StoredItem } from '../../releases/fixtureRecord';
 import { testKey, useKeys } from '../../support/encryption/testKeys';
 import { finishRun } from '../../support/engine/engineRun';
+import { useSpareThread } from '../../support/engine/useSpareThread';
 import { useFixtureCopy } from './fixtureCopy';
 
 const fixtures = readFixtures();
@@ -46,6 +47,7 @@ for (const { folder, record } of fixtures) {
   describe(`files written by ${record.commit} from nats-server ${record.serverVersion} @quick`, () => {
     const pathInCopy = useFixtureCopy(folder);
     useKeys([], [testKey]);
+    useSpareThread();
 
     it('match their recorded checksum', () => {
       const message = 'A file is missing or changed. Fixtures contain .gitignore files, so add them with --force.';

@@ -5,6 +5,7 @@ import { readFixtures, type FixtureRecord, type StoredItem } from '../../release
 import { readServerConfigurations, type ServerContents } from '../../releases/serverConfigurations';
 import { testKey, useKeys } from '../../support/encryption/testKeys';
 import { finishRun, plainSettings, restoreRequest, runRestore } from '../../support/engine/engineRun';
+import { useSpareThread } from '../../support/engine/useSpareThread';
 import { withNatsServer } from '../../support/servers/natsServer';
 import { natsServerVersions } from '../../support/servers/tools';
 import { readStream, withClient } from '../../support/streams/sampleStreams';
@@ -22,6 +23,7 @@ for (const { folder, record } of readFixtures()) {
     describe(`files written by ${commit} from nats-server ${serverVersion}, on nats-server ${version} ${tier}`, () => {
       const pathInCopy = useFixtureCopy(folder);
       useKeys([], [testKey]);
+      useSpareThread();
 
       for (const item of items.filter(({ streams }) => streams.length > 0)) {
         const { title, path, streams, configurations, contents = record } = item;

@@ -9,6 +9,9 @@ import { repositoryRoot } from '../servers/tools';
 
 export const toolFile = join(repositoryRoot, 'dist', 'cli.js');
 
+/** The variable with which the tool shares the runner's cache of compiled code. */
+export const compileCacheEnv = { NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'] };
+
 /**
  * Runs the bundled command-line tool in a new folder for each test. That folder also holds its contexts, and the tool
  * sees no `NATS_` variable unless the test adds it to `env`. Call this inside a `describe`.
@@ -18,7 +21,7 @@ export function useTool() {
   const env: NodeJS.ProcessEnv = {};
   beforeEach(() => {
     for (const name of Object.keys(env)) delete env[name];
-    Object.assign(env, { XDG_CONFIG_HOME: folder(), HOME: folder(), PATH: process.env['PATH'] });
+    Object.assign(env, compileCacheEnv, { XDG_CONFIG_HOME: folder(), HOME: folder(), PATH: process.env['PATH'] });
   });
 
   const start = (...args: string[]) => {

@@ -16,7 +16,7 @@ import { basename, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import type { StreamConfig } from 'nats';
 import type { BackupResult } from '../../../src/engine';
-import { toolFile } from '../engine/useTool';
+import { compileCacheEnv, toolFile } from '../engine/useTool';
 import { startNatsServer, type NatsServer } from '../servers/natsServer';
 import { firstBlockOf } from '../servers/streamFolderOf';
 import { natsServerVersions } from '../servers/tools';
@@ -118,7 +118,7 @@ export class ToolSite {
   }
 
   startTool(...args: string[]) {
-    const env = { XDG_CONFIG_HOME: this.folder, HOME: this.folder, NATS_CONTEXT: 'prod' };
+    const env = { ...compileCacheEnv, XDG_CONFIG_HOME: this.folder, HOME: this.folder, NATS_CONTEXT: 'prod' };
     const child = spawn(process.execPath, [toolFile, ...args], { cwd: this.folder, env });
     const streams = Promise.all([text(child.stdout), text(child.stderr), once(child, 'close')]);
     return { child, ended: streams.then(([out, log]) => ({ exitCode: child.exitCode ?? -1, out, output: out + log })) };

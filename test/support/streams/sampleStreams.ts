@@ -1,8 +1,18 @@
-import { AckPolicy, headers, NatsError, StorageType, type JetStreamManager, type NatsConnection } from 'nats';
+import {
+  AckPolicy,
+  headers,
+  NatsError,
+  StorageType,
+  type JetStreamManager,
+  type NatsConnection,
+  type StoredMsg,
+} from 'nats';
 import { waitTimeoutMs } from '../waitTimeout';
 import { connectTestClient } from '../servers/testClient';
 
 const noMessageFoundCode = 10037;
+/** Maximum number of messages that are requested together. Their replies must fit into the server's `max_pending`. */
+const maxConcurrentReads = 16;
 
 /**
  * Creates and fills sample streams through the client library, covering each kind of data that a backup must preserve.
@@ -95,10 +105,8 @@ export async function readStream(url: string, stream: string): Promise<Restorabl
   return await withClient(url, async (_, jsm) => {
     const { state } = await jsm.streams.info(stream);
     const messages: MessageContents[] = [];
-    for (let seq = Math.max(1, state.first_seq); seq <= state.last_seq; seq += 1) {
-      const found = await jsm.streams.getMessage(stream, { seq }).catch(undefinedIfDeleted);
-      if (found === undefined) continue;
-      const { subject, timestamp, data, header } = found;
+    for await (const found of readMessages(jsm, stream, Math.max(1, state.first_seq), state.last_seq)) {
+      const { seq, subject, timestamp, data, header } = found;
       const text = Buffer.from(data).toString('base64');
       messages.push({
         seq,
@@ -127,6 +135,21 @@ export async function readStream(url: string, stream: string): Promise<Restorabl
         .sort((a, b) => (a.name < b.name ? -1 : 1)),
     };
   });
+}
+
+/** Yields the existing messages in a range of sequences, in order. */
+async function* readMessages(
+  jsm: JetStreamManager,
+  stream: string,
+  first: number,
+  last: number,
+): AsyncGenerator<StoredMsg> {
+  for (let start = first; start <= last; start += maxConcurrentReads) {
+    const reads = Array.from({ length: Math.min(maxConcurrentReads, last - start + 1) }, (_, offset) =>
+      jsm.streams.getMessage(stream, { seq: start + offset }).catch(undefinedIfDeleted),
+    );
+    yield* (await Promise.all(reads)).filter((message) => message !== undefined);
+  }
 }
 
 function undefinedIfDeleted(error: unknown): undefined {

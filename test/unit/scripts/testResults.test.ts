@@ -15,8 +15,8 @@ describe('the results of a test process', () => {
   const temp = useTempDir();
   const passing = "describe('a', () => { it('passes', () => {}); it('is skipped'); });";
 
-  /** Runs the sources as test files in one process, and returns the passes and the titles of the failures of each. */
-  async function run(...sources: string[]) {
+  /** Runs the sources as test files in one process. */
+  async function runFiles(...sources: string[]) {
     const { runTestProcess } = await scriptModule<typeof TestProcess>('testRun/testProcess.mjs');
     const { testFileNameOf } = await scriptModule<typeof TestFiles>('testRun/testFiles.mjs');
     const paths = sources.map((source, index) => {
@@ -26,7 +26,12 @@ describe('the results of a test process', () => {
     const mocha = join(repositoryRoot, 'node_modules', 'mocha', 'bin', 'mocha.js');
     const selection = ['--grep', '^(?!.*unselected)'];
     const args = [mocha, '--no-config', '--reporter', 'out/test/support/tallyReporter.js', ...selection, ...paths];
-    const { results } = await runTestProcess(paths.map(testFileNameOf), args, {});
+    return (await runTestProcess(paths.map(testFileNameOf), args, {})).results;
+  }
+
+  /** Returns the passes and the titles of the failures of each file. */
+  async function run(...sources: string[]) {
+    const results = await runFiles(...sources);
     return results.map(({ passed, failures }) => [passed, ...failures.map(({ title }) => title)]);
   }
 
@@ -34,6 +39,14 @@ describe('the results of a test process', () => {
     const failing = "describe('b', () => it('fails', () => { throw new Error('no'); }));";
 
     assert.deepEqual(await run(passing, failing), [[1], [0, 'b fails']]);
+  });
+
+  it('locate a failure in the TypeScript source', async () => {
+    const helper = JSON.stringify(require.resolve('../../support/servers/streamFolderOf'));
+
+    const [result] = await runFiles(`describe('b', () => it('fails', () => require(${helper}).streamFolderOf()));`);
+
+    assert.match(result?.failures[0]?.error ?? '', /test.support.servers.streamFolderOf\.ts:5:/);
   });
 
   it('fail every file if a root hook prevents its tests', async () => {
