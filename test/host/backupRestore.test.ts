@@ -29,7 +29,8 @@ describe('the backup and restore commands @quick', () => {
     });
 
   for (const progress of ['notification', 'log']) {
-    it(`restore a deleted stream if the "progress" setting is ${progress}`, async () => {
+    const tier = progress === 'log' ? '' : ' @full';
+    it(`restore a deleted stream if the "progress" setting is ${progress}${tier}`, async () => {
       await workspace.getConfiguration('jetstream').update('progress', progress, true);
       const before = await readStream(server.url, 'ORDERS');
       const created = await backup({ context: 'host', streams: ['ORDERS'] });

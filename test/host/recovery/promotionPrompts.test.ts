@@ -11,7 +11,7 @@ import { writeContext } from '../../support/vscode/hostContext';
 import { pressPageButton } from '../../support/vscode/pages/pageButtons';
 import { useScriptedPrompts } from '../../support/vscode/scriptedPrompts';
 
-describe('the prompts of a mirror promotion @quick', () => {
+describe('the prompts of a mirror promotion', () => {
   const backups = join(workspace.workspaceFolders?.[0]?.uri.fsPath ?? '', 'jetstream-backups');
   const prompts = useScriptedPrompts();
   const cleanUp = useCleanUp();

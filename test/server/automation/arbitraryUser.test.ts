@@ -28,7 +28,7 @@ describe('the tool under an arbitrary user ID without HOME', () => {
   });
   afterEach(() => server?.stop());
 
-  it('runs every command, with the private key on standard input @quick', async () => {
+  it('runs every command, with the private key on standard input', async () => {
     const original = await readStream(server.url, 'ORDERS');
     await run(0, 'backup', '--name=prod', '--recipient', testKey.recipient);
     const set = readdirSync(folder('jetstream-backups', 'prod')).find((name) => name.endsWith('Z')) ?? '';

@@ -31,7 +31,7 @@ describe('the command-line tool with an encrypted location in a bucket', () => {
     return (await runWithJson<Required<BackupResult>>(0, ...args)).result.directory;
   };
 
-  it('backs up with the public key, and restores only with the private key @quick', async () => {
+  it('backs up with the public key, and restores only with the private key', async () => {
     const expected = await readStream(server.url, 'ORDERS');
     const set = await backUp();
     assert.match((await run(0, 'list', ...where)).out, new RegExp(`${basename(set)} .* encrypted`));

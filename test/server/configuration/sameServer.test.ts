@@ -12,9 +12,10 @@ import { createOperatorSetup } from '../../support/servers/operator';
 import { natsServerVersions } from '../../support/servers/tools';
 import { deleteStream, withClient } from '../../support/streams/sampleStreams';
 import { useTempDir } from '../../support/disk/tempDir';
+import { tierSuffixFor } from '../../support/tiers';
 
 for (const version of natsServerVersions) {
-  describe(`the server identity check of a plan on nats-server ${version}`, () => {
+  describe(`the server identity check of a plan on nats-server ${version}${tierSuffixFor(version)}`, () => {
     const temp = useTempDir();
     const planNewStream = async (settings: ConnectionSettings): Promise<ConfigurationPlan> => {
       const source = temp('stream_NEW.json');

@@ -4,10 +4,10 @@ import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import { isBackupError } from '../../../src/engine/errors';
 import { useTempDir } from '../../support/disk/tempDir';
 import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../../support/engine/engineRun';
-import { eachServer } from '../../support/servers/eachServer';
+import { eachServerTiered } from '../../support/servers/eachServer';
 import { deleteStream, createSampleStreams, readStream } from '../../support/streams/sampleStreams';
 
-eachServer('a read-only context', (server) => {
+eachServerTiered('a read-only context', (server) => {
   const tempDir = useTempDir();
   const settings = () => ({ ...plainSettings(server().url), readOnly: true });
 

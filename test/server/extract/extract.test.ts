@@ -45,7 +45,8 @@ const versionPairs = natsServerVersions.flatMap((origin) =>
 
 for (const { origin, version } of versionPairs) {
   const variant = hasArchiveV2(origin) ? `, with a backup from ${origin} @full` : '';
-  describe(`the data directory of a stopped nats-server ${version}${variant}`, () => {
+  const tier = origin === natsServerVersions[0] ? ' @full' : '';
+  describe(`the data directory of a stopped nats-server ${version}${variant}${tier}`, () => {
     const temp = useSuiteTempDir();
     const original = new Map<string, RestorableStreamState>();
     let source = '';

@@ -71,7 +71,7 @@ describe('verifying a malicious archive', () => {
     }
   });
 
-  it('allocates less than 1 MiB for an index that lists deletions of messages outside the archive', async () => {
+  it('allocates less than 1 MiB for an index that lists deletions of messages outside the archive @full', async () => {
     const content = await block('S', 1, createMessages(1, 3));
     // Each node has 266 bytes, but would use 8 KiB of memory if stored.
     const nodes = Array.from({ length: 16_000 }, (_, id) => {

@@ -28,7 +28,7 @@ const stream = {
 const consumer = { durable_name: 'NEW', ack_policy: 'explicit', backoff: [1_000_000_000], filter_subjects: ['a'] };
 const configurations = [stream, consumer, { config: stream, state: {} }, { stream_name: 'ORDERS', config: consumer }];
 
-describe('parsers with mutated input', () => {
+describe('parsers with mutated input @full', () => {
   const temp = useTempDir();
 
   /**

@@ -220,8 +220,8 @@ describe('pruning random histories', () => {
   const count = Number(process.env['JETSTREAM_TEST_HISTORIES'] ?? 40);
 
   for (const [from, to, tier] of [
-    [1, 5, ''],
-    [6, count, ' @full'],
+    [1, 2, ''],
+    [3, count, ' @full'],
   ] as const) {
     it(`keeps every restore point that a recovery needs, with seeds ${from} to ${to}${tier}`, async function () {
       this.timeout(0);

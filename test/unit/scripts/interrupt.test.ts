@@ -11,7 +11,7 @@ import { repositoryRoot } from '../../support/servers/tools';
 const scripts = join(repositoryRoot, 'scripts');
 const urlOf = (script: string) => JSON.stringify(pathToFileURL(join(scripts, script)).href);
 
-describe('an interrupted test runner', () => {
+describe('an interrupted test runner @full', () => {
   const temp = useTempDir();
 
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {

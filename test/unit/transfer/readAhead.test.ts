@@ -67,7 +67,7 @@ describe('ReadAhead', () => {
     await chunks.return();
   });
 
-  it('returns small pieces from the reserve while a read is stalled, regardless of the piece size', async () => {
+  it('returns small pieces from the reserve while a read is stalled, regardless of the piece size @full', async () => {
     const bytes = randomBytes(3 * mib);
     for (const pieceSize of [256 * kib, mib]) {
       let resume: () => void = () => undefined;

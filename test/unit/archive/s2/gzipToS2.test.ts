@@ -36,7 +36,7 @@ describe('gzipToS2', () => {
     return bytes;
   };
 
-  it('produces the same S2 stream for any input slice size', async () => {
+  it('produces the same S2 stream for any input slice size @full', async () => {
     for (const size of [512, MiB - 1536, MiB - 1024, MiB - 512, MiB, 3 * MiB]) {
       const plain = buildFakeTar(size);
       const gzip = gzipSync(plain);

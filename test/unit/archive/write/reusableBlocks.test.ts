@@ -67,14 +67,14 @@ describe('rewriting a V1 archive with large blocks', () => {
   const threeBlocks = () => ({ 4: createTenMessages(1), 5: createTenMessages(11), 9: createTenMessages(21) });
 
   for (const chunkSize of [4096, 300_001]) {
-    it(`copies the blocks before the cut under their own numbers, from chunks of ${chunkSize} bytes`, async () => {
+    it(`copies the blocks before the cut under their own numbers, from chunks of ${chunkSize} bytes @full`, async () => {
       await writeOriginal(threeBlocks(), chunkSize);
       await assertCopyKeeps({ until: { seq: 29n } }, ({ seq }) => seq <= 29n);
       assert.deepEqual((await readArchive('copy')).reusable.slice(0, 2), [4, 5]);
     });
   }
 
-  it('drops the last message of a block that is one nanosecond too new', async () => {
+  it('drops the last message of a block that is one nanosecond too new @full', async () => {
     const blocks = threeBlocks();
     const cut = 1_795_479_819n * second;
     blocks[5][9]!.time = cut + 1n;
@@ -127,7 +127,7 @@ describe('rewriting a V1 archive with large blocks', () => {
     await assertCopyKeeps({}, ({ seq }) => seq >= 2n);
   });
 
-  it('encodes a block again if earlier blocks have taken its number', async () => {
+  it('encodes a block again if earlier blocks have taken its number @full', async () => {
     const split = [1, 2000, 4000].map((seq) => ({ seq, subject: 'a' }));
     await writeOriginal({ 1: split, 2: createTenMessages(4001), 7: createTenMessages(4011) }, 300_001);
     assert.deepEqual((await readArchive('original')).reusable, [2, 7]);

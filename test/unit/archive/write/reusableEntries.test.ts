@@ -26,7 +26,7 @@ function createMessages(first: number, last: number): TestEntry[] {
   }));
 }
 
-describe('rewriting a large V2 archive', function () {
+describe('rewriting a large V2 archive @full', function () {
   this.timeout(60_000);
   const temp = useTempDir();
 

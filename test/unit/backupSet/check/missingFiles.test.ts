@@ -6,7 +6,7 @@ import type { Manifest } from '../../../../src/engine/backupSet/manifest/manifes
 import { useTempDir } from '../../../support/disk/tempDir';
 import { buildManifestContent, startSampleSet, writeStreamData } from '../sampleSet';
 
-describe('a manifest that lists thousands of missing files', () => {
+describe('a manifest that lists thousands of missing files @full', () => {
   const temp = useTempDir();
 
   /** Creates a set of the streams A, B and C, whose manifest starts with 5,000 missing consumer files of A. */

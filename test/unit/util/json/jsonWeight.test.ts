@@ -38,7 +38,7 @@ describe('JsonComplexityGuard', () => {
     }
   });
 
-  it('accepts large JSON that contains real data', async () => {
+  it('accepts large JSON that contains real data @full', async () => {
     const brackets = `"${'[{,'.repeat(megabyte)}\\"["`;
     const pending = Array.from({ length: 200_000 }, (_, id) => `"${id}":{"Sequence":${id},"Timestamp":0}`);
     for (const text of [brackets, `{${pending.join()}}`, `${'['.repeat(100)}${']'.repeat(100)}`]) {
