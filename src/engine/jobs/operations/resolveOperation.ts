@@ -5,7 +5,7 @@ import { omitStreamFromIdentity } from '../run/knownServer';
 import { restoreOriginalSubjects } from '../delete/intake/intakePause';
 import type { OperationContext } from '../run/operationContext';
 import type { ResolutionPlan, ResolutionRequest } from './planResolution';
-import { findInterruptedUploads, readInterruptedOperation } from './record/findOperations';
+import { readInterruptedOperation } from './record/findOperations';
 import { removeRecord } from './record/recordedOperation';
 import { removeFromStreams } from '../delete/removeFromStreams';
 import { restore } from '../restore/restore';
@@ -51,7 +51,6 @@ export async function resolveOperation(
       applyLimitReset(api, plan.operation, request.confirmed.includes(stream)),
     );
   } else if (plan.restore !== undefined) {
-    const earlierUploads = await findInterruptedUploads(plan.operation);
     const replaceRequest = { ...request, ...plan.restore.request, settings: request.settings };
     let restorePlan = plan.restore.plan;
     if (restorePlan === undefined) {
@@ -61,7 +60,6 @@ export async function resolveOperation(
     }
     const restored = await restore(replaceRequest, restorePlan, ctx);
     result = { isResolved: restored.streams.every(({ outcome }) => outcome === 'restored'), restore: restored };
-    if (result.isResolved) for (const upload of earlierUploads) await removeRecord(upload.folder);
   } else if (plan.deletesStream) {
     const removeRequest = { ...target, streams: [stream], removal: { kind: 'stream' as const }, backUpFirst: true };
     const removal = await removeFromStreams(removeRequest, ctx);

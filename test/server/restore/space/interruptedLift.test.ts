@@ -93,6 +93,13 @@ for (const version of smallStoreVersions.filter(countsArchive)) {
       assert.deepEqual(await store.listOperations(), []);
     });
 
+    it('is no longer reported once the stream has been restored again', async () => {
+      await killRestore();
+      await deleteStream(store.url(), 'ORDERS');
+      await tool.run(0, ...buildArguments(source));
+      await store.assertHolds(12, 5);
+    });
+
     it('rejects publishers instead of removing restored messages if it was lowered', async () => {
       await killRestore('max_bytes_required: true');
       await assert.rejects(

@@ -36,10 +36,10 @@ export async function findOperations(location: string): Promise<FoundOperations>
   return { operations: operations.filter((each) => !replaces.some((replace) => isUploadOf(replace, each))), problems };
 }
 
-/** Returns the records of the interrupted uploads of an operation's stream. Never throws. */
-export async function findInterruptedUploads(operation: UnfinishedOperation): Promise<UnfinishedOperation[]> {
-  const { operations } = await readRecords(dirname(dirname(operation.folder)));
-  return operations.filter((each) => !each.isRunning && isUploadOf(operation, each));
+/** Returns the records of a context's interrupted uploads, including those of unfinished replaces. Never throws. */
+export async function findInterruptedUploads(location: string, context: string): Promise<UnfinishedOperation[]> {
+  const { operations } = await readRecords(location);
+  return operations.filter((each) => each.kind === 'restore' && each.context === context && !each.isRunning);
 }
 
 function isUploadOf({ context, stream }: OperationRecord, other: OperationRecord): boolean {

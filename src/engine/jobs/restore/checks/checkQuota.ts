@@ -3,7 +3,7 @@ import { BackupError } from '../../../errors';
 import type { StreamConfig } from '../../../model';
 import { formatBytes } from '../../../util/text/formatBytes';
 import { serverCodes } from '../../../nats/api/apiRequest';
-import { listUploadVariants, type UploadVariant } from './listUploadVariants';
+import { listUploadVariants, reservedBytesOf, type UploadVariant } from './listUploadVariants';
 import { computeStoredBytes, type SizedStream } from './storedBytes';
 import type { TargetServer } from './targetServer';
 
@@ -47,7 +47,10 @@ export function checkQuota(stream: SizedStream, server: TargetServer): UploadVar
   const reserved = computeOtherReservations(stream.config, server, quota);
   // The configuration rules check the stream's final `max_bytes`.
   const fitting = variants.filter(({ uploadBytes }) => uploadBytes === 0 || reserved + uploadBytes * replicas <= limit);
-  if (fitting.length > 0) return fitting;
+  // The extra byte of `updateReservesExtraByte` does not count against the account, but a probe for it would.
+  const maxPeakBytes = Math.max(reservedBytesOf(stream.config), Math.floor((limit - reserved) / replicas));
+  if (fitting.length > 0)
+    return fitting.map((each) => ({ ...each, peakBytes: Math.min(each.peakBytes, maxPeakBytes) }));
   const needed = Math.min(...variants.map(({ uploadBytes }) => uploadBytes)) * replicas;
   throw createRejection(
     `needs ${formatBytes(needed)} of ${storageLabel} during the restore, in addition to the ${formatBytes(reserved)} that other ` +

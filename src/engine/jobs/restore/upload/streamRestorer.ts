@@ -12,7 +12,12 @@ import { isOutOfSpace } from '../../../nats/api/apiRequest';
 import { isTooLargeToPlace } from '../../../nats/api/serverTexts';
 import { poll } from '../../../util/async/retry';
 import type { KnownServer } from '../../run/knownServer';
-import { findRelaxedLimits, withRelaxedLimits, type RelaxedLimit } from '../checks/findRelaxedLimits';
+import {
+  describeLimitToReset,
+  findRelaxedLimits,
+  withRelaxedLimits,
+  type RelaxedLimit,
+} from '../checks/findRelaxedLimits';
 import { storageReportDelayMs } from '../space/spaceProbe';
 import { RestoreFinisher } from './restoreFinisher';
 import { TemporaryLimits } from './temporaryLimits';
@@ -117,7 +122,8 @@ export class StreamRestorer {
       confirmed,
       abortSignal,
     );
-    const nextSteps = await temporary.abandon(leftBehind !== 'nothing');
+    // A replace removes the leftover in its rollback, or else keeps its own record.
+    await temporary.abandon({ keepsRecord: leftBehind !== 'nothing' && this.request.followsDeletion !== true });
     const variants = this.selectFallbacks(planned, uploadResult);
     if (leftBehind === 'nothing' && variants.length > 0) {
       const text = `${withFinalPeriod(uploadResult.error.serverText ?? '')} Retrying with a temporary max_bytes.`;
@@ -125,6 +131,7 @@ export class StreamRestorer {
       await lock.release();
       return await this.restore({ ...planned, variants }, lock);
     }
+    const nextSteps = leftBehind === 'nothing' ? [] : limits.map((limit) => describeLimitToReset(name, limit));
     const notRestored = { ...createNotRestoredResult(planned), ...(nextSteps.length > 0 && { nextSteps }) };
     if (typeof leftBehind !== 'string') {
       const error = loadedFromFilesError(leftBehind, planned.expected);

@@ -8,7 +8,7 @@ import type { Difference } from '../../../results/runResults';
 import { resolveCommandName } from '../../../util/userTerms';
 import { RecordedOperation } from '../../operations/record/recordedOperation';
 import type { KnownServer } from '../../run/knownServer';
-import { describeLimitToReset, type RelaxedLimit } from '../checks/findRelaxedLimits';
+import type { RelaxedLimit } from '../checks/findRelaxedLimits';
 import type { RestoreRequest } from '../plan/restorePlan';
 import { diffValues } from './diffValues';
 import { retryRequest } from './retryRequest';
@@ -74,9 +74,8 @@ export class TemporaryLimits {
     }
   }
 
-  /** Ends a failed upload. If it may have left a stream, keeps the record and returns the next steps. */
-  async abandon(mayHaveStream: boolean): Promise<string[]> {
-    await (mayHaveStream ? this.operation?.interrupt() : this.operation?.end());
-    return mayHaveStream ? this.limits.map((limit) => describeLimitToReset(this.config.name, limit)) : [];
+  /** Ends a failed upload. */
+  async abandon({ keepsRecord }: { keepsRecord: boolean }): Promise<void> {
+    await (keepsRecord ? this.operation?.interrupt() : this.operation?.end());
   }
 }

@@ -26,6 +26,8 @@ import { ServerWatch } from '../../run/serverWatch';
 import { buildUpdateResult } from '../plan/updateExisting';
 import { withWorkers, type WorkerPool } from '../../../transfer/threads/workerPool';
 import { isSpaceTight, selectFittingVariant } from '../space/uploadSpace';
+import { findInterruptedUploads } from '../../operations/record/findOperations';
+import { removeRecord } from '../../operations/record/recordedOperation';
 
 /**
  * Time until a cluster has confirmed the consumers of a restored stream. It checks after 1 second (2.14) or 5 seconds
@@ -55,7 +57,12 @@ async function runRestore(request: RestoreRequest, plan: RestorePlan, ctx: Opera
   const results = new Map(plan.streams.map((planned) => [planned.name, createNotRestoredResult(planned)]));
   const recordResult = (result: StreamRestoreResult) => void results.set(result.restoredAs, result);
   if (toRestore.length > 0) {
+    const { safetyFolder, settings } = request;
+    const earlier = safetyFolder === undefined ? [] : await findInterruptedUploads(safetyFolder, settings.context);
     await withWorkers(ctx, 'restore', (pool) => restoreAll(request, plan, toRestore, pool, recordResult, ctx));
+    // The stream that an earlier upload left with temporary limits no longer exists.
+    for (const { stream, folder } of earlier)
+      if (results.get(stream)?.outcome === 'restored') await removeRecord(folder).catch(() => undefined);
   }
   const updates = plan.streams.filter((planned) => planned.action === 'update');
   if (plan.configuration !== undefined && updates.length > 0) {
