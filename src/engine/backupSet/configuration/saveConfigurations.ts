@@ -3,7 +3,8 @@ import type { ConsumerConfig, StreamConfig } from '../../model';
 import { ConfigurationFiles, updateConfigurationFile } from './configurationFolder';
 import { formatSetFolderName, undoFolderName } from '../layout/layout';
 import { contextFolderName } from '../layout/names';
-import { createPrivateFolder, writePrivateFile } from '../../disk/privateFile';
+import { createPrivateFolder } from '../../disk/privateFile';
+import { hideFromGit, isHiddenFromGit } from '../../disk/gitIgnore';
 
 /**
  * Returns the folder in which a context's configurations are saved before a change: `<backupFolder>/<context>/undo`.
@@ -34,13 +35,14 @@ export async function saveConfigurations(
   return folder;
 }
 
-/** Creates the folder for one change. Appends `-2`, `-3` and so on if several changes happen in the same second. */
+/** Creates the folder for one change, hidden from Git. Appends `-2`, `-3` and so on if several changes happen in the same second. */
 export async function createUndoFolder(undoFolder: string, name: string): Promise<string> {
-  // Undo data is only useful locally, so exclude it from git.
-  if ((await createPrivateFolder(undoFolder)) !== undefined)
-    await writePrivateFile(join(undoFolder, '.gitignore'), '*\n');
+  if ((await createPrivateFolder(undoFolder)) !== undefined) await hideFromGit(undoFolder);
   for (let number = 1; ; number += 1) {
     const folder = join(undoFolder, number === 1 ? name : `${name}-${number}`);
-    if ((await createPrivateFolder(folder)) !== undefined) return folder;
+    if ((await createPrivateFolder(folder)) === undefined) continue;
+    // An existing parent may have the user's own files, which must stay visible.
+    if (!(await isHiddenFromGit(undoFolder))) await hideFromGit(folder);
+    return folder;
   }
 }

@@ -1,4 +1,5 @@
 import { basename } from 'node:path';
+import { gitIgnoreName } from '../../disk/gitIgnore';
 import type { ArchiveFormat } from '../../model';
 import { parentOf } from '../../storage/address';
 
@@ -38,14 +39,11 @@ export const operationsFolderName = '.operations';
 /** Name of the folder in a backup location that contains the snapshots of damaged streams from before a replace. */
 export const unverifiedFolderName = '.unverified';
 
-/** Files that configure Git for a set, with their contents. The manifest does not list them. */
-export const gitFiles: Readonly<Record<string, string>> = {
-  // Keep sets out of Git. The context's configuration folder is meant for Git, because each change there is one line of
-  // a diff.
-  '.gitignore': '*\n',
-  // If a set is committed anyway, line-ending conversion would change the hashes of its files.
-  '.gitattributes': '* -text\n',
-};
+/** Turns off Git's line-ending conversion, which would change the hashes of a set that is committed despite its `.gitignore`. */
+export const gitAttributes = { name: '.gitattributes', text: '* -text\n' } as const;
+
+/** Files that configure Git for a set. The manifest does not list them. */
+export const gitFileNames: readonly string[] = [gitIgnoreName, gitAttributes.name];
 
 /** Archive file names used by the NATS CLI since 0.5.0. Older versions use `stream.tar.s2` for both formats. */
 export const archiveNames: Record<ArchiveFormat, string> = { v1: 'stream.tar.s2', v2: 'stream.arc.s2' };

@@ -5,7 +5,7 @@ import { withFileErrors } from '../../disk/fileError';
 import { findBackups } from './findBackups';
 import { isPartialFolderName } from '../layout/layout';
 import { isAbandoned } from '../../disk/owner';
-import { removeWithRetry } from '../../disk/retryWhileFileBusy';
+import { removeHiddenFolder } from '../../disk/gitIgnore';
 
 /** Finds the partial sets in a backup folder whose owning process has exited. */
 export async function findAbandonedSets(backupFolder: string): Promise<string[]> {
@@ -35,5 +35,5 @@ export async function removeAbandonedSet(path: string): Promise<void> {
       `${path} was not removed because it is still being written. Cancel the backup first.`,
     );
   }
-  await withFileErrors('remove the folder', path, () => removeWithRetry(path, { recursive: true }));
+  await withFileErrors('remove the folder', path, () => removeHiddenFolder(path));
 }

@@ -2,8 +2,9 @@ import { lstat, rename, rmdir } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { systemErrorCodeOf, withFileErrors } from '../../disk/fileError';
 import { ifExists } from '../../disk/readJson';
-import { removeWithRetry, retryWhileFileBusy } from '../../disk/retryWhileFileBusy';
+import { retryWhileFileBusy } from '../../disk/retryWhileFileBusy';
 import { isInsideFolder } from '../../util/isInsideFolder';
+import { removeHiddenFolder } from '../../disk/gitIgnore';
 
 /**
  * Error codes with which a rename fails if its target is a nonempty folder. Windows reports `EPERM`, as for a busy file,
@@ -39,7 +40,7 @@ export async function moveUnlessExists(folder: string, path: string): Promise<bo
 /** Removes a folder recursively, then its empty parents up to and including `topmost`. Never throws. */
 export async function removeWithEmptyParents(folder: string, topmost: string): Promise<void> {
   try {
-    await removeWithRetry(folder, { recursive: true, force: true });
+    await removeHiddenFolder(folder);
     for (let ancestor = dirname(folder); isInsideFolder(topmost, ancestor); ancestor = dirname(ancestor)) {
       // On Windows, rmdir removes a link to a folder even if that folder is not empty.
       if ((await lstat(ancestor)).isSymbolicLink()) return;

@@ -10,7 +10,8 @@ import { withFileErrors } from '../../disk/fileError';
 import {
   configFolder,
   dataFolder,
-  gitFiles,
+  gitAttributes,
+  gitFileNames,
   manifestName,
   partialFolderName,
   formatSetFolderName,
@@ -28,6 +29,7 @@ import {
 import { claimFolder, ownerFile, type Heartbeat } from '../../disk/owner';
 import { removeWithRetry, renameWithRetry, retryWhileFileBusy } from '../../disk/retryWhileFileBusy';
 import { flush, createPrivateFolder, writePrivateFile, type WrittenFile } from '../../disk/privateFile';
+import { hideFromGit } from '../../disk/gitIgnore';
 
 export interface CreateSetOptions {
   /** Absolute path of the backup location, which is created if necessary. */
@@ -114,6 +116,7 @@ export async function createSet(options: CreateSetOptions): Promise<BackupSetWri
   const topmostCreated = (await createPrivateFolder(path)) ?? path;
   const removeAll = () => removeWithEmptyParents(path, topmostCreated);
   try {
+    await hideFromGit(path);
     const heartbeat = await claimFolder(path);
     return new SetWriter(path, finalPath, assignStreamFileNameParts(options.streams), heartbeat, removeAll);
   } catch (error) {
@@ -203,7 +206,7 @@ class SetWriter implements BackupSetWriter {
       }),
       files: [...this.configFiles.values(), ...this.dataFiles.values()].flat(),
     });
-    for (const [name, text] of Object.entries(gitFiles)) await writePrivateFile(join(this.path, name), text);
+    await writePrivateFile(join(this.path, gitAttributes.name), gitAttributes.text);
     await this.flushAll();
     await this.heartbeat.stop();
     await withFileErrors('finish the backup set', this.path, () =>
@@ -245,6 +248,7 @@ class SetWriter implements BackupSetWriter {
     const newPath = partialFolderName(this.finalPath, randomBytes(4).toString('hex'));
     await withFileErrors('move the backup set', newPath, async () => {
       await createPrivateFolder(join(newPath, dataFolder));
+      await hideFromGit(newPath);
       const streams = [...this.dataFiles.keys()].map((stream) => relative(this.path, this.streamPath(stream)));
       const others = [...this.createdFolders].filter((folder) => folder !== dataFolder);
       for (const name of [...others, ...streams]) await renameWithRetry(join(this.path, name), join(newPath, name));
@@ -271,7 +275,7 @@ class SetWriter implements BackupSetWriter {
     const written = [
       ...[...this.configFiles.values()].flat().map(({ path }) => path),
       manifestName,
-      ...Object.keys(gitFiles),
+      ...gitFileNames,
     ];
     await inParallel(written, maxConcurrentFlushes, (file) => flush(join(this.path, file), 'file'));
     await inParallel([...this.dataFiles.keys()], maxConcurrentFlushes, (stream) =>

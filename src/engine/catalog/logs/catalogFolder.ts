@@ -1,5 +1,6 @@
 import { rmdir, stat } from 'node:fs/promises';
 import { catalogFolderName } from '../../backupSet/layout/layout';
+import { gitIgnoreName, ignoreAllText } from '../../disk/gitIgnore';
 import { createPrivateFolder } from '../../disk/privateFile';
 import { ifExists } from '../../disk/readJson';
 import { replaceFile } from '../../disk/replaceFile';
@@ -25,7 +26,7 @@ export async function createCatalogFolder(contextFolder: string): Promise<void> 
   const isNew = (await createPrivateFolder(catalogPath(contextFolder))) !== undefined;
   if (!isNew) return;
   try {
-    await replaceFile(catalogPath(contextFolder, '.gitignore'), '*\n');
+    await replaceFile(catalogPath(contextFolder, gitIgnoreName), ignoreAllText);
   } catch (error) {
     // Otherwise the folder would never get its `.gitignore`.
     await rmdir(catalogPath(contextFolder)).catch(() => undefined);

@@ -6,6 +6,7 @@ import { temporaryFolderError } from '../fileError';
 import { claimFolder, isAbandoned, mayOwnerBeSuspended } from '../owner';
 import { removeWithRetry } from '../retryWhileFileBusy';
 import { isTemporaryName, temporaryPathPrefixOf, temporaryRoot, type TemporaryFolderPurpose } from '../temporaryPath';
+import { hideFromGit } from '../gitIgnore';
 
 const removeOptions = { recursive: true, force: true };
 
@@ -38,7 +39,8 @@ export async function createTemporaryFolder(purpose: TemporaryFolderPurpose, act
   });
   if (ownFolders.size === 0) process.on('exit', removeOwnFolders);
   ownFolders.add(path);
-  const claimed = claimFolder(path);
+  // CI jobs often place the temporary folder inside their checkout.
+  const claimed = hideFromGit(path).then(() => claimFolder(path));
   const remove = async () => {
     await claimed.then((heartbeat) => heartbeat.stop()).catch(() => undefined);
     await removeWithRetry(path, removeOptions).catch(() => undefined);

@@ -3,7 +3,7 @@ import { createUndoFolder } from '../../backupSet/configuration/saveConfiguratio
 import { formatSetFolderName, unverifiedFolderName } from '../../backupSet/layout/layout';
 import { assignStreamFileNameParts } from '../../backupSet/layout/names';
 import { flush } from '../../disk/privateFile';
-import { removeWithRetry } from '../../disk/retryWhileFileBusy';
+import { removeHiddenFolder } from '../../disk/gitIgnore';
 import { readKeys } from '../../encryption/keyRequests';
 import { BackupError, toBackupError } from '../../errors';
 import { withWorkers } from '../../transfer/threads/workerPool';
@@ -68,5 +68,5 @@ export async function saveUnverifiedCopy(
 
 /** Removes a copy that is incomplete or outdated. Never throws. */
 export async function removeUnverifiedCopy(folder: string): Promise<void> {
-  await removeWithRetry(folder, { recursive: true, force: true }).catch(() => undefined);
+  await removeHiddenFolder(folder).catch(() => undefined);
 }

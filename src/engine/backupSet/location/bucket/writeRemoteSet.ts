@@ -11,7 +11,7 @@ import { isStorageFailure, type FileTransferOptions, type RequestOptions } from 
 import { storageOf } from '../../../storage/storageOf';
 import { onAbort } from '../../../util/async/abort';
 import { inParallel } from '../../../util/async/inParallel';
-import { dataFolder, formatSetFolderName, gitFiles, manifestName } from '../../layout/layout';
+import { dataFolder, formatSetFolderName, gitFileNames, manifestName } from '../../layout/layout';
 import { contextFolderName } from '../../layout/names';
 import type { ManifestFileEntry } from '../../manifest/manifest';
 import { readManifest } from '../../manifest/manifestFile';
@@ -139,7 +139,7 @@ class RemoteSetWriter implements BackupSetWriter {
     if (this.hasFailedUpload) await this.upload.removeAllExcept(new Set(files.map(({ path }) => path)), options);
     const configurations = files.filter(({ path }) => !path.startsWith(`${dataFolder}/`));
     await inParallel(configurations, maxConcurrentUploads, (file) => this.uploadFile(folder, file, options));
-    for (const name of Object.keys(gitFiles)) await this.upload.put(join(folder, name), name, options);
+    for (const name of gitFileNames) await this.upload.put(join(folder, name), name, options);
     await this.upload.commit(join(folder, manifestName), options);
   }
 

@@ -19,6 +19,7 @@ import { createSet } from '../../write/writeSet';
 import { type CheckFileOptions, type Leftover, type Location } from '../location';
 import { readFileStates, scanSets, surveySets } from './fileStates';
 import { acquireReadLock, assertNotReadLocked } from './readLocks';
+import { removeHiddenFolder } from '../../../disk/gitIgnore';
 
 /** Tolerance in milliseconds for comparing modification times. Some file systems have a resolution of two seconds. */
 const timestampToleranceMs = 2000;
@@ -96,7 +97,7 @@ async function deleteFolder(set: string, started: Date): Promise<void> {
       await removeWithRetry(join(set, manifestName));
       remainder = (await rename()) ?? set;
     }
-    await removeWithRetry(remainder, { recursive: true, force: true });
+    await removeHiddenFolder(remainder);
   });
 }
 
@@ -110,7 +111,7 @@ async function* removePartialFolders(contextFolder: string): AsyncGenerator<Left
       const renamed = path.replace(/[0-9a-f]{8}$/, randomBytes(4).toString('hex'));
       // A full disk can lack the room for another name.
       const remainder = await renameWithRetry(path, renamed).then(() => renamed, ignoreDiskFull);
-      await removeWithRetry(remainder ?? path, { recursive: true, force: true });
+      await removeHiddenFolder(remainder ?? path);
       yield { path };
     } catch (error) {
       // ENOENT means that another run has removed the folder.

@@ -4,14 +4,14 @@ import { basename, dirname, join } from 'node:path';
 import { BackupError } from '../../../errors';
 import { isDiskFull } from '../../../disk/fileError';
 import { claimFolder, heartbeatIntervalMs, isAbandoned, ownerFile } from '../../../disk/owner';
-import { privateFolderMode, writePrivateFile } from '../../../disk/privateFile';
+import { privateFolderMode } from '../../../disk/privateFile';
 import { removeWithRetry } from '../../../disk/retryWhileFileBusy';
 import { isDriveRoot } from '../../../util/isDriveRoot';
 import { isReadLockName, readLockPathOf } from '../../layout/layout';
 import { findEnclosingSet } from '../../manifest/identifySource';
 import { hasReadMark, ReadMark } from './readMark';
+import { gitIgnoreName, hideFromGit } from '../../../disk/gitIgnore';
 
-const ignoreFile = '.gitignore';
 
 /**
  * Creates a read lock, a folder next to the set that contains `source`, which prevents any window or machine from deleting
@@ -55,7 +55,7 @@ async function sweepStaleLocks(set: string): Promise<number> {
  * @param removeFile Default: no retry, because a stale lock on a read-only share would delay every read.
  */
 async function removeReadLock(path: string, removeFile: (file: string) => Promise<void> = rm): Promise<void> {
-  await Promise.allSettled([ownerFile, ignoreFile].map((name) => removeFile(join(path, name))));
+  await Promise.allSettled([ownerFile, gitIgnoreName].map((name) => removeFile(join(path, name))));
   await rmdir(path).catch(() => undefined);
 }
 
@@ -97,7 +97,7 @@ async function createLockFolder(set: string): Promise<() => Promise<void>> {
   try {
     await sweepStaleLocks(set);
     await mkdir(path, { mode: privateFolderMode });
-    await writePrivateFile(join(path, ignoreFile), '*\n');
+    await hideFromGit(path);
     const heartbeat = await claimFolder(path);
     return async () => {
       await heartbeat.stop();

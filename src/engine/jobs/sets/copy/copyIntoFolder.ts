@@ -5,6 +5,7 @@ import { downloadFile } from '../../../backupSet/location/bucket/downloadFile';
 import { moveUnlessExists, removeWithEmptyParents } from '../../../backupSet/write/moveIntoPlace';
 import { withFileErrors } from '../../../disk/fileError';
 import { readFreeDiskBytes } from '../../../disk/freeSpace';
+import { gitIgnoreName, hideFromGit } from '../../../disk/gitIgnore';
 import { claimFolder, ownerFile } from '../../../disk/owner';
 import { createPrivateFolder, flush } from '../../../disk/privateFile';
 import { removeWithRetry } from '../../../disk/retryWhileFileBusy';
@@ -30,9 +31,13 @@ export async function copyIntoFolder(copy: SetCopy): Promise<void> {
   );
   const topmostCreated = (await createPrivateFolder(partial)) ?? partial;
   try {
+    // The copy gets its own `.gitignore`, because that of the source may have been edited or deleted.
+    await hideFromGit(partial);
+    await flush(join(partial, gitIgnoreName), 'file');
+    const files = copy.files.filter(({ path }) => path !== gitIgnoreName);
     const heartbeat = await claimFolder(partial);
     try {
-      await (traitsOf(source).isOnDisk ? copyFiles : downloadFiles)(copy, partial);
+      await (traitsOf(source).isOnDisk ? copyFiles : downloadFiles)({ ...copy, files }, partial);
     } finally {
       await heartbeat.stop();
     }

@@ -1,6 +1,6 @@
 import { lstat, stat } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
-import { formatSetFolderName, gitFiles, manifestName } from '../../../backupSet/layout/layout';
+import { formatSetFolderName, gitFileNames, manifestName } from '../../../backupSet/layout/layout';
 import { contextFolderName } from '../../../backupSet/layout/names';
 import { locationOf } from '../../../backupSet/location/locationOf';
 import { withReadLock } from '../../../backupSet/location/withReadLock';
@@ -157,7 +157,7 @@ async function listFilesToCopy(source: string, manifest: Manifest): Promise<Copi
   }
   const sizeOf = async (path: string) => (await storageOf(source).stat(joinPath(source, path)))?.size;
   const extraFiles: CopiedFile[] = [];
-  for (const path of [...added, ...Object.keys(gitFiles)]) {
+  for (const path of [...added, ...gitFileNames]) {
     const size = await sizeOf(path);
     if (size !== undefined) extraFiles.push({ path, size });
   }

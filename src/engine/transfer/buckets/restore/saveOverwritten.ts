@@ -11,7 +11,7 @@ import { formatSetFolderName, overwrittenMarkerField } from '../../../backupSet/
 import { writeBackupJson } from '../../../backupSet/read/backupJson';
 import { openArchiveFile, type ArchiveSink } from '../../../backupSet/write/openArchiveFile';
 import { flush } from '../../../disk/privateFile';
-import { removeWithRetry } from '../../../disk/retryWhileFileBusy';
+import { removeHiddenFolder } from '../../../disk/gitIgnore';
 import { readOwnFile } from '../../../encryption/encryptedFile';
 import { createKeyForFile, type Encryption } from '../../../encryption/fileKeys';
 import { requestKeys } from '../../../encryption/keyRequests';
@@ -57,7 +57,7 @@ export async function saveOverwritten(
     sequences = await writeBackup(server, revisions, folder, encryption, context);
     return { ...(sequences.size > 0 && { folder }), sequences };
   } finally {
-    if (sequences.size === 0) await removeWithRetry(folder, { recursive: true, force: true }).catch(() => undefined);
+    if (sequences.size === 0) await removeHiddenFolder(folder).catch(() => undefined);
   }
 }
 
