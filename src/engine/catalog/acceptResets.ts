@@ -4,7 +4,7 @@ import type { MessageRange } from '../results/recoveryResults';
 import { groupBy } from '../util/groupBy';
 import type { Catalog } from './catalog';
 import { appendToHistory } from './logs/historyLog';
-import type { ResetAcceptance } from './judgement/records';
+import type { ResetAcceptance, StreamObservation } from './judgement/records';
 import type { Reset } from './judgement/streamHistory';
 import { encodeSample } from './streamSample';
 
@@ -26,7 +26,7 @@ export async function acceptResets(
   const time = Date.now();
   const observed = [...streams].flatMap(([stream, live]) => {
     if (live === undefined) return [];
-    const observation = { stream, time, ...(live !== 'missing' && { sample: encodeRange(live) }), isConfirmed: true };
+    const observation: StreamObservation = { stream, time, ...(live !== 'missing' && { sample: encodeRange(live) }), isConfirmed: true, isAccepted: true };
     // The next backup to any of these locations would find the loss.
     const folders = new Set(catalog.replay(stream).current.points.map(({ set }) => dirname(set.directory)));
     return [...folders].map((folder) => ({ folder, observation }));

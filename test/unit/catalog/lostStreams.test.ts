@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { acceptResets } from '../../../src/engine/catalog/acceptResets';
 import { readCatalog } from '../../../src/engine/catalog/catalogReader';
 import { findLostStreams, fingerprintLosses } from '../../../src/engine/catalog/queries/findLostStreams';
 import { findOtherBackups } from '../../../src/engine/catalog/queries/findOtherBackups';
@@ -63,6 +64,42 @@ describe('the streams that have lost data', () => {
     const restored = { stream: 'A', time: daysAgo(1), sample, isConfirmed: false, isRestored: true } as const;
     await recordObservations([temp()], 'test', [restored]);
     assert.deepEqual(await listLost(), ['A 500']);
+  });
+
+  describe('after the user has accepted a loss', () => {
+    const accept = async (stream: FakeStream) => {
+      const { messages, first_seq: first, last_seq: last, first_ts: firstTime } = buildLiveInfo('A', stream).state;
+      const range = { messages, firstSeq: String(first), lastSeq: String(last), firstTime };
+      await acceptResets(await read(), new Map([['A', range]]));
+    };
+    beforeEach(() => writeSet(temp(), daysAgo(30), { A: full }));
+
+    for (const [condition, accepted] of Object.entries({ empty, 'in use': inUse })) {
+      it(`exclude a stream that was ${condition} then and is wiped again`, async () => {
+        await accept(accepted);
+        for (const wiped of [{}, { A: empty }, { A: { ...inUse, created: daysAgo(1) } }]) assert.deepEqual(await listLost(wiped), []);
+      });
+    }
+
+    it('include a stream that is wiped after a new backup', async () => {
+      await accept(inUse);
+      await writeSet(temp(), Date.now() + 1000, { A: inUse });
+      await writeSet(temp(), Date.now() + 2000, { A: empty });
+      assert.deepEqual(await listLost(), ['A 3']);
+    });
+
+    it('include a stream that loses the messages of a backup from between the loss and its acceptance', async () => {
+      await writeSet(temp(), daysAgo(2), { A: inUse });
+      await accept(inUse);
+      assert.deepEqual(await listLost({ A: empty }), ['A 3']);
+    });
+
+    it('include a stream that is wiped after its backup was restored', async () => {
+      await accept(empty);
+      const sample = encodeLiveSample(buildLiveInfo('A', full));
+      await recordObservations([temp()], 'test', [{ stream: 'A', time: Date.now(), sample, isConfirmed: true, isRestored: true }]);
+      assert.deepEqual(await listLost({ A: empty }), ['A 500']);
+    });
   });
 
   it('have a fingerprint that ignores new messages and follows every change of a loss', async () => {

@@ -48,6 +48,8 @@ export type StreamObservation = {
   sample?: JsonObject;
   /** Whether the user confirmed the change that led to this state. If so, lost messages are not reported as a reset. */
   isConfirmed: boolean;
+  /** Present if the user accepted the stream's resets in this state. */
+  isAccepted?: true;
   /** Present if the state is the result of a restore. */
   isRestored?: true;
   /** The deployment that was changed. If absent, the observation is about the deployment that was backed up. */
@@ -131,11 +133,12 @@ export function decodeAcceptances(json: JsonObject): ResetAcceptance[] {
 
 /** Decodes the member `observations`. */
 export function decodeObservations(json: JsonObject): StreamObservation[] {
-  return entriesOf(json, 'observations').map(({ stream, time, sample, isConfirmed, isRestored, target }) => ({
+  return entriesOf(json, 'observations').map(({ stream, time, sample, isConfirmed, isAccepted, isRestored, target }) => ({
     stream: textOf(stream),
     time: numberOf(time),
     ...(sample !== undefined && { sample: objectOf(sample) }),
     isConfirmed: isConfirmed === true,
+    ...(isAccepted === true && { isAccepted }),
     ...(isRestored === true && { isRestored }),
     ...(target !== undefined && { target: decodeDeployment(target) }),
   }));

@@ -39,6 +39,8 @@ interface Era {
   points: RestorePoint[];
   /** Whether the stream is known to have had a message that is worth restoring. */
   hadMessages: boolean;
+  /** Whether the user has accepted the loss of everything that the restore points hold, so that it cannot be lost again. */
+  isWrittenOff?: boolean;
 }
 
 /** The end of an era. */
@@ -142,6 +144,7 @@ export class StreamReplay {
       this.witness = { sample, time, since };
     }
     if (point === undefined) return;
+    if (isDataRestorePoint(point)) this.current.isWrittenOff = false;
     this.current.points.push(point);
     for (const ending of this.endings) if (ending.findings[0].seenAt === time) ending.after = point;
   }
@@ -158,8 +161,9 @@ export class StreamReplay {
     this.decidePending(run, undefined, undefined);
     this.deployment = run.deployment;
     if (this.missingSince !== undefined) return;
+    const isIntended = this.isDeletionConfirmed || this.current.isWrittenOff === true;
     // Release fe4dc63 counts every missing stream as deleted. Otherwise `explainEndings` looks for proof.
-    if (!isLegacy(run) && !this.isDeletionConfirmed && !this.isJudged(run, this.lastSeen))
+    if (!isLegacy(run) && !isIntended && !this.isJudged(run, this.lastSeen))
       this.end(this.createFinding('lost', this.lastSeen, run.started, missingReason), run);
     this.missingSince = run.started;
   }
@@ -171,7 +175,7 @@ export class StreamReplay {
   }
 
   private applyObservation(observation: StreamObservation, isJudged: boolean): void {
-    const { time, sample: stored, isConfirmed, isRestored, target } = observation;
+    const { time, sample: stored, isConfirmed, isAccepted, isRestored, target } = observation;
     const state = { sample: decodeSample(stored ?? {}), time };
     const before = this.current;
     if (!isJudged) {
@@ -179,6 +183,8 @@ export class StreamReplay {
       const run = { started: time, deployment: target, expectResets: isMissing ? [] : this.expectResets };
       this.compare(state, run, { isConfirmed, isRestored, isMissing });
     }
+    if (isAccepted) this.current.isWrittenOff ||= stored === undefined || this.hasLostEverything(state);
+    if (isRestored) this.current.isWrittenOff = false;
     this.tip = state;
     if (isRestored || target === undefined) this.witness = undefined;
     if (stored === undefined) {
@@ -191,6 +197,18 @@ export class StreamReplay {
     if (target !== undefined || isConfirmed || this.current !== before) this.markPresent(time);
     this.isDeletionConfirmed = false;
     if (isRestored && state.sample.messages > 0) this.current.hadMessages = true;
+  }
+
+  /**
+   * Returns whether an accepted state has none of the current era's messages. It still has them if the user accepted
+   * only the reset of an earlier era.
+   */
+  private hasLostEverything({ sample, time }: TimedState): boolean {
+    const last = this.tip?.sample;
+    if (last === undefined || !this.current.hadMessages) return !this.current.hadMessages;
+    // An acceptance records no configuration, without which a drained queue or a limit would look like a loss.
+    const state = { sample: { ...sample, config: last.config, bytes: last.bytes }, time };
+    return !hasMessageOf(last, sample) && findLoss(this.stream, last, state)?.kind === 'reset';
   }
 
   /** Applies the pending observations that a run shows to be about the deployment that is backed up, and drops the others. */
@@ -253,7 +271,7 @@ export class StreamReplay {
     const backedUp = change.isRestored ? this.findLastGoodPoint(this.current)?.sample : undefined;
     // A filtered restore has the last sequence of its backup too, but not all of its messages.
     const isLastBackup = backedUp !== undefined && endsLike(backedUp, sample) && sample.messages >= backedUp.messages;
-    const isIntended = change.isConfirmed === true || isLastBackup;
+    const isIntended = change.isConfirmed === true || isLastBackup || this.current.isWrittenOff === true;
     const loss = isIntended || tip === undefined ? undefined : find(stream, tip.sample, state);
     if (tip !== undefined && loss !== undefined) {
       const finding = this.createFinding(loss.kind, tip.time, time, change.isMissing ? missingReason : loss.reason);
