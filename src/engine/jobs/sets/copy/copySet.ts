@@ -22,6 +22,7 @@ import { assertNotAsOf, joinPath } from '../../../storage/address';
 import { storageOf } from '../../../storage/storageOf';
 import { traitsOf } from '../../../storage/traits';
 import type { CopiedFile } from '../../../transfer/threads/transferTasks';
+import { gitIgnoreName } from '../../../disk/gitIgnore';
 import { countOf } from '../../../util/text/countOf';
 import { formatBytes } from '../../../util/text/formatBytes';
 import { inParallel } from '../../../util/async/inParallel';
@@ -189,7 +190,9 @@ async function isSameSet(a: string, b: string): Promise<boolean> {
  */
 async function assertIntactCopy({ source, directory, files, ctx }: SetCopy): Promise<void> {
   const { signal } = ctx;
-  const hashed = await inParallel(files, 8, async (file) => {
+  // A copy in a folder has its own `.gitignore`.
+  const copied = files.filter(({ path }) => path !== gitIgnoreName);
+  const hashed = await inParallel(copied, 8, async (file) => {
     return { ...file, sha256: file.sha256 ?? (await hashSourceFile(source, file, signal)) };
   });
   const [difference] = await checkFiles(directory, { files: hashed }, { signal });
