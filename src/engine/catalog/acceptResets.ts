@@ -26,7 +26,13 @@ export async function acceptResets(
   const time = Date.now();
   const observed = [...streams].flatMap(([stream, live]) => {
     if (live === undefined) return [];
-    const observation: StreamObservation = { stream, time, ...(live !== 'missing' && { sample: encodeRange(live) }), isConfirmed: true, isAccepted: true };
+    const observation: StreamObservation = {
+      stream,
+      time,
+      ...(live !== 'missing' && { sample: encodeRange(live) }),
+      isConfirmed: true,
+      isAccepted: true,
+    };
     // The next backup to any of these locations would find the loss.
     const folders = new Set(catalog.replay(stream).current.points.map(({ set }) => dirname(set.directory)));
     return [...folders].map((folder) => ({ folder, observation }));

@@ -38,7 +38,11 @@ describe('message data in a Git repository', () => {
     await createSampleStreams(url);
     const request = backupRequest(plainSettings(url), temp('repo'));
     const seen = new Set<string>();
-    await finishRun((ctx) => backup(request, ctx), undefined, () => seen.add(listVisible()));
+    await finishRun(
+      (ctx) => backup(request, ctx),
+      undefined,
+      () => seen.add(listVisible()),
+    );
     assert.deepEqual([...seen], ['']);
   });
 

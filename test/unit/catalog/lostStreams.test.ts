@@ -68,8 +68,8 @@ describe('the streams that have lost data', () => {
 
   describe('after the user has accepted a loss', () => {
     const accept = async (stream: FakeStream) => {
-      const { messages, first_seq: first, last_seq: last, first_ts: firstTime } = buildLiveInfo('A', stream).state;
-      const range = { messages, firstSeq: String(first), lastSeq: String(last), firstTime };
+      const { messages, firstSeq, lastSeq, firstTime } = buildLiveInfo('A', stream).state;
+      const range = { messages, firstSeq: String(firstSeq), lastSeq: String(lastSeq), firstTime };
       await acceptResets(await read(), new Map([['A', range]]));
     };
     beforeEach(() => writeSet(temp(), daysAgo(30), { A: full }));
@@ -77,7 +77,8 @@ describe('the streams that have lost data', () => {
     for (const [condition, accepted] of Object.entries({ empty, 'in use': inUse })) {
       it(`exclude a stream that was ${condition} then and is wiped again`, async () => {
         await accept(accepted);
-        for (const wiped of [{}, { A: empty }, { A: { ...inUse, created: daysAgo(1) } }]) assert.deepEqual(await listLost(wiped), []);
+        for (const wiped of [{}, { A: empty }, { A: { ...inUse, created: daysAgo(1) } }])
+          assert.deepEqual(await listLost(wiped), []);
       });
     }
 
@@ -97,7 +98,9 @@ describe('the streams that have lost data', () => {
     it('include a stream that is wiped after its backup was restored', async () => {
       await accept(empty);
       const sample = encodeLiveSample(buildLiveInfo('A', full));
-      await recordObservations([temp()], 'test', [{ stream: 'A', time: Date.now(), sample, isConfirmed: true, isRestored: true }]);
+      await recordObservations([temp()], 'test', [
+        { stream: 'A', time: Date.now(), sample, isConfirmed: true, isRestored: true },
+      ]);
       assert.deepEqual(await listLost({ A: empty }), ['A 500']);
     });
   });

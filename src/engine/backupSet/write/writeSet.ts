@@ -272,11 +272,7 @@ class SetWriter implements BackupSetWriter {
    * takes 0.2 s instead of 2.2 s.
    */
   private async flushAll(): Promise<void> {
-    const written = [
-      ...[...this.configFiles.values()].flat().map(({ path }) => path),
-      manifestName,
-      ...gitFileNames,
-    ];
+    const written = [...[...this.configFiles.values()].flat().map(({ path }) => path), manifestName, ...gitFileNames];
     await inParallel(written, maxConcurrentFlushes, (file) => flush(join(this.path, file), 'file'));
     await inParallel([...this.dataFiles.keys()], maxConcurrentFlushes, (stream) =>
       flush(this.streamPath(stream), 'folder'),

@@ -133,15 +133,17 @@ export function decodeAcceptances(json: JsonObject): ResetAcceptance[] {
 
 /** Decodes the member `observations`. */
 export function decodeObservations(json: JsonObject): StreamObservation[] {
-  return entriesOf(json, 'observations').map(({ stream, time, sample, isConfirmed, isAccepted, isRestored, target }) => ({
-    stream: textOf(stream),
-    time: numberOf(time),
-    ...(sample !== undefined && { sample: objectOf(sample) }),
-    isConfirmed: isConfirmed === true,
-    ...(isAccepted === true && { isAccepted }),
-    ...(isRestored === true && { isRestored }),
-    ...(target !== undefined && { target: decodeDeployment(target) }),
-  }));
+  return entriesOf(json, 'observations').map(
+    ({ stream, time, sample, isConfirmed, isAccepted, isRestored, target }) => ({
+      stream: textOf(stream),
+      time: numberOf(time),
+      ...(sample !== undefined && { sample: objectOf(sample) }),
+      isConfirmed: isConfirmed === true,
+      ...(isAccepted === true && { isAccepted }),
+      ...(isRestored === true && { isRestored }),
+      ...(target !== undefined && { target: decodeDeployment(target) }),
+    }),
+  );
 }
 
 function entriesOf(json: JsonObject, member: string): JsonObject[] {

@@ -27,7 +27,7 @@ export function findForeignFormat(text: string, file: string): ConfigurationErro
   const format = foreignFormats.find(({ patterns }) => patterns.every((pattern) => pattern.test(text)));
   if (format === undefined) return undefined;
   const problem =
-    `was not read, because it is ${format.description}. Only the JSON format of the JetStream API is supported. ` +
+    `is ${format.description}, but only the JSON format of the JetStream API is read. ` +
     `Deploy the file, then run ${saveCommandName()} to save the server's configuration in a separate folder.`;
   return new ConfigurationError('notABackup', file, problem);
 }

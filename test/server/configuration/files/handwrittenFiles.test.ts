@@ -101,6 +101,6 @@ eachServerTiered('handwritten configuration files', (server) => {
   it('make a drift check incomplete if one is a NACK resource', async () => {
     write({ 'orders.json': orders, 'returns.yaml': 'apiVersion: jetstream.nats.io/v1beta2\nkind: Stream\n' });
     await apply('nats/orders.json');
-    assert.match(await run(3, 'drift', 'nats'), /returns\.yaml was not read.*NACK.*"jetstream-backup export"/);
+    assert.match(await run(3, 'drift', 'nats'), /returns\.yaml is .*NACK.*"jetstream-backup export"/);
   });
 });

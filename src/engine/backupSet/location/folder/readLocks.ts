@@ -12,7 +12,6 @@ import { findEnclosingSet } from '../../manifest/identifySource';
 import { hasReadMark, ReadMark } from './readMark';
 import { gitIgnoreName, hideFromGit } from '../../../disk/gitIgnore';
 
-
 /**
  * Creates a read lock, a folder next to the set that contains `source`, which prevents any window or machine from deleting
  * or renaming it. On a full disk, a {@link ReadMark} takes its place. If the lock cannot be created for another reason,
