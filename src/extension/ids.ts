@@ -372,6 +372,8 @@ export const contextKeys = {
   recovery: 'jetstream.recoveryShown',
   /** Whether any known context has a data loss that is neither restored nor accepted. */
   hasDataLoss: 'jetstream.hasDataLoss',
+  /** Paths of the workspace's folders that contain a server's store. */
+  storeFolders: 'jetstream.storeFolders',
   /** Whether this window has connected to a cluster. */
   hasCluster: 'jetstream.hasCluster',
   /** Whether an interrupted operation can be finished or rolled back. */

@@ -16,6 +16,7 @@ import { registerQuantityHelp } from './editors/quantityHelp';
 import { registerPages } from './editors/registerPages';
 import { protectBackupFiles } from './editors/protectBackupFiles';
 import { showUnexpandedFolders } from './services/backups/unexpandedFolders';
+import { watchStoreFolders } from './services/backups/watchStoreFolders';
 import { registerRemoteFiles } from './services/documents/remoteFiles';
 import { warnOfIgnoredSettings } from './services/storage/warnOfIgnoredSettings';
 import { uriSchemes } from './ids';
@@ -55,6 +56,7 @@ export function wire(context: ExtensionContext): RunningExtension {
     registerConfigurationDocuments(services.liveDocuments, services.backupDocuments),
     registerRemoteFiles(),
     protectBackupFiles(services.fileContexts),
+    watchStoreFolders(services.log),
     registerConfigurationLenses(services.fileContexts),
     registerConfigurationHovers(),
     registerQuantityHelp(),

@@ -2,9 +2,9 @@ import { commands, Disposable, TabInputText, TabInputTextDiff, window, type Uri 
 import type { FileContexts } from '../services/configuration/fileContexts';
 
 /**
- * Makes files in backups read-only when they are opened. A VS Code setting already covers folders with a timestamp
- * name. This handles the rest, in any location: backups created by the NATS CLI, and renamed sets. Each file is handled
- * once, so it stays writable if the user makes it writable.
+ * Makes files in backups read-only when they are opened. A VS Code setting already covers the files whose path can only
+ * belong to a set. This handles the rest, in any location: manifests, renamed sets and backups created by the NATS CLI.
+ * Each file is handled once, so it stays writable if the user makes it writable.
  */
 export function protectBackupFiles(contexts: FileContexts): Disposable {
   const protectedPaths = new Set<string>();

@@ -156,8 +156,19 @@ export function readUserSetting(key: string): unknown {
   return workspace.getConfiguration().inspect(key)?.globalValue;
 }
 
+/**
+ * Returns whether any pattern matches the context name, where `*` matches any text. Matching ignores case, as do some
+ * of the file systems that contexts are read from.
+ */
+export function matchesAny(patterns: readonly string[], context: string): boolean {
+  return patterns.some((pattern) => {
+    const parts = pattern.split('*').map((part) => part.replace(/[.*+?^${}()|[\]\\]/g, '\\$&'));
+    return new RegExp(`^${parts.join('.*')}$`, 'isu').test(context);
+  });
+}
+
 /** Returns the trimmed strings of a list setting. Ignores entries that are empty or not strings. */
-function readStringList(setting: string): string[] {
+export function readStringList(setting: string): string[] {
   const value = getConfigurationSection().get<unknown>(setting);
   const list: unknown[] = Array.isArray(value) ? value : [];
   return list.filter((each) => typeof each === 'string' && each.trim() !== '').map((each) => String(each).trim());

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { cpSync } from 'node:fs';
 import { useCleanUp } from '../../support/disk/cleanUp';
 import { useTempDir } from '../../support/disk/tempDir';
+import { eventually } from '../../support/eventually';
 import { damageOrder } from '../../support/salvage/sampleStore';
 import { useStoreSite } from '../../support/salvage/storeSite';
 import { startNatsServer } from '../../support/servers/natsServer';
@@ -23,7 +24,12 @@ describe('a store directory in the Explorer', () => {
     const { url } = cleanUp(await startNatsServer({ version }), (each) => each.stop());
     const vscode = cleanUp(await openWithContexts(temp(), { local: { url } }), (each) => each.close());
     const row = vscode.page.locator('.explorer-folders-view .monaco-list-row').filter({ hasText: 'volume' });
-    await vscode.openContextMenu(row);
+    // The entry appears once the extension has found the store.
+    await eventually(async () => {
+      await vscode.page.keyboard.press('Escape');
+      await vscode.openContextMenu(row);
+      assert.equal(await vscode.page.getByRole('menuitem', { name: 'Salvage Store Directory…' }).count(), 1);
+    });
     await vscode.screenshot('salvage-menu');
     await vscode.chooseMenuEntry('Salvage Store Directory…');
     await vscode.waitForInputPrompt(/Name of the backups/);

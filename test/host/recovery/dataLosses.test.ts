@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { EventEmitter } from 'vscode';
+import { EventEmitter, workspace } from 'vscode';
 import { BackupError, deploymentOf, identifyServer, readCatalog, type StreamListing } from '../../../src/engine';
 import { connectForRun } from '../../../src/engine/jobs/run/connectForRun';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
@@ -79,6 +79,17 @@ describe('the tracking of data loss @quick', () => {
     assert.deepEqual(warnings, [
       '1 stream lost data in test. The last good backups from before the loss have 500 messages.',
     ]);
+  });
+
+  it('shows no loss of a disposable context, but still finds it on request', async () => {
+    const setContexts = async (patterns?: string[]) =>
+      await workspace.getConfiguration('jetstream').update('disposableContexts', patterns, true);
+    cleanUp(await setContexts(['te*']), () => setContexts());
+    const { losses, list, settle, names, warnings } = await startTracking();
+    await list();
+    await settle();
+    assert.deepEqual([names(), warnings, losses.listContexts()], [[], [], []]);
+    assert.equal((await losses.check('test')).lost.length, 1);
   });
 
   it('leaves the notification to the backup that found the loss', async () => {

@@ -6,7 +6,8 @@ import type { Transfers } from '../../services/runs/transfers';
 import { describeFoundLoss } from '../../ui/dataLoss';
 import { chooseFolder, showWorkspaceFolderPick } from '../../ui/questions/dialogs';
 import { t } from '../../ui/l10n';
-import { createDataLossActions, createRemedyActions, type Notifier } from '../../ui/notify';
+import { createDataLossActions, withoutHiddenLosses } from '../../services/disposableContexts';
+import { createRemedyActions, type Notifier } from '../../ui/notify';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { SelectedContext, Selection } from '../options/selection';
 import type { ContextRequest } from '../../services/runs/contextRequest';
@@ -179,7 +180,8 @@ export class BackupPrompts {
   }
 
   /** @param context The context of a backup of one account. */
-  private async reportResult(result: BackupResult, context = ''): Promise<void> {
+  private async reportResult(fullResult: BackupResult, context = ''): Promise<void> {
+    const result = withoutHiddenLosses(fullResult, context);
     const { directory } = result;
     const title = traitsOf(directory ?? '').isOnDisk ? t('Open Folder') : t('Show in Backups');
     const openActions = directory === undefined ? [] : [{ title, run: () => this.reveal(directory) }];
@@ -191,9 +193,9 @@ export class BackupPrompts {
     );
     if (loss === undefined) return this.notifier.report(summary, ...remedies, ...openActions);
     const headline = buildLossHeadline(result, loss.context, loss.resets ?? []);
-    this.notifier.report({ ...summary, headline }, ...createDataLossActions(loss.context), ...remedies);
+    this.notifier.report({ ...summary, headline }, ...createDataLossActions(loss.context, this.notifier), ...remedies);
     for (const { context: other, resets = [] } of otherLosses)
-      this.notifier.warn(describeFoundLoss(other, resets), ...createDataLossActions(other));
+      this.notifier.warn(describeFoundLoss(other, resets), ...createDataLossActions(other, this.notifier));
   }
 
   /** Checks the manifests of the new sets that have archives, because the recipients can change during a run. */

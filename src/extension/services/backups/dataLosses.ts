@@ -17,10 +17,11 @@ import { CoalescingRunner, isWithin } from '../../../engine/helpers';
 import { contextKeys } from '../../ids';
 import { t } from '../../ui/l10n';
 import type { Log } from '../../ui/log';
-import { createDataLossActions, type Notifier } from '../../ui/notify';
+import type { Notifier } from '../../ui/notify';
 import { describeDataLoss } from '../../ui/dataLoss';
 import type { Connections } from '../contexts/connections';
 import type { Contexts } from '../contexts/contexts';
+import { createDataLossActions, isDisposableContext, onDidChangeDisposableContexts } from '../disposableContexts';
 import { Disposables } from '../disposables';
 import type { RefreshRequest, RefreshRequests } from '../refreshRequests';
 import type { Transfers } from '../runs/transfers';
@@ -50,6 +51,8 @@ export interface DataLossCheck {
 
 interface TrackedContext {
   lost: ReadonlyMap<string, LostStream>;
+  /** Whether the context is disposable. It is cached, because each of thousands of rows needs it. */
+  isHidden: boolean;
   /** Start of the check that found `lost`, in milliseconds since 1970. */
   checkedAt: number;
   /** The last known state of the server. */
@@ -79,16 +82,27 @@ export class DataLosses implements Disposable {
     this.owned.add(backupSets.onDidChange(() => this.refreshLosses({})));
     this.owned.add(requests.onDidRequest((request) => this.refreshLosses(request)));
     this.owned.add(contexts.onDidChange(({ names }) => names.forEach((name) => this.forget(name))));
+    this.owned.add(onDidChangeDisposableContexts(() => this.updateHiddenContexts()));
   }
 
-  /** Returns the lost streams of a context as of the last check, by name. */
+  /** Returns the lost streams of a context as of the last check, by name. A disposable context shows none. */
   of(context: string): ReadonlyMap<string, LostStream> {
+    return this.isHidden(context) ? new Map() : this.allOf(context);
+  }
+
+  /** Returns the lost streams of a context by name, even if it is disposable. */
+  allOf(context: string): ReadonlyMap<string, LostStream> {
     return this.tracked.get(context)?.lost ?? new Map();
+  }
+
+  /** Returns whether the views must not mark the losses of a context. */
+  isHidden(context: string): boolean {
+    return this.tracked.get(context)?.isHidden ?? isDisposableContext(context);
   }
 
   /** Returns the contexts with a loss, except those that have never been reached, such as one that only a backup names. */
   listContexts(): string[] {
-    return [...this.tracked].flatMap(([context, { lost, live }]) => (lost.size > 0 && live ? context : []));
+    return [...this.tracked].flatMap(([context, { live }]) => (this.of(context).size > 0 && live ? context : []));
   }
 
   /** Records a listing that the tree has read, and notifies the user if it reveals a loss. */
@@ -162,9 +176,9 @@ export class DataLosses implements Disposable {
     const hasTrigger = (name: 'listing' | 'backup') => triggers.has(name) || tracked.triggers.has(name);
     const isNew = lost.some(({ name, isOld }) => !isOld && !tracked.lost.has(name));
     this.publish(context, tracked, lost, startedAt);
-    if (!isNew || !hasTrigger('listing') || hasTrigger('backup')) return;
+    if (!isNew || tracked.isHidden || !hasTrigger('listing') || hasTrigger('backup')) return;
     const backups = lost.map(({ lastVerifiedBackup }) => lastVerifiedBackup);
-    notifier.warn(describeDataLoss(context, backups), ...createDataLossActions(context));
+    notifier.warn(describeDataLoss(context, backups), ...createDataLossActions(context, notifier));
   }
 
   private async readIfAllowed(context: string): Promise<LiveAccount | undefined> {
@@ -206,6 +220,13 @@ export class DataLosses implements Disposable {
     this.changes.fire(context);
   }
 
+  private updateHiddenContexts(): void {
+    for (const [context, tracked] of this.tracked) {
+      tracked.isHidden = isDisposableContext(context);
+      this.changes.fire(context);
+    }
+  }
+
   /** Discards the state of a context, which may no longer refer to the same server. */
   private forget(context: string): void {
     this.publish(context, this.track(context), [], Infinity);
@@ -215,6 +236,7 @@ export class DataLosses implements Disposable {
   private track(context: string): TrackedContext {
     const tracked = this.tracked.get(context) ?? {
       lost: new Map(),
+      isHidden: isDisposableContext(context),
       checkedAt: 0,
       fingerprint: '',
       triggers: new Set(),

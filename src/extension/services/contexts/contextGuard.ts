@@ -2,7 +2,7 @@ import { ConfigurationTarget, EventEmitter, workspace, type Disposable, type Eve
 import { BackupError, readOnlyContextError } from '../../../engine';
 import { t } from '../../ui/l10n';
 import { Disposables } from '../disposables';
-import type { Settings } from '../settings';
+import { matchesAny, type Settings } from '../settings';
 
 /**
  * Protection level of a context. A protected context connects only on request and must be confirmed by name for every
@@ -76,15 +76,4 @@ export class ContextGuard implements Disposable {
   dispose(): void {
     this.owned.dispose();
   }
-}
-
-/**
- * Returns whether any pattern matches the context name, where `*` matches any text. Matching ignores case, as do some
- * of the file systems that contexts are read from.
- */
-function matchesAny(patterns: readonly string[], context: string): boolean {
-  return patterns.some((pattern) => {
-    const parts = pattern.split('*').map((part) => part.replace(/[.*+?^${}()|[\]\\]/g, '\\$&'));
-    return new RegExp(`^${parts.join('.*')}$`, 'isu').test(context);
-  });
 }

@@ -17,7 +17,8 @@ import { describeFoundLoss } from '../../ui/dataLoss';
 import { formatStreamNameOrCount, joinNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { Log } from '../../ui/log';
-import { createCommandAction, createDataLossActions, type Notifier } from '../../ui/notify';
+import { createCommandAction, type Notifier } from '../../ui/notify';
+import { createDataLossActions, isDisposableContext } from '../disposableContexts';
 import { listReleasedStreams } from '../../ui/texts/releasedStreams';
 import { formatDueTime, type ScheduleState } from '../../ui/texts/scheduleText';
 import type { Contexts } from '../contexts/contexts';
@@ -125,9 +126,10 @@ export class ScheduleRunner implements Disposable {
     const request = { context, backupFolder, ...contents, checkMessages: false, keepPartial: false };
     const { transfers, notifier } = this.services;
     const result = await transfers.backup(request, t('Scheduled backup of {0}', context));
+    if (isDisposableContext(context)) return result;
     const showHistory = createCommandAction(t('Show Backup History'), 'showBackupHistory', { context });
     if (result.resets?.length)
-      notifier.warn(describeFoundLoss(context, result.resets), ...createDataLossActions(context));
+      notifier.warn(describeFoundLoss(context, result.resets), ...createDataLossActions(context, notifier));
     const partialLosses = result.partialLosses?.map(({ stream }) => stream) ?? [];
     if (partialLosses.length > 0)
       notifier.warn(

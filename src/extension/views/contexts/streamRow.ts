@@ -167,7 +167,10 @@ export class StreamRow extends Row {
     const lost = losses?.of(context).get(this.stream);
     if (lost !== undefined) return lost.lastVerifiedBackup;
     const isCurrent = info !== undefined && !isLeaderless(info);
-    return isCurrent ? lastBackups.compareWithLive(context, info, this.readAt) : lastBackups.of(context, this.stream);
+    const backup = isCurrent
+      ? lastBackups.compareWithLive(context, info, this.readAt)
+      : lastBackups.of(context, this.stream);
+    return backup?.reset !== undefined && losses?.isHidden(context) ? withoutReset(backup) : backup;
   }
 
   private describeBackupAge(backup: VerifiedBackup | undefined): string {
@@ -252,4 +255,11 @@ function contextValueOf(info: StreamInfo, isReset: boolean): string {
 
 function iconOf({ config }: StreamInfo): ThemeIcon {
   return config.sealed ? sealedIcon : kindIcons[streamKindOf(config)];
+}
+
+/** Returns a stream's latest backup without the data loss that it reveals. */
+function withoutReset(backup: VerifiedBackup): VerifiedBackup {
+  const latest = { ...(latestBackupOf(backup) ?? backup) };
+  delete latest.reset;
+  return latest;
 }

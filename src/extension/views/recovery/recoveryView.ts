@@ -45,7 +45,7 @@ export function createRecoveryView(services: RecoveryServices): Disposable {
   owned.add(view.onDidChangeVisibility(({ visible }) => followedRecovery.setViewVisible(visible)));
   const updateBadge = () => {
     const { shown } = recoveries;
-    const lost = shown && losses.of(shown.context);
+    const lost = shown && losses.allOf(shown.context);
     view.badge = createRecoveryBadge(shown, lastBackups.allOverdue(), operations.interrupted.length, lost);
   };
   owned.add(losses.onDidChange(updateBadge));
@@ -69,7 +69,8 @@ export function createRecoveryView(services: RecoveryServices): Disposable {
     recoveries.onDidChange(({ context, isSignificant }) => {
       // An assessment can find a loss while the context is collapsed in the tree.
       const report = recoveries.find(context)?.shown.report;
-      if (isSignificant && report && findDataLosses(report).length !== losses.of(context).size) losses.refresh(context);
+      if (isSignificant && report && findDataLosses(report).length !== losses.allOf(context).size)
+        losses.refresh(context);
     }),
   );
   owned.add(

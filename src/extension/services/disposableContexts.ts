@@ -1,0 +1,46 @@
+import { ConfigurationTarget, workspace, type Disposable } from 'vscode';
+import type { BackupResult } from '../../engine';
+import { t } from '../ui/l10n';
+import { createCommandAction, type NotificationAction, type Notifier } from '../ui/notify';
+import { matchesAny, readStringList } from './settings';
+
+const settingName = 'disposableContexts';
+const settingKey = `jetstream.${settingName}`;
+
+/** Returns whether the user routinely discards a context's server, so that its data losses raise no alarm. */
+export function isDisposableContext(context: string): boolean {
+  return matchesAny(readStringList(settingName), context);
+}
+
+export function onDidChangeDisposableContexts(listener: () => void): Disposable {
+  return workspace.onDidChangeConfiguration((event) => event.affectsConfiguration(settingKey) && listener());
+}
+
+/** Returns the result of a backup for a notification, which omits the losses of disposable contexts. */
+export function withoutHiddenLosses(result: BackupResult, context: string): BackupResult {
+  const hideIn = (name: string) => isDisposableContext(name) && { resets: [], partialLosses: [], missingStreams: [] };
+  const accounts = result.accounts?.map((account) => ({ ...account, ...hideIn(account.context) }));
+  return { ...result, ...hideIn(context), ...(accounts && { accounts }) };
+}
+
+/** Returns the buttons of every notification about a data loss. */
+export function createDataLossActions(context: string, notifier: Notifier): NotificationAction[] {
+  const stopReporting = async () => {
+    await setDisposable(context, true);
+    const text = t('Data loss in {0} is no longer shown, because the setting {1} now lists it.', context, settingKey);
+    notifier.info(text, { title: t('Undo'), run: () => setDisposable(context, false) });
+  };
+  return [
+    createCommandAction(t('Restore Lost Streams…'), 'restoreLostStreams', { context }),
+    createCommandAction(t('Accept Data Loss…'), 'acceptReset', { context }),
+    { title: t('Stop Reporting'), run: stopReporting },
+  ];
+}
+
+async function setDisposable(context: string, isDisposable: boolean): Promise<void> {
+  const others = readStringList(settingName).filter((each) => each !== context);
+  const contexts = isDisposable ? [...others, context] : others;
+  await workspace
+    .getConfiguration()
+    .update(settingKey, contexts.length > 0 ? contexts : undefined, ConfigurationTarget.Global);
+}
