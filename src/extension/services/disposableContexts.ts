@@ -1,7 +1,7 @@
 import { ConfigurationTarget, workspace, type Disposable } from 'vscode';
 import type { BackupResult } from '../../engine';
 import { t } from '../ui/l10n';
-import { createCommandAction, type NotificationAction, type Notifier } from '../ui/notify';
+import { createDataLossActions, type NotificationAction, type Notifier } from '../ui/notify';
 import { matchesAny, readStringList } from './settings';
 
 const settingName = 'disposableContexts';
@@ -23,18 +23,14 @@ export function withoutHiddenLosses(result: BackupResult, context: string): Back
   return { ...result, ...hideIn(context), ...(accounts && { accounts }) };
 }
 
-/** Returns the buttons of every notification about a data loss. */
-export function createDataLossActions(context: string, notifier: Notifier): NotificationAction[] {
+/** Returns the buttons of an unprompted notification about a data loss, which the user can turn off. */
+export function createAlarmActions(context: string, notifier: Notifier): NotificationAction[] {
   const stopReporting = async () => {
     await setDisposable(context, true);
     const text = t('Data loss in {0} is no longer shown, because the setting {1} now lists it.', context, settingKey);
     notifier.info(text, { title: t('Undo'), run: () => setDisposable(context, false) });
   };
-  return [
-    createCommandAction(t('Restore Lost Streams…'), 'restoreLostStreams', { context }),
-    createCommandAction(t('Accept Data Loss…'), 'acceptReset', { context }),
-    { title: t('Stop Reporting'), run: stopReporting },
-  ];
+  return [...createDataLossActions(context), { title: t('Stop Reporting'), run: stopReporting }];
 }
 
 async function setDisposable(context: string, isDisposable: boolean): Promise<void> {

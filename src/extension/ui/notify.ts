@@ -132,3 +132,11 @@ export function createRemedyActions(results: readonly { error?: { code: ErrorCod
   ];
   return remedies.filter(([code]) => results.some(({ error }) => error?.code === code)).map(([, action]) => action);
 }
+
+/** Returns the buttons of every notification about a data loss. */
+export function createDataLossActions(context: string): NotificationAction[] {
+  return [
+    createCommandAction(t('Restore Lost Streams…'), 'restoreLostStreams', { context }),
+    createCommandAction(t('Accept Data Loss…'), 'acceptReset', { context }),
+  ];
+}

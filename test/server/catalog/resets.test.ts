@@ -108,6 +108,22 @@ eachServerTiered('the catalog of real backups', (server, version) => {
     assert.equal((await backUp()).resets, undefined);
   });
 
+  it('reports no further wipe after an accepted loss, until the stream is backed up again', async () => {
+    const countOpenResets = async () => findOpenResets(await assess()).length;
+    await recreateStream(20);
+    await backUp();
+    await recreateStream(30);
+    const [stream] = (await assess()).streams;
+    await acceptResets(await readCatalog(temp(), 'test'), new Map([['ORDERS', stream?.holds]]));
+    await deleteAllStreams();
+    assert.equal(await countOpenResets(), 0);
+    await recreateStream(2);
+    assert.equal(await countOpenResets(), 0);
+    assert.equal((await backUp()).resets, undefined);
+    await recreateStream(1);
+    assert.equal(await countOpenResets(), 1);
+  });
+
   it('treats the restored backup as the latest one after a replace, not the safety backup or an empty backup', async () => {
     await recreateStream(500);
     const goodBackup = await backUp();

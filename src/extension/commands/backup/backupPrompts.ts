@@ -6,8 +6,8 @@ import type { Transfers } from '../../services/runs/transfers';
 import { describeFoundLoss } from '../../ui/dataLoss';
 import { chooseFolder, showWorkspaceFolderPick } from '../../ui/questions/dialogs';
 import { t } from '../../ui/l10n';
-import { createDataLossActions, withoutHiddenLosses } from '../../services/disposableContexts';
-import { createRemedyActions, type Notifier } from '../../ui/notify';
+import { withoutHiddenLosses } from '../../services/disposableContexts';
+import { createDataLossActions, createRemedyActions, type Notifier } from '../../ui/notify';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { SelectedContext, Selection } from '../options/selection';
 import type { ContextRequest } from '../../services/runs/contextRequest';
@@ -193,9 +193,9 @@ export class BackupPrompts {
     );
     if (loss === undefined) return this.notifier.report(summary, ...remedies, ...openActions);
     const headline = buildLossHeadline(result, loss.context, loss.resets ?? []);
-    this.notifier.report({ ...summary, headline }, ...createDataLossActions(loss.context, this.notifier), ...remedies);
+    this.notifier.report({ ...summary, headline }, ...createDataLossActions(loss.context), ...remedies);
     for (const { context: other, resets = [] } of otherLosses)
-      this.notifier.warn(describeFoundLoss(other, resets), ...createDataLossActions(other, this.notifier));
+      this.notifier.warn(describeFoundLoss(other, resets), ...createDataLossActions(other));
   }
 
   /** Checks the manifests of the new sets that have archives, because the recipients can change during a run. */

@@ -21,7 +21,7 @@ import type { Notifier } from '../../ui/notify';
 import { describeDataLoss } from '../../ui/dataLoss';
 import type { Connections } from '../contexts/connections';
 import type { Contexts } from '../contexts/contexts';
-import { createDataLossActions, isDisposableContext, onDidChangeDisposableContexts } from '../disposableContexts';
+import { createAlarmActions, isDisposableContext, onDidChangeDisposableContexts } from '../disposableContexts';
 import { Disposables } from '../disposables';
 import type { RefreshRequest, RefreshRequests } from '../refreshRequests';
 import type { Transfers } from '../runs/transfers';
@@ -178,7 +178,7 @@ export class DataLosses implements Disposable {
     this.publish(context, tracked, lost, startedAt);
     if (!isNew || tracked.isHidden || !hasTrigger('listing') || hasTrigger('backup')) return;
     const backups = lost.map(({ lastVerifiedBackup }) => lastVerifiedBackup);
-    notifier.warn(describeDataLoss(context, backups), ...createDataLossActions(context, notifier));
+    notifier.warn(describeDataLoss(context, backups), ...createAlarmActions(context, notifier));
   }
 
   private async readIfAllowed(context: string): Promise<LiveAccount | undefined> {

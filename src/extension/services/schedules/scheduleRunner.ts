@@ -18,7 +18,7 @@ import { formatStreamNameOrCount, joinNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { Log } from '../../ui/log';
 import { createCommandAction, type Notifier } from '../../ui/notify';
-import { createDataLossActions, isDisposableContext } from '../disposableContexts';
+import { createAlarmActions, isDisposableContext } from '../disposableContexts';
 import { listReleasedStreams } from '../../ui/texts/releasedStreams';
 import { formatDueTime, type ScheduleState } from '../../ui/texts/scheduleText';
 import type { Contexts } from '../contexts/contexts';
@@ -129,7 +129,7 @@ export class ScheduleRunner implements Disposable {
     if (isDisposableContext(context)) return result;
     const showHistory = createCommandAction(t('Show Backup History'), 'showBackupHistory', { context });
     if (result.resets?.length)
-      notifier.warn(describeFoundLoss(context, result.resets), ...createDataLossActions(context, notifier));
+      notifier.warn(describeFoundLoss(context, result.resets), ...createAlarmActions(context, notifier));
     const partialLosses = result.partialLosses?.map(({ stream }) => stream) ?? [];
     if (partialLosses.length > 0)
       notifier.warn(
