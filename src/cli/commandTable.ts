@@ -51,7 +51,7 @@ export const commandTable = {
     arguments: ['[source]'],
     summary: 'Restore streams from a backup',
     description:
-      "Restores streams with their messages and consumers. The source is a backup set, a backup of the NATS CLI or an archive. By default, each stream's latest good restore point is used. A replaced stream is backed up first. --existing replace-empty replaces only streams that have never held a message, without a backup or --confirm. With --consumer, the stream is not changed: its consumers return to their backed-up position, or to the message after --until.",
+      "Restores streams with their messages and consumers. The source is a backup set, a backup of the NATS CLI or an archive. By default, each stream's latest good restore point is used. A replaced stream is backed up first; add --next-sequence auto so that connected clients miss no new message. --existing replace-empty replaces only streams that have never held a message, without a backup or --confirm. With --consumer, the stream is not changed: its consumers return to their backed-up position, or to the message after --until.",
     connects: true,
     flags: [
       ...selection,
@@ -59,6 +59,7 @@ export const commandTable = {
         'before',
         'as-of',
         'existing',
+        'next-sequence',
         'rename-to',
         'until',
         'subject',
@@ -86,8 +87,8 @@ export const commandTable = {
       'restore --context prod --directory s3://acme-backups/nats --as-of 2026-03-01T02:00:00Z',
       'restore --context prod --existing replace-empty --yes',
       'restore --context prod --before 2026-03-01T02:30:00Z --existing replace-empty',
-      'restore --context prod --stream ORDERS --existing replace --confirm ORDERS',
-      'restore --context prod --stream ORDERS --until 2026-03-01T10:00:00Z --existing replace',
+      'restore --context prod --stream ORDERS --existing replace --next-sequence auto',
+      'restore --context prod --stream ORDERS --until 1500 --existing replace --next-sequence auto',
       'restore --context prod --stream ORDERS --consumer billing',
       'restore /mnt/backups/prod/2026-03-01T02-30-00Z --context staging --replicas 1 --dry-run',
     ],

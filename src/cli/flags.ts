@@ -88,6 +88,7 @@ export const flags = {
   yes: { ...toggle('Do not prompt; required without a terminal'), short: 'y' },
   confirm: list('stream', 'Allow the deletion of messages of this stream'),
   existing: text('mode', 'For an existing stream: fail (default), skip, update, replace or replace-empty'),
+  'next-sequence': text('n', 'Give new messages sequences from n, or with auto, after all that were used'),
   'accept-damaged': list('stream', 'Replace this stream even if its safety backup is damaged'),
   'assume-lost': list('stream', 'Replace this unresponsive stream without a safety backup'),
   'as-of': text('time', 'Read a versioned bucket as it was at this time, and write nothing to it'),

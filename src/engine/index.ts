@@ -195,6 +195,8 @@ export {
   type RestoreRequest,
 } from './jobs/restore/plan/restorePlan';
 export { parseMessageFilter } from './jobs/restore/rewrite/messageFilter';
+export { autoNextSequence, parseNextSequence, parseNextSequenceOption } from './jobs/restore/rewrite/nextSequence';
+export { describeClientRestart } from './jobs/run/clientRestart';
 export { runOperation, type OperationContext } from './jobs/run/operationContext';
 export { deploymentOf, describeKnownServer, identifyServer } from './jobs/run/knownServer';
 export { computeNextBackup, minRetryDelayMs, type BackupSchedule } from './jobs/schedule/nextBackup';

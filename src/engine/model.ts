@@ -369,6 +369,8 @@ export interface ConsumerInfo extends ConsumerSnapshot {
   stream: string;
   created: string;
   cluster?: ClusterInfo;
+  /** Present if a client is waiting for messages, or has received one within the last minute. */
+  isInUse?: true;
 }
 
 /** All streams of an account, including those whose information is unavailable. */

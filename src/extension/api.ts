@@ -216,6 +216,13 @@ export interface RestoreStreamOptions extends Cancellable, Writing {
    */
   existing?: 'fail' | 'skip' | 'update' | 'replace' | 'replace-empty';
   /**
+   * The sequence of each stream's first new message. `auto` continues after both the backup and the replaced stream, so
+   * that connected clients miss no new message. A sequence as a string serves a lost stream, whose last sequence is
+   * unknown; a stream fails with `invalidOption` if it has already used that sequence. Mirrors are exempt. Default: the
+   * sequence after the backup. The result's `replaced.reusedSequences` then reports any sequences that are used again.
+   */
+  nextSequence?: string;
+  /**
    * Names of streams that `replace` may delete without a safety backup, even though the cluster does not report them as
    * lost. This applies to streams that do not reply or have no quorum. Requires `confirm` too. A stream that its server
    * keeps offline is never replaced.
@@ -283,6 +290,8 @@ export interface CopyStreamOptions extends Cancellable, Writing {
    * {@link RestoreStreamOptions.existing}.
    */
   existing?: 'fail' | 'replace' | 'replace-empty';
+  /** The sequence of each copy's first new message. See {@link RestoreStreamOptions.nextSequence}. */
+  nextSequence?: string;
   /**
    * Names of target streams that may be replaced without a safety backup. See {@link RestoreStreamOptions.assumeLost}.
    */

@@ -47,12 +47,14 @@ export function formatCommandLines(
     case 'restoreStream':
       return [...groupBy(targets, ({ source = '' }) => source)]
         .slice(0, maxLines)
-        .map(([source, group]) => tool('restore', source, ...flagEach('--stream', group), '--existing', 'replace'));
+        .map(([source, group]) =>
+          tool('restore', source, ...flagEach('--stream', group), ...formatExisting('replace')),
+        );
     case 'promoteMirror':
       return first.flatMap(({ stream }) => {
         const { command, mirrors = [] } = report.streams.find((each) => each.name === stream) ?? {};
         const candidates = command?.id === 'promoteMirror' ? [command.options.stream] : mirrors;
-        return candidates.map((mirror) => tool('restore', '--from-mirror', mirror));
+        return candidates.map((mirror) => tool('restore', '--from-mirror', mirror, '--next-sequence', 'auto'));
       });
     case 'removePeer':
       return first.flatMap(({ stream, server = '' }) =>
@@ -149,14 +151,20 @@ function describeGoal(alternative: RestoreAlternative, isFirst: boolean): string
 }
 
 function formatSelection({ flags, streams = [], exclude = [] }: Invocation, alternative: RestoreAlternative): string[] {
-  if ('source' in alternative) return [alternative.source, '--stream', alternative.stream, '--existing', 'replace'];
+  const replacing = formatExisting('replace', flags['next-sequence']);
+  if ('source' in alternative) return [alternative.source, '--stream', alternative.stream, ...replacing];
   const selection = [...formatFlag('stream', streams), ...formatFlag('exclude', exclude)];
-  const existing = ['--existing', flags.existing ?? 'replace-empty'];
+  const existing = formatExisting(flags.existing ?? 'replace-empty', flags['next-sequence']);
   if ('exclude' in alternative) return [...selection, ...formatFlag('exclude', alternative.exclude), ...existing];
   const { before, replace } = alternative;
   return replace === undefined
     ? ['--before', before, ...selection, ...existing]
-    : ['--before', before, ...formatFlag('stream', replace), '--existing', 'replace'];
+    : ['--before', before, ...formatFlag('stream', replace), ...replacing];
+}
+
+/** Returns the flags for existing streams. A suggested replace never reuses sequences. */
+function formatExisting(mode: string, nextSequence = mode.startsWith('replace') ? 'auto' : undefined): string[] {
+  return ['--existing', mode, ...formatFlag('next-sequence', nextSequence)];
 }
 
 function formatFlag(name: string, value: string | boolean | readonly string[] | undefined): string[] {

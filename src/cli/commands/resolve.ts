@@ -3,6 +3,7 @@ import {
   describeOperation,
   describeRestorePlan,
   findOperations,
+  parseNextSequenceOption,
   planResolution,
   resolveOperation,
   type OperationContext,
@@ -38,6 +39,7 @@ const restoreOnlyFlags = [
 /** Finishes or rolls back the operations that a killed run left unfinished. */
 export async function runResolve(invocation: Invocation, ctx: OperationContext): Promise<Outcome> {
   const resolution = readResolution(invocation);
+  const nextSequence = parseNextSequenceOption(invocation.flags['next-sequence']);
   const settings = await resolveWritableSettings(invocation, ctx.signal);
   const safetyFolder = findSafetyLocation(invocation);
   const found = await findOperations(safetyFolder);
@@ -52,7 +54,7 @@ export async function runResolve(invocation: Invocation, ctx: OperationContext):
   const request = { settings, safetyFolder, parallel: invocation.parallel, toolVersion: readVersion() };
   const plans: ResolutionPlan[] = [];
   for (const { folder } of operations) {
-    plans.push(await planResolution({ ...request, folder, resolution }, ctx));
+    plans.push(await planResolution({ ...request, folder, resolution, nextSequence }, ctx));
   }
   const lines = plans.flatMap(describeResolution);
   const countText = countOf(plans.length, 'operation');

@@ -2,6 +2,7 @@ import {
   AmbiguousRestoreError,
   openBackup,
   parseMessageFilter,
+  parseNextSequenceOption,
   reportError,
   toPlainError,
   type OperationContext,
@@ -31,6 +32,7 @@ export async function runRestore(invocation: Invocation, ctx: OperationContext):
   const existing = readExistingMode(invocation);
   const overrides = await readOverrides(invocation);
   const filter = parseMessageFilter(flags.until, flags.subject, { until: '--until', subjects: '--subject' });
+  const nextSequence = parseNextSequenceOption(flags['next-sequence']);
   const backup = invocation.source === undefined ? undefined : openBackup(invocation.source);
   const source = await backup?.identify();
   const settings = await resolveWritableSettings(
@@ -43,6 +45,7 @@ export async function runRestore(invocation: Invocation, ctx: OperationContext):
     settings,
     existing,
     overrides,
+    nextSequence,
     parallel,
     safetyFolder,
     cleanUp: flags.confirm ?? [],

@@ -27,6 +27,7 @@ import { readBeforeTime } from './planSelectedStreams';
 const streamFlags = [
   'exclude',
   'existing',
+  'next-sequence',
   'subject',
   'keep-outputs',
   ...placement,

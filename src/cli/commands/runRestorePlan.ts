@@ -35,7 +35,7 @@ export interface AnnotatedPlan {
 const emptyStreamHint = 'To replace the streams that have never held a message, use --existing replace-empty.';
 
 const expiryHint =
-  'To change max_age, pass --config a file that contains {"max_age": 0}, and add --stream and --existing replace.';
+  'To change max_age, pass --config a file that contains {"max_age": 0}, and add --stream and --existing replace --next-sequence auto.';
 
 /** Prints a restore plan, and runs it if the user approves. */
 export async function runRestorePlan(
@@ -117,6 +117,7 @@ function summarizePlannedStream({
   expected,
   filtered,
   warnings,
+  consumersInUse,
   skipWarning,
   error,
   upload,
@@ -128,6 +129,7 @@ function summarizePlannedStream({
     source: upload?.source.folder,
     expected,
     filtered,
+    consumersInUse,
     warnings: skipWarning === undefined ? warnings : [...warnings, skipWarning],
     error,
   };

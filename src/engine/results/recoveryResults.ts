@@ -211,8 +211,17 @@ export type RecoveryCommand =
   | { id: 'changeStreams'; options: { streams: string[]; change: JsonObject } }
   /** Restores from configuration files or a backup that the user selects. */
   | { id: 'restoreConfiguration'; options: { streams: string[]; updateStreams: true } }
-  | { id: 'restoreStream'; options: { source: string; streams: string[]; existing?: 'replace' } }
-  | { id: 'copyStream'; options: { streams: string[]; renameTo: string; existing?: 'replace'; config?: JsonObject } }
+  | { id: 'restoreStream'; options: { source: string; streams: string[]; existing?: 'replace'; nextSequence?: string } }
+  | {
+      id: 'copyStream';
+      options: {
+        streams: string[];
+        renameTo: string;
+        existing?: 'replace';
+        nextSequence?: string;
+        config?: JsonObject;
+      };
+    }
   /**
    * Promotes a mirror: replaces its origin with a copy of the mirror under the name `as`, or promotes the mirror in
    * place if `as` is the mirror's own name.

@@ -194,6 +194,13 @@ export interface ReplacedStream {
   unverifiedCopy?: string;
   steps: ReplacementStep[];
   /**
+   * Upper bound for the time in which publishers were rejected, in seconds. It includes reading the restored stream back.
+   * Absent if the stream was not paused. A pause that has not ended is not counted; see `unfinished`.
+   */
+  pausedSeconds?: number;
+  /** The sequences that new messages get a second time. Absent if there are none, as with the option `nextSequence`. */
+  reusedSequences?: { first: string; last: string };
+  /**
    * Reasons why a message that arrived just before the deletion may be lost. Absent if the stream was first stopped
    * from receiving new messages.
    */
@@ -212,6 +219,8 @@ export interface RemovedFrom {
   outcome: 'removed' | 'failed' | 'cancelled' | 'unknown';
   /** Number of messages deleted, if the operation deletes messages. */
   messages?: number;
+  /** Time in which publishers were rejected while the stream still existed, in seconds. Absent if it was not paused. */
+  pausedSeconds?: number;
   /** Absolute path of the safety backup taken before the operation. */
   savedIn?: string;
   /**
@@ -256,6 +265,11 @@ export interface StreamRestoreResult {
   leftBehind: LeftBehind;
   /** Outcome for the existing stream. Present if a stream with this name was to be replaced. */
   replaced?: ReplacedStream;
+  /**
+   * Present if the stream's consuming clients need a restart, because it was replaced or has returned to its own context.
+   * Names the consumers that clients are known to have been reading from.
+   */
+  consumersInUse?: string[];
   /**
    * Warnings from the restore plan for a stream that was restored, for example that a copy still has active push
    * consumers, `republish` or message schedules. For a skipped stream, a warning if it is empty although its backup has

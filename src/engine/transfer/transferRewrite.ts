@@ -9,6 +9,7 @@ import { BackupError } from '../errors';
 import type { ArchiveSummary, StreamConfig } from '../model';
 import { bigintOf, textOf } from '../nats/api/replies';
 import type { TransferProgress } from '../progress';
+import { maxBigint } from '../util/bigintBounds';
 import { isServerTime, parseTimeToNanoseconds } from '../util/serverTime';
 import type { RewriteTask, RewriteTaskResult } from './threads/rewriteTask';
 import { openOriginal, type OriginalArchive } from './openOriginal';
@@ -87,14 +88,14 @@ function chooseConfig({ stream, config, sent }: RewriteTask, summary: ArchiveSum
  * server 2.9 does not save the sequences of messages without consumer interest. If no state has the time, uses that of
  * the last remaining message.
  */
-async function findLastMessage({ state }: RewriteTask, original: OriginalArchive): Promise<LastMessage> {
+async function findLastMessage({ state, changes }: RewriteTask, original: OriginalArchive): Promise<LastMessage> {
   const { lastSeq, declared = state ?? {} } = original.summary;
   const announcedSeq = bigintOf(declared['last_seq']);
   const time = textOf(declared['last_ts']);
   const isCurrent = announcedSeq >= lastSeq && announcedSeq <= highestSequence;
   const nanoseconds = isCurrent && isServerTime(time) ? parseTimeToNanoseconds(time) : 0n;
   return {
-    seq: isCurrent ? announcedSeq : lastSeq,
+    seq: maxBigint(isCurrent ? announcedSeq : lastSeq, changes.lastSeq ?? 0n),
     nanoseconds: nanoseconds > 0n ? nanoseconds : await original.readLastTimestamp(),
   };
 }

@@ -13,6 +13,7 @@ export type FieldName =
   | 'tags'
   | 'until'
   | 'filter'
+  | 'nextSequence'
   | 'outputs'
   | 'config';
 

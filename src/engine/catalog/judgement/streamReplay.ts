@@ -344,8 +344,11 @@ interface Change {
   isMissing?: boolean;
 }
 
-function endsLike(a: StreamSample, b: StreamSample): boolean {
-  return a.lastSeq === b.lastSeq && a.lastTime === b.lastTime;
+/** Returns whether a restored stream ends with the last message of a backup. It may have skipped later sequences. */
+function endsLike(backedUp: StreamSample, restored: StreamSample): boolean {
+  if (backedUp.lastTime !== restored.lastTime) return false;
+  const skipped = BigInt(restored.lastSeq) - BigInt(backedUp.lastSeq);
+  return skipped === 0n || (skipped > 0n && backedUp.lastTime !== undefined);
 }
 
 /** Returns whether release fe4dc63 or an earlier one recorded a state, so that the rules of that release apply to it. */

@@ -35,6 +35,8 @@ const maxConcurrentTailReads = 2;
 /** Poll interval and timeout for waiting on another client's snapshot. A server may never release a snapshot. */
 const busyPollIntervalMs = 1000;
 const busyTimeoutMs = 15 * 60_000;
+/** Time in which a server releases a snapshot that its client has aborted. */
+const abortedSnapshotTimeoutMs = 10_000;
 
 interface TakenSnapshot {
   saved: StreamBackup;
@@ -117,9 +119,12 @@ export class SnapshotTaker {
     earlier: EarlierAttempts,
   ): Promise<TakenSnapshot> {
     const name = backup.info.config.name;
-    const transfer = (attempt: SnapshotAttempt) =>
-      this.retryWhileBusy(name, () => this.transferSnapshot(backup.info, consumers, attempt));
     let { isRetry } = earlier;
+    // Publishers must not wait for another client's snapshot. Before a retry, the server may still be ending our own.
+    const getTimeoutMs = () =>
+      this.run.request.configBeforePause === undefined ? busyTimeoutMs : isRetry ? abortedSnapshotTimeoutMs : 0;
+    const transfer = (attempt: SnapshotAttempt) =>
+      this.retryWhileBusy(name, getTimeoutMs(), () => this.transferSnapshot(backup.info, consumers, attempt));
     const discard = () => {
       isRetry = true;
       return this.run.set.discardStream(name);
@@ -139,11 +144,10 @@ export class SnapshotTaker {
    * Runs the transfer, waiting for any snapshot by another run or client to finish. Servers before 2.15 allow only one
    * snapshot per stream at a time.
    */
-  private async retryWhileBusy<T>(stream: string, transfer: () => Promise<T>): Promise<T> {
+  private async retryWhileBusy<T>(stream: string, timeoutMs: number, transfer: () => Promise<T>): Promise<T> {
     const waitStartTime = performance.now();
     const shouldRetry = (error: unknown, attempts: number) => {
-      if (!isSnapshotInProgress(toBackupError(error)) || performance.now() - waitStartTime > busyTimeoutMs)
-        return false;
+      if (!isSnapshotInProgress(toBackupError(error)) || performance.now() - waitStartTime > timeoutMs) return false;
       const text = `The backup of stream ${stream} is waiting for another snapshot of the stream to finish.`;
       if (attempts === 1) this.run.emit({ kind: 'message', level: 'info', text });
       const emptyProgress = { bytes: 0, total: 0, archiveBytes: 0, chunks: 0 };
@@ -155,7 +159,7 @@ export class SnapshotTaker {
   }
 
   private async transferSnapshot(info: StreamInfo, consumers: boolean, attempt: SnapshotAttempt): Promise<Snapshot> {
-    const { settings, encryption, idleTimeoutMs } = this.run.request;
+    const { settings, encryption, idleTimeoutMs, configBeforePause } = this.run.request;
     const stream = info.config.name;
     const folder = await this.run.set.createStreamFolder(stream);
     // The first chunk immediately follows the snapshot response, so the first progress event marks the snapshot time.
@@ -170,7 +174,9 @@ export class SnapshotTaker {
       noConsumers: !consumers,
       idleTimeoutMs: idleTimeoutMs ?? defaultIdleTimeoutMs,
       imported: this.run.isApiImported,
-      isSmall: isSmallStream(info),
+      // A snapshot that outgrows its memory buffer starts again, which would prolong a pause.
+      isSmall: isSmallStream(info) && configBeforePause === undefined,
+      configBeforePause,
       shouldFlush: this.run.set.uploadStream === undefined,
       encryption,
       recordsSequences: this.context.recordsSequences,

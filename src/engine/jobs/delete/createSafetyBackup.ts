@@ -3,20 +3,23 @@ import { removeSet } from '../../backupSet/write/removeSet';
 import type { StreamObservation } from '../../catalog/judgement/records';
 import { recordObservations } from '../../catalog/recordObservations';
 import { BackupError, fromPlainError, isDamageCode } from '../../errors';
+import { isSnapshotInProgress } from '../../nats/api/serverTexts';
 import type { SafetyReason } from '../../results/recoveryResults';
 import { backup } from '../backup/backup';
+import type { BackupRequest } from '../backup/common/backupRequest';
 import { isRetryableSnapshotError } from '../backup/snapshotErrors';
 import type { RestoreRequest } from '../restore/plan/restorePlan';
 import { deploymentOf, type KnownServer } from '../run/knownServer';
 import type { OperationContext } from '../run/operationContext';
 import { openBackup, type OpenedBackup } from '../run/source/openBackup';
 import { assertKeyAvailable } from './assertKeyAvailable';
-import { DamagedStreamError } from './deletionErrors';
+import { DamagedStreamError, IncompleteBackupError, MustNotWaitError } from './deletionErrors';
 import { unusableSafetyBackupError } from './rollback';
 import type { ServerTarget } from './withApi';
 
 /** Options for the safety backup that precedes a deletion. */
-export interface SafetyBackupRequest extends ServerTarget, Pick<RestoreRequest, 'parallel'> {
+export interface SafetyBackupRequest
+  extends ServerTarget, Pick<RestoreRequest, 'parallel'>, Pick<BackupRequest, 'configBeforePause'> {
   /** Absolute path of the folder that receives the safety backup. */
   safetyFolder: string;
   /**
@@ -58,7 +61,7 @@ export async function createSafetyBackup(
   safety: SafetyReason,
   ctx: OperationContext,
 ): Promise<string> {
-  const { settings, safetyFolder: backupFolder, parallel, toolVersion } = request;
+  const { settings, safetyFolder: backupFolder, parallel, toolVersion, configBeforePause } = request;
   // A temporary backup needs no private key, because this process can decrypt it.
   if (safety !== 'copy') await assertKeyAvailable(stream, ctx);
   const fullBackupOptions = { data: true, consumers: true, checkMessages: false, keepPartial: false };
@@ -69,12 +72,15 @@ export async function createSafetyBackup(
     parallel,
     toolVersion,
     safety,
+    configBeforePause,
     ...fullBackupOptions,
   };
   const { directory, streams } = await backup(backupRequest, ctx);
   const [saved] = streams;
   if (saved?.error !== undefined) {
     const { code, message } = saved.error;
+    if (configBeforePause !== undefined && isSnapshotInProgress(fromPlainError(saved.error)))
+      throw new MustNotWaitError(stream, 'another client is taking a snapshot of it');
     const isIncomplete = directory !== undefined && isPartial(saved);
     if (isIncomplete) await removeSet(directory).catch(() => undefined);
     // The code of a damaged archive would blame the backup that the user wants to restore.
@@ -84,9 +90,11 @@ export async function createSafetyBackup(
         : isRetryableSnapshotError(fromPlainError(saved.error))
     )
       throw new DamagedStreamError(stream, saved.error);
-    if (code === 'cancelled' || code === 'notSupported') throw fromPlainError(saved.error);
-    const problem = isIncomplete ? 'is incomplete' : 'failed';
-    throw new BackupError(code, `The safety backup of stream ${stream} ${problem}. ${message}`, saved.error);
+    if (code === 'cancelled' || (code === 'notSupported' && !isIncomplete)) throw fromPlainError(saved.error);
+    const text = `The safety backup of stream ${stream} ${isIncomplete ? 'is incomplete' : 'failed'}. ${message}`;
+    // A timeout means that consumers did not respond, which has nothing to do with the messages.
+    const lacksMessages = code === 'changedMeanwhile' || (isIncomplete && code !== 'timeout');
+    throw new (lacksMessages ? IncompleteBackupError : BackupError)(code, text, saved.error);
   }
   if (saved?.compared === 'notCompared')
     throw unusableSafetyBackupError(stream, 'was not compared with the server', saved.notComparedBecause);

@@ -1,4 +1,3 @@
-import { setTimeout as delay } from 'node:timers/promises';
 import { BackupError, toBackupError } from '../../errors';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { type Emit } from '../../progress';
@@ -15,13 +14,7 @@ import { retryWhileUnavailable } from './retryWhileUnavailable';
 import { withApi, type ServerTarget } from './withApi';
 
 /**
- * Delay between replacing the stream's subjects with a placeholder subject and checking its last sequence. The server
- * still stores and acknowledges the messages that were already in its queue or its Raft log.
- */
-const settleDelayMs = 250;
-
-/**
- * Blocks publishers by replacing the stream's subjects with a placeholder subject, then deletes the stream if it still
+ * Blocks publishers with `pause`, unless it has already started, then deletes the stream if it still
  * matches `before`. If the stream is not deleted, the caller must restore its subjects.
  *
  * @returns False if the stream has changed.
@@ -37,10 +30,9 @@ export async function deleteStreamIfUnchanged(
   const { name } = before.info.config;
   return await withDeleteLock(target, name, ctx, async (api) => {
     // Replacing the subjects sends the entire configuration, which would undo any change made since the backup.
-    if (!(await isStreamUnchanged(api, before.info, await api.streamInfo(name)))) return false;
+    if (!(await isStreamUnchanged(api, before.info, await api.streamInfo(name), pause.config))) return false;
     throwIfAborted(ctx.signal, `Deleting stream ${name}`);
     await pause.start(api);
-    if (pause.state === 'paused') await delay(settleDelayMs);
     const currentFingerprint = await readFingerprint(api, name);
     // A replica without a leader may report an old sequence.
     const leaderlessError = leaderlessStreamError(currentFingerprint.info);

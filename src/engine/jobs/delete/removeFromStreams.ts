@@ -6,6 +6,7 @@ import type { OperationContext } from '../run/operationContext';
 import { withoutStreamIdentity, deleteStream, withDeleteLock } from './deleteStreamIfUnchanged';
 import { DeletionUnknownError } from './deletionErrors';
 import { removeWithinStream, type InStreamRemoval } from './removeWithinStream';
+import { backUpAndDelete } from './backUpAndDelete';
 import { SafeDeletion } from './safeDeletion';
 import { recordStreamChanges, type SafetyBackupRequest } from './createSafetyBackup';
 import { withApi } from './withApi';
@@ -66,8 +67,8 @@ async function removeFromStream(request: RemoveRequest, name: string, ctx: Opera
     const server =
       request.server ??
       (await withApi(request, ctx.signal, async (api) => identifyServer(api, [await api.streamInfo(name)])));
-    deletion = new SafeDeletion({ ...request, server }, name, undefined, ctx);
-    await deletion.backUpAndDelete();
+    deletion = new SafeDeletion({ ...request, server }, name, 'delete', ctx);
+    await backUpAndDelete(deletion);
     await deletion.end();
     await recordDeletion(server, deletion.original);
     return { name, outcome: 'removed', ...deletion.report };

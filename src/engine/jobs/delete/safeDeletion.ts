@@ -1,94 +1,47 @@
-import { removeSet } from '../../backupSet/write/removeSet';
-import { hasPlaceholderSubject, createPlaceholderSubjectError } from '../../config/names/pausedSubject';
 import { BackupError, toBackupError, toPlainError } from '../../errors';
-import type { StreamConfig, StreamInfo } from '../../model';
+import type { StreamInfo } from '../../model';
 import type { ReplacedStream, ReplacementStep } from '../../results/runResults';
-import { neverAborted, throwIfAborted } from '../../util/async/abort';
-import { optionName } from '../../util/userTerms';
+import { neverAborted } from '../../util/async/abort';
 import { isUnusedStream, stopCreatorAdvice } from '../run/emptyStreams';
-import { assertSameServer, assertSameStream, type KnownServer } from '../run/knownServer';
+import { assertSameServer, type KnownServer } from '../run/knownServer';
 import type { OperationContext } from '../run/operationContext';
 import { withoutStreamIdentity, deleteStreamIfUnchanged, withDeleteLock } from './deleteStreamIfUnchanged';
-import { DamagedStreamError, DeletionPendingError, DeletionUnknownError } from './deletionErrors';
+import { DeletionPendingError, DeletionUnknownError } from './deletionErrors';
 import { deleteLostStream, type LossJustification } from './deleteLostStream';
 import { IntakePause, restoreOriginalSubjects } from './intake/intakePause';
-import { storesAdvisories, storesApiTraffic } from './intake/ownAdvisories';
 import type { OriginalStream, Replacement } from '../operations/record/operationRecord';
 import { RecordedOperation } from '../operations/record/recordedOperation';
-import { createSafetyBackup, type SafetyBackupRequest } from './createSafetyBackup';
-import { readFingerprint, type StreamFingerprint } from './intake/streamFingerprint';
+import type { SafetyBackupRequest } from './createSafetyBackup';
+import type { StreamFingerprint } from './intake/streamFingerprint';
 import { retryWhileUnavailable } from './retryWhileUnavailable';
-import { assertRollbackPossible } from './rollback';
-import { removeUnverifiedCopy, saveUnverifiedCopy } from './saveUnverifiedCopy';
 import { withApi } from './withApi';
-import type { PlannedStream } from '../restore/plan/restorePlan';
-
-/** Maximum number of safety backups of a stream that keeps changing. */
-const maxAttempts = 3;
 
 /**
- * Deletes one stream so that the deletion can be rolled back, even after the process is killed. If a delete method
- * succeeds, the caller must call {@link end} or {@link interrupt}. A delete method that throws has already called one
- * of them.
+ * Deletes one stream so that the deletion can be rolled back, even after the process is killed. After
+ * `backUpAndDelete`, {@link deleteEmptyStream} or {@link deleteWithoutBackup}, the caller must call {@link end} or
+ * {@link interrupt}. If one of them throws, it has already done so.
  */
 export class SafeDeletion {
   readonly steps: ReplacementStep[] = [];
   /** The fields that the deletion contributes to the operation's result. */
-  readonly report: Pick<ReplacedStream, 'savedIn' | 'unverifiedCopy' | 'wasEmpty' | 'warnings' | 'unfinished'> = {};
-  /** The stream as it was last read. Undefined for a lost stream. */
+  readonly report: Pick<
+    ReplacedStream,
+    'savedIn' | 'unverifiedCopy' | 'wasEmpty' | 'warnings' | 'unfinished' | 'pausedSeconds'
+  > = {};
+  /** The stream as it was last read, with its own subjects. Undefined for a lost stream. */
   original: StreamInfo | undefined;
-  /** The planned restore of the latest safety backup. */
-  plannedRollback: PlannedStream | undefined;
+  /** Names of the consumers that clients were reading from before the deletion. */
+  consumersInUse: string[] = [];
   private operation: RecordedOperation | undefined;
+  private pause: IntakePause | undefined;
 
-  /**
-   * Prepares the deletion of one stream. Sends no request.
-   *
-   * @param planReplacement Returns the backup that is restored afterward, if any. Receives each safety backup or
-   * unverified copy, and throws to prevent the deletion.
-   */
+  /** Prepares the deletion of one stream. Sends no request. */
   constructor(
-    private readonly request: SafetyBackupRequest & { server: KnownServer },
-    private readonly stream: string,
-    private readonly planReplacement: ((savedIn: string) => Promise<Replacement>) | undefined,
-    private readonly ctx: OperationContext,
+    readonly request: SafetyBackupRequest & { server: KnownServer },
+    readonly stream: string,
+    readonly kind: 'replace' | 'delete',
+    readonly ctx: OperationContext,
   ) {}
-
-  /**
-   * Creates a safety backup, blocks publishers and deletes the stream. Retries if the stream changed after the backup.
-   *
-   * @param acceptDamage If present, a damaged stream is saved as an unverified copy, and deleted if this function returns
-   * true for the copy's folder.
-   */
-  async backUpAndDelete(acceptDamage?: (copy: string) => Promise<boolean>): Promise<void> {
-    const { request, stream, ctx } = this;
-    for (let attempt = 1; ; attempt += 1) {
-      throwIfAborted(ctx.signal, `Deleting stream ${stream}`);
-      const before = await withApi(request, ctx.signal, (api) => readFingerprint(api, stream));
-      // Check only unreplicated streams. The replicas of a restored stream report different creation times (2.15.2),
-      // and the safety backup protects against deleting the wrong stream.
-      if ((before.info.config.num_replicas ?? 1) === 1) assertSameStream(request.server, before.info);
-      if (hasPlaceholderSubject(before.info.config)) throw createPlaceholderSubjectError(stream);
-      const [folder, replacement] = await this.step('backUp', async () => {
-        const saved = await this.backUp(acceptDamage);
-        return [saved, await this.planReplacement?.(saved)] as const;
-      });
-      this.original = before.info;
-      const pause = new IntakePause(before.info.config);
-      if (await this.step('delete', () => this.pauseAndDelete(before, pause, replacement))) return;
-      // Remove the outdated backup, because a busy stream would otherwise leave several behind.
-      if (this.report.savedIn === undefined) await removeUnverifiedCopy(folder);
-      else await removeSet(folder).catch(() => undefined);
-      delete this.report.savedIn;
-      delete this.report.unverifiedCopy;
-      if (attempt === maxAttempts) throw keepsChangingError(before.info.config);
-      ctx.emit({
-        kind: 'message',
-        level: 'info',
-        text: `Stream ${stream} changed during its safety backup. Retrying.`,
-      });
-    }
-  }
 
   /**
    * Blocks publishers and deletes a stream that has never held a message, without a safety backup. Fails if the stream
@@ -98,9 +51,10 @@ export class SafeDeletion {
    */
   async deleteEmptyStream(planned: StreamFingerprint, replacement: Replacement, isConfirmed: boolean): Promise<void> {
     const { request, stream, ctx } = this;
-    this.original = planned.info;
+    const pause = new IntakePause(planned.info.config, { isRequired: !isConfirmed });
     await this.step('delete', async () => {
-      if (await this.pauseAndDelete(planned, new IntakePause(planned.info.config, !isConfirmed), replacement)) return;
+      if (await this.runRecorded(planned.info, pause, replacement, () => this.deleteIfUnchanged(planned, pause)))
+        return;
       const current = await withApi(withoutStreamIdentity(request, stream), ctx.signal, (api) =>
         api.streamInfo(stream),
       );
@@ -140,6 +94,9 @@ export class SafeDeletion {
 
   /** Removes the record of an operation that is finished or rolled back. */
   async end(): Promise<void> {
+    const { pause, report } = this;
+    if (pause?.state === 'paused') report.pausedSeconds = (report.pausedSeconds ?? 0) + pause.seconds;
+    this.pause = undefined;
     await this.operation?.end();
   }
 
@@ -149,45 +106,29 @@ export class SafeDeletion {
     await this.operation?.interrupt();
   }
 
-  /** Saves the stream, and returns the folder of its safety backup or of an unverified copy that the user accepted. */
-  private async backUp(acceptDamage: ((copy: string) => Promise<boolean>) | undefined): Promise<string> {
-    const { request, stream, ctx } = this;
-    try {
-      const reason = this.planReplacement === undefined ? 'delete' : 'replace';
-      this.report.savedIn = await createSafetyBackup(request, stream, reason, ctx);
-    } catch (thrown) {
-      if (!(thrown instanceof DamagedStreamError) || acceptDamage === undefined) throw thrown;
-      const copy = await saveUnverifiedCopy(request, stream, ctx);
-      this.report.unverifiedCopy = copy;
-      if (!(await acceptDamage(copy))) throw damageNotAcceptedError(thrown);
-      const text = `Stream ${stream} has no safety backup, so its replacement cannot be rolled back. Its unverified copy is ${copy}`;
-      ctx.emit({ kind: 'message', level: 'warning', text });
-      return copy;
-    }
-    this.plannedRollback = await assertRollbackPossible(request, this.report.savedIn, stream, ctx);
-    return this.report.savedIn;
+  /** Adds the safety backup to a record that was written before it. Throws if the record cannot be written. */
+  async recordSafetyBackup(replacement: Replacement | undefined): Promise<void> {
+    await this.operation?.addBackups(this.report.savedIn, replacement);
   }
 
-  private async beginRecord(replacement: Replacement | undefined, original?: OriginalStream): Promise<void> {
-    const { stream } = this;
-    const { safetyFolder, settings, server } = this.request;
-    this.operation = await RecordedOperation.begin(safetyFolder, {
-      kind: replacement === undefined ? 'delete' : 'replace',
-      context: settings.context,
-      stream,
-      server,
-      ...(original && { original }),
-      ...(replacement && { replacement }),
-    });
+  /** Deletes the stream if it still matches `before`. Call this only within {@link runRecorded}. */
+  async deleteIfUnchanged(before: StreamFingerprint, pause: IntakePause): Promise<boolean> {
+    this.original = { ...before.info, config: pause.original };
+    this.consumersInUse = before.consumersInUse;
+    return await deleteStreamIfUnchanged(this.request, before, pause, this.ctx);
   }
 
-  /** Returns false if the stream no longer matches `before`. It then exists with its own subjects. */
-  private async pauseAndDelete(
-    before: StreamFingerprint,
+  /**
+   * Records the operation, and runs an attempt that starts `pause` and deletes the stream. If the attempt returns false
+   * or throws, the stream gets its own subjects back.
+   */
+  async runRecorded(
+    { created, config }: StreamInfo,
     pause: IntakePause,
     replacement: Replacement | undefined,
+    attempt: () => Promise<boolean>,
   ): Promise<boolean> {
-    const { created, config } = before.info;
+    this.pause = pause;
     const { savedIn } = this.report;
     await this.beginRecord(replacement, {
       created,
@@ -197,7 +138,7 @@ export class SafeDeletion {
     });
     let isDeleted: boolean;
     try {
-      isDeleted = await deleteStreamIfUnchanged(this.request, before, pause, this.ctx);
+      isDeleted = await attempt();
     } catch (thrown) {
       // A server that has been unreachable for a minute cannot restore the subjects either.
       const isUnreachable = thrown instanceof DeletionUnknownError && !(thrown instanceof DeletionPendingError);
@@ -212,6 +153,19 @@ export class SafeDeletion {
     if (pause.warnings.length > 0) this.report.warnings = pause.warnings;
     for (const text of pause.warnings) this.ctx.emit({ kind: 'message', level: 'warning', text });
     return true;
+  }
+
+  private async beginRecord(replacement: Replacement | undefined, original?: OriginalStream): Promise<void> {
+    const { stream } = this;
+    const { safetyFolder, settings, server } = this.request;
+    this.operation = await RecordedOperation.begin(safetyFolder, {
+      kind: this.kind,
+      context: settings.context,
+      stream,
+      server,
+      ...(original && { original }),
+      ...(replacement && { replacement }),
+    });
   }
 
   /**
@@ -258,30 +212,12 @@ export class SafeDeletion {
   }
 }
 
-function damageNotAcceptedError({ message }: DamagedStreamError): BackupError {
-  const text =
-    `${message} The backup that you are restoring is intact. A replace would keep only an unverified copy of the ` +
-    `stream, which may not be restorable. To accept that, specify the stream in the option ${optionName('acceptDamaged')}.`;
-  return new BackupError('confirmationRequired', text, { option: 'acceptDamaged' });
-}
-
 function emptyStreamChangedError(planned: StreamInfo, current: StreamInfo): BackupError {
   const prefix = `Stream ${planned.config.name} was not replaced, because`;
   const text = !isUnusedStream(current)
-    ? `${prefix} it has received a message since the plan was created. Stop its publishers, then replace it with a safety backup.`
+    ? `${prefix} it has received a message since the plan was created. Replace it with a safety backup.`
     : planned.created === current.created
       ? `${prefix} its settings or consumers have changed since the plan was created. ${stopCreatorAdvice}`
       : `${prefix} another client has recreated it since the plan was created. ${stopCreatorAdvice}`;
-  return new BackupError('changedMeanwhile', text);
-}
-
-function keepsChangingError(config: StreamConfig): BackupError {
-  const advice =
-    storesAdvisories(config) || storesApiTraffic(config)
-      ? 'The stream stores JetStream API traffic or advisories, which a backup also causes. Change its subjects to an unused one'
-      : 'Stop the clients that publish to it or change it';
-  const text =
-    `The messages, configuration or consumers of stream ${config.name} changed during each of ${maxAttempts} safety backups. ` +
-    `${advice}, then try again.`;
   return new BackupError('changedMeanwhile', text);
 }

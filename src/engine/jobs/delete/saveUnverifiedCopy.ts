@@ -25,7 +25,7 @@ export async function saveUnverifiedCopy(
   stream: string,
   ctx: OperationContext,
 ): Promise<string> {
-  const { settings, safetyFolder } = request;
+  const { settings, safetyFolder, configBeforePause } = request;
   const recipients = await readKeys(ctx.keyring, 'safetyRecipients');
   const encryption = recipients.length === 0 ? undefined : { recipients, isTemporary: false };
   const name = `${formatSetFolderName(new Date())}-${assignStreamFileNameParts([stream]).get(stream) ?? ''}`;
@@ -44,6 +44,7 @@ export async function saveUnverifiedCopy(
                 stream,
                 folder,
                 encryption,
+                configBeforePause,
                 noConsumers: false,
                 idleTimeoutMs: defaultIdleTimeoutMs,
                 ...sizes,

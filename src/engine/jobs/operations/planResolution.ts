@@ -12,6 +12,7 @@ import { planRestore } from '../restore/plan/planRestore';
 import type { RestorePlan, RestoreRequest } from '../restore/plan/restorePlan';
 import { verifySources } from '../restore/plan/verifySources';
 import { parseMessageFilter } from '../restore/rewrite/messageFilter';
+import type { NextSequence } from '../restore/rewrite/nextSequence';
 import { assertSameServer, identifyServer, omitStreamFromIdentity, type KnownServer } from '../run/knownServer';
 import { findStreamWithLeader } from '../delete/intake/intakePause';
 import { planIntakeWarnings } from '../delete/intake/intakeWarnings';
@@ -25,7 +26,7 @@ import { withApi } from '../delete/withApi';
 import { resolutionsOf, type Resolution } from './resolutionsOf';
 import { planLimitReset, type LimitReset } from './limitReset';
 
-export interface ResolutionRequest extends Omit<SafetyBackupRequest, 'server'> {
+export interface ResolutionRequest extends Omit<SafetyBackupRequest, 'server'>, Pick<RestoreRequest, 'nextSequence'> {
   /** Absolute path of the operation's folder. */
   folder: string;
   resolution: Resolution;
@@ -61,7 +62,8 @@ export async function planResolution(request: ResolutionRequest, ctx: OperationC
     const limitReset = await withApi(request, ctx.signal, (api) => planLimitReset(api, operation));
     return { operation, limitReset, deletesStream: false, warnings: limitReset.warnings };
   }
-  if (!resolutionsOf(operation).includes(resolution)) throw noSafetyBackupError(operation);
+  if (!resolutionsOf(operation).includes(resolution))
+    throw resolution === 'finish' ? nothingToFinishError(operation) : noSafetyBackupError(operation);
   const found = await withApi(request, ctx.signal, (api) => findOriginalStream(api, operation));
   const originalField = found && { original: { server: found.server, isPaused: found.isPaused } };
   if (found !== undefined && resolution === 'rollBack')
@@ -124,9 +126,22 @@ async function findOriginalStream(
   };
 }
 
-function noSafetyBackupError({ stream, original }: UnfinishedOperation): BackupError {
-  const text = `Cannot roll back: stream ${stream} was ${original === undefined ? 'lost' : 'empty or damaged'} and has no safety backup. Finish replacing it instead.`;
+function nothingToFinishError({ stream }: UnfinishedOperation): BackupError {
+  const text = `Cannot finish: the operation on stream ${stream} ended before its safety backup was complete. Roll it back, then start it again.`;
   return new BackupError('notSupported', text);
+}
+
+function noSafetyBackupError({ stream, original }: UnfinishedOperation): BackupError {
+  const text = `Cannot roll back: stream ${stream} was ${original === undefined ? 'lost' : 'empty, damaged or deleted by another client'} and has no safety backup. Finish replacing it instead.`;
+  return new BackupError('notSupported', text);
+}
+
+/** Returns the number that the user specified, or else the recorded one. The stream may have passed that since. */
+function chooseNextSequence(
+  requested: NextSequence | undefined,
+  recorded: string | undefined,
+): NextSequence | undefined {
+  return recorded === undefined || requested?.isExact === true ? requested : { seq: BigInt(recorded), isExact: false };
 }
 
 /** Returns the restore that a resolution needs. Finishing a deletion needs none. */
@@ -135,9 +150,10 @@ function buildResolutionRestoreRequest(
   operation: UnfinishedOperation,
 ): RestoreRequest | undefined {
   const { stream, original, replacement } = operation;
+  const nextSequence = chooseNextSequence(request.nextSequence, replacement?.nextSequence);
   if (request.resolution === 'rollBack') {
     if (original?.savedIn === undefined) throw noSafetyBackupError(operation);
-    return { ...buildRollbackRequest(request, original.savedIn, stream), existing: 'replace' };
+    return { ...buildRollbackRequest(request, original.savedIn, stream), existing: 'replace', nextSequence };
   }
   if (replacement === undefined) return undefined;
   const filter = parseMessageFilter(replacement.until, replacement.subjects, { until: 'until', subjects: 'subjects' });
@@ -148,6 +164,7 @@ function buildResolutionRestoreRequest(
     inactive: replacement.inactive === true,
     renameBuckets: replacement.renameBuckets === true,
     cleanUp: [stream],
+    nextSequence,
     ...(filter && { filter }),
     ...(replacement.stream === stream ? {} : { renameTo: stream }),
   };

@@ -6,6 +6,8 @@ import { withApi } from '../delete/withApi';
 import type { ReplaceRequest } from '../replace/replaceStream';
 import { planRestore } from '../restore/plan/planRestore';
 import { discardRestorePlan, type PlannedStream, type RestorePlan } from '../restore/plan/restorePlan';
+import { autoNextSequence } from '../restore/rewrite/nextSequence';
+import { describeClientRestart } from '../run/clientRestart';
 import { identifyServer, type KnownServer } from '../run/knownServer';
 import type { OperationContext } from '../run/operationContext';
 import { assertCanRollBack } from './assertCanRollBack';
@@ -22,6 +24,8 @@ export interface PointInTimePlan {
   kept: number;
   dropped: number;
   firstDroppedSeq: bigint;
+  /** Whether the stream is still receiving messages, so that a rollback will drop more than `dropped`. */
+  isGrowing: boolean;
   warnings: string[];
 }
 
@@ -48,7 +52,7 @@ export async function planPointInTime(request: PointInTimeRequest, ctx: Operatio
   try {
     const temporary = { ...request, server, safetyFolder: folder.path };
     const source = await createSafetyBackup(temporary, request.stream, 'copy', ctx);
-    const { plan, summary } = await planCut(request, source, ctx);
+    const { plan, summary } = await planCut(request, source, false, ctx);
     await discardRestorePlan(plan);
     return summary;
   } finally {
@@ -68,10 +72,13 @@ export async function checkLiveStream(request: PointInTimeRequest, signal: Abort
 /**
  * Plans the replace of a stream with its backup in `source`, up to the requested point. The caller must run or discard
  * the plan.
+ *
+ * @param isPaused Whether the caller has recorded the operation and paused the stream. The plan then reports neither.
  */
 export async function planCut(
   { stream, until, ...target }: PointInTimeRequest,
   source: string,
+  isPaused: boolean,
   ctx: OperationContext,
 ): Promise<PlannedCut> {
   const filter = { until };
@@ -83,9 +90,11 @@ export async function planCut(
     overrides: {},
     cleanUp: [stream],
     filter,
+    nextSequence: autoNextSequence,
     isRollback: true,
   };
-  const plan = await planRestore(request, ctx);
+  const { safetyFolder, ...options } = request;
+  const plan = await planRestore(isPaused ? options : { ...options, safetyFolder }, ctx);
   try {
     const [planned] = plan.streams;
     if (planned?.error !== undefined) throw new BackupError(planned.error.code, planned.error.message, planned.error);
@@ -103,8 +112,15 @@ export async function planCut(
       ...describeDeletionGuards(upload.config),
       ...planned.warnings,
       ...(planned.expected.consumers > 0 ? [redeliveryWarning] : []),
-    ];
-    return { request, plan, planned, summary: { server: plan.server, ...filtered, firstDroppedSeq, warnings } };
+      describeClientRestart([planned]) ?? [],
+    ].flat();
+    const isGrowing = upload.rewritten?.changes.lastSeq !== undefined;
+    return {
+      request,
+      plan,
+      planned,
+      summary: { server: plan.server, ...filtered, firstDroppedSeq, isGrowing, warnings },
+    };
   } catch (error) {
     await discardRestorePlan(plan);
     throw error;

@@ -1,8 +1,8 @@
-import { removeSet } from '../../backupSet/write/removeSet';
 import { BackupError, toBackupError } from '../../errors';
 import { assertWritable } from '../../nats/connection/readOnly';
 import type { RestoreResult, StreamRestoreResult } from '../../results/runResults';
 import { countOf } from '../../util/text/countOf';
+import { backUpAndDelete, discardSafetyBackup, type SavedStream } from '../delete/backUpAndDelete';
 import { SafeDeletion } from '../delete/safeDeletion';
 import { withApi } from '../delete/withApi';
 import { createStabilityCheck } from '../replace/createStabilityCheck';
@@ -53,28 +53,28 @@ export async function rollBackToPoint(request: RollBackRequest, ctx: OperationCo
   const discardCut = () => discardRestorePlan({ streams: cut === undefined ? [] : [cut.planned] });
   const awaitStableCluster = createStabilityCheck(target, ctx);
   const space = new ReplacementSpace(target, stream, ctx);
-  const planReplacement = async (savedIn: string) => {
+  const planReplacement = async ({ folder, rollback, isPaused }: SavedStream) => {
     await discardCut();
-    cut = await planCut(target, savedIn, ctx);
+    cut = await planCut(target, folder, isPaused, ctx);
     const { plan, planned, summary } = cut;
     if (summary.dropped > maxDropped) throw moreMessagesError(stream, summary.dropped - maxDropped);
-    await awaitStableCluster(planned);
+    await awaitStableCluster(planned, isPaused);
     if (planned.needsPlacementProbe === true) await withApi(target, ctx.signal, (api) => probePlacement(api, planned));
-    await space.checkSafetyBackup(planned, deletion.plannedRollback);
-    return buildReplacement(plan, planned);
+    await space.checkSafetyBackup(planned, rollback);
+    return buildReplacement(cut.request, plan, planned);
   };
-  const deletion = new SafeDeletion(target, stream, planReplacement, ctx);
+  const deletion = new SafeDeletion(target, stream, 'replace', ctx);
   const toResult = (result: StreamRestoreResult) => ({
     streams: [result],
     seconds: (performance.now() - startTime) / 1000,
   });
   try {
     await space.checkEstimate();
-    await deletion.backUpAndDelete();
+    await backUpAndDelete(deletion, { planReplacement });
   } catch (thrown) {
     await discardCut();
     // After any other failure, the server may have lost the stream, so its backup is kept.
-    if (thrown instanceof DeclinedCutError) await removeSafetyBackup(deletion);
+    if (thrown instanceof DeclinedCutError) await discardSafetyBackup(deletion);
     const failed = reportFailedDeletion(
       deletion,
       createRejectedStream(stream, toBackupError(thrown)),
@@ -83,21 +83,20 @@ export async function rollBackToPoint(request: RollBackRequest, ctx: OperationCo
     );
     const summary = cut?.summary;
     const hasGrown = summary !== undefined && summary.dropped > maxDropped;
-    return { ...toResult(failed), ...(hasGrown && { newPlan: { ...summary, server: target.server } }) };
+    return {
+      ...toResult(failed),
+      ...(hasGrown && { newPlan: { ...summary, server: target.server, isGrowing: true } }),
+    };
   }
   if (cut === undefined) throw new BackupError('internal', `Stream ${stream} was deleted without a plan.`);
   const plan = { ...cut.plan, server: target.server };
   return toResult(await restoreDeletedStream(cut.request, plan, cut.planned, deletion, ctx).finally(discardCut));
 }
 
-/** Removes the safety backup of a stream that is unchanged, so that repeated attempts do not fill the disk. */
-async function removeSafetyBackup({ report }: SafeDeletion): Promise<void> {
-  if (report.savedIn === undefined) return;
-  await removeSet(report.savedIn).catch(() => undefined);
-  delete report.savedIn;
-}
-
 function moreMessagesError(stream: string, count: number): BackupError {
   const text = `Rolling back stream ${stream} would now drop ${countOf(count, 'more message')} than were confirmed.`;
-  return new DeclinedCutError('changedMeanwhile', `${text} Stop the clients that publish to it, then try again.`);
+  return new DeclinedCutError(
+    'changedMeanwhile',
+    `${text} Stop the clients that publish to it or allow more, then try again.`,
+  );
 }

@@ -90,7 +90,7 @@ function assessRestoreLeftover({ name, lastVerifiedBackup }: SeenStream, left: L
       left.restore === undefined ? 'If you are sure that a restore failed, clean up the stream' : 'Clean up the stream';
     return { verdict: 'leftByRestore', why: `${seen} ${advice} to free the name.`, command };
   }
-  const options = { source: backup.directory, streams: [name], existing: 'replace' as const };
+  const options = { source: backup.directory, streams: [name], existing: 'replace' as const, nextSequence: 'auto' };
   const why = `${seen} Replace the stream with the backup from ${backup.takenAt}.`;
   return { verdict: 'leftByRestore', why, command: { id: 'restoreStream', options } };
 }
@@ -104,7 +104,7 @@ function assessReset(stream: SeenStream, streamsByName: ReadonlyMap<string, Seen
   if (backup?.reset === undefined) return undefined;
   const why = describeReset(backup) + describeSalvage(name, backup) + describeMirrorAhead(stream, streamsByName);
   if (backup.isDamaged) return { verdict: 'behindBackup', why };
-  const options = { source: backup.directory, streams: [name], existing: 'replace' as const };
+  const options = { source: backup.directory, streams: [name], existing: 'replace' as const, nextSequence: 'auto' };
   return { verdict: 'behindBackup', why, command: { id: 'restoreStream', options } };
 }
 

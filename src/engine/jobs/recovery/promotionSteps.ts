@@ -185,7 +185,10 @@ function buildRemoteFailbackSteps({ origin }: SeenMirror, as: string): GuidedSte
     {
       text: `Copy ${as} to the context of ${origin}, replacing the existing stream.`,
       why: 'The existing stream is backed up first. Messages that were never mirrored will exist only in that safety backup.',
-      command: { id: 'copyStream', options: { streams: [as], renameTo: origin, existing: 'replace' } },
+      command: {
+        id: 'copyStream',
+        options: { streams: [as], renameTo: origin, existing: 'replace', nextSequence: 'auto' },
+      },
       between: 'toOrigin',
     },
     { text: `Switch publishers and clients back to the servers of ${origin}.` },

@@ -4,6 +4,7 @@ import { isRecentlyActiveReplica, offlineDetectionTimeoutMs } from '../../nats/c
 import { mayBeRestoreLeftover } from '../../nats/cluster/replicaProblem';
 import { joinNames } from '../../util/text/joinNames';
 import { poll } from '../../util/async/retry';
+import { MustNotWaitError } from '../delete/deletionErrors';
 import { withApi, type ServerTarget } from '../delete/withApi';
 import { probePlacement } from '../restore/plan/probePlacement';
 import type { PlannedStream } from '../restore/plan/restorePlan';
@@ -18,16 +19,17 @@ const pollIntervalMs = 500;
  * no reply, and the other servers create the stream empty (all versions).
  *
  * The function does not wait for a stream that stays without a leader, because its deletion fails anyway. It throws
- * `cancelled`, or the error of {@link probePlacement} if a server has gone offline.
+ * `cancelled`, or the error of {@link probePlacement} if a server has gone offline. If the stream is paused, it throws
+ * {@link MustNotWaitError} instead of waiting.
  */
 export function createStabilityCheck(
   target: ServerTarget,
   ctx: OperationContext,
-): (planned: PlannedStream) => Promise<void> {
+): (planned: PlannedStream, isPaused?: boolean) => Promise<void> {
   const silentSince = new Map<string, number>();
-  return async (planned) => {
+  return async (planned, isPaused = false) => {
     if (planned.isReplicated !== true) return;
-    await withApi(target, ctx.signal, (api) => awaitStableReplicas(api, planned, silentSince, ctx));
+    await withApi(target, ctx.signal, (api) => awaitStableReplicas(api, planned, silentSince, isPaused, ctx));
   };
 }
 
@@ -36,6 +38,7 @@ async function awaitStableReplicas(
   api: JetStreamApi,
   planned: PlannedStream,
   silentSince: Map<string, number>,
+  isPaused: boolean,
   ctx: OperationContext,
 ): Promise<void> {
   const { name } = planned;
@@ -49,6 +52,7 @@ async function awaitStableReplicas(
       for (const server of silent) silentSince.set(server, silentSince.get(server) ?? now);
       // A server that is silent for longer than a cluster needs to report it offline is running, but lacks its replica.
       if (silent.every((server) => now - (silentSince.get(server) ?? now) > offlineDetectionTimeoutMs)) return true;
+      if (isPaused) throw new MustNotWaitError(name, `${joinNames(silent)} stopped responding`);
       const text =
         `Waiting for ${joinNames(silent)} to respond or to be reported offline, which takes up to 4 minutes after a crash. ` +
         `Until then, the cluster could assign the restore of stream ${name} to a server that is down.`;

@@ -8,6 +8,7 @@ import { deleteLostStream } from '../delete/deleteLostStream';
 import { deleteStream, deleteStreamIfUnchanged, withDeleteLock } from '../delete/deleteStreamIfUnchanged';
 import { IntakePause, restoreOriginalSubjects } from '../delete/intake/intakePause';
 import { readFingerprint, type StreamFingerprint } from '../delete/intake/streamFingerprint';
+import { backUpAndDelete } from '../delete/backUpAndDelete';
 import { SafeDeletion } from '../delete/safeDeletion';
 import { withApi } from '../delete/withApi';
 import type { PlannedUpload } from '../restore/plan/restorePlan';
@@ -51,8 +52,8 @@ export async function removeHalfCreatedStream(
     const text = `Stream ${name} exists, and was kept because it has messages, consumers or subjects that are not from the backup.`;
     throw new BackupError('streamExists', text);
   }
-  const deletion = new SafeDeletion(target, name, undefined, ctx);
-  await deletion.backUpAndDelete();
+  const deletion = new SafeDeletion(target, name, 'delete', ctx);
+  await backUpAndDelete(deletion);
   await deletion.end();
   return deletion.report.savedIn;
 }

@@ -15,6 +15,8 @@ import {
 import { ServerMismatchError } from '../run/knownServer';
 import { withoutStreamIdentity } from '../delete/deleteStreamIfUnchanged';
 import type { Replacement } from '../operations/record/operationRecord';
+import { backUpAndDelete, type SavedStream } from '../delete/backUpAndDelete';
+import { findReusedSequences } from '../restore/rewrite/nextSequence';
 import { SafeDeletion } from '../delete/safeDeletion';
 import { recordStreamChanges, type SafetyBackupRequest } from '../delete/createSafetyBackup';
 import { withApi } from '../delete/withApi';
@@ -22,6 +24,7 @@ import type { StreamObservation } from '../../catalog/judgement/records';
 import { createChangeObservations } from '../../catalog/recordObservations';
 import { encodeArchiveSample } from '../../catalog/streamSample';
 import type { OperationContext } from '../run/operationContext';
+import { continueSequences } from './continueSequences';
 import { createStabilityCheck } from './createStabilityCheck';
 import { rollBackReplacement } from './rollBackReplacement';
 import { ReplacementSpace } from './replacementSpace';
@@ -40,16 +43,19 @@ export async function replaceStream(
 ): Promise<StreamRestoreResult> {
   const { name } = planned;
   const target = { ...request, server: plan.server };
-  const replacement = buildReplacement(plan, planned);
+  const replacement = buildReplacement(request, plan, planned);
   const awaitStableCluster = createStabilityCheck(target, ctx);
   const space = new ReplacementSpace(target, name, ctx);
-  const planReplacement = async (): Promise<Replacement> => {
+  let continued = planned;
+  const planReplacement = async ({ lastSeq, rollback, isPaused }: SavedStream) => {
+    continued = await continueSequences(plan, continued, { next: request.nextSequence, liveLastSeq: lastSeq }, ctx);
     // A server can crash during the safety backup too.
-    await awaitStableCluster(planned);
-    await space.checkSafetyBackup(planned, deletion.plannedRollback);
-    return replacement;
+    await awaitStableCluster(continued, isPaused);
+    await space.checkSafetyBackup(continued, rollback);
+    return buildReplacement(request, plan, continued);
   };
-  const deletion = new SafeDeletion(target, name, planReplacement, ctx);
+  const acceptDamage = (copy: string) => isDamageAccepted(request, name, copy);
+  const deletion = new SafeDeletion(target, name, 'replace', ctx);
   try {
     const isConfirmed = request.cleanUp.includes(name);
     if (needsConfirmation(planned) && !isConfirmed) throw notConfirmedError(name);
@@ -58,12 +64,12 @@ export async function replaceStream(
     await space.checkEstimate(planned);
     if (planned.unanswered === true) await deletion.deleteWithoutBackup(planned, replacement);
     else if (planned.emptyOriginal === undefined)
-      await deletion.backUpAndDelete((copy) => isDamageAccepted(request, name, copy));
+      await backUpAndDelete(deletion, { replacement, planReplacement, acceptDamage });
     else await deletion.deleteEmptyStream(planned.emptyOriginal.fingerprint, replacement, isConfirmed);
   } catch (thrown) {
     return reportFailedDeletion(deletion, planned, thrown, ctx.emit);
   }
-  return await restoreDeletedStream(request, plan, planned, deletion, ctx);
+  return await restoreDeletedStream(request, plan, continued, deletion, ctx);
 }
 
 async function isDamageAccepted(request: ReplaceRequest, stream: string, copy: string): Promise<boolean> {
@@ -104,6 +110,7 @@ export async function restoreDeletedStream(
 ): Promise<StreamRestoreResult> {
   const { name } = planned;
   const deletionObservations = createChangeObservations(name, deletion.original);
+  const consumersInUse = [...new Set([...(planned.consumersInUse ?? []), ...deletion.consumersInUse])];
   const time = Date.now();
   const targetAfterDelete = withoutStreamIdentity({ ...request, server: plan.server }, name);
   const singleStreamPlan = {
@@ -120,7 +127,10 @@ export async function restoreDeletedStream(
       ...deletionObservations,
       ...buildRestoreObservations([planned], [result], time),
     ]);
-    return { ...result, replaced: buildReplacedReport(deletion, 'replaced') };
+    const ends = { restored: BigInt(planned.expected.lastSeq), live: deletion.original?.state.lastSeq ?? 0n };
+    const reusedSequences = planned.upload && findReusedSequences(planned.upload.config, ends);
+    const replaced = { ...buildReplacedReport(deletion, 'replaced'), ...(reusedSequences && { reusedSequences }) };
+    return { ...result, consumersInUse, replaced };
   }
   const { now, nextSteps: rollbackSteps } = await rollBackReplacement(
     targetAfterDelete,
@@ -133,7 +143,7 @@ export async function restoreDeletedStream(
   const nextSteps = now === 'putBack' ? rollbackSteps : [...leftoverSteps, ...rollbackSteps];
   return {
     ...failure,
-    ...(now === 'putBack' && { leftBehind: 'nothing' }),
+    ...(now === 'putBack' && { leftBehind: 'nothing', consumersInUse }),
     ...(nextSteps.length > 0 && { nextSteps }),
     // A lost or damaged stream has no safety backup, so its only copy is the backup that was to be restored.
     replaced: { ...(now === 'onlyInBackup' && { savedIn: plan.source }), ...buildReplacedReport(deletion, now) },
@@ -143,7 +153,11 @@ export async function restoreDeletedStream(
 /**
  * Returns the details needed to plan the restore of this stream again. A plan can combine streams from several sources.
  */
-export function buildReplacement({ source, backups }: RestorePlan, planned: PlannedStream): Replacement {
+export function buildReplacement(
+  { nextSequence }: RestoreRequest,
+  { source, backups }: RestorePlan,
+  planned: PlannedStream,
+): Replacement {
   const { name, renamedFrom = name, upload } = planned;
   if (upload === undefined) return { source, stream: renamedFrom, overrides: {} };
   const clearedFields = Object.fromEntries(Object.keys(upload.source.config).map((field) => [field, null]));
@@ -160,6 +174,7 @@ export function buildReplacement({ source, backups }: RestorePlan, planned: Plan
     ...(rename && { renameBuckets: true }),
     ...(until && { until: 'seq' in until ? String(until.seq) : until.time }),
     ...(subjects && { subjects }),
+    ...(nextSequence && { nextSequence: String(upload.summary.lastSeq + 1n) }),
   };
 }
 

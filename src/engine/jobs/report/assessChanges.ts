@@ -2,13 +2,14 @@ import type { ReplicaOutcome } from '../../results/peerResults';
 import type { CleanedUpStream } from '../../results/recoveryResults';
 import type { ExtractedStream, RemoveResult, RestoreResult } from '../../results/runResults';
 import { createAssessment, toFindings, type Assessment, type Finding, type Judgement } from './assessment';
-import { assessRestore } from './assessRestore';
+import { assessRestore, findPublisherOutage } from './assessRestore';
 
 /** Assesses a deletion of streams, consumers or messages. Its warnings mean that a message may have been lost. */
 export function assessRemoval({ streams }: Pick<RemoveResult, 'streams'>): Judgement {
   const errors = new Set(streams.flatMap(({ error }) => error?.message ?? []));
   const risks = new Set(streams.flatMap(({ warnings = [] }) => warnings));
-  return judge([...errors], toFindings('urgent', [...risks]));
+  const kept = streams.filter(({ outcome }) => outcome !== 'removed');
+  return judge([...errors], [...toFindings('urgent', [...risks]), ...findPublisherOutage(kept)]);
 }
 
 /** Assesses the finishing or rollback of an interrupted operation. Only a restore has a summary. */

@@ -4,8 +4,10 @@ import { countOf } from '../../util/text/countOf';
 import { formatBytes } from '../../util/text/formatBytes';
 import { keepExpiredAdvice } from '../restore/checks/limitRemovals';
 import { describeMessageFilter } from '../restore/rewrite/messageFilter';
-import type { PlannedStream, RestorePlan } from '../restore/plan/restorePlan';
+import { describeReusedSequences } from '../restore/rewrite/nextSequence';
+import { uploadsOf, type PlannedStream, type RestorePlan } from '../restore/plan/restorePlan';
 import { describeLeftBehind } from '../restore/upload/cleanUpFailedRestore';
+import { clientRestartReminder, describeClientRestart } from '../run/clientRestart';
 import { describeKnownServer } from '../run/knownServer';
 import { createAssessment, toFindings, type Assessment, type Finding } from './assessment';
 import type { RunStatus } from './report';
@@ -23,7 +25,9 @@ export function describeRestorePlan({ context, server, streams, caution, configu
   return [
     `Plan for ${context} (${describeKnownServer(server)}):`,
     ...streams.flatMap(describeStream),
-    ...(caution === undefined ? [] : [caution]),
+    ...[describeClientRestart(streams.filter((each) => uploadsOf([each]).length > 0)), caution].filter(
+      (text) => text !== undefined,
+    ),
   ];
 }
 
@@ -82,7 +86,7 @@ export function assessRestore(
   const streamFindings = streams.flatMap((stream) => findStreamProblems(stream, formatPath));
   // Several streams can have the same next step.
   const distinct = new Map(streamFindings.map((each) => [each.kind === undefined ? each.text : each, each]));
-  const findings = [...distinct.values(), ...toFindings('error', gaps)];
+  const findings = [...distinct.values(), ...toFindings('error', gaps), ...findClientEffects(streams)];
   const withOutcome = (outcome: StreamRestoreResult['outcome']) => streams.filter((each) => each.outcome === outcome);
   const restored = withOutcome('restored');
   const failed = withOutcome('failed');
@@ -134,6 +138,27 @@ export function assessRestore(
   return { ...createAssessment(status, summary, findings), conclusion: undefined };
 }
 
+/** Returns how long publishers were rejected and which clients need a restart, once for all streams. */
+function findClientEffects(streams: readonly StreamRestoreResult[]): Finding[] {
+  const hadReaders = streams.some(({ consumersInUse = [] }) => consumersInUse.length > 0);
+  return [
+    ...findPublisherOutage(streams.flatMap(({ replaced }) => replaced ?? [])),
+    ...toFindings(hadReaders ? 'warning' : 'note', [describeClientRestart(streams, clientRestartReminder)], {
+      kind: 'clients',
+    }),
+  ];
+}
+
+/** Returns a note with the longest pause of any stream. A pause that has not ended has its own finding. */
+export function findPublisherOutage(
+  streams: readonly Pick<ReplacedStream, 'pausedSeconds' | 'unfinished'>[],
+): Finding[] {
+  const pauses = streams.flatMap(({ pausedSeconds }) => pausedSeconds ?? []);
+  if (pauses.length === 0 || streams.some(({ unfinished }) => unfinished)) return [];
+  const text = `Publishers were rejected for up to ${Math.max(...pauses).toFixed(1)} s${pauses.length > 1 ? ' per stream' : ''}.`;
+  return [{ severity: 'note', kind: 'clients', text }];
+}
+
 /** Codes of the errors whose message names the stream. The others can be about a file, a key or the connection. */
 const streamCodes: ErrorCode[] = ['streamExists', 'streamNotEmpty', 'restoredDiffers', 'serverError', 'cancelled'];
 
@@ -159,6 +184,7 @@ function findStreamProblems(result: StreamRestoreResult, formatPath: (path: stri
     ]),
     ...toFindings('error', [notCompared]),
     ...(replaced === undefined ? [] : [findOriginal(stream, replaced, formatPath)]),
+    ...toFindings('warning', [replaced?.reusedSequences && describeReusedSequences(stream, replaced.reusedSequences)]),
     ...toFindings('urgent', [...(replaced?.warnings ?? []), leftover, ...(result.nextSteps ?? [])]),
   ];
   return findings.map((finding) => ({ ...finding, stream }));

@@ -12,7 +12,7 @@ export interface Finding {
   /** One or more sentences. A final path has no period, so that it can be copied from a terminal. */
   text: string;
   /** Present if a front end may group the finding with others, or offer an action for it. */
-  kind?: 'loss' | 'failed' | 'canceled' | 'replaced' | 'replacedEmpty' | 'damage' | 'notDecrypted';
+  kind?: 'loss' | 'failed' | 'canceled' | 'replaced' | 'replacedEmpty' | 'clients' | 'damage' | 'notDecrypted';
   stream?: string | undefined;
   /** True if the text of a `failed` or `canceled` finding is known to name its stream. */
   namesStream?: boolean;

@@ -49,7 +49,18 @@ export function toConsumerInfo(reply: JsonObject): ConsumerInfo {
     created: textOf(reply['created']),
     position: toPosition(reply),
     ...(cluster === undefined ? {} : { cluster }),
+    ...(isConsumerInUse(reply) && { isInUse: true }),
   };
+}
+
+/** Time after a delivery in which a consumer counts as in use. A worker has no pull request while it is processing. */
+const recentDeliveryMs = 60_000;
+
+function isConsumerInUse(reply: JsonObject): boolean {
+  // Server 2.9 does not report its time.
+  const now = Date.parse(textOf(reply['ts'])) || Date.now();
+  const idleMs = now - Date.parse(textOf(objectOf(reply['delivered'])['last_active']));
+  return numberOf(reply['num_waiting']) > 0 || reply['push_bound'] === true || idleMs < recentDeliveryMs;
 }
 
 export function toAccountInfo(reply: JsonObject): AccountInfo {

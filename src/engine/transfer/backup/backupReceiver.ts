@@ -6,15 +6,15 @@ import { writeArchive } from '../../backupSet/write/writeArchive';
 import { writePrivateFile } from '../../disk/privateFile';
 import { createKeyForFile } from '../../encryption/fileKeys';
 import type { BackupError } from '../../errors';
-import type { ServerConnection } from '../../nats/connection/serverConnection';
 import { serverRules } from '../../nats/api/serverRules';
-import { takeSnapshot, type SnapshotSink } from '../../nats/stream/snapshot';
+import type { SnapshotSink } from '../../nats/stream/snapshot';
 import { computeMaxBacklogBytes, computeSendingWindow } from '../../nats/stream/snapshotAckPacer';
 import type { TransferProgress } from '../../progress';
 import { throwIfAborted, raceWithAbort } from '../../util/async/abort';
 import { Semaphore } from '../../util/async/semaphore';
 import { AnnouncementSink } from './announcementSink';
 import { InMemoryArchiveSink } from './inMemoryArchiveSink';
+import { receiveSnapshot } from './receiveSnapshot';
 import type { TransferConnectionPool } from '../threads/transferConnectionPool';
 import type { Spool, SpoolThread } from './spoolThread';
 import type { BackupTask, BackupTaskResult } from '../threads/transferTasks';
@@ -69,7 +69,7 @@ export class BackupReceiver {
       emit({ stream, phase: 'backup', bytes: 0, total, archiveBytes: 0, chunks: 0 });
     });
     try {
-      await this.runSnapshot(task, archive, signal);
+      await receiveSnapshot(task, this.connections, archive, signal);
     } catch (error) {
       if (!archive.hasOverflowed) throw error;
       this.overflowedStreams.add(task.stream);
@@ -94,14 +94,8 @@ export class BackupReceiver {
 
   private async streamToDisk(task: BackupTask, emit: EmitProgress, signal: AbortSignal) {
     const ringBytes = computeMaxBacklogBytes(computeSendingWindow(serverRules(task.serverVersion), task));
-    const fillSink = (sink: SpoolSink) => this.runSnapshot(task, sink, signal);
+    const fillSink = (sink: SpoolSink) => receiveSnapshot(task, this.connections, sink, signal);
     return await this.spoolSemaphore.run(() => this.spoolArchive(task, ringBytes, emit, signal, fillSink));
-  }
-
-  private async runSnapshot(task: BackupTask, sink: SnapshotSink, signal: AbortSignal): Promise<void> {
-    const snapshotOverConnection = (connection: ServerConnection) =>
-      takeSnapshot(connection, serverRules(task.serverVersion), task, sink, signal);
-    await this.connections.use(task.settings, signal, snapshotOverConnection);
   }
 
   /**

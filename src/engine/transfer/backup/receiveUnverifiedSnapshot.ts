@@ -4,11 +4,11 @@ import { openArchiveFile, type ArchiveSink } from '../../backupSet/write/openArc
 import { createKeyForFile } from '../../encryption/fileKeys';
 import { isBackupError, type BackupError } from '../../errors';
 import type { ArchiveFormat } from '../../model';
-import { serverRules } from '../../nats/api/serverRules';
-import { takeSnapshot, type SnapshotSink } from '../../nats/stream/snapshot';
+import type { SnapshotSink } from '../../nats/stream/snapshot';
 import type { TransferConnectionPool } from '../threads/transferConnectionPool';
 import type { UnverifiedSnapshotTask } from '../threads/transferTasks';
 import { AnnouncementSink } from './announcementSink';
+import { receiveSnapshot } from './receiveSnapshot';
 
 /**
  * Writes a snapshot and its `backup.json` to a folder without verifying it. If the server aborts the snapshot, keeps the
@@ -24,13 +24,9 @@ export async function receiveUnverifiedSnapshot(
   const file = await openArchiveFile(task.folder, { key: await createKeyForFile(task.encryption) });
   const sink = new UnverifiedSink(task.stream, file);
   try {
-    await connections
-      .use(task.settings, signal, (connection) =>
-        takeSnapshot(connection, serverRules(task.serverVersion), task, sink, signal),
-      )
-      .catch((error: unknown) => {
-        if (!isBackupError(error) || error.code !== 'serverError' || error.serverCode !== undefined) throw error;
-      });
+    await receiveSnapshot(task, connections, sink, signal).catch((error: unknown) => {
+      if (!isBackupError(error) || error.code !== 'serverError' || error.serverCode !== undefined) throw error;
+    });
     // The end of an aborted snapshot can overtake the reply to the request.
     if (sink.isAnnounced) writeBackupJson(task.folder, sink.requireAnnouncement());
     await file.finish(sink.format);

@@ -1,11 +1,13 @@
 import type { FileIdentity } from '../../disk/archiveFile';
 import type { ArchiveFormat, ArchiveSummary, Bucket, JsonObject, MessageFilter, StreamConfig } from '../../model';
 
-/** The changes that a rewrite makes. Sequences, timestamps, headers and the stream's last sequence are preserved. */
+/** The changes that a rewrite makes. The sequences, timestamps and headers of messages are preserved. */
 export interface ArchiveChanges {
   /** Format of the new archive. Default: the format of the original. */
   format?: ArchiveFormat;
   filter?: MessageFilter;
+  /** A later last sequence for the stream. The time of the last message stays. Default: the original's. */
+  lastSeq?: bigint;
   /** Moves the messages of a bucket to the subjects of another. `filter` applies to the original subjects. */
   rename?: { from: Bucket; to: Bucket };
 }

@@ -32,6 +32,8 @@ export interface BackupTask extends SnapshotRequest {
   serverVersion: string;
   /** The stream's own data folder, which exists and is empty. */
   folder: string;
+  /** The configuration to save instead of the server's, if the caller has paused the stream's intake. */
+  configBeforePause?: StreamConfig | undefined;
   /** Size of the stream in bytes, for progress reporting. */
   expectedBytes: number;
   /**
@@ -63,7 +65,9 @@ export interface BackupTaskResult {
 
 /** A task that writes one stream's snapshot to a folder without verifying it. */
 export interface UnverifiedSnapshotTask
-  extends SnapshotRequest, Pick<BackupTask, 'settings' | 'serverVersion' | 'folder' | 'encryption'> {
+  extends
+    SnapshotRequest,
+    Pick<BackupTask, 'settings' | 'serverVersion' | 'folder' | 'encryption' | 'configBeforePause'> {
   kind: 'unverifiedSnapshot';
 }
 

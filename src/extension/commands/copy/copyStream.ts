@@ -1,4 +1,4 @@
-import { copyStreams, type CopyStreamsRequest } from '../../../engine';
+import { copyStreams, type CopyStreamsRequest, parseNextSequenceOption } from '../../../engine';
 import type { ContextGuard } from '../../services/contexts/contextGuard';
 import type { Contexts } from '../../services/contexts/contexts';
 import type { Transfers } from '../../services/runs/transfers';
@@ -25,6 +25,7 @@ const knownOptions = [
   'to',
   'streams',
   'existing',
+  'nextSequence',
   'renameTo',
   'renameBuckets',
   'assumeLost',
@@ -52,6 +53,7 @@ export function createCopyStreamCommand(
       const request = {
         streams,
         existing: readExistingOption(raw),
+        nextSequence: parseNextSequenceOption(readOptionalString(raw, 'nextSequence')),
         overrides: readOverrides(raw),
         cleanUp: readOptionalStrings(raw, 'confirm') ?? [],
         assumeLost: readOptionalStrings(raw, 'assumeLost') ?? [],

@@ -1,5 +1,6 @@
 import {
   parseMessageFilter,
+  parseNextSequenceOption,
   type JsonObject,
   type MessageFilter,
   type RestoreOverrides,
@@ -28,6 +29,7 @@ const knownOptions = [
   'source',
   'streams',
   'existing',
+  'nextSequence',
   ...placementOptions,
   'config',
   'renameTo',
@@ -52,6 +54,7 @@ export function readRestoreOptions(options: object): ContextRequest<RestoreReque
     context: readRequiredString(raw, 'context'),
     source: resolveBackupPath(readRequiredString(raw, 'source')),
     existing: readExistingOption(raw),
+    nextSequence: parseNextSequenceOption(readOptionalString(raw, 'nextSequence')),
     overrides: readOverrides(raw),
     cleanUp: readOptionalStrings(raw, 'confirm') ?? [],
     assumeLost: readOptionalStrings(raw, 'assumeLost') ?? [],

@@ -44,7 +44,12 @@ export function summarizeRestore(
   const toCaveat = (finding: Finding): Finding =>
     conclusion === undefined && finding.severity === 'urgent' ? { ...finding, severity: 'error' } : finding;
   const problems = { ...assessment, findings: findings.map(toCaveat) };
-  const details = [...notesOf(), ...(safetyBackups ? [safetyBackups] : notesOf('replaced')), match];
+  const details = [
+    ...notesOf(),
+    ...(safetyBackups ? [safetyBackups] : notesOf('replaced')),
+    match,
+    ...notesOf('clients'),
+  ];
   const headline = buildHeadline(problems, conclusion, outcome, ...details);
   return { text, headline, needsAttention: needsAttention(assessment) };
 }

@@ -133,9 +133,13 @@ export class RollbackPrompts {
     if (!(await confirm(buildQuestion(context, point), describePlan(plan, hasGrown), t('Roll Back')))) return undefined;
     const permit = await this.writes.requestPermit(context, titleOf(stream));
     if (permit === undefined) return undefined;
-    const prompt = t('{0} will lose {1}. Type its name to confirm.', name, countOf(plan.dropped, 'message'));
+    const dropped = countOf(plan.dropped, 'message');
+    const prompt = plan.isGrowing
+      ? t('{0} will lose at least {1}. Type its name to confirm.', name, dropped)
+      : t('{0} will lose {1}. Type its name to confirm.', name, dropped);
     if (!(await runPromptSteps(titleOf(stream), () => [createTypedConfirmationStep(stream, prompt)]))) return undefined;
-    const request = { ...point, confirmed: [stream], maxDropped: plan.dropped, server: plan.server };
+    const maxDropped = plan.isGrowing ? Infinity : plan.dropped;
+    const request = { ...point, confirmed: [stream], maxDropped, server: plan.server };
     const result = await runRollback(this.services.transfers, permit, request);
     if (result.newPlan === undefined) this.report(context, result);
     return result.newPlan;
@@ -172,19 +176,18 @@ function buildQuestion(context: string, { stream, until }: RollbackPoint): strin
 }
 
 function describePlan(
-  { kept, dropped, firstDroppedSeq, warnings, server }: PointInTimePlan,
+  { kept, dropped, firstDroppedSeq, isGrowing, warnings, server }: PointInTimePlan,
   hasGrown: boolean,
 ): string {
   return [
-    ...(hasGrown
-      ? [t('The stream has received more messages, so nothing was changed. Stop its publishers before you continue.')]
-      : []),
+    ...(hasGrown ? [t('The stream has received more messages, so nothing was changed.')] : []),
     t(
       'Keeps {0} and drops {1}, starting at sequence {2}.',
       countOf(kept, 'message'),
       countOf(dropped, 'message'),
       String(firstDroppedSeq),
     ),
+    ...(isGrowing ? [t('The stream is in use. The messages that arrive until it is paused are dropped too.')] : []),
     t('The stream is backed up, deleted, and restored from that backup. The backup keeps the dropped messages.'),
     warnings.map((warning) => `• ${escapeInvisible(warning)}`).join('\n'),
     t('Target: {0}.', escapeInvisible(describeKnownServer(server))),

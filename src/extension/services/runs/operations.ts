@@ -1,5 +1,6 @@
 import { EventEmitter, type Disposable, type Event } from 'vscode';
 import {
+  autoNextSequence,
   dismissOperation,
   findOperations,
   planResolution,
@@ -56,7 +57,7 @@ export class Operations implements Disposable {
   async plan({ context, stream, folder }: UnfinishedOperation, resolution: Resolution): Promise<ResolutionPlan> {
     const title = t('Checking stream {0} in {1}', stream, context);
     return await this.transfers.run(context, { title }, (target, ctx) =>
-      planResolution({ ...target, folder, resolution }, ctx),
+      planResolution({ ...target, folder, resolution, nextSequence: autoNextSequence }, ctx),
     );
   }
 

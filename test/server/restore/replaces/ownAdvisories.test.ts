@@ -87,11 +87,9 @@ eachServer('a stream that receives messages because of our own requests', (serve
   });
 
   for (const subject of ['_INBOX.>', isOld ? '$JS.EVENT.>' : '$JS.API.>']) {
-    it(`can be backed up, deleted as advised and restored if it stores ${subject}`, async () => {
+    it(`can be backed up, deleted and restored if it stores ${subject}`, async () => {
       await createStream(subject);
       const set = await backUpStream(server().url, 'AUDIT', temp('sets'));
-      assert.match((await deleteAfterBackup())?.error?.message ?? '', /Change its subjects to an unused one/);
-      await withClient(server().url, (_, jsm) => jsm.streams.update('AUDIT', { subjects: ['unused'] }));
       assert.equal((await deleteAfterBackup())?.outcome, 'removed');
       const [restored] = (await runRestore(restoreRequest(plainSettings(server().url), set))).result.streams;
       assert.deepEqual([restored?.outcome, restored?.compared], ['restored', 'equal'], restored?.error?.message);

@@ -60,11 +60,13 @@ describe('a stream with concurrent events during a replace', () => {
     return (await finishRun((ctx) => restore(request, plan, ctx), signal, onEvent)).result.streams[0];
   }
 
-  it('is not replaced, and no safety backup is kept, if a client publishes after every backup attempt @quick', async () => {
-    await withClient(server.url, async (nc) => {
+  it('is not replaced, and no safety backup is kept, if a message arrives after every backup despite the pause @quick', async () => {
+    await withClient(server.url, async (nc, jsm) => {
       const result = await replace(server.url, new AbortController().signal, async (event) => {
         const isSaved = event.kind === 'message' && event.text.startsWith('Received');
-        if (isSaved) await nc.jetstream().publish('orders', 'meanwhile');
+        if (!isSaved) return;
+        const [subject = ''] = (await jsm.streams.info('ORDERS')).config.subjects;
+        await nc.jetstream().publish(subject, 'meanwhile');
       });
       const { now, savedIn, steps = [] } = result?.replaced ?? {};
       assert.deepEqual(

@@ -1,7 +1,7 @@
 import { contextFolderName } from '../../../backupSet/layout/names';
 import type { CatalogReader } from '../../../catalog/catalogReader';
 import type { Encryption } from '../../../encryption/fileKeys';
-import type { ConnectionSettings } from '../../../model';
+import type { ConnectionSettings, StreamConfig } from '../../../model';
 import type { SafetyReason } from '../../../results/recoveryResults';
 import { joinPath, resolvePath } from '../../../storage/address';
 
@@ -46,6 +46,11 @@ export interface BackupRequest {
   toolVersion: string;
   /** The operation that this backup protects against. If present, the set is labeled as a safety backup. */
   safety?: SafetyReason;
+  /**
+   * The real configuration of the only stream, if the caller has paused its intake. The backup saves it instead of the
+   * server's, and does not wait for another client's snapshot.
+   */
+  configBeforePause?: StreamConfig | undefined;
 }
 
 /** A request with the encryption that was configured when its run started, so that a set never mixes recipients. */

@@ -55,10 +55,11 @@ export async function writeConfigurations(
   set: BackupSetWriter,
   api: JetStreamApi,
   streams: StreamInfo[],
-  request: Pick<BackupRequest, 'consumers' | 'data' | 'safety'>,
+  request: Pick<BackupRequest, 'consumers' | 'data' | 'safety' | 'configBeforePause'>,
   signal: AbortSignal,
 ): Promise<StreamBackup[]> {
-  return await inParallel(streams, maxConcurrentStreams, async (info) => {
+  return await inParallel(streams, maxConcurrentStreams, async (listed) => {
+    const info = { ...listed, config: request.configBeforePause ?? listed.config };
     const name = info.config.name;
     try {
       throwIfAborted(signal, `The backup of stream ${name}`);

@@ -1,13 +1,33 @@
+import { setTimeout as delay } from 'node:timers/promises';
 import { createPlaceholderSubject } from '../../../config/names/pausedSubject';
 import { withoutServerMetadata } from '../../../config/text/canonicalJson';
 import { BackupError, toBackupError } from '../../../errors';
 import type { StreamConfig, StreamInfo } from '../../../model';
 import { serverCodes } from '../../../nats/api/apiRequest';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { poll } from '../../../util/async/retry';
 import { optionName } from '../../../util/userTerms';
 import { findAssignedStream } from '../../run/findAssignedStream';
 import { leaderlessStreamError } from '../../run/streamAvailability';
 import { acceptsPublishes, buildCopiedMessageWarnings, describeSubjectSwapRejection } from './intakeWarnings';
+
+/**
+ * Time in which a paused stream stores the messages that were already in its queue or its Raft log. The server still
+ * acknowledges them.
+ */
+const settleDelayMs = 250;
+/** Maximum number of such delays for a stream that is still storing messages. */
+const maxSettleDelays = 20;
+
+/** The setting with which a server stores a marker for each subject that expires, even without publishers. */
+const markerField = 'subject_delete_marker_ttl';
+
+interface PauseOptions {
+  /** Whether the operation must fail if the stream can still receive messages. Default: false. */
+  isRequired?: boolean;
+  /** Whether the pause lasts for a whole safety backup, so that it must also stop the server's markers. Default: false. */
+  coversBackup?: boolean;
+}
 
 /**
  * Stops a stream from accepting messages by replacing its subjects with an unused placeholder subject. Unlike sealing,
@@ -22,37 +42,59 @@ export class IntakePause {
   state: 'open' | 'unconfirmed' | 'paused' = 'open';
   /** Reasons why the stream can still receive messages. */
   readonly warnings: string[];
+  /** Value of `performance.now()` at which the update was sent. */
+  private startTime: number | undefined;
 
   /**
    * Prepares to block publishing to a stream. Sends no request.
    *
    * @param original The stream's configuration on the server.
-   * @param isRequired Whether the operation must fail if the stream can still receive messages.
    */
   constructor(
     readonly original: StreamConfig,
-    private readonly isRequired = false,
+    private readonly options: PauseOptions = {},
   ) {
     this.warnings = buildCopiedMessageWarnings(original);
   }
 
   /** The configuration that the stream is expected to have now. */
   get config(): StreamConfig {
-    return this.state === 'open' ? this.original : { ...this.original, subjects: [this.subject] };
+    if (this.state === 'open') return this.original;
+    const config: StreamConfig = { ...this.original, subjects: [this.subject] };
+    if (this.options.coversBackup === true) delete config[markerField];
+    return config;
+  }
+
+  /** The time since the pause started, in seconds. */
+  get seconds(): number {
+    return this.startTime === undefined ? 0 : (performance.now() - this.startTime) / 1000;
   }
 
   /**
-   * Replaces the stream's subjects with the placeholder subject. If the server rejects the update, adds a warning
-   * instead.
+   * Replaces the stream's subjects with the placeholder subject, and waits for the queued messages. If the server
+   * rejects the update, adds a warning instead. Does nothing if the pause has already started.
    *
    * @throws BackupError if the server is unavailable or does not reply; `confirmationRequired` if the pause is required
    * and the stream can still receive messages
    */
   async start(api: JetStreamApi): Promise<void> {
+    if (this.startTime !== undefined) return;
+    this.startTime = performance.now();
     if (acceptsPublishes(this.original)) await this.swapSubjects(api);
-    if (!this.isRequired || this.warnings.length === 0) return;
+    if (this.state === 'paused') await this.awaitQueuedMessages(api);
+    if (this.options.isRequired !== true || this.warnings.length === 0) return;
     const advice = `To accept that, specify its name in the option ${optionName('confirm')}.`;
     throw new BackupError('confirmationRequired', [...this.warnings, advice].join(' '), { option: 'confirm' });
+  }
+
+  private async awaitQueuedMessages(api: JetStreamApi): Promise<void> {
+    // After the safety backup, any queued message means another attempt, so there is no need to wait for the last one.
+    if (this.options.coversBackup !== true) return await delay(settleDelayMs);
+    const lastSeqs: bigint[] = [];
+    await poll(async () => lastSeqs.push((await api.streamInfo(this.original.name)).state.lastSeq), {
+      delayMs: settleDelayMs,
+      isDone: (count) => lastSeqs.at(-1) === lastSeqs.at(-2) || count > maxSettleDelays,
+    });
   }
 
   private async swapSubjects(api: JetStreamApi): Promise<void> {
@@ -77,8 +119,8 @@ export class IntakePause {
 const unavailableCodes = new Set<number | undefined>([serverCodes.noMetaLeader, serverCodes.allPeersOffline]);
 
 /**
- * Restores a stream's original subjects if it still has the placeholder subject `pausedSubject`. Other changes to its
- * configuration are kept.
+ * Restores a stream's original subjects and markers if it still has the placeholder subject `pausedSubject`. Other
+ * changes to its configuration are kept.
  *
  * @returns Whether the stream had the placeholder subject.
  */
@@ -91,7 +133,8 @@ export async function restoreOriginalSubjects(
   if (config?.subjects?.includes(pausedSubject) !== true) return false;
   const addedSubjects = config.subjects.filter((subject) => subject !== pausedSubject);
   const subjects = [...new Set([...(original.subjects ?? []), ...addedSubjects])];
-  await api.updateStream(withoutServerMetadata({ ...config, subjects }));
+  const markers = original[markerField] === undefined ? {} : { [markerField]: original[markerField] };
+  await api.updateStream(withoutServerMetadata({ ...markers, ...config, subjects }));
   return true;
 }
 

@@ -25,10 +25,11 @@ export async function planIntakeWarnings(
   if (!acceptsPublishes(config)) return copyWarnings;
   const rejection = await probeSubjectSwap(api, config);
   if (rejection !== undefined) return [describeSubjectSwapRejection(config.name, rejection)];
-  const publisherWarning =
+  const period =
     operation === 'replace'
-      ? 'Publishers get errors while the stream is being replaced and must retry.'
-      : 'Publishers get errors as soon as the safety backup is complete.';
+      ? 'while the stream is being replaced and must retry'
+      : 'as soon as the safety backup is complete, or earlier if the stream is in use';
+  const publisherWarning = `Publishers get errors ${period}. Messages that are published without JetStream in that time are dropped.`;
   const advisoryWarning = `The safety backup of ${config.name} may lack the advisories that the backup itself causes.`;
   return [...copyWarnings, publisherWarning, ...(storesAdvisories(config) ? [advisoryWarning] : [])];
 }

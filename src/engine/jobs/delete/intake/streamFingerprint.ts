@@ -1,7 +1,8 @@
 import { canonicalStreamConfig } from '../../../config/text/canonicalJson';
-import type { ConsumerListing, StreamInfo } from '../../../model';
+import type { ConsumerListing, StreamConfig, StreamInfo } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { stringifyJson } from '../../../util/json/losslessJson';
+import { listConsumersInUse } from '../../run/clientRestart';
 import { hasOnlyOwnAdvisories } from './ownAdvisories';
 
 /** The parts of a stream that must not change between its safety backup and its deletion. */
@@ -9,6 +10,8 @@ export interface StreamFingerprint {
   info: StreamInfo;
   /** The serialized configurations of the stream's durable consumers. */
   consumers: string;
+  /** Names of the consumers that a client was reading from. They may change. */
+  consumersInUse: string[];
 }
 
 /**
@@ -24,7 +27,7 @@ export async function readFingerprint(api: JetStreamApi, stream: string): Promis
 
 export function toFingerprint(info: StreamInfo, { consumers, missing }: ConsumerListing): StreamFingerprint {
   const durable = consumers.flatMap(({ config }) => (config.durable_name === undefined ? [] : stringifyJson(config)));
-  return { info, consumers: [...durable.sort(), ...missing].join('\n') };
+  return { info, consumers: [...durable.sort(), ...missing].join('\n'), consumersInUse: listConsumersInUse(consumers) };
 }
 
 /**
@@ -37,12 +40,16 @@ export async function isStreamUnchanged(
   api: JetStreamApi,
   before: StreamInfo,
   current: StreamInfo,
-  config = before.config,
+  config: StreamConfig,
 ): Promise<boolean> {
   const { lastSeq } = current.state;
   return (
-    before.created === current.created &&
-    canonicalStreamConfig(config) === canonicalStreamConfig(current.config) &&
+    isSameStream(before, current, config) &&
     (before.state.lastSeq === lastSeq || (await hasOnlyOwnAdvisories(api, before, lastSeq)))
   );
+}
+
+/** Returns whether `current` is the same stream as `before`, and has the expected configuration. */
+export function isSameStream(before: StreamInfo, current: StreamInfo, config: StreamConfig): boolean {
+  return before.created === current.created && canonicalStreamConfig(config) === canonicalStreamConfig(current.config);
 }

@@ -22,7 +22,7 @@ export interface OperationRecord {
   server: KnownServer;
   /** The stream before the operation. Undefined for a lost stream, which cannot be backed up. */
   original?: OriginalStream;
-  /** The backup that replaces the stream. Undefined for a deletion. */
+  /** The backup that replaces the stream. Undefined for a deletion, and for a rollback until it has its safety backup. */
   replacement?: Replacement;
   /** The limits to set back. Present only for a restore. */
   limits?: TemporaryValue[];
@@ -36,7 +36,7 @@ export interface OriginalStream {
   /** Creation time, as the server reports it. */
   created: string;
   config: StreamConfig;
-  /** Absolute path of the safety backup. Undefined if the stream had never held a message. */
+  /** Absolute path of the safety backup. Undefined until it is complete, and for an empty or damaged stream. */
   savedIn?: string;
   /** The subject that temporarily replaces the stream's subjects. */
   pausedSubject: string;
@@ -54,6 +54,8 @@ export interface Replacement {
   /** The last sequence or time to restore, and the subjects to restore. See `parseMessageFilter`. */
   until?: string;
   subjects?: string[];
+  /** The lowest sequence for the next message. Undefined if the stream keeps the backup's sequences. */
+  nextSequence?: string;
 }
 
 const recordFormatVersion = 1;
@@ -111,18 +113,20 @@ function isOperationRecord(json: JsonObject): boolean {
   const { kind, stream, server, original, replacement, limits } = json;
   const isOriginalValid =
     hasStringFields(original, 'created', 'pausedSubject') &&
-    (typeof original['savedIn'] === 'string' || (kind === 'replace' && original['savedIn'] === undefined)) &&
+    (typeof original['savedIn'] === 'string' || original['savedIn'] === undefined) &&
     isObject(original['config']) &&
     isStringArray(original['config']['subjects'] ?? []);
   const isReplacementValid =
     hasStringFields(replacement, 'source', 'stream') &&
     isObject(replacement['overrides']) &&
     typeof (replacement['until'] ?? '') === 'string' &&
+    isSequenceText(replacement['nextSequence'] ?? '1') &&
     isStringArray(replacement['subjects'] ?? []);
   const areLimitsValid = Array.isArray(limits) && limits.length > 0 && limits.every(isTemporaryValue);
   const hasValidDetails =
     (kind === 'delete' && isOriginalValid && replacement === undefined) ||
     (kind === 'replace' && isReplacementValid && (original === undefined || isOriginalValid)) ||
+    (kind === 'replace' && isOriginalValid && original['savedIn'] === undefined && replacement === undefined) ||
     (kind === 'restore' && areLimitsValid && original === undefined && replacement === undefined);
   return (
     json['format'] === recordFormatVersion &&
@@ -139,6 +143,10 @@ function isOperationRecord(json: JsonObject): boolean {
 
 function hasStringFields(value: unknown, ...keys: string[]): value is JsonObject {
   return isObject(value) && keys.every((key) => typeof value[key] === 'string');
+}
+
+function isSequenceText(value: unknown): boolean {
+  return typeof value === 'string' && /^[1-9]\d{0,18}$/.test(value);
 }
 
 function isStringArray(value: unknown): boolean {

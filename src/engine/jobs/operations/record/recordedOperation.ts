@@ -6,7 +6,7 @@ import { claimFolder, type Heartbeat } from '../../../disk/owner';
 import { flush, createPrivateFolder, writePrivateFile } from '../../../disk/privateFile';
 import { replaceFile } from '../../../disk/replaceFile';
 import { removeWithRetry } from '../../../disk/retryWhileFileBusy';
-import { serializeRecord, type OperationRecord } from './operationRecord';
+import { serializeRecord, type OperationRecord, type Replacement } from './operationRecord';
 
 export const recordFileName = 'operation.json';
 
@@ -47,6 +47,15 @@ export class RecordedOperation {
       await operation.end();
       throw error;
     }
+  }
+
+  /** Records the safety backup and the replacement. @throws BackupError `fileAccess`, `diskFull` */
+  async addBackups(savedIn: string | undefined, replacement: Replacement | undefined): Promise<void> {
+    const { original } = this.record;
+    await this.update({
+      ...(original && savedIn !== undefined && { original: { ...original, savedIn } }),
+      ...(replacement && { replacement }),
+    });
   }
 
   /** Records that the server confirmed the deletion. Never throws: a full disk must not prevent the restore. */

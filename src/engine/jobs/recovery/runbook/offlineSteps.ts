@@ -10,6 +10,7 @@ import {
 } from './step';
 import { buildShellCommand } from './buildShellCommand';
 import { describeBackupTimes, describeResetCaveats, describeSalvagedSets } from './streamStepParts';
+import { clientRestartAdvice } from '../../run/clientRestart';
 
 /** Information available while no server responds. */
 interface OfflineState {
@@ -84,7 +85,7 @@ function buildRestoreStep(
   const caveats = describeResetCaveats(streams) + describeSalvagedSets(streams);
   return createOpenStep('restoreAnew', 'ifGone', backedUpStreams, {
     text: `Restore ${formatNamesOrCount(backedUpStreams)} to the new server or cluster.`,
-    why: `Backed up ${describeBackupTimes(backups.values())}. Later messages are lost.${caveats}`,
+    why: `Backed up ${describeBackupTimes(backups.values())}. Later messages are lost.${caveats} ${clientRestartAdvice}`,
     commands: [{ id: 'restoreStream', targets: buildBackupTargets(backedUpStreams, backups), elsewhere: true }],
   });
 }

@@ -2,6 +2,7 @@ import { findOpenResets } from '../../../catalog/queries/recoveryBackups';
 import { serverRules } from '../../../nats/api/serverRules';
 import type { RecoveryReport, RecoveryServer, StreamRecovery } from '../../../results/recoveryResults';
 import { EventLoopYielder } from '../../../util/async/eventLoopYielder';
+import { clientRestartAdvice } from '../../run/clientRestart';
 import { isOffline } from '../peerStates';
 import {
   evacuateServerRule,
@@ -117,7 +118,7 @@ export async function buildRunbook(report: RecoveryReport, before?: Runbook): Pr
   const restored = runbookState.restoredStreams.filter((name) => !lost.has(name));
   return {
     report,
-    steps: withDependencies(steps, runbookState),
+    steps: withRestartAdvice(withDependencies(steps, runbookState)),
     memory: { namesByStepKind: named, streams: unhealthy, restored },
   };
 }
@@ -204,6 +205,14 @@ function buildStep(
   if (open.length > 0) return { ...rule.describe(open, runbookState), ...common, state: 'open' };
   if (underWay.length > 0) return { text: rule.describe(underWay, runbookState).text, ...common, state: 'underWay' };
   return done.length > 0 ? { text: rule.describeDone(done, runbookState), ...common, state: 'done' } : undefined;
+}
+
+/** Adds the advice to restart clients to the last step that restores streams. */
+function withRestartAdvice(steps: readonly RunbookStep[]): RunbookStep[] {
+  const last = steps.findLast(({ commands }) => commands?.some(({ id }) => id === 'restoreStream'));
+  return steps.map((step) =>
+    step === last ? { ...step, why: `${step.why ?? ''} ${clientRestartAdvice}`.trim() } : step,
+  );
 }
 
 /** Marks each open step that must wait for other steps, and records their numbers. */

@@ -1,22 +1,26 @@
 import type { SourceStream } from '../../../backupSet/read/source';
 import type { ArchiveSummary } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { bigintOf } from '../../../nats/api/replies';
 import type { ArchiveChanges } from '../../../transfer/threads/rewriteTask';
 import { withOverrides } from '../../configuration/plan/overrides';
 import { exceedsMaxPayload } from '../../run/notRestorable';
+import { chooseLastSequence } from '../rewrite/nextSequence';
 import { findBucketRename } from '../rewrite/renameBucket';
 import type { RestoreRequest } from './restorePlan';
 
 /**
  * Returns the changes that an archive needs before it is restored under `name`, or undefined if it needs none.
  *
+ * @param target.liveLastSeq The last sequence of the stream that is replaced, or 0.
  * @param summary The archive's summary, if it is already known.
+ * @throws BackupError `invalidOption` if the stream cannot continue at the requested sequence.
  */
 export function findArchiveChanges(
-  { filter, renameBuckets, overrides }: RestoreRequest,
+  { filter, renameBuckets, overrides, nextSequence }: RestoreRequest,
   { rules: { readsArchiveV2 }, server }: Pick<JetStreamApi, 'rules' | 'server'>,
   source: SourceStream,
-  name: string,
+  { name, liveLastSeq }: { name: string; liveLastSeq: bigint },
   summary?: ArchiveSummary,
 ): ArchiveChanges | undefined {
   const { config = { name: source.name } } = source;
@@ -27,6 +31,19 @@ export function findArchiveChanges(
     summary !== undefined && sent.storage !== 'memory' && exceedsMaxPayload(summary, server.maxPayload);
   const needsV1 = !readsArchiveV2 || isTooLarge;
   const isReadable = !needsV1 || summary?.format !== 'v2';
-  if (filter === undefined && rename === undefined && isReadable) return undefined;
-  return { ...(filter && { filter }), ...(rename && { rename }), ...(needsV1 && { format: 'v1' }) };
+  const backupLastSeq = summary?.lastSeq ?? findRecordedLastSequence(source);
+  const lastSeq = chooseLastSequence(nextSequence, sent, { backup: backupLastSeq, live: liveLastSeq });
+  const isContinued = lastSeq > backupLastSeq;
+  if (filter === undefined && rename === undefined && isReadable && !isContinued) return undefined;
+  return {
+    ...(filter && { filter }),
+    ...(rename && { rename }),
+    ...(isContinued && { lastSeq }),
+    ...(needsV1 && { format: 'v1' }),
+  };
+}
+
+/** Returns the last sequence that a backup states before it is read. The archive of a busy stream can end later. */
+function findRecordedLastSequence({ manifestEntry, state }: SourceStream): bigint {
+  return manifestEntry === undefined ? bigintOf(state?.['last_seq']) : BigInt(manifestEntry.lastSeq);
 }

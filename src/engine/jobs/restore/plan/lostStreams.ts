@@ -40,6 +40,7 @@ export function planRestoreOverMissingStream(
     action: 'replace',
     exists: true,
     unanswered: true,
+    consumersInUse: [],
     lossEvidence: found.kind,
     ...((upload.config.num_replicas ?? 1) > 1 ? { needsPlacementProbe: true } : {}),
     warnings: [lossWarning, ...planned.warnings],

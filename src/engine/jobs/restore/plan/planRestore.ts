@@ -125,16 +125,18 @@ async function createPlan(
     await api.detectLeaderVersions(listing.streams);
     if (isEmptyOnly) for (const live of listing.streams) if (!isUnusedStream(live)) toReplace.delete(live.config.name);
     const { going, staying } = partitionReplacedStreams(toReplace, listing.streams);
+    const replaced = new Map(going.map((live) => [live.config.name, live]));
     const listed = new Set(staying.map(({ config }) => config.name));
     const updates = request.existing === 'update' ? chosen.filter(({ name }) => listed.has(name)) : [];
     const update = updates.length === 0 ? undefined : await planUpdates(request, updates, ctx);
     const toVerify = chosen.filter((source) => !updates.includes(source));
     if (toVerify.some((source) => !listed.has(restoredNameOf(source)))) await assertOwnAccount(connection);
     // A stream that exists and stays is skipped or rejected, so a copy of its archive would not be used.
-    const findChanges: FindChanges = (source, summary) =>
-      listed.has(restoredNameOf(source))
-        ? undefined
-        : findArchiveChanges(request, api, source, restoredNameOf(source), summary);
+    const findChanges: FindChanges = (source, summary) => {
+      const name = restoredNameOf(source);
+      const liveLastSeq = replaced.get(name)?.state.lastSeq ?? 0n;
+      return listed.has(name) ? undefined : findArchiveChanges(request, api, source, { name, liveLastSeq }, summary);
+    };
     const verified = await verifySources(toVerify, { ...request, backup, pool, findChanges }, ctx);
     const before = uploadsOf(request.before ?? []);
     const server: TargetServer = {
@@ -162,7 +164,6 @@ async function createPlan(
         ? server.validations
         : await validateNewStreamsOnServer(api, preparedStreams, server, ctx.signal);
     const kept = new Map(staying.map((live) => [live.config.name, live]));
-    const replaced = new Map(going.map((live) => [live.config.name, live]));
     const accepted = await planStreams(preparedStreams, request, { ...server, validations }, { kept, replaced });
     const checked = await planServerSpace(api, accepted, request, listing.streams, ctx.signal);
     const streamsWithWarnings = await addDependentWarnings(api, checked, request.before ?? [], staying);

@@ -1,6 +1,7 @@
 import { BucketRenamer } from '../../../archive/change/bucketRenamer';
 import type { BackupError } from '../../../errors';
 import { toStreamState } from '../../../nats/api/replies';
+import { maxBigint } from '../../../util/bigintBounds';
 import { describeRolledBackConsumers } from '../../run/describeRolledBackConsumers';
 import { buildRestoreConfig } from '../checks/buildRestoreConfig';
 import { describeOmittedBlock } from '../../run/describeOmittedBlock';
@@ -13,7 +14,7 @@ import type { PlannedStream, PlannedUpload, RestoreRequest, RewrittenUpload } fr
 import type { SourceVerification } from './verifySources';
 
 /** A stream and the upload that is prepared for it. */
-export interface PreparedUpload extends Pick<PlannedStream, 'outputs' | 'filtered'> {
+export interface PreparedUpload extends Pick<PlannedStream, 'outputs' | 'filtered' | 'consumersInUse'> {
   name: string;
   renamedFrom?: string;
   upload: PlannedUpload;
@@ -63,7 +64,10 @@ export function prepareUpload(
     ...renamed,
     ...planned,
     ...(rewritten?.changes.filter && { filtered: { kept: summary.messages, dropped: rewritten.dropped } }),
+    // Clients may still be waiting for a stream that is missing from its own context.
+    ...(isOwnBackup && name === from && { consumersInUse: [] }),
     warnings: [
+      ...describeNextSequence(upload, request),
       ...(source.manifestEntry?.salvage?.problems ?? []).map((text) => `Salvaged from a store directory: ${text}`),
       ...planned.warnings,
       ...[source.manifestEntry && describeRolledBackConsumers(source.manifestEntry)].filter(
@@ -82,6 +86,21 @@ export function prepareUpload(
   };
 }
 
+function describeNextSequence(
+  { config, summary, rewritten }: PlannedUpload,
+  { nextSequence }: RestoreRequest,
+): string[] {
+  const isExact = nextSequence?.isExact === true;
+  if (isExact && config.mirror !== undefined)
+    return [
+      `Mirror ${config.name} does not continue at sequence ${nextSequence.seq}, because its sequences belong to its origin.`,
+    ];
+  // The warnings about a filter that drops messages state the next sequence.
+  if (rewritten?.changes.lastSeq === undefined || rewritten.dropped > 0) return [];
+  const caveat = isExact ? '' : ', or later if more messages arrive first, so no sequence is reused';
+  return [`New messages continue at sequence ${summary.lastSeq + 1n}${caveat}.`];
+}
+
 function withBucketName(upload: PlannedUpload, rename: BucketRename): PlannedUpload {
   const { source, config } = upload;
   const renamer = new BucketRenamer(rename.from, rename.to);
@@ -93,11 +112,11 @@ function withBucketName(upload: PlannedUpload, rename: BucketRename): PlannedUpl
 }
 
 /** Returns the warnings about the backup's own archive, which the checks of its copy cannot detect. */
-function describeOriginalArchive({ original, originalState, copy }: RewrittenUpload): string[] {
-  return [
-    ...describeOmittedBlock(original),
-    ...buildStateMismatchWarnings({ ...original, lastSeq: copy.summary.lastSeq }, toStreamState(originalState), []),
-  ];
+function describeOriginalArchive({ original, originalState }: RewrittenUpload): string[] {
+  const announced = toStreamState(originalState);
+  // The copy has the announced last sequence, even if the original has lost it.
+  const lastSeq = maxBigint(original.lastSeq, announced.lastSeq);
+  return [...describeOmittedBlock(original), ...buildStateMismatchWarnings({ ...original, lastSeq }, announced, [])];
 }
 
 /** Explains a conversion to V1 for a server that reads V2, which only a message above `max_payload` causes. */

@@ -2,13 +2,16 @@ import { hasPlaceholderSubject, createPlaceholderSubjectError } from '../../../c
 import { tierNameOf } from '../../../config/verdict/server/accountRules';
 import type { AccountInfo, StreamConfig, StreamInfo } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { optionName } from '../../../util/userTerms';
+import { listConsumersInUse } from '../../run/clientRestart';
+import { describeReusedSequences, findReusedSequences } from '../rewrite/nextSequence';
 import { planIntakeWarnings } from '../../delete/intake/intakeWarnings';
 import { checkClusterSize } from '../checks/checkClusterSize';
 import { describeStreamPlacement } from '../checks/checkPlacement';
 import { describeConsumerChanges } from './effects/consumerChanges';
 import { planEmptyReplacement } from './emptyReplacement';
 import { describeMessagesLost, findNewerMessages } from './effects/messagesLost';
-import { rejectPlannedStream, type PlannedStream, type RestoreRequest } from './restorePlan';
+import { rejectPlannedStream, type PlannedStream, type PlannedUpload, type RestoreRequest } from './restorePlan';
 
 /** Splits the listed streams into those that a backup replaces and those that are kept. */
 export function partitionReplacedStreams(
@@ -61,9 +64,9 @@ export async function planReplacement(
 ): Promise<PlannedStream> {
   const { upload } = planned;
   if (planned.action !== 'restore' || upload === undefined) return { ...planned, exists: true };
-  // Plans that check a safety backup or resolve an interrupted operation need no check for a placeholder subject and no
-  // warnings about blocked publishers. Their callers handle both.
-  const isInternal = askServer === false && safetyFolder === undefined;
+  // Plans that check or cut a safety backup, or resolve an interrupted operation, need no check for a placeholder
+  // subject and no warnings about blocked publishers. Their callers handle both.
+  const isInternal = (askServer === false || isRollback === true) && safetyFolder === undefined;
   if (!isInternal && hasPlaceholderSubject(live.config))
     return rejectPlannedStream(planned, createPlaceholderSubjectError(live.config.name));
   const isPlacementVerified = !api.clustered || fitsExistingPlacement(live, upload.config);
@@ -75,6 +78,7 @@ export async function planReplacement(
     ...planned,
     action: 'replace',
     exists: true,
+    consumersInUse: listConsumersInUse(consumers.consumers),
     ...(isPlacementVerified ? {} : { needsPlacementProbe: true }),
     ...((live.cluster?.replicas.length ?? 0) > 0 && { isReplicated: true }),
   };
@@ -86,7 +90,8 @@ export async function planReplacement(
   const consumerChanges = describeConsumerChanges(consumers, upload, newerMessages.hasReusedSequences);
   const { state } = live;
   const lostMessages = Math.min(state.messages, newerMessages.count + (planned.filtered?.dropped ?? 0));
-  const deletionWarnings = isRollback === true ? [] : [describeMessagesLost(live, newerMessages)];
+  const deletionWarnings =
+    isRollback === true ? [] : [describeMessagesLost(live, newerMessages), ...warnOfReusedSequences(live, upload)];
   return {
     ...replacement,
     replaces: {
@@ -97,6 +102,14 @@ export async function planReplacement(
     },
     warnings: [...deletionWarnings, ...consumerChanges.warnings, ...publisherWarnings, ...planned.warnings],
   };
+}
+
+function warnOfReusedSequences({ state }: StreamInfo, { config, summary }: PlannedUpload): string[] {
+  const reused = findReusedSequences(config, { restored: summary.lastSeq, live: state.lastSeq });
+  if (reused === undefined) return [];
+  return [
+    `${describeReusedSequences(config.name, reused)} To prevent that, set ${optionName('nextSequence')} to auto.`,
+  ];
 }
 
 /** Returns whether the servers that hold the existing stream are enough for the new configuration. */

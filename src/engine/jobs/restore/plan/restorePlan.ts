@@ -18,6 +18,7 @@ import type { RestoreOverrides } from '../../configuration/plan/overrides';
 import type { KnownServer } from '../../run/knownServer';
 import type { OpenedBackup } from '../../run/source/openBackup';
 import { emptyStatistics } from '../../verify/archiveStatistics';
+import type { NextSequence } from '../rewrite/nextSequence';
 import { type RewrittenArchive } from '../rewrite/rewriteArchive';
 import type { LossEvidence } from './streamAvailability';
 import type { UploadVariant } from '../checks/listUploadVariants';
@@ -51,6 +52,8 @@ export interface RestoreRequest {
   renameBuckets?: boolean;
   /** The messages to restore, for every stream of the request. Default: all. */
   filter?: MessageFilter;
+  /** The sequence at which each restored stream continues. Default: after the backup, even if that reuses sequences. */
+  nextSequence?: NextSequence | undefined;
   /**
    * Streams for which the user confirmed deletions: cleaning up after a failed restore, and configuration updates that
    * delete messages.
@@ -125,6 +128,8 @@ export interface PlannedStream {
   replaces?: ReplacementEffect;
   /** Present if the existing stream has never held a message, and is replaced without a safety backup. */
   emptyOriginal?: EmptyOriginal;
+  /** See `StreamRestoreResult.consumersInUse`. */
+  consumersInUse?: string[];
   /** Warning that a skipped stream is empty although its backup has messages. */
   skipWarning?: string;
   /** Exact numbers of the backup's messages that the request's filter keeps and drops. Absent without a filter. */

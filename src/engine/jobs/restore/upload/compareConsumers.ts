@@ -22,7 +22,8 @@ export function compareConsumers(
 ) {
   const recreated = source.missingConsumers;
   const live = new Map(consumers.map((consumer) => [consumer.name, consumer]));
-  const hasExpired = ({ name, config }: ConsumerSnapshot) => !live.has(name) && inactiveThresholdMsOf(config) <= ageMs;
+  const hasExpired = ({ name, config }: ConsumerSnapshot) =>
+    !live.has(name) && explainRemoval(config, ageMs) !== undefined;
   const archived = withoutBackupConsumers(summary.consumers);
   const expired = [...archived, ...recreated].filter(hasExpired);
   const positions = archived
@@ -53,9 +54,8 @@ export function compareConsumers(
       ...added.filter((consumer) => !isAutomatic(consumer)).flatMap(describeAdded),
     ],
     explained: [
-      ...explain(
-        expired.flatMap(({ name }) => diffValues(`consumer ${name}`, 'present', 'missing')),
-        'the server deletes a consumer that has no client after its inactive_threshold',
+      ...expired.flatMap(({ name, config }) =>
+        explain(diffValues(`consumer ${name}`, 'present', 'missing'), explainRemoval(config, ageMs)),
       ),
       ...positions.flatMap(({ differences, because }) => explain(differences, because)),
       ...explain(automatic.flatMap(describeAdded), 'a client or the server has created a consumer since the restore'),
@@ -87,6 +87,14 @@ function compareConsumerPosition(
     ...compare('delivered', saved.position.delivered, live.position.delivered),
     ...diffValues(`consumer ${saved.name}: ack pending`, saved.position.ackPending, live.position.ackPending),
   ];
+}
+
+/** Explains why a restored consumer may no longer exist. Returns undefined if it must exist. */
+function explainRemoval(config: ConsumerSnapshot['config'], ageMs: number): string | undefined {
+  if (inactiveThresholdMsOf(config) <= ageMs)
+    return 'the server deletes a consumer that has no client after its inactive_threshold';
+  const isOrdered = config.durable_name === undefined && config['ack_policy'] === 'none';
+  return isOrdered ? 'a connected client replaces its ordered consumer' : undefined;
 }
 
 /** Explains why a consumer's position differs from the backup. Returns undefined if there is no explanation. */

@@ -104,6 +104,7 @@ function listRemovalCauses(stream: RestoredStream, state: StreamState, newMessag
       maxRemoved: (canExpireByTtl ? (summary.expiring ?? 0) : 0) + (publishesWithTtl ? newCount : 0),
       cause: 'per-message TTLs have expired',
     },
+    { maxRemoved: sent.mirror === undefined ? 0 : newCount, cause: 'the mirror skips sequences that its origin lacks' },
     { maxRemoved: sent.retention === 'interest' ? newCount : 0, cause: 'no consumer needs the new messages' },
     {
       maxRemoved: isStored(rollups?.all, state) ? Infinity : 0,

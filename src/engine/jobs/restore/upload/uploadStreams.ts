@@ -116,7 +116,9 @@ async function restoreAll(
       const result = await deleteStaleConsumers(api, planned, uploaded, ctx.signal);
       for (const text of result.nextSteps ?? []) ctx.emit({ kind: 'message', level: 'warning', text });
       const warnings = [...new Set([...planned.warnings, ...(result.warnings ?? [])])];
-      recordResult(result.outcome === 'restored' && warnings.length > 0 ? { ...result, warnings } : result);
+      const { consumersInUse } = planned;
+      const advice = { ...(warnings.length > 0 && { warnings }), ...(consumersInUse && { consumersInUse }) };
+      recordResult(result.outcome === 'restored' ? { ...result, ...advice } : result);
       reportProgress(ctx, meter.end(stream));
       return result.outcome === 'restored';
     };

@@ -1,4 +1,4 @@
-import { describeKnownServer } from '../../../../engine';
+import { describeClientRestart, describeKnownServer } from '../../../../engine';
 import type { Note } from '../../../../webview/protocol/note';
 import type { ReviewView, RowAction, RowView } from '../../../../webview/protocol/restoreReview';
 import { formatStreamNameOrCount, joinWithAnd } from '../../../ui/format';
@@ -9,7 +9,7 @@ import { describeOverwriteRisk, summarizeOtherBackups } from './describeLosses';
 import { describeRow, listNotes, type RawNote } from './describeRow';
 import { createNote, toDisplayText } from '../../../ui/texts/displayText';
 import { sharedFields } from './parseReviewMessage';
-import type { RestoreReview } from './restoreReview';
+import { isRestorable, type RestoreReview } from './restoreReview';
 import { isUpload, listActions } from './reviewRow';
 import { summarizeReview } from './summarizeReview';
 
@@ -39,6 +39,7 @@ export function buildReviewView(review: RestoreReview): ReviewView {
     each.hasWarnings && !displayed.includes(each) ? each.choice.row.stream : [],
   );
   const { server, caution } = review.plannedTarget ?? {};
+  const restart = describeClientRestart(rows.flatMap((row) => review.planOf(row)?.planned ?? []).filter(isRestorable));
   return {
     revision: review.revision,
     title: toDisplayText(t('Restore {0} into {1}', formatStreamNameOrCount(rows.map(({ stream }) => stream)), context)),
@@ -51,7 +52,7 @@ export function buildReviewView(review: RestoreReview): ReviewView {
       ...review.warnings.map((text) => createNote('warning', text)),
       ...summarizeOtherBackups(choices).map((text) => createNote('warning', text)),
       ...[...shared.values()].map(({ severity, text }) => createNote(severity, t('Each stream to restore: {0}', text))),
-      ...(caution === undefined ? [] : [createNote('info', caution)]),
+      ...[restart, caution].flatMap((text) => (text === undefined ? [] : createNote('info', text))),
       ...describeOverwriteRisk(choices).map((text) => createNote('info', text)),
       ...explainActions(review),
       ...(unseen.length === 0

@@ -78,6 +78,7 @@ function readValue(review: RestoreReview, { row, name: restoredName }: RowChoice
   const { num_replicas: replicas, placement } = configOf(row);
   const defaults: Partial<Record<FieldName, string | number | string[] | undefined>> = {
     name: restoredName,
+    nextSequence: 'auto',
     subjects: name === 'subjects' ? defaultSubjectsOf(row, review.target.streams) : [],
     replicas: replicas || 1,
     cluster: placement?.cluster,
@@ -114,6 +115,14 @@ function describeField(
         label: t('Subjects to restore'),
         placeholder: t('All subjects'),
         hint: t('Filters, such as orders.eu.>, separated by commas. Messages on other subjects are dropped.'),
+      };
+    case 'nextSequence':
+      return {
+        label: t('Next sequence'),
+        placeholder: t('After the backup'),
+        hint: t(
+          'With auto, connected clients miss no new message. If the stream was lost, enter a number above its last sequence.',
+        ),
       };
     case 'replicas': {
       const options = [1, 2, 3, 4, 5].map((count) => ({ value: String(count), label: groupDigits(count) }));

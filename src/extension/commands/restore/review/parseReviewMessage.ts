@@ -9,6 +9,7 @@ const links: readonly LinkName[] = ['compare', 'showConfiguration', 'resolveOper
 export const sharedFields: readonly FieldName[] = [
   'until',
   'filter',
+  'nextSequence',
   'replicas',
   'cluster',
   'tags',

@@ -10,7 +10,10 @@ export interface StreamRequest {
   name: string;
   config: StreamConfig;
   /** The options that a request to the engine applies to all of its streams. */
-  options: Pick<RestoreRequest, 'source' | 'existing' | 'overrides' | 'inactive' | 'renameBuckets' | 'filter'>;
+  options: Pick<
+    RestoreRequest,
+    'source' | 'existing' | 'overrides' | 'inactive' | 'renameBuckets' | 'filter' | 'nextSequence'
+  >;
 }
 
 /** A restore request without the values that the window adds. */

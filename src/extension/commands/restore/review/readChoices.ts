@@ -1,4 +1,11 @@
-import { findEntityNameProblem, type JsonObject, type MessageFilter, type RestoreOverrides } from '../../../../engine';
+import {
+  findEntityNameProblem,
+  parseNextSequence,
+  type JsonObject,
+  type MessageFilter,
+  type RestoreOverrides,
+  type RestoreRequest,
+} from '../../../../engine';
 import {
   groupBy,
   isObject,
@@ -55,6 +62,7 @@ export function readChoices(rows: readonly ReviewRow[], existing: ExistingStream
     if (nameError !== undefined) errors.name = nameError;
     const overrides = readOverrides(row, name, existing, errors);
     const filter = readFilter(row, errors);
+    const nextSequence = readNextSequence(row, errors);
     if (Object.keys(errors).length > 0) return { ...choice, errors };
     const isFixed = row.preset.as !== undefined;
     const defaultInactive = isFixed ? false : 'copiesInSameAccount';
@@ -66,6 +74,7 @@ export function readChoices(rows: readonly ReviewRow[], existing: ExistingStream
       // A promoted mirror already has the subjects of the bucket whose name it gets.
       renameBuckets: !isFixed,
       ...(filter && { filter }),
+      ...(nextSequence && { nextSequence }),
     };
     const config = { ...configOf(row), ...overrides.config };
     return { ...choice, errors, request: { id: row.id, stream: row.stream, name, config, options } };
@@ -123,6 +132,13 @@ function readFilter({ typed }: ReviewRow, errors: FieldErrors): MessageFilter | 
   const subjects = readSubjectList(typed.filter ?? '', 'filter', errors);
   if (until === undefined && subjects.length === 0) return undefined;
   return { ...(until && { until }), ...(subjects.length > 0 && { subjects }) };
+}
+
+function readNextSequence({ typed }: ReviewRow, errors: FieldErrors): RestoreRequest['nextSequence'] {
+  const text = typed.nextSequence?.trim() ?? 'auto';
+  const next = parseNextSequence(text);
+  if (text !== '' && next === undefined) errors.nextSequence = t('Enter auto, or a sequence such as 150000.');
+  return next;
 }
 
 function readConfig(text: string, errors: FieldErrors): JsonObject {

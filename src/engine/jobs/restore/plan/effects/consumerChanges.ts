@@ -17,15 +17,17 @@ export function describeConsumerChanges(
   hasReusedSequences: boolean,
 ): { warnings: string[]; count: number; rewoundCount: number } {
   // A filter removes dropped messages from the pending ones, which is not a move of the consumer.
-  const { consumers: archived } = rewritten?.original ?? summary;
+  const { consumers: archived, lastSeq } = rewritten?.original ?? summary;
+  // Sequences that the restore skips have no messages to deliver.
+  const archive = { ...summary, lastSeq };
   const saved = new Map([...archived, ...source.missingConsumers].map((each) => [each.name, each]));
   const deleted = [...consumers.map(({ name }) => name), ...missing].filter((name) => !saved.has(name));
   const moves = consumers.flatMap((live) => {
     const backedUp = saved.get(live.name);
     if (backedUp === undefined) return [];
     return hasReusedSequences
-      ? describeConsumerReset(live, backedUp, summary)
-      : describeAckFloorMove(live, backedUp, summary);
+      ? describeConsumerReset(live, backedUp, archive)
+      : describeAckFloorMove(live, backedUp, archive);
   });
   const unlistedCount = moves.length - maxListedConsumers;
   const warnings = [

@@ -95,11 +95,14 @@ async function collectLiveDependentWarnings(
   ];
 }
 
-/** Names the streams that still hold the messages that a filter drops from their origin. */
+/** Names the streams that still hold the messages that their origin no longer has after the restore. */
 function describeKeptCopies({ rewritten }: PlannedUpload, dependents: readonly StreamInfo[]): string[] {
-  if (rewritten === undefined || rewritten.dropped === 0 || dependents.length === 0) return [];
+  if (rewritten === undefined || dependents.length === 0) return [];
+  if (rewritten.dropped === 0 && rewritten.changes.lastSeq === undefined) return [];
   const names = joinNames(dependents.map(({ config }) => config.name));
-  return [`Dropped messages that were already copied to ${names} stay there. Remove them separately.`];
+  return rewritten.dropped > 0
+    ? [`Dropped messages that were already copied to ${names} stay there. Remove them separately.`]
+    : [`Messages that are newer than the backup and were already copied to ${names} stay there.`];
 }
 
 function buildLiveMirrorWarnings(rules: ServerRules, { config, summary }: PlannedUpload, mirror: StreamInfo): string[] {

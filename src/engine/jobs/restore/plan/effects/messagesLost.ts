@@ -4,6 +4,7 @@ import type { JetStreamApi } from '../../../../nats/api/jetstreamApi';
 import { canReadMessages } from '../../../../nats/api/leafNodeLimits';
 import { toStreamState } from '../../../../nats/api/replies';
 import { readNextMessage } from '../../../../nats/messages/storedMessages';
+import { minBigint } from '../../../../util/bigintBounds';
 import { countOf } from '../../../../util/text/countOf';
 import { isServerTime, parseTimeToNanoseconds } from '../../../../util/serverTime';
 import type { PlannedUpload } from '../restorePlan';
@@ -34,14 +35,18 @@ export async function findNewerMessages(
   const announced = state.lastSeq > summary.lastSeq ? 0n : parseTimeOrZero(state.lastTime);
   const archived = parseTimeOrZero(summary.lastTime);
   const backupEnd = announced > archived ? announced : archived;
-  if (parseTimeOrZero(lastTime) <= backupEnd) return { count: 0, hasReusedSequences: lastSeq > summary.lastSeq };
+  const liveEnd = parseTimeOrZero(lastTime);
+  // A stream that was restored from this backup ends at the same time, even if it then skipped sequences.
+  if (liveEnd <= backupEnd)
+    return { count: 0, hasReusedSequences: liveEnd !== backupEnd && liveEnd !== archived && lastSeq > summary.lastSeq };
   if (messages === 0) return { count: 0, hasReusedSequences: lastSeq <= summary.lastSeq };
   const estimate = lastSeq > summary.lastSeq ? summary.lastSeq + 1n : live.state.firstSeq;
   const found = await findFirstNewerSequence(api, live, estimate, backupEnd);
   const firstNewer = found ?? estimate;
   return {
     count: Math.min(messages, Number(lastSeq - firstNewer) + 1),
-    hasReusedSequences: firstNewer <= summary.lastSeq,
+    // The index in the archive of a busy stream can end with messages that arrived too late to be saved.
+    hasReusedSequences: firstNewer <= minBigint(summary.lastSeq, state.lastSeq || summary.lastSeq),
     isEstimate: found === undefined && estimate > live.state.firstSeq,
   };
 }
@@ -86,7 +91,7 @@ async function findFirstNewerSequence(
       else high = seq;
     }
     // If the backup's last messages were deleted since, the search ends in that gap.
-    return (await readNextMessage(api, config.name, low, '>', 0))?.seq ?? low;
+    return (await readNextMessage(api, config.name, low, '>', 0))?.seq ?? state.lastSeq + 1n;
   } catch (error) {
     if (isCancelled(error)) throw error;
     // The user may not be allowed to read messages.

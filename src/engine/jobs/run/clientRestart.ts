@@ -1,0 +1,34 @@
+import { isSourcingConsumer } from '../../config/names/serverOwned';
+import type { ConsumerInfo } from '../../model';
+import { joinFirstNames } from '../../util/text/joinNames';
+
+const maxListedConsumers = 10;
+
+/** Advice for every restore that takes the place of a stream which clients may have been reading. */
+export const clientRestartAdvice =
+  'After the restore, restart the clients that consume or watch the restored streams. Watchers keep their old values, ' +
+  'and some consumers stop permanently, such as Consume in nats.go.';
+
+/** Advice for the result of a restore, whose plan has given the reasons. */
+export const clientRestartReminder = 'Now restart the clients that consume or watch the restored streams.';
+
+/** Returns the names of the consumers that a client is reading from. */
+export function listConsumersInUse(consumers: readonly ConsumerInfo[]): string[] {
+  return consumers.filter(({ isInUse, config }) => isInUse && !isSourcingConsumer(config)).map(({ name }) => name);
+}
+
+/**
+ * Returns the advice to restart clients once for all streams of a plan or a result. Returns undefined if no stream has
+ * `consumersInUse`.
+ */
+export function describeClientRestart(
+  streams: readonly { name: string; restoredAs?: string; consumersInUse?: string[] }[],
+  advice = clientRestartAdvice,
+): string | undefined {
+  if (streams.every(({ consumersInUse }) => consumersInUse === undefined)) return undefined;
+  const names = streams.flatMap(({ name, restoredAs = name, consumersInUse = [] }) =>
+    consumersInUse.map((consumer) => `${restoredAs} > ${consumer}`),
+  );
+  if (names.length === 0) return advice;
+  return `${advice} Clients were using ${joinFirstNames(names, maxListedConsumers)}.`;
+}
