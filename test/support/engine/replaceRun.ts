@@ -100,12 +100,17 @@ function withoutHandles(plan: PlannedReplace['plan']): object {
   return { ...plan, streams, backups: [] };
 }
 
-/** Returns the payloads of a stream that has no gaps. */
+/** Returns the payloads of a stream, without creating a consumer. */
 export async function readPayloads(url: string, stream: string): Promise<string[]> {
   return await withClient(url, async (_, jsm) => {
-    const { first_seq: first, messages } = (await jsm.streams.info(stream)).state;
-    const read = Array.from({ length: messages }, (_, index) => jsm.streams.getMessage(stream, { seq: first + index }));
-    return (await Promise.all(read)).map((message) => message.string());
+    const { messages } = (await jsm.streams.info(stream)).state;
+    const payloads: string[] = [];
+    for (const request = { seq: 1, next_by_subj: '>' }; payloads.length < messages;) {
+      const message = await jsm.streams.getMessage(stream, request);
+      payloads.push(message.string());
+      request.seq = message.seq + 1;
+    }
+    return payloads;
   });
 }
 

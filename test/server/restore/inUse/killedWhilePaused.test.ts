@@ -1,0 +1,76 @@
+import assert from 'node:assert/strict';
+import type { RestoreResult } from '../../../../src/engine';
+import { findOperations } from '../../../../src/engine/jobs/operations/record/findOperations';
+import { TestApplication } from '../../../support/application/testApplication';
+import { readSafetyBackups, useApplicationTool } from '../../../support/application/useApplicationTool';
+import { withNatsServer } from '../../../support/servers/natsServer';
+import { startRelay } from '../../../support/servers/network/relay';
+import { withClient } from '../../../support/streams/sampleStreams';
+
+const pause = /"name":"ORDERS".*_JETSTREAM_BACKUP_PAUSED_/;
+
+/** The traffic that marks each step after the pause was requested. The tool is killed before it is forwarded. */
+const steps = {
+  'before the pause': pause,
+  'directly after the pause': /stream_update_response/,
+  'during the safety backup': /stream_snapshot_response/,
+  'before the deletion': /STREAM\.DELETE\.ORDERS/,
+  'directly after the deletion': /stream_delete_response/,
+  'directly after the upload': /stream_create_response[^\n]*"name": ?"ORDERS"/,
+};
+
+// The server has no space for the archive next to the reservation, so the upload also lifts `max_bytes`.
+const limits = { max_bytes: 16 * 1024 * 1024, max_msgs: 100_000 };
+const server = { version: '2.14.9', maxFileStore: limits.max_bytes + 1024 };
+
+describe('a replace of a stream in use that is killed', () => {
+  const tool = useApplicationTool();
+
+  async function killReplace(url: string, step: RegExp, test: (relayUrl: string) => Promise<void>) {
+    let state: 'started' | 'paused' | 'killed' = 'started';
+    const hold = (bytes: Buffer) => {
+      if (state === 'started' && pause.test(bytes.toString())) state = 'paused';
+      if (state !== 'paused' || !step.test(bytes.toString())) return undefined;
+      state = 'killed';
+      run.child.kill('SIGKILL');
+      return new Promise(() => undefined);
+    };
+    const relay = await startRelay({ target: new URL(url).host, hold });
+    const args = ['--stream', 'ORDERS', '--existing', 'replace', '--next-sequence', 'auto'];
+    const run = tool.start(...tool.restoreArguments(relay.url, ...args));
+    try {
+      const { out, log } = await run.ended;
+      assert.equal(state, 'killed', out + log);
+      relay.dropConnections();
+      await test(relay.url);
+    } finally {
+      await relay.cut();
+    }
+  }
+
+  for (const [name, step] of Object.entries(steps)) {
+    for (const resolution of ['roll-back', 'finish']) {
+      it(`${name} gets its subjects and limits back with --resolve ${resolution}`, () =>
+        withNatsServer(server, ({ url }) =>
+          TestApplication.run(url, limits, async (app) => {
+            await tool.backUp(url);
+            await killReplace(url, step, async (relayUrl) => {
+              const { operations } = await findOperations(tool.folder('sets'));
+              const { result } = await tool.runWithJson<{ operations: { restore?: RestoreResult }[] }>(
+                0,
+                ...tool.restoreArguments(relayUrl, '--resolve', resolution),
+              );
+              const { config } = await withClient(url, (_, jsm) => jsm.streams.info('ORDERS'));
+              assert.deepEqual(config, { ...config, ...limits, subjects: ['orders'] });
+              assert.deepEqual(await findOperations(tool.folder('sets')), { operations: [], problems: [] });
+              await app.work(10);
+              const streams = result.operations.flatMap(({ restore }) => restore?.streams ?? []);
+              const recorded =
+                resolution === 'finish' ? operations.map(({ original }) => ({ replaced: original })) : [];
+              await app.assertComplete(await readSafetyBackups([...streams, ...recorded]));
+            });
+          }),
+        ));
+    }
+  }
+});
