@@ -72,6 +72,7 @@ export async function openOriginal(
   const archive = await openArchiveBytes(archivePath, identity, signal);
   const messageCount = summary.messages + (summary.uncounted ?? 0);
   const yielder = new EventLoopYielder();
+  const firstSeqsRead = new Set<bigint>();
   let readCount = 0;
   const advance = async (count: number, passCount: number) => {
     readCount += count;
@@ -82,11 +83,11 @@ export async function openOriginal(
   };
   const withProgress = (block: ReusableBlock): ReusableBlock => ({
     ...block,
-    async copyTo(target, isSkippedInFirstPass) {
+    async copyTo(target) {
       await block.copyTo(target);
       const passCount = countPasses(block.format);
-      // The copy of a block that no pass has read accounts for all passes.
-      const coveredPasses = isSkippedInFirstPass ? passCount : 1;
+      // The copy accounts for every pass that has not read the block.
+      const coveredPasses = passCount - Number(firstSeqsRead.has(block.firstSeq));
       await advance((Number(block.lastSeq - block.firstSeq) + 1) * coveredPasses, passCount);
     },
   });
@@ -98,6 +99,7 @@ export async function openOriginal(
       const sections = index.sections.filter(
         ({ firstSeq, lastSeq }) => range === undefined || (firstSeq >= range.firstSeq && lastSeq <= range.lastSeq),
       );
+      if (sections[0] !== undefined) firstSeqsRead.add(sections[0].firstSeq);
       for await (const batch of readMessages(index, archive, sections, { inPlace: true })) {
         yield batch;
         await advance(batch.length, passCount);

@@ -28,13 +28,8 @@ export interface ReusableBlock extends Pick<Section, 'firstSeq' | 'lastSeq' | 'n
   number: number;
   /** Size of the records in a file store. */
   size: number;
-  /**
-   * Copies the bytes. Only the chunks that the block shares with its neighbors are decompressed.
-   *
-   * @param isSkippedInFirstPass Whether a writer with two passes skipped the block in the first, for progress reports.
-   * Default: false.
-   */
-  copyTo(target: BlockTarget, isSkippedInFirstPass?: boolean): Promise<void>;
+  /** Copies the bytes. Only the chunks that the block shares with its neighbors are decompressed. */
+  copyTo(target: BlockTarget): Promise<void>;
 }
 
 /** Returns the blocks of an archive that can be copied without compressing them again, in sequence order. */

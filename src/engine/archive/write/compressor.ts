@@ -12,21 +12,12 @@ export function createCompressor(write: WriteBytes): S2Writer<void> {
   return new S2Writer((bytes) => write(encodeSmallestS2Chunk(bytes, buffer)));
 }
 
-/**
- * Appends a block to an S2 stream. `write` must be the function that `s2` was created with.
- *
- * @param isSkippedInFirstPass See {@link ReusableBlock.copyTo}.
- */
-export async function appendBlock(
-  block: ReusableBlock,
-  s2: S2Writer<void>,
-  write: WriteBytes,
-  isSkippedInFirstPass = false,
-): Promise<void> {
+/** Appends a block to an S2 stream. `write` must be the function that `s2` was created with. */
+export async function appendBlock(block: ReusableBlock, s2: S2Writer<void>, write: WriteBytes): Promise<void> {
   const writePlain = (bytes: Uint8Array) => void s2.write(bytes);
   const writeCompressed = (bytes: Uint8Array) => {
     s2.end();
     write(bytes);
   };
-  await block.copyTo({ writePlain, writeCompressed }, isSkippedInFirstPass);
+  await block.copyTo({ writePlain, writeCompressed });
 }

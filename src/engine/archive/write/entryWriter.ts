@@ -47,9 +47,9 @@ export class EntryWriter {
   }
 
   /** Appends the entries of another V2 archive. */
-  async copyBlock(block: ReusableBlock, isSkippedInFirstPass: boolean): Promise<void> {
+  async copyBlock(block: ReusableBlock): Promise<void> {
     this.flush();
-    await appendBlock(block, this.s2, this.write, isSkippedInFirstPass);
+    await appendBlock(block, this.s2, this.write);
   }
 
   /** Writes the end marker and the last chunk. */

@@ -19,14 +19,9 @@ export async function writeArchiveV2(content: StreamContent, write: WriteBytes):
   const tally = new ContentTally(content, content.config.storage);
   // A block provides neither its subjects nor its size in memory, nor the time of the first message.
   const canSkipBlocks = content.subjectCount !== undefined && content.config.storage !== 'memory';
-  const skippedBlocks = new Set<ReusableBlock>();
   for (const part of parts) {
-    if ('copyTo' in part && canSkipBlocks && !tally.isEmpty) {
-      tally.addBlock(part);
-      skippedBlocks.add(part);
-    } else {
-      for await (const batch of content.messages(part)) tally.add(batch);
-    }
+    if ('copyTo' in part && canSkipBlocks && !tally.isEmpty) tally.addBlock(part);
+    else for await (const batch of content.messages(part)) tally.add(batch);
   }
   const state = { ...tally.buildState(), consumer_count: content.consumers.length };
   const writer = new EntryWriter(write);
@@ -35,7 +30,7 @@ export async function writeArchiveV2(content: StreamContent, write: WriteBytes):
     writer.add(createJsonEntry(consumerPrefix + name, { config, state: encodeConsumerStateJson(consumerState) }));
   }
   for (const part of parts) {
-    if ('copyTo' in part) await writer.copyBlock(part, skippedBlocks.has(part));
+    if ('copyTo' in part) await writer.copyBlock(part);
     else await forEachMessage(content.messages(part), (message) => writer.add(message));
   }
   writer.end();
