@@ -79,7 +79,7 @@ export { findEntityNameProblem } from './config/names/entityName';
 export { originStreamNamesOf, relatedStreamName } from './config/names/origins';
 export { canonicalConsumerConfig, canonicalStreamConfig } from './config/text/canonicalJson';
 export { detectConfigurationKind } from './config/text/detectConfigurationKind';
-export { firstUnacknowledgedSequence } from './config/fields/consumerSettings';
+export { firstUnacknowledgedSequence, isAheadOfStream } from './config/fields/consumerSettings';
 export { isServerOwnedConsumer, isUsersDurableConsumer } from './config/names/serverOwned';
 export { hasNoConsumers } from './jobs/run/hasNoConsumers';
 export { findMissingUrlWarning } from './contexts/contextFile';

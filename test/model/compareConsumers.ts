@@ -212,8 +212,9 @@ function checkRecreatedPosition(
   // A position beyond the backup's last message would skip messages that are published after the restore.
   const expected = Math.max(Math.min(processedSeq, restored.lastSeq), restored.firstSeq - 1);
   const actual = Math.max(recreated.delivered.stream_seq, restored.firstSeq - 1);
+  const hasNothingPending = original.num_ack_pending + original.num_redelivered === 0;
   const isAtOwnPosition =
-    hasNoDeliveries && !isWorkQueue && actual === Math.min(original.delivered.stream_seq, restored.lastSeq);
+    hasNothingPending && !isWorkQueue && actual === Math.min(original.delivered.stream_seq, restored.lastSeq);
   return expected === actual || isAtOwnPosition
     ? []
     : [`consumer ${original.name} was recreated to resume after ${actual}, not ${expected}`];

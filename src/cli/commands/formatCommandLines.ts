@@ -50,6 +50,17 @@ export function formatCommandLines(
         .map(([source, group]) =>
           tool('restore', source, ...flagEach('--stream', group), ...formatExisting('replace')),
         );
+    case 'restoreConsumers':
+      return first.map(({ stream = '', consumer = '' }) => {
+        const { consumersAhead = [] } = report.streams.find((each) => each.name === stream) ?? {};
+        const needsStart = consumersAhead.some(({ name, remedy }) => name === consumer && remedy === 'startSequence');
+        const position = ['--until', '0', ...(needsStart ? ['--start-sequence'] : [])];
+        return formatConnectedCommand(
+          ['restore', '--stream', stream, '--consumer', consumer, ...position],
+          invocation,
+          context,
+        );
+      });
     case 'promoteMirror':
       return first.flatMap(({ stream }) => {
         const { command, mirrors = [] } = report.streams.find((each) => each.name === stream) ?? {};
@@ -102,7 +113,8 @@ export async function describeConsumerUndo(
   { stream, consumers }: RestoreConsumersResult,
 ): Promise<string[]> {
   const moved = consumers.filter(
-    ({ previousSeq, action, error }) => previousSeq !== undefined && action !== 'unchanged' && error === undefined,
+    ({ previousSeq, wasAhead, action, error }) =>
+      previousSeq !== undefined && !wasAhead && action !== 'unchanged' && error === undefined,
   );
   if (moved.length === 0) return [];
   const { flags } = invocation;

@@ -1,4 +1,5 @@
 import type { ArchiveSummary, ArchiveFileLocation, ReplacedFile } from '../model';
+import type { ArchivedConsumer } from './bytes/consumerState';
 import { splitIntoSlices, S2Decoder } from './s2/s2Stream';
 import { s2Header, encodeUncompressedS2Chunk } from './s2/writeS2';
 import { IndexDowngrader } from './v1/indexDowngrader';
@@ -11,6 +12,8 @@ export interface ArchiveAdjustments extends Pick<ArchiveSummary, 'index' | 'ahea
   suspendsExpiry?: true;
   /** Whether a consumer must be changed so that the server accepts it; see `adaptConsumer`. */
   adaptsConsumers?: boolean;
+  /** Consumers that the archive lacks. The other adjustments do not apply to them. */
+  addedConsumers?: ArchivedConsumer[];
   /** Whether the `N.fss` files of a V1 archive are omitted; see `ServerRules.trustsSubjectFiles`. */
   dropsSubjectFiles?: boolean;
 }

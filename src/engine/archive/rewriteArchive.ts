@@ -1,4 +1,5 @@
-import type { ArchiveFormat, ConsumerConfig } from '../model';
+import type { ConsumerConfig } from '../model';
+import type { ArchivedConsumer } from './bytes/consumerState';
 import { splitIntoSlices, S2Decoder } from './s2/s2Stream';
 import { S2Writer, s2Header, encodeSmallestS2Chunk } from './s2/writeS2';
 import { TarRewriter, type StreamChanges } from './v1/tarRewriter';
@@ -6,6 +7,12 @@ import { ConsumerRewriter } from './v2/consumerRewriter';
 
 type Chunks = AsyncGenerator<Uint8Array, void, undefined>;
 type WriteBytes = (bytes: Uint8Array) => void;
+
+/**
+ * Returns the fields to change in a consumer, or undefined to keep it as it is. The server validates a consumer and starts
+ * to deliver before the restore's reply arrives, so an update after the restore would be too late.
+ */
+type ChangeConsumer = (config: ConsumerConfig) => ConsumerConfig | undefined;
 
 /** Converts the uncompressed content of an archive while it streams through. */
 interface ArchiveConverter {
@@ -19,28 +26,27 @@ interface ArchiveConverter {
  *
  * @throws BackupError `archiveDamaged`, `archiveTruncated`, `limitExceeded`, and any error from `chunks`.
  */
-export async function* rewriteArchiveV1(chunks: AsyncIterable<Uint8Array>, name: string): Chunks {
+export async function* rewriteArchiveV1(
+  chunks: AsyncIterable<Uint8Array>,
+  name: string,
+  change?: ChangeConsumer,
+): Chunks {
   yield s2Header;
-  yield* convertArchive(chunks, (write) => new TarRewriter(name, write), encodeSmallestS2Chunk);
+  yield* convertArchive(chunks, (write) => new TarRewriter(name, write, undefined, change), encodeSmallestS2Chunk);
 }
 
 /**
- * Rewrites a verified archive with changed consumers, and a V1 archive also like {@link rewriteArchiveV1}. The server
- * validates a consumer and starts to deliver before the restore's reply arrives, so an update after the restore would be too late.
+ * Rewrites a verified V2 archive with changed and added consumers.
  *
- * @param change Returns the fields to change in a consumer, or undefined to keep it as it is.
  * @throws The same errors as {@link rewriteArchiveV1}.
  */
-export async function* rewriteArchiveConsumers(
+export async function* rewriteArchiveV2(
   chunks: AsyncIterable<Uint8Array>,
-  name: string,
-  format: ArchiveFormat,
-  change: (config: ConsumerConfig) => ConsumerConfig | undefined,
+  change: ChangeConsumer,
+  added: readonly ArchivedConsumer[],
 ): Chunks {
-  const create = (write: WriteBytes) =>
-    format === 'v1' ? new TarRewriter(name, write, undefined, change) : new ConsumerRewriter(change, write);
   yield s2Header;
-  yield* convertArchive(chunks, create, encodeSmallestS2Chunk);
+  yield* convertArchive(chunks, (write) => new ConsumerRewriter(change, write, added), encodeSmallestS2Chunk);
 }
 
 /**

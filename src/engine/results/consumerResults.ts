@@ -2,10 +2,17 @@ import type { PlainError } from '../errors';
 
 /**
  * The way in which a consumer gets to its position. `reset` moves an existing consumer, and `create` creates a missing one.
- * Both keep its configuration. `createWithStart` creates a missing consumer with a start sequence, and `recreateWithStart`
- * deletes the existing one first.
+ * `recreate` deletes and creates a consumer that is ahead of its stream and cannot be reset. These keep its configuration.
+ * `createWithStart` creates a missing consumer with a start sequence, and `recreateWithStart` deletes the existing one first.
  */
-export type ConsumerAction = 'reset' | 'create' | 'createWithStart' | 'recreateWithStart' | 'unchanged' | 'refused';
+export type ConsumerAction =
+  | 'reset'
+  | 'create'
+  | 'recreate'
+  | 'createWithStart'
+  | 'recreateWithStart'
+  | 'unchanged'
+  | 'refused';
 
 /** The numbers of messages that a change of position affects. Only messages that match the consumer's filter count. */
 export interface PositionEffect {
@@ -25,6 +32,8 @@ export interface ConsumerMove extends PositionEffect {
   action: ConsumerAction;
   /** First unacknowledged sequence before the change. Absent if the consumer did not exist. */
   previousSeq?: string;
+  /** Present if the consumer was ahead of its stream, so that it cannot return to `previousSeq`. */
+  wasAhead?: true;
   /** Sequence at which delivery continues. Absent if it is unknown, because the backup lacks the consumer. */
   nextSeq?: string;
   /** Whether the stream can delete messages before the new position, because it has work queue or interest retention. */
@@ -32,6 +41,20 @@ export interface ConsumerMove extends PositionEffect {
   warnings: string[];
   /** Reason why the change was rejected or failed. Its `option` is `startSequence` if that option would allow it. */
   error?: PlainError;
+}
+
+/** A durable consumer whose position is beyond the end of its stream. It skips every new message up to that position. */
+export interface ConsumerAhead {
+  name: string;
+  /** The stream sequence that the consumer has reached. */
+  deliveredSeq: string;
+  /** The stream's last sequence. */
+  lastSeq: string;
+  /**
+   * The way to get the skipped messages delivered. `move`: restore the consumer with `until` 0. `startSequence`: the same,
+   * with that option. `newConsumer`: create a consumer under another name, because deleting this one could remove messages.
+   */
+  remedy: 'move' | 'startSequence' | 'newConsumer';
 }
 
 /** Result of restoring consumers. A consumer without an `error` is at its position, unless this was a dry run. */

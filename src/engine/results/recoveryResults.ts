@@ -5,6 +5,7 @@
 import type { JsonObject } from '../model';
 
 import type { PlainError } from '../errors';
+import type { ConsumerAhead } from './consumerResults';
 
 /** Current recovery status of a stream. */
 export type RecoveryVerdict =
@@ -29,6 +30,8 @@ export type RecoveryVerdict =
    * application recreated it, or it started empty on another server after its own was removed.
    */
   | 'behindBackup'
+  /** The replicas are healthy, but a consumer is ahead of the stream and skips new messages. */
+  | 'consumerAhead'
   /** The stream exists, but its server is too old for it and keeps it offline. No data is lost. */
   | 'needsNewerServer'
   /** The stream was not queried, so it may be healthy or lost. */
@@ -227,6 +230,7 @@ export type RecoveryCommand =
    * place if `as` is the mirror's own name.
    */
   | { id: 'promoteMirror'; options: { stream: string; as: string } }
+  | { id: 'restoreConsumers'; options: { stream: string; consumers: string[]; until: string; startSequence: boolean } }
   | { id: 'cleanUpRestore'; options: { streams: string[] } }
   /** Removes a peer from `stream` or, without `stream`, from the meta group, which requires a system account. */
   | { id: 'removePeer'; options: { stream?: string; peer: string } };
@@ -309,6 +313,8 @@ export interface SeenStream {
    * depend on which replica is the leader. Requires a system account. Absent if there are none.
    */
   differing?: string[];
+  /** Durable consumers whose position is beyond the stream's last sequence. Absent if there are none. */
+  consumersAhead?: ConsumerAhead[];
   leftByRestore?: LeftByRestore;
   /** Present if the listing omitted the stream and it was not queried individually. */
   wasNotQueried?: true;

@@ -4,6 +4,7 @@
  */
 import type { PlainError } from '../errors';
 import type { ArchiveFormat, ConsumerPosition, JsonObject } from '../model';
+import type { ConsumerAhead } from './consumerResults';
 
 /** Outcome of comparing a backup with the server. */
 export type Compared = 'equal' | 'differs' | 'notCompared';
@@ -46,6 +47,8 @@ export interface StreamBackupResult extends Partial<ComparedArchive> {
   increment?: { messages: number };
   /** Consumers that were saved at their ack floor because they had unacknowledged messages. Absent if there are none. */
   rolledBackConsumers?: string[];
+  /** Durable consumers that skip new messages, because they are ahead of the live stream. Absent if there are none. */
+  consumersAhead?: ConsumerAhead[];
   /** Reason why the stream got a full backup, although an increment was requested. */
   fullBecause?: string;
   /** Reason why no server can restore the intact archive as is, and the workaround. Absent if it is restorable. */
@@ -254,6 +257,11 @@ export interface StreamRestoreResult {
    * `exact` is true. To keep them, restore with a longer `max_age`, or with 0. Absent if there are none.
    */
   expired?: { messages: number; exact: boolean };
+  /**
+   * Durable consumers that got another start or storage, because the server could not restore their position otherwise.
+   * `nextSteps` has the changes. Absent if there are none.
+   */
+  changedConsumers?: string[];
   /** Statistics of the restored stream. Absent unless the stream was read back. */
   actual?: StreamFigures;
   /** Outcome of the comparison. `equal` if the only differences are those in `explained`. */

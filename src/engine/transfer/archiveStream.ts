@@ -1,8 +1,9 @@
 import type { Hash } from 'node:crypto';
 import { adaptArchiveForServer } from '../archive/adaptArchiveForServer';
 import type { ArchiveBytes } from '../archive/messages/readSections';
-import { rewriteArchiveV1, rewriteArchiveConsumers } from '../archive/rewriteArchive';
+import { rewriteArchiveV1, rewriteArchiveV2 } from '../archive/rewriteArchive';
 import { gzipToS2 } from '../archive/s2/gzipToS2';
+import { prependConsumers } from '../archive/write/prependConsumers';
 import { adaptConsumer } from '../config/fields/adaptConsumer';
 import { suspendExpiry } from '../config/fields/consumerSettings';
 import { readChunks, type FileIdentity, type ReadOptions } from '../disk/archiveFile';
@@ -109,7 +110,7 @@ export async function openArchiveBytes(
 
 /**
  * Reads an archive for a restore, transformed by {@link adaptArchiveForServer} and, if needed, by {@link rewriteArchiveV1}
- * or {@link rewriteArchiveConsumers}.
+ * and {@link prependConsumers}, or by {@link rewriteArchiveV2}.
  *
  * @param hash Updated with the archive's bytes before they are transformed, so that it can be compared with the
  * verified hash.
@@ -133,11 +134,16 @@ export async function openArchiveForRestore(
     };
     return Object.keys(changed).length === 0 ? undefined : changed;
   };
-  if (changes.redirectsConsumers === true || changes.suspendsExpiry === true || changes.adaptsConsumers === true)
-    return memory.track(rewriteArchiveConsumers(chunks, stream, format, changeConsumer));
-  return memory.track(
-    isRenamed === true || changes.dropsSubjectFiles === true ? rewriteArchiveV1(chunks, stream) : chunks,
-  );
+  const { addedConsumers: added = [] } = changes;
+  const changesConsumers =
+    changes.redirectsConsumers === true || changes.suspendsExpiry === true || changes.adaptsConsumers === true;
+  if (format === 'v2')
+    return memory.track(
+      changesConsumers || added.length > 0 ? rewriteArchiveV2(chunks, changeConsumer, added) : chunks,
+    );
+  const isRewritten = changesConsumers || isRenamed === true || changes.dropsSubjectFiles === true;
+  const rewritten = isRewritten ? rewriteArchiveV1(chunks, stream, changeConsumer) : chunks;
+  return memory.track(prependConsumers(rewritten, stream, added));
 }
 
 async function containsGzip(file: EncryptedFile): Promise<boolean> {

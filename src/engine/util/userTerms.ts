@@ -64,3 +64,9 @@ export function consumerRestoreCommandName(stream = '<STREAM>', consumer = '<CON
   const words = ['restore', ...(source === undefined ? [] : [source]), '--stream', stream, '--consumer', consumer];
   return `"${formatCommand?.(words) ?? 'Restore Consumer…'}"`;
 }
+
+/** Returns the command that moves a consumer back to the first message of its stream. */
+export function consumerRewindCommandName(stream: string, consumer: string, needsStartSequence: boolean): string {
+  const position = ['--until', '0', ...(needsStartSequence ? ['--start-sequence'] : [])];
+  return `"${formatCommand?.(['restore', '--stream', stream, '--consumer', consumer, ...position]) ?? 'Restore Consumer…'}"`;
+}

@@ -33,7 +33,10 @@ async function renderOverview({ streams, lacking }: ResultPage): Promise<PageLin
   const totalCount = restored.length + lacking.length;
   if (totalCount < 2) return [];
   const namesOf = (results: readonly StreamRestoreResult[]) => results.map(({ restoredAs }) => restoredAs).join(', ');
-  const unmatchedStreams = restored.filter(({ outcome, compared }) => outcome !== 'restored' || compared !== 'equal');
+  const unmatchedStreams = restored.filter(
+    ({ outcome, compared, changedConsumers }) =>
+      outcome !== 'restored' || compared !== 'equal' || changedConsumers !== undefined,
+  );
   const notRestoredLines = await mapYielding(lacking, ({ restoredAs, outcome, error }) =>
     styled(
       'error',
@@ -103,7 +106,8 @@ function describeComparison(result: StreamRestoreResult): PageLine[] {
   return [summary, '', ...differenceLines].map((text) => styled('error', text));
 }
 
-function describeMatch({ explained, expected }: StreamRestoreResult): string {
+function describeMatch({ explained, expected, changedConsumers }: StreamRestoreResult): string {
+  if (changedConsumers !== undefined) return t('Matches the backup, except for the changes below.');
   if (explained.length > 0) return t('Matches the backup, except for the expected differences below.');
   if (expected.consumers === 0)
     return t('Matches the backup: messages, bytes and sequences. The stream has no consumers.');

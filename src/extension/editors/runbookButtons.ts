@@ -25,12 +25,14 @@ export function createReopenButton(context: string): PageButton {
 }
 
 function formatTitle({ id, targets }: RunbookCommand): string {
-  const [{ server = '' }] = targets as [RunbookTarget];
+  const [{ server = '', consumer = '' }] = targets as [RunbookTarget];
   const streams = targets.flatMap(({ stream }) => stream ?? []);
   const streamsLabel = streams.length === 1 ? streams.join('') : countOf(streams.length, 'Stream');
   switch (id) {
     case 'restoreStream':
       return t('Restore {0}…', streamsLabel);
+    case 'restoreConsumers':
+      return t('Restore Consumer {0} of {1}…', consumer, streamsLabel);
     case 'backupStream':
       return t('Back Up {0}', streamsLabel);
     case 'promoteMirror':

@@ -2,13 +2,15 @@ import type { ConsumerConfig } from '../../model';
 import { isObject } from '../../util/isObject';
 import { stringifyJson } from '../../util/json/losslessJson';
 import { archiveTruncatedError } from '../bytes/archiveErrors';
+import type { ArchivedConsumer } from '../bytes/consumerState';
 import { limits, requireWithinLimit } from '../bytes/limits';
 import { parseObject } from '../bytes/metaFile';
 import { VarintReader } from '../bytes/varint';
-import { natsArchiveMagic } from './natsArchive';
+import { encodeConsumerStateJson } from './consumerStateJson';
+import { consumerPrefix, natsArchiveMagic } from './natsArchive';
 
 /**
- * Changes the consumer configurations in the uncompressed content of a verified V2 archive. Unlike `readEntries`, it passes the
+ * Changes and adds consumers in the uncompressed content of a verified V2 archive. Unlike `readEntries`, it passes the
  * messages through without parsing them, and buffers at most one consumer.
  */
 export class ConsumerRewriter {
@@ -23,10 +25,12 @@ export class ConsumerRewriter {
   /**
    * @param change Returns the fields to change in a consumer, or undefined to keep it as it is.
    * @param write Receives the output, in memory that may be reused after the call.
+   * @param added Consumers that are written after the archive's own, without `change`.
    */
   constructor(
     private readonly change: (config: ConsumerConfig) => ConsumerConfig | undefined,
     private readonly write: (bytes: Uint8Array) => void,
+    private readonly added: readonly ArchivedConsumer[],
   ) {}
 
   /**
@@ -45,6 +49,7 @@ export class ConsumerRewriter {
       if (consumedBytes === 0) return void this.parts.push(buffered);
       buffered = buffered.subarray(consumedBytes);
     }
+    for (const consumer of this.added) this.addConsumer(consumer);
     this.write(buffered);
   }
 
@@ -88,11 +93,20 @@ export class ConsumerRewriter {
     return end;
   }
 
+  private addConsumer({ name, config, state }: ArchivedConsumer): void {
+    const entryName = Buffer.from(consumerPrefix + name);
+    const data = Buffer.from(stringifyJson({ config, state: encodeConsumerStateJson(state) }));
+    // The entry has no time, sequence or headers.
+    const header = [entryName.length, 0, 0, 0, data.length].map(encodeVarint);
+    [...header, entryName, data].forEach(this.write);
+  }
+
   private convertEntryData(data: Uint8Array): Uint8Array {
     const json = parseObject(data, 'an entry');
     if (this.remainingConsumers === undefined) {
       this.remainingConsumers = Number(json['consumer_count'] ?? 0);
-      return data;
+      if (this.added.length === 0) return data;
+      return Buffer.from(stringifyJson({ ...json, consumer_count: this.remainingConsumers + this.added.length }));
     }
     this.remainingConsumers -= 1;
     const config = isObject(json['config']) ? json['config'] : {};

@@ -1,8 +1,10 @@
 import { stringifyJson } from '../../util/json/losslessJson';
-import { hash64 } from '../bytes/highwayHash';
+import type { ArchivedConsumer } from '../bytes/consumerState';
+import { hash64, hashKeys } from '../bytes/highwayHash';
 import type { ReusableBlock } from '../messages/reusableBlocks';
 import type { S2Writer } from '../s2/writeS2';
 import { buildTarFileHeaders } from '../v1/buildTarFileHeaders';
+import { encodeConsumerState } from '../v1/consumerState';
 import { appendBlock, createCompressor } from './compressor';
 import type { WriteBytes } from './streamContent';
 
@@ -23,6 +25,13 @@ export class CompressedTarWriter {
     this.writeFile(`${folder}meta.sum`, Buffer.from(Buffer.from(hash64(key, bytes)).toString('hex')));
   }
 
+  /** Writes the files of a consumer. It gets file storage, because a server ignores the saved state of a memory consumer. */
+  writeConsumer(stream: string, { name, config, created, state }: ArchivedConsumer): void {
+    const meta = { Created: created, Name: name, ...config, mem_storage: undefined };
+    this.writeMeta(`obs/${name}/`, meta, hashKeys.consumer(stream, name));
+    this.writeFile(`obs/${name}/o.dat`, encodeConsumerState(state));
+  }
+
   writeFile(path: string, bytes: Uint8Array): void {
     for (const part of [...buildTarFileHeaders(path, bytes.length), bytes, paddingFor(bytes.length)])
       this.s2.write(part);
@@ -34,9 +43,14 @@ export class CompressedTarWriter {
     this.s2.write(paddingFor(block.size));
   }
 
+  /** Writes the buffered bytes without ending the tar. */
+  flush(): void {
+    this.s2.end();
+  }
+
   end(): void {
     this.s2.write(new Uint8Array(2 * tarBlockSize));
-    this.s2.end();
+    this.flush();
   }
 }
 

@@ -1,7 +1,6 @@
 import type { JsonObject } from '../../model';
 import { hashKeys } from '../bytes/highwayHash';
 import { highestSequence } from '../bytes/limits';
-import { encodeConsumerState } from '../v1/consumerState';
 import { BlockWriter } from './blockWriter';
 import { CompressedTarWriter } from './compressedTarWriter';
 import { ContentTally } from './contentTally';
@@ -20,11 +19,8 @@ export async function writeArchiveV1(content: StreamContent, write: WriteBytes):
   tar.writeMeta('', { Created: streamCreated, ...config, storage: 'file' }, hashKeys.stream(config.name));
   const tally = new ContentTally(content, 'file');
   await writeMessages(content, tally, tar);
-  for (const { name, config: consumer, created = streamCreated, state } of tally.buildConsumers()) {
-    const meta = { Created: created, Name: name, ...consumer, mem_storage: undefined };
-    tar.writeMeta(`obs/${name}/`, meta, hashKeys.consumer(config.name, name));
-    tar.writeFile(`obs/${name}/o.dat`, encodeConsumerState(state));
-  }
+  for (const consumer of tally.buildConsumers())
+    tar.writeConsumer(config.name, { created: streamCreated, ...consumer });
   tar.end();
   return { ...tally.buildState(), consumer_count: content.consumers.length };
 }

@@ -114,6 +114,10 @@ function parseManifestStream(stream: JsonMember): ManifestStream {
       stream.find('rolledBackConsumers')?.list((each) => each.text()),
     ),
     ...optionalProperty(
+      'consumersAhead',
+      stream.find('consumersAhead')?.list((each) => each.text()),
+    ),
+    ...optionalProperty(
       'consumerPositions',
       stream.find('consumerPositions')?.record((each) => String(each.sequence())),
     ),

@@ -88,6 +88,8 @@ export interface ManifestStream extends Partial<ComparedArchive> {
   consumerPositions?: Record<string, string>;
   /** Consumers that were saved at their ack floor, because a temporary consumer read the stream. */
   rolledBackConsumers?: string[];
+  /** Consumers that were ahead of the live stream. They are restored at its end. */
+  consumersAhead?: string[];
   /** Consumers that the server left out of the snapshot (nats-server#7829). */
   missingConsumers: ConsumerSnapshot[];
 }

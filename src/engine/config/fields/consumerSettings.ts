@@ -1,4 +1,5 @@
-import type { ConsumerConfig, ConsumerSnapshot, JsonObject } from '../../model';
+import type { ConsumerConfig, ConsumerSnapshot, JsonObject, SequencePair } from '../../model';
+import { minBigint } from '../../util/bigintBounds';
 
 /** The threshold of an ephemeral consumer that specifies none, in milliseconds. */
 const defaultThresholdMs = 5000;
@@ -54,6 +55,29 @@ export function firstUnacknowledgedSequence(consumer: ConsumerSnapshot, lastSeq:
   const next = (processed < lastSeq ? processed : lastSeq) + 1n;
   const start = configuredStartSequence(consumer.config);
   return next > start ? next : start;
+}
+
+/**
+ * Returns the sequences up to which a consumer counts as finished if it is written into an archive from a listing. A listing
+ * has only the number of unacknowledged messages, so a consumer with such messages returns to its ack floor.
+ *
+ * @param lastSeq The end of the archive. A later position would skip messages that do not exist yet.
+ */
+export function findProcessedSequences(consumer: ConsumerSnapshot, lastSeq: bigint): SequencePair {
+  const { delivered, ackFloor, ackPending, redelivered } = consumer.position;
+  const isExact = delivered.consumer > 0n ? ackPending + redelivered === 0 : seemsReset(consumer, lastSeq);
+  const processed = isExact ? delivered : { ...ackFloor, stream: resumeAfterSequence(consumer) };
+  return { ...processed, stream: minBigint(processed.stream, lastSeq) };
+}
+
+/** Returns whether a consumer's `opt_start_seq` is beyond the sequence that follows its saved position. */
+export function startsAfterPosition({ config, position }: ConsumerSnapshot): boolean {
+  return configuredStartSequence(config) > position.delivered.stream + 1n;
+}
+
+/** Returns whether a consumer has passed sequences that its stream has yet to assign, without being configured to. */
+export function isAheadOfStream({ config, position: { delivered } }: ConsumerSnapshot, lastSeq: bigint): boolean {
+  return delivered.stream > lastSeq && delivered.stream >= configuredStartSequence(config);
 }
 
 /**

@@ -8,7 +8,7 @@ import { formatBytes } from '../../util/text/formatBytes';
 import { buildNotRestorableField } from '../run/notRestorable';
 import type { ServerWatch } from '../run/serverWatch';
 import type { ListedStream, StreamBackup } from './common/buildBackupManifest';
-import { getDurableConsumerConfigs, createEmptyStreamResult } from './common/backupStreams';
+import { getDurableConsumerConfigs, createArchiveResult } from './common/backupStreams';
 import { compareWithServer, type SnapshotComparison } from './compareWithServer';
 import { completeSnapshot, removeReadersFromSnapshot, type Snapshot, type TailContext } from './completeSnapshot';
 import { describeLaggingConsumers, explainMissingMessages } from './completeness';
@@ -73,7 +73,7 @@ export async function acceptSnapshot(
     ...findConsumersPastPending(api, missingConsumers, summary.firstSeq),
   ]);
   const result: StreamBackupResult = {
-    ...createEmptyStreamResult(name),
+    ...createArchiveResult(backup),
     outcome: 'backedUp',
     format: summary.format,
     messages: summary.messages,

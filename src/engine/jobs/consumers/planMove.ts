@@ -1,9 +1,15 @@
-import { configuredStartSequence, firstUnacknowledgedSequence, isOnHold } from '../../config/fields/consumerSettings';
+import {
+  configuredStartSequence,
+  firstUnacknowledgedSequence,
+  isAheadOfStream,
+  isOnHold,
+} from '../../config/fields/consumerSettings';
 import { BackupError, toPlainError } from '../../errors';
 import type { ConsumerConfig, ConsumerInfo } from '../../model';
 import { maxBigint, minBigint } from '../../util/bigintBounds';
 import { countOf } from '../../util/text/countOf';
 import { hasResettablePolicy } from '../run/consumerPositioning';
+import { findConsumersAhead } from '../run/consumersAhead';
 import { textOf } from '../../nats/api/replies';
 import type { ConsumerMove, PositionEffect } from '../../results/consumerResults';
 import { optionName } from '../../util/userTerms';
@@ -22,6 +28,10 @@ export interface PlannedMove {
 const startSequenceWarning =
   'Its deliver policy becomes by_start_sequence. An application that creates this consumer with its usual configuration will then fail, until the consumer is deleted.';
 
+const aheadWarning =
+  'It was ahead of the stream, so it may never have delivered some messages before its new position.';
+const restartWarning = 'Restart its clients, because some stop permanently when their consumer is deleted.';
+
 /**
  * Reads a consumer, and decides how it gets to its target.
  *
@@ -30,15 +40,20 @@ const startSequenceWarning =
  */
 export async function planMove(
   stream: LiveStream,
-  target: ConsumerTarget,
+  requested: ConsumerTarget,
   allowsStartSequence: boolean,
 ): Promise<PlannedMove> {
-  const { name, nextSeq } = target;
+  const { name } = requested;
   const { retention = 'limits' } = stream.info.config;
-  const { lastSeq } = stream.info.state;
+  const { firstSeq, lastSeq } = stream.info.state;
   const existing = await stream.findConsumer(name);
-  const config = existing?.config ?? target.config;
+  const config = existing?.config ?? requested.config;
   const start = await findConfiguredStart(stream, config);
+  const isAhead = existing !== undefined && (await findConsumersAhead(stream.api, stream.info, [existing])).length > 0;
+  // Such a consumer is moved back as far as its configuration allows, unless that start is beyond the stream's end too.
+  const nextSeq =
+    isAhead && start <= lastSeq + 1n ? maxBigint(requested.nextSeq, maxBigint(start, firstSeq)) : requested.nextSeq;
+  const target = { ...requested, nextSeq };
   const previousSeq = existing && firstUnacknowledgedSequence(existing, existing.position.delivered.stream);
   const effect =
     existing === undefined
@@ -47,9 +62,9 @@ export async function planMove(
   const { redelivered, skipped } = effect;
   // A stream with limits retention also keeps the messages that a lost consumer had acknowledged.
   const shownEffect = existing === undefined && retention === 'limits' ? { ...effect, skipped: 0 } : effect;
-  // Such a consumer would skip messages that are yet to be published.
-  const isBeyondEnd = existing !== undefined && existing.position.delivered.stream > maxBigint(lastSeq, start - 1n);
-  const isUnchanged = existing !== undefined && redelivered + skipped === 0 && !isBeyondEnd && !isOnHold(config);
+  // The effect covers only the messages that the stream had when it was read.
+  const isUnchanged =
+    existing !== undefined && redelivered + skipped === 0 && !isAheadOfStream(existing, lastSeq) && !isOnHold(config);
   // A message that has used up its deliveries is not pending, but stays in the stream until a reset passes it.
   const stored =
     retention === 'limits' || isUnchanged ? 0 : (await stream.countMessages(start, nextSeq - 1n, config)).count;
@@ -61,10 +76,12 @@ export async function planMove(
   ): PlannedMove => {
     const positions = {
       ...(previousSeq !== undefined && { previousSeq: String(previousSeq) }),
+      ...(isAhead && { wasAhead: true as const }),
       nextSeq: String(nextSeq),
     };
     const warnings = [
       ...(stored > skipped ? [storedWarning] : []),
+      ...(isAhead && nextSeq > firstSeq && nextSeq > 1n ? [aheadWarning] : []),
       ...describePause(config),
       ...(fields.warnings ?? []),
     ];
@@ -77,6 +94,8 @@ export async function planMove(
   if (existing === undefined && skipped === 0 && obstacle?.isConfigured !== true) return toPlan('create');
   // Without an obstacle, a sequence below the start has no message.
   if (obstacle === undefined) return toPlan(existing === undefined ? 'create' : 'reset', maxBigint(nextSeq, start));
+  if (isAhead && !obstacle.isConfigured && retention !== 'interest' && nextSeq <= maxBigint(start, firstSeq))
+    return toPlan('recreate', undefined, { warnings: [restartWarning] });
 
   const refusal = `Consumer ${name} cannot be moved to sequence ${nextSeq}, because ${obstacle.reason}.`;
   const refuse = (advice: string, option?: string) => {

@@ -98,7 +98,7 @@ async function planMoveAgain(
   confirmedAction: ConsumerAction | undefined,
 ): Promise<PlannedMove> {
   const planned = await planMove(stream, target, confirmedAction?.endsWith('WithStart') === true);
-  if (planned.move.action !== 'recreateWithStart' || confirmedAction === 'recreateWithStart') return planned;
+  if (!planned.move.action.startsWith('recreate') || confirmedAction === planned.move.action) return planned;
   const error = new BackupError(
     'changedMeanwhile',
     `Consumer ${target.name} was created after the plan. Check it, and restore it again.`,
@@ -129,7 +129,8 @@ async function createConsumer({ api, info, name: stream }: LiveStream, change: C
   const isOriginal =
     existing !== undefined && (await api.findConsumer(stream, move.name))?.created === existing.created;
   if (isOriginal) await api.deleteConsumer(stream, move.name);
-  await api.createConsumer(stream, withStart(config, target.nextSeq)).catch((cause: unknown) => {
+  const recreated = move.action === 'recreate' ? config : withStart(config, target.nextSeq);
+  await api.createConsumer(stream, recreated).catch((cause: unknown) => {
     const { code, message } = toBackupError(cause);
     throw existing === undefined
       ? cause

@@ -4,6 +4,7 @@ import type { StreamRestoreResult } from '../../results/runResults';
 import type { DrillTask, DrillTaskResult } from '../../transfer/threads/drillTask';
 import type { VerifyTask } from '../../transfer/threads/transferTasks';
 import { formatBytes } from '../../util/text/formatBytes';
+import { addedConsumersOf } from '../restore/plan/addOmittedConsumers';
 import type { PlannedUpload } from '../restore/plan/restorePlan';
 import { buildVerifyTask } from '../verify/archiveStatistics';
 import { evaluateComparison } from './evaluateComparison';
@@ -53,7 +54,8 @@ export async function checkStream(
   }
 }
 
-function buildDrillTask(server: DrillServer, { source, summary, rewritten }: PlannedUpload): DrillTask<VerifyTask> {
+function buildDrillTask(server: DrillServer, upload: PlannedUpload): DrillTask<VerifyTask> {
+  const { source, summary, rewritten } = upload;
   const { config } = source;
   return {
     kind: 'drill',
@@ -63,7 +65,7 @@ function buildDrillTask(server: DrillServer, { source, summary, rewritten }: Pla
     lastSeq: summary.lastSeq,
     hasOddMessages: summary.oddMessages !== undefined,
     retention: config.retention ?? 'limits',
-    recreatedConsumers: source.missingConsumers,
+    recreatedConsumers: [...source.missingConsumers, ...addedConsumersOf(upload)],
     expiry: {
       now: BigInt(Date.now() + 1) * 1_000_000n,
       maxAge: BigInt(config.max_age ?? 0),

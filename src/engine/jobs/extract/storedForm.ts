@@ -1,4 +1,4 @@
-import { resumeAfterSequence, seemsReset } from '../../config/fields/consumerSettings';
+import { findProcessedSequences } from '../../config/fields/consumerSettings';
 import { dropUnsupportedFields, omitPaths, splitUnknownFields } from '../../config/fields/serverFields';
 import { withoutServerMetadata } from '../../config/text/canonicalJson';
 import { newestServerDefaults } from '../../config/verdict/formatToMatch';
@@ -111,10 +111,8 @@ function describeStorageChanges({ source, rewritten }: VerifiedSource): string[]
  * configuration of a memory consumer and resets its position.
  */
 function toAddedConsumer(consumer: ConsumerSnapshot, lastSeq: bigint): AddedConsumer {
-  const { name, position } = consumer;
   const config = omitPaths(consumer.config, ['mem_storage']);
-  const after = seemsReset(consumer, lastSeq) ? position.delivered.stream : resumeAfterSequence(consumer);
-  return { name, config, after: { ...position.ackFloor, stream: after < lastSeq ? after : lastSeq } };
+  return { name: consumer.name, config, after: findProcessedSequences(consumer, lastSeq) };
 }
 
 /**

@@ -16,6 +16,7 @@ import { mapYielding } from '../../util/async/eventLoopYielder';
 import { deploymentOf, identifyServer } from '../run/knownServer';
 import type { OperationContext } from '../run/operationContext';
 import { ServerWatch } from '../run/serverWatch';
+import { checkConsumers } from './checkConsumers';
 import { findDifferingReplicas } from './findDifferingReplicas';
 import { discoverStreams, listStreamsIfMetaLeader } from './discoverStreams';
 import { awaitElections, awaitMetaLeader } from './awaitElections';
@@ -34,7 +35,7 @@ import { joinNames } from '../../util/text/joinNames';
 /**
  * Determines for each stream of an account whether it would survive a failure and how to recover it. Changes nothing.
  * Sends only a few requests regardless of the number of streams, plus individual queries for the streams that
- * cannot be listed.
+ * have consumers or cannot be listed.
  *
  * @throws BackupError if the account cannot be read or the run is canceled. Information that the system account cannot
  * provide is listed in the report instead.
@@ -138,7 +139,9 @@ async function assess(request: RecoveryRequest, signal: AbortSignal, awaitsMetaL
       buildObservedStreams(found, servers, standaloneServer),
       (stream) => stream,
     );
-    return { ...clusterState, streams: await assessStreams(observedStreams, clusterState) };
+    const checked = await checkConsumers(api, observedStreams, listing?.streams ?? [], signal);
+    clusterState.notKnown.push(...checked.notKnown);
+    return { ...clusterState, streams: await assessStreams(checked.streams, clusterState) };
   } finally {
     await watch.close();
     await systemRequest?.then(

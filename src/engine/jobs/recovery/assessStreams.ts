@@ -9,6 +9,7 @@ import type {
   StreamRecovery,
 } from '../../results/recoveryResults';
 import { mapYielding } from '../../util/async/eventLoopYielder';
+import { describeConsumersAhead } from '../run/consumersAhead';
 import { assessRestartedOrigin, assessUnreachable, describeMirrorAhead } from './assessUnreachable';
 import { evaluateRecoveryConditions } from './conditions';
 import { describeDamage, describeReset } from './describeResetBackups';
@@ -41,9 +42,24 @@ export function assessStream(
     ...stream,
     quorumNeeded: quorumOf(stream.replicas),
     current: stream.peers.filter(({ state }) => state === 'current').length,
-    ...classifyStream(stream, conditions, clusterState, streamsByName),
+    ...withConsumersAhead(stream, classifyStream(stream, conditions, clusterState, streamsByName)),
     conditions,
   };
+}
+
+/** Adds the consumers that skip messages to a status. They determine it if the stream needs no other action. */
+function withConsumersAhead({ name: stream, consumersAhead }: SeenStream, status: StreamVerdict): StreamVerdict {
+  if (consumersAhead === undefined) return status;
+  const why = describeConsumersAhead(stream, consumersAhead).join(' ');
+  if (status.verdict !== 'healthy' && status.verdict !== 'healsByItself')
+    return { ...status, why: `${status.why} ${why}` };
+  const consumers = consumersAhead.flatMap(({ name, remedy }) => (remedy === 'newConsumer' ? [] : name));
+  const startSequence = consumersAhead.some(({ remedy }) => remedy === 'startSequence');
+  const command: RecoveryCommand = {
+    id: 'restoreConsumers',
+    options: { stream, consumers, until: '0', startSequence },
+  };
+  return { verdict: 'consumerAhead', why, ...(consumers.length > 0 && { command }) };
 }
 
 function classifyStream(

@@ -5,6 +5,7 @@ import { groupBy } from '../../util/groupBy';
 import { joinFirstNames, joinNames } from '../../util/text/joinNames';
 import { describeComparison } from '../backup/describeComparison';
 import { describeDeletedConsumers, describeOtherLosses, describeResets } from '../backup/describeLosses';
+import { describeConsumersAhead } from '../run/consumersAhead';
 import { describeRolledBackConsumers } from '../run/describeRolledBackConsumers';
 import { createAssessment, toFindings, type Assessment, type Finding } from './assessment';
 import type { RunStatus } from './report';
@@ -83,7 +84,7 @@ function findStreamProblems(result: StreamBackupResult): Finding[] {
     ...(error?.code === 'streamNotFound'
       ? toFindings('error', [`${stream}: the stream does not exist. Check its name and the context.`], fields)
       : toFindings('error', [error?.message], { ...fields, kind: outcome === 'cancelled' ? 'canceled' : 'failed' })),
-    ...toFindings('urgent', [notRestorable], fields),
+    ...toFindings('urgent', [notRestorable, ...describeConsumersAhead(stream, result.consumersAhead)], fields),
     ...toFindings(compared === 'notCompared' ? 'error' : 'warning', [describeComparison(result)], fields),
     ...toFindings('warning', [notChecked, consumers, describeRolledBackConsumers(result)], fields),
   ];

@@ -45,15 +45,16 @@ export function describeConsumerMove(move: ConsumerMove): string[] {
   if (action === 'unchanged') return [`${name}: unchanged at sequence ${previousSeq}.`, ...listWarnings(move)];
   const count = (messages: number) => `${isExact ? '' : 'up to '}${countOf(messages, 'message')}`;
   const isMissing = previousSeq === undefined;
+  const repetition = move.wasAhead ? ', including any that it has already processed' : ' again';
   const movement =
     previousSeq === nextSeq
       ? `starts again at sequence ${nextSeq}`
       : `moves from sequence ${previousSeq} to ${nextSeq}`;
   return [
     `${name}: ${isMissing ? `is missing, and is created at sequence ${nextSeq}` : movement}.`,
-    action === 'recreateWithStart' && 'It is deleted and created again.',
+    action.startsWith('recreate') && 'It is deleted and created again.',
     isMissing && `It will deliver ${count(redelivered)}, including any that it had processed after that position.`,
-    !isMissing && redelivered > 0 && `It will deliver ${count(redelivered)} again.`,
+    !isMissing && redelivered > 0 && `It will deliver ${count(redelivered)}${repetition}.`,
     skipped > 0 && `It will skip ${count(skipped)}${deletesMessages ? ', which the stream can then delete' : ''}.`,
     ...listWarnings(move),
   ].filter((text) => typeof text === 'string');

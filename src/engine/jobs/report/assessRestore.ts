@@ -133,7 +133,10 @@ export function assessRestore(
       ? []
       : [`${expired.every(({ exact }) => exact) ? 'the' : 'up to'} ${expiredCount} that had expired`]),
   ];
-  const exception = omissions.length === 0 ? '' : `, without ${omissions.join(' and ')}`;
+  const changedCount = restored.flatMap((stream) => stream.changedConsumers ?? []).length;
+  const exception =
+    (omissions.length === 0 ? '' : `, without ${omissions.join(' and ')}`) +
+    (changedCount === 0 ? '' : `, except for the configuration of ${countOf(changedCount, 'consumer')}`);
   const summary = restored.length === 0 ? totals : `${totals} The restored state matches the backup${exception}.`;
   return { ...createAssessment(status, summary, findings), conclusion: undefined };
 }

@@ -9,6 +9,7 @@ const severityByVerdict: Readonly<Record<RecoveryVerdict, Severity | undefined>>
   leftByRestore: 'error',
   restoreFromBackup: 'error',
   restoreFromMirror: 'error',
+  consumerAhead: 'warning',
   noFreeServer: 'warning',
   waitsForPeerRemoval: 'warning',
   unknown: 'warning',

@@ -79,6 +79,12 @@ export interface ServerRules {
   supportsConsumerActions: boolean;
   /** Whether a consumer can be moved to a sequence without changing its configuration (2.14+). */
   supportsConsumerReset: boolean;
+  /**
+   * Deliver policies with which a consumer in an archive can skip messages if its stream is restored with several replicas.
+   * Another replica selects a start from the policy before it applies the saved position. It keeps a later start (before
+   * 2.10.17), and its list of each subject's last message (before 2.12.8).
+   */
+  policiesThatSkipOnReplicas: readonly string[];
   /** Whether an update can change a stream's `max_consumers` (2.12.5+). */
   canUpdateMaxConsumers: boolean;
   /** Whether the server reports the last sequence read from each source of a stream (2.15+). */
@@ -118,10 +124,7 @@ export interface ServerRules {
   supportsServerEvacuation: boolean;
   /** Whether an interrupted restore leaves a partial stream with the data received so far (2.15+). */
   failedRestoreLeavesPartialStream: boolean;
-  /**
-   * Whether restoring a V2 archive fails to rebuild the duplicate window (seen on 2.15.2, fixed in 2.15.4 at the
-   * latest).
-   */
+  /** Whether restoring a V2 archive fails to rebuild the duplicate window (2.15 before 2.15.3). */
   v2RestoreForgetsMessageIds: boolean;
   /** User-facing description of the operations that a running snapshot blocks. */
   snapshotRestrictions: string;
@@ -194,6 +197,10 @@ function buildRules(version: string): ServerRules {
     tierLimitsArePerReplica: isVersionAtLeast(10),
     supportsConsumerActions: isVersionAtLeast(10),
     supportsConsumerReset: isVersionAtLeast(14),
+    policiesThatSkipOnReplicas: [
+      ...(isVersionAtLeast(10, 17) ? [] : ['new', 'last']),
+      ...(isVersionAtLeast(12, 8) ? [] : ['last_per_subject']),
+    ],
     canUpdateMaxConsumers: isVersionAtLeast(12, 5),
     reportsSourcePositions: isVersionAtLeast(15),
     identifiesSourcesByCreationTime: isVersionAtLeast(15),
@@ -207,7 +214,7 @@ function buildRules(version: string): ServerRules {
     supportsMetaRescue: isVersionAtLeast(15),
     supportsServerEvacuation: isVersionAtLeast(15),
     failedRestoreLeavesPartialStream: isVersionAtLeast(15),
-    v2RestoreForgetsMessageIds: isVersionAtLeast(15) && !isVersionAtLeast(15, 4),
+    v2RestoreForgetsMessageIds: isVersionAtLeast(15) && !isVersionAtLeast(15, 3),
     restoreWindow: isVersionAtLeast(12, 6) ? currentRestoreWindow : legacyRestoreWindow,
     snapshotRestrictions: describeSnapshotRestrictions(version),
   };

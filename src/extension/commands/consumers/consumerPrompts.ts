@@ -8,6 +8,7 @@ import {
   findConsumerBackups,
   firstUnacknowledgedSequence,
   identifySource,
+  isAheadOfStream,
   isUsersDurableConsumer,
   mayDeleteMessages,
   recentBackupCount,
@@ -48,6 +49,8 @@ interface Candidates {
   live: ConsumerInfo[];
   backups: ConsumerBackup[];
 }
+
+type Position = Pick<ConsumerChoice, 'source' | 'until'>;
 
 /** Prompts for a consumer and a position, shows the plan, and reports the result. */
 export class ConsumerPrompts {
@@ -104,15 +107,15 @@ export class ConsumerPrompts {
       consumer === '*'
         ? t('Restore the Consumers of {0}', escapeInvisible(stream))
         : t('Restore {0}', escapeInvisible(consumer));
-    const positions = listPositionChoices(candidates, consumer);
-    const typed = { label: t('Enter a time or sequence…'), value: '' };
-    const source =
+    const positions = [...listRewindChoices(candidates, consumer), ...listPositionChoices(candidates, consumer)];
+    const typed: Choice<Position | 'typed'> = { label: t('Enter a time or sequence…'), value: 'typed' };
+    const position =
       positions.length === 0
-        ? ''
+        ? typed.value
         : await pickOne(consumerTitle, t('Continue from which position?'), [...positions, typed]);
-    if (source === undefined) return undefined;
+    if (position === undefined) return undefined;
     const choice = { context, stream, consumers: [consumer] };
-    if (source !== '') return { ...choice, source };
+    if (position !== 'typed') return { ...choice, ...position };
     const until = await promptForPoint(
       consumerTitle,
       t('Continue after which time or sequence? A time means the very start of that second.'),
@@ -186,9 +189,9 @@ export class ConsumerPrompts {
         t('The previous positions are saved in {0}.', workspace.asRelativePath(result.savedIn));
       return notifier.report(summarizeJudgement(assessment, assessment.summary, saved));
     }
-    const { name, nextSeq = '', previousSeq } = only;
+    const { name, nextSeq = '', previousSeq, wasAhead } = only;
     const done = t('{0} continues at sequence {1} of {2}.', name, nextSeq, result.stream);
-    if (previousSeq === undefined) return notifier.report(summarizeJudgement(assessment, done));
+    if (previousSeq === undefined || wasAhead) return notifier.report(summarizeJudgement(assessment, done));
     const until = { seq: BigInt(previousSeq) - 1n };
     const undo = () =>
       withBackNavigation(() => this.confirmAndRun({ context, stream: result.stream, consumers: [name], until }));
@@ -212,15 +215,25 @@ function listConsumerChoices({ live, backups, lastSeq }: Candidates): Choice<str
     })),
     ...live.map((consumer) => ({
       label: escapeInvisible(consumer.name),
-      description: t('at sequence {0}', String(firstUnacknowledgedSequence(consumer, lastSeq))),
+      description: isAheadOfStream(consumer, lastSeq)
+        ? t('ahead of the stream')
+        : t('at sequence {0}', String(firstUnacknowledgedSequence(consumer, lastSeq))),
       value: consumer.name,
     })),
   ];
   return choices.length > 1 ? [...choices, { label: t('All consumers'), value: '*' }] : choices;
 }
 
+/** Offers the first message to a consumer that is ahead of its stream, because it may have skipped any of them. */
+function listRewindChoices({ live, lastSeq }: Candidates, consumer: string): Choice<Position>[] {
+  if (!live.some((each) => each.name === consumer && isAheadOfStream(each, lastSeq))) return [];
+  return [
+    { label: t('First message'), description: t('delivers all messages of the stream'), value: { until: { seq: 0n } } },
+  ];
+}
+
 /** Lists the backups that have a consumer, without older ones that have the same position. */
-function listPositionChoices({ backups }: Candidates, consumer: string): Choice<string>[] {
+function listPositionChoices({ backups }: Candidates, consumer: string): Choice<Position>[] {
   const offered = new Set<string>();
   return backups.flatMap(({ point: { time, set }, consumers }) => {
     const position = consumers.get(consumer);
@@ -229,7 +242,11 @@ function listPositionChoices({ backups }: Candidates, consumer: string): Choice<
     const backup = t('Backup of {0}', describeTime(time));
     const age = describeAge(time, Date.now());
     const label = position === undefined ? backup : t('Sequence {0}', position);
-    return { label, description: joinWithDots(position === undefined ? undefined : backup, age), value: set.directory };
+    return {
+      label,
+      description: joinWithDots(position === undefined ? undefined : backup, age),
+      value: { source: set.directory },
+    };
   });
 }
 

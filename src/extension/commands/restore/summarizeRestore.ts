@@ -73,6 +73,8 @@ function describeRestoreOutcome(context: string, { streams, seconds }: RestoreRe
       : formatStreamCount(restored.length, restored.length + unrestored.length);
   return [
     t('Restored {0} into {1}: {2} in {3} s.', streamsLabel, context, countOf(messages, 'message'), seconds.toFixed(1)),
-    restored.every(({ compared, expired }) => compared === 'equal' && expired === undefined) ? matchText : '',
+    restored.every(({ compared, expired, changedConsumers }) => compared === 'equal' && !expired && !changedConsumers)
+      ? matchText
+      : '',
   ];
 }

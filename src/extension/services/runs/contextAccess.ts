@@ -68,8 +68,9 @@ export class ContextAccess {
 
   async readRestoredStream(context: string, stream: string): Promise<LiveStream> {
     return await this.withApi(context, async (api) => {
-      const [info, consumers] = await Promise.all([api.streamInfo(stream), api.listConsumers(stream)]);
-      return { info, consumers };
+      // Read the stream last, so that the consumers of a busy stream do not seem to be ahead of it.
+      const consumers = await api.listConsumers(stream);
+      return { info: await api.streamInfo(stream), consumers };
     });
   }
 

@@ -1,5 +1,12 @@
 import { ThemeIcon, TreeItem, TreeItemCollapsibleState, type MarkdownString } from 'vscode';
-import { hasLostData, riskOf, type RecoveryPeer, type RecoveryReport, type StreamRecovery } from '../../../engine';
+import {
+  hasLostData,
+  riskOf,
+  type ConsumerAhead,
+  type RecoveryPeer,
+  type RecoveryReport,
+  type StreamRecovery,
+} from '../../../engine';
 import { createCommandTarget } from '../../ui/commandTarget';
 import { countOf, joinWithDots } from '../../ui/format';
 import { formatBackupAge } from '../../ui/texts/formatBackupAge';
@@ -16,7 +23,7 @@ import { safetyLabel } from '../../ui/texts/safetyLabel';
 import { buildTooltip } from '../buildTooltip';
 import { Row } from '../row';
 import { createStateIcon, DetailRow } from './detailRow';
-import { recoveryStatusIconOf } from './recoveryStatusIcons';
+import { recoveryStatusIconOf, recoveryStatusIcons } from './recoveryStatusIcons';
 
 /**
  * A stream with its recovery status. Its children show the four conditions for automatic recovery, and its replicas. A
@@ -77,10 +84,11 @@ export class StreamRow extends Row {
   }
 
   protected override load(): Promise<readonly Row[]> {
-    const { why, conditions, peers } = this.recovery;
+    const { why, conditions, peers, consumersAhead = [] } = this.recovery;
     const opens = createCommandTarget({ context: this.context, stream: this.stream });
     return Promise.resolve([
       new DetailRow(this, { label: t('Show in Recovery Map'), icon: new ThemeIcon('table'), sentences: [why], opens }),
+      ...consumersAhead.map((consumer) => new ConsumerAheadRow(this, consumer)),
       ...conditionTitles.map(([name, label]) => {
         const { state, seen } = conditions[name];
         const description = conditionStateLabels[state];
@@ -88,6 +96,31 @@ export class StreamRow extends Row {
       }),
       ...peers.map((peer) => new PeerRow(this, peer)),
     ]);
+  }
+}
+
+class ConsumerAheadRow extends Row {
+  override readonly context: string;
+  override readonly stream: string;
+  override readonly consumer: string;
+
+  constructor(
+    override readonly parent: StreamRow,
+    private readonly ahead: ConsumerAhead,
+  ) {
+    super(parent);
+    this.context = parent.context;
+    this.stream = parent.stream;
+    this.consumer = ahead.name;
+  }
+
+  override item(): TreeItem {
+    const { name, deliveredSeq, remedy } = this.ahead;
+    const item = new TreeItem(name);
+    item.description = t('skips up to sequence {0}', deliveredSeq);
+    item.iconPath = recoveryStatusIcons.consumerAhead;
+    if (remedy !== 'newConsumer' && !this.parent.isSimulated) item.contextValue = 'ahead restoreConsumers';
+    return item;
   }
 }
 

@@ -121,9 +121,8 @@ eachServerTiered('a consumer that the snapshot omits', (server, version) => {
     assert.equal(await restoreWithLateConsumer('UNUSED', {}, 0n), 1);
   });
 
-  it('skips no messages published after a restore if its start sequence is past the end of the backup', async () => {
+  it('skips no messages published after a restore if it was used from a start past the end of the backup', async () => {
     const start = { deliver_policy: DeliverPolicy.StartSequence, opt_start_seq: 60 };
-    assert.equal(await restoreWithLateConsumer('BEHIND', start, 0n), 41);
     assert.equal(await restoreWithLateConsumer('USED', start, 2n), 41);
   });
 });

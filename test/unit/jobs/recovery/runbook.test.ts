@@ -238,6 +238,10 @@ describe('buildRunbook', () => {
     behindBackup: ['replaceEmptied', createStream('n1', emptied)],
     leftByRestore: ['redoRestore', createStream('', { leftByRestore: { kind: 'name' } })],
     unknown: [undefined, createStream('', { wasNotQueried: true, ...withBackup })],
+    consumerAhead: [
+      'moveConsumers',
+      createStream('n1', { consumersAhead: [{ name: 'C', deliveredSeq: '100', lastSeq: '30', remedy: 'move' }] }),
+    ],
     needsNewerServer: ['updateServer', createStream('', { needsNewerServer: 'level 9' })],
   };
   for (const [verdict, [kind, ...streams]] of Object.entries(stepByVerdict)) {

@@ -11,6 +11,7 @@ import { inParallel } from '../../../util/async/inParallel';
 import type { BackupRequest } from './backupRequest';
 import type { StreamBackup } from './buildBackupManifest';
 import { offlineConsumersError, mergeIntoErrorField } from './incompleteBackup';
+import { findConsumersAhead } from '../../run/consumersAhead';
 import { hasNoConsumers } from '../../run/hasNoConsumers';
 import { unavailableStreamError } from '../../run/streamAvailability';
 
@@ -73,8 +74,11 @@ export async function writeConfigurations(
         unresponsiveReaders = [],
       } = isBackupError(listing) ? noConsumers : listing;
       await set.writeConfiguration(name, info.config, getDurableConsumerConfigs(consumers));
+      // The check concerns the live consumers, so its failure must not cost the stream its backup.
+      const consumersAhead = await findConsumersAhead(api, info, consumers).catch(() => []);
       const result = {
         ...createEmptyStreamResult(name),
+        ...(consumersAhead.length > 0 && { consumersAhead }),
         ...mergeIntoErrorField([offlineConsumersError(name, offlineConsumers)]),
       };
       const denial = isBackupError(listing) && { listingDenial: listing.message };
@@ -112,6 +116,11 @@ export function createEmptyStreamResult(name: string): StreamBackupResult {
     verified: false,
     missingConsumers: [],
   };
+}
+
+/** Returns the basis for the result of a stream's archive: an empty result with the findings about the live consumers. */
+export function createArchiveResult({ result: { name, consumersAhead } }: StreamBackup): StreamBackupResult {
+  return { ...createEmptyStreamResult(name), ...(consumersAhead && { consumersAhead }) };
 }
 
 export function createFailedStreamResult(name: string, error: BackupError): StreamBackupResult {

@@ -75,9 +75,10 @@ export function buildBackupManifest(
     ...(isChain && { chain: { depth: backups.reduce((max, { link }) => Math.max(max, link?.depth ?? 0), 0) } }),
     ...(judgement && { verdict: judgement.verdict }),
     streams: backups.map(
-      ({ result: { increment, error, ...result }, info, link, summary, sample, missingConsumers }) => ({
+      ({ result: { increment, error, consumersAhead, ...result }, info, link, summary, sample, missingConsumers }) => ({
         ...result,
         ...(error && { error: toStoredError(error) }),
+        ...(consumersAhead && { consumersAhead: consumersAhead.map(({ name }) => name) }),
         ...(isChain && info && { created: info.created }),
         ...(increment && link && { increment: link.increment }),
         ...(info && { sample: storedSampleOf(info, sample) }),

@@ -16,7 +16,7 @@ import { describeRolledBackConsumers } from '../../run/describeRolledBackConsume
 import { hasNoConsumers } from '../../run/hasNoConsumers';
 import { maxSmallStreamBytes } from '../../run/inFlightLimiter';
 import { buildNotRestorableField } from '../../run/notRestorable';
-import { createEmptyStreamResult, getDurableConsumerConfigs } from '../common/backupStreams';
+import { createArchiveResult, getDurableConsumerConfigs } from '../common/backupStreams';
 import type { ListedStream, StreamBackup } from '../common/buildBackupManifest';
 import type { DataBackupRun } from '../common/dataBackupRun';
 import { findConsumersPastPending, invalidAckFloorError, mergeIntoErrorField } from '../common/incompleteBackup';
@@ -111,7 +111,7 @@ function acceptArchive(
   const { archiveBytes, uncompressedBytes, lastSeq, consumers } = summary;
   const rolledBack = (backup.consumers ?? []).filter(({ position }) => position.ackPending + position.redelivered > 0);
   const result: StreamBackupResult = {
-    ...createEmptyStreamResult(name),
+    ...createArchiveResult(backup),
     outcome: 'backedUp',
     format,
     messages,

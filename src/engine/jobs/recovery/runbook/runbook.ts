@@ -22,6 +22,7 @@ import {
   replaceResetStreamsRule,
   restoreFromBackupRule,
 } from './lostStreamSteps';
+import { moveConsumersRule } from './moveConsumersRule';
 import { restoreMissingStreamsRule, restoreSalvagedStreamsRule } from './missingStreamSteps';
 import {
   backUpDegradedStreamsRule,
@@ -60,6 +61,7 @@ const rules: readonly StepRule[] = [
     restoreMissingStreamsRule,
     restoreSalvagedStreamsRule,
     redoRestoreRule,
+    moveConsumersRule,
     updateServerRule,
     evacuateServerRule,
   ],

@@ -9,6 +9,7 @@ export type RunbookStepKind =
   | 'saveFirst'
   | 'replaceEmptied'
   | 'redoRestore'
+  | 'moveConsumers'
   | 'updateServer'
   | 'evacuate'
   | 'regainMajority'
@@ -35,6 +36,7 @@ export type RunbookPhase = 'first' | 'ifGone' | 'afterwards';
 /** Target of a command, in the runbook's context. */
 export interface RunbookTarget {
   stream?: string;
+  consumer?: string;
   /** Absolute path of a backup. */
   source?: string;
   server?: string;
@@ -53,6 +55,7 @@ export interface RunbookCommand {
     | 'openBackupFolder'
     | 'promoteMirror'
     | 'removePeer'
+    | 'restoreConsumers'
     | 'restoreStream';
   /** Targets, all handled by a single invocation. */
   targets: RunbookTarget[];

@@ -12,7 +12,8 @@ export const selectNamesByStatus = (verdict: RecoveryVerdict) => (runbookState: 
 
 export const settleWhenHealthy: StepRule['getSettledState'] = (name, { streams }) => {
   const verdict = streams.get(name)?.verdict;
-  return verdict === 'healthy' ? 'done' : verdict === 'healsByItself' ? 'underWay' : undefined;
+  if (verdict === 'healthy' || verdict === 'consumerAhead') return 'done';
+  return verdict === 'healsByItself' ? 'underWay' : undefined;
 };
 
 export const describeAvailable = (names: readonly string[]) =>

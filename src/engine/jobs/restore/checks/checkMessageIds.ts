@@ -19,6 +19,6 @@ export function checkMessageIds(
   return [
     `A publisher's retry may be stored twice: the backup has message IDs (Nats-Msg-Id) inside the duplicate window of ` +
       `${formatDuration(duplicateWindowNs)}, and nats-server ${rules.version} does not restore them. Do not resend these ` +
-      `messages, or restore to nats-server 2.15.4 or later.`,
+      `messages, or restore to nats-server 2.15.3 or later.`,
   ];
 }

@@ -24,6 +24,8 @@ import { checkMaxAge } from '../checks/checkMaxAge';
 import { replicasByPlacement } from '../checks/checkPlacement';
 import { computeStoredBytes, addStoredBytes } from '../checks/storedBytes';
 import type { StoredBytes, TargetServer } from '../checks/targetServer';
+import { addOmittedConsumers } from './addOmittedConsumers';
+import { describeConsumerStarts } from './effects/consumerRecreation';
 import { addDependentWarnings } from './effects/dependents';
 import { isFilledByRun, streamNotEmptyError } from './emptyReplacement';
 import { describeSkippedEmptyStream, isUnusedStream } from '../../run/emptyStreams';
@@ -261,11 +263,12 @@ async function planStreams(
 
 /** @param live The existing stream of the same name, if it responds and is not replaced. */
 async function planStream(
-  { warnings, ...stream }: PreparedUpload,
+  { warnings, ...prepared }: PreparedUpload,
   request: RestoreRequest,
   server: TargetServer,
   live: StreamInfo | undefined,
 ): Promise<PlannedStream> {
+  const stream = { ...prepared, upload: await addOmittedConsumers(prepared.upload, server) };
   const { name, upload } = stream;
   const { summary, source, config } = upload;
   const { missingConsumers } = source;
@@ -291,6 +294,7 @@ async function planStream(
       incompleteWarnings,
       describeFilterEffects(upload),
       buildInterestRetentionWarnings(upload),
+      describeConsumerStarts(upload, server.rules),
     ].flat();
     return { ...base, ...check, action: 'restore', warnings: [...warnings, ...dataRiskWarnings, ...check.warnings] };
   } catch (error) {

@@ -73,6 +73,7 @@ export function prepareUpload(
       ...[source.manifestEntry && describeRolledBackConsumers(source.manifestEntry)].filter(
         (text) => text !== undefined,
       ),
+      ...describeSkippingConsumers(upload),
       ...buildRenameWarnings(source.config, config, names, rename !== undefined),
       ...(rewritten === undefined
         ? []
@@ -99,6 +100,19 @@ function describeNextSequence(
   if (rewritten?.changes.lastSeq === undefined || rewritten.dropped > 0) return [];
   const caveat = isExact ? '' : ', or later if more messages arrive first, so no sequence is reused';
   return [`New messages continue at sequence ${summary.lastSeq + 1n}${caveat}.`];
+}
+
+/** Warns about consumers that were ahead of the stream. Once they are restored at its end, nothing shows what they skipped. */
+function describeSkippingConsumers({ source, config: { retention = 'limits' } }: PlannedUpload): string[] {
+  const names = source.manifestEntry?.consumersAhead;
+  if (names === undefined) return [];
+  const removal =
+    retention === 'limits'
+      ? ''
+      : ' The server can then remove those messages. To keep them, restore the stream with the retention "limits".';
+  return [
+    `These consumers were ahead of the stream when it was backed up, and will not deliver the messages that they had skipped: ${names.join(', ')}.${removal}`,
+  ];
 }
 
 function withBucketName(upload: PlannedUpload, rename: BucketRename): PlannedUpload {

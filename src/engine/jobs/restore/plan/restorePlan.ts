@@ -201,6 +201,8 @@ export interface PlannedUpload {
   redirectsConsumers?: true;
   /** Set if the archive's consumers are kept from expiring. `summary` already contains their new thresholds. */
   suspendsExpiry?: true;
+  /** Names of the consumers that the archive lacks and the upload adds. `summary` already contains them. */
+  addedConsumers?: string[];
   /** The local copy of a remote archive. `identity` then describes the copy. */
   download?: Pick<DownloadedArchive, 'path' | 'sha256'>;
   /** The temporary copy that is uploaded instead of the backup's archive. The other fields then describe the copy. */

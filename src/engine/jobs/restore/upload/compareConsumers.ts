@@ -1,12 +1,23 @@
-import { configuredStartSequence, inactiveThresholdMsOf } from '../../../config/fields/consumerSettings';
+import {
+  configuredStartSequence,
+  inactiveThresholdMsOf,
+  resumeAfterSequence,
+} from '../../../config/fields/consumerSettings';
 import { isSourcingConsumer, isUsersDurableConsumer } from '../../../config/names/serverOwned';
-import type { ConsumerInfo, ConsumerPosition, ConsumerSnapshot, SequencePair, StreamInfo } from '../../../model';
+import type {
+  ConsumerConfig,
+  ConsumerInfo,
+  ConsumerPosition,
+  ConsumerSnapshot,
+  SequencePair,
+  StreamInfo,
+} from '../../../model';
+import { textOf } from '../../../nats/api/replies';
 import { withoutBackupConsumers } from '../../../nats/connection/readOnly';
 import type { Difference, Explained, StreamFigures } from '../../../results/runResults';
+import type { ChangedConsumer } from '../plan/effects/consumerRecreation';
 import type { PlannedUpload } from '../plan/restorePlan';
 import { diffValues } from './diffValues';
-import { resumeAfterSequence } from '../../../config/fields/consumerSettings';
-import { isWorkQueue } from './recreateConsumers';
 
 /**
  * Compares the consumers of a restored stream, and their positions, with the backup.
@@ -34,7 +45,7 @@ export function compareConsumers(
       return { because, differences: compareConsumerPosition(saved, found, state.firstSeq) };
     });
   const compareStart = (saved: ConsumerSnapshot) =>
-    compareConsumerStart(saved, live.get(saved.name), state.firstSeq, isWorkQueue(config));
+    compareConsumerStart(saved, live.get(saved.name), state.firstSeq, config.retention === 'workqueue');
   const unsettled = [
     ...positions.flatMap(({ because, differences }) => (because === undefined ? differences : [])),
     ...recreated.filter((saved) => !hasExpired(saved)).flatMap(compareStart),
@@ -66,6 +77,28 @@ export function compareConsumers(
     ),
     unsettled: unsettled.length,
   };
+}
+
+/** Returns the durable consumers to which the restore has given another start or storage. */
+export function findChangedConsumers(
+  { source, rewritten }: PlannedUpload,
+  consumers: readonly ConsumerInfo[],
+): ChangedConsumer[] {
+  const candidates = [...source.missingConsumers, ...(rewritten?.original.consumers ?? [])];
+  const savedConfigs = new Map(candidates.map(({ name, config }) => [name, config]));
+  return consumers.flatMap(({ name, config }) => {
+    const saved = savedConfigs.get(name);
+    if (saved === undefined || !isUsersDurableConsumer(saved)) return [];
+    if (saved['mem_storage'] === true && config['mem_storage'] !== true) return { name, change: 'mem_storage false' };
+    return describeStart(saved) === describeStart(config) ? [] : { name, change: describeStart(config) };
+  });
+}
+
+function describeStart(config: ConsumerConfig): string {
+  const policy = textOf(config['deliver_policy'] ?? 'all');
+  return policy === 'by_start_sequence'
+    ? `opt_start_seq ${configuredStartSequence(config)}`
+    : `deliver_policy ${policy}`;
 }
 
 function compareConsumerPosition(
@@ -158,16 +191,13 @@ export function compareConsumerStart(
   if (workQueue || delivered.consumer > 0n) return [];
   // All positions before the first message are equivalent.
   const normalize = (seq: bigint) => String(seq < firstSeq ? firstSeq - 1n : seq);
-  // A consumer that never received a message may have advanced past messages that its filter excludes. It misses
-  // nothing if it resumes at its configured start.
+  // A consumer that never received a message may have advanced past messages that its filter excludes, or may
+  // wait for a later sequence. It misses nothing if it resumes at its configured start.
   const beforeStart = configuredStartSequence(saved.config) - 1n;
   const { consumer: deliveredCount, stream: deliveredStreamSeq } = saved.position.delivered;
-  const hasOnlySkipped =
-    deliveredCount === 0n &&
-    saved.config['deliver_policy'] === 'by_start_sequence' &&
-    deliveredStreamSeq >= beforeStart;
+  const isUnusedWithStart = deliveredCount === 0n && saved.config['deliver_policy'] === 'by_start_sequence';
   if (deliveredCount === 0n && normalize(delivered.stream) === normalize(deliveredStreamSeq)) return [];
-  if (hasOnlySkipped && normalize(delivered.stream) === normalize(beforeStart)) return [];
+  if (isUnusedWithStart && normalize(delivered.stream) === normalize(beforeStart)) return [];
   return diffValues(
     `consumer ${saved.name}: goes on after`,
     normalize(resumeAfterSequence(saved)),

@@ -4,11 +4,12 @@ import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { orDenial } from '../../../nats/api/orDenial';
 import { toStreamState } from '../../../nats/api/replies';
 import type { Difference, Explained, StreamFigures } from '../../../results/runResults';
-import { compareConsumers } from './compareConsumers';
+import { compareConsumers, findChangedConsumers } from './compareConsumers';
 import { diffValues } from './diffValues';
 import { findRollup } from './findRollup';
 import { explainMessageDifference, type RestoredStream } from './messageCauses';
 import { createRestoredInfoReader } from './createRestoredInfoReader';
+import type { ChangedConsumer } from '../plan/effects/consumerRecreation';
 import type { PlannedUpload } from '../plan/restorePlan';
 import { countRemovedMessages, hasLostLastSequence } from '../../run/announcedState';
 import { hasNoConsumers } from '../../run/hasNoConsumers';
@@ -47,6 +48,7 @@ interface RestoreComparison {
   lost: boolean;
   /** Recreated consumers that are still unused and start at an earlier sequence than expected. */
   earlyConsumers: ConsumerSnapshot[];
+  changedConsumers: ChangedConsumer[];
   /** Reason why the consumers or the number of messages could not be compared. */
   notComparedBecause?: string;
 }
@@ -116,6 +118,7 @@ async function readAndCompareOnce(
     actual: statisticsOfState(state, consumers?.length ?? state.consumerCount),
     explained: [...messages.explained, ...explainLostLastSequence(upload, state)],
     earlyConsumers: [],
+    changedConsumers: findChangedConsumers(upload, listed),
   };
   if (isUnlisted) {
     const unchecked =

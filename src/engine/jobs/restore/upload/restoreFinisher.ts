@@ -6,6 +6,7 @@ import { countOf } from '../../../util/text/countOf';
 import type { OperationContext } from '../../run/operationContext';
 import { statisticsOfState } from '../../verify/archiveStatistics';
 import { describeRelaxedLimit } from '../checks/findRelaxedLimits';
+import { withChangedConsumers } from '../plan/effects/consumerRecreation';
 import type { PlannedStream, PlannedUpload } from '../plan/restorePlan';
 import { awaitExpiry } from './awaitExpiry';
 import { compareRestoredStream, type RestoreSuccessReply } from './compareRestoredStream';
@@ -75,8 +76,7 @@ export class RestoreFinisher {
       const differences = [...unreset.differences, ...found.differences];
       const compared: Compared = differences.length === 0 ? 'equal' : 'differs';
       const result = {
-        ...baseFields,
-        ...unreset,
+        ...withChangedConsumers({ ...baseFields, ...unreset }, found.changedConsumers),
         ...(expired && { expired }),
         actual,
         compared,

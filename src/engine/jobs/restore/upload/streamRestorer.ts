@@ -30,6 +30,7 @@ import {
   type PlannedUpload,
   type RestoreRequest,
 } from '../plan/restorePlan';
+import { buildAddedConsumers } from '../plan/addOmittedConsumers';
 import { isSmallUpload } from './restoreScheduler';
 import { stopCreatorAdvice } from '../../run/emptyStreams';
 import { hasLiveStream } from '../../run/findAssignedStream';
@@ -187,6 +188,7 @@ export class StreamRestorer {
       ...(ahead && { ahead }),
       ...(redirectsConsumers && { redirectsConsumers }),
       ...(suspendsExpiry && { suspendsExpiry }),
+      addedConsumers: buildAddedConsumers(upload, rules.version),
       adaptsConsumers: summary.consumers.some(
         (each) => adaptConsumer(each.config, config, rules.version) !== undefined,
       ),

@@ -52,6 +52,11 @@ export function listStreamActions(entry: MapEntry, isSimulated: boolean): MapAct
     canRepair && { name: 'restoreLostStreams', label: t('Restore Lost Stream…'), target: { stream } },
     backup !== undefined && { name: 'restoreStream', label: t('Restore…'), target: restoreTarget },
     command?.id === 'promoteMirror' && { name: 'promoteMirror', label: t('Promote Mirror…'), target: { stream } },
+    command?.id === 'restoreConsumers' && {
+      name: 'restoreConsumers',
+      label: t('Restore Consumer…'),
+      target: { stream },
+    },
     command?.id === 'removePeer' && { name: 'removePeer', label: t('Remove Peer…'), target: { stream } },
     verdict === 'leftByRestore' && { name: 'cleanUpRestore', label: t('Clean Up Failed Restore…'), target: { stream } },
     lastVerifiedBackup?.reset !== undefined && {

@@ -17,7 +17,8 @@ export function describeConsumerChanges(
   hasReusedSequences: boolean,
 ): { warnings: string[]; count: number; rewoundCount: number } {
   // A filter removes dropped messages from the pending ones, which is not a move of the consumer.
-  const { consumers: archived, lastSeq } = rewritten?.original ?? summary;
+  const archived = [...summary.consumers, ...(rewritten?.original.consumers ?? [])];
+  const { lastSeq } = rewritten?.original ?? summary;
   // Sequences that the restore skips have no messages to deliver.
   const archive = { ...summary, lastSeq };
   const saved = new Map([...archived, ...source.missingConsumers].map((each) => [each.name, each]));
