@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import type { SequenceInfo } from 'nats';
 import { assessRestore, type RestoreRequest } from '../../../src/engine';
 import { planRestore } from '../../../src/engine/jobs/restore/plan/planRestore';
+import { autoNextSequence } from '../../../src/engine/jobs/restore/rewrite/nextSequence';
 import { recreateConsumers } from '../../../src/engine/jobs/restore/upload/recreateConsumers';
 import { withApi } from '../../../src/engine/jobs/delete/withApi';
 import { neverAborted } from '../../../src/engine/util/async/abort';
@@ -19,7 +20,7 @@ import {
   runRestore,
 } from '../../support/engine/engineRun';
 import { removeFromStreams } from '../../../src/engine/jobs/delete/removeFromStreams';
-import { backUpStream, buildDeleteStreamRequest } from '../../support/engine/replaceRun';
+import { backUpStream, buildDeleteStreamRequest, planReplace, runReplace } from '../../support/engine/replaceRun';
 import { startCluster, type Cluster } from '../../support/servers/cluster';
 import { eachServer } from '../../support/servers/eachServer';
 import { hasArchiveV2, intermediateServerVersions, natsServerVersions } from '../../support/servers/tools';
@@ -203,6 +204,17 @@ eachServer('consumers that are saved only in the manifest', (server, version) =>
       assert.deepEqual(await restartApplication(server().url, stream, consumers), []);
     });
   }
+
+  it('are kept by a replace that continues after messages which arrived since its plan', async () => {
+    const { url } = server();
+    const consumers = await createApplication(url, 'REPLACED', 1, {});
+    const folders = { source: await backUpIntoManifest('REPLACED'), safetyFolder: folder('safety') };
+    const replace = await planReplace(url, 'REPLACED', folders, { nextSequence: autoNextSequence });
+    await publishNumbered(url, 'REPLACED', 5);
+    const { differences, actual } = await runReplace(replace);
+    assert.deepEqual([differences, actual?.lastSeq], [[], '45']);
+    assert.deepEqual(await restartApplication(url, 'REPLACED', consumers), []);
+  });
 
   it('are redirected in an inactive copy under a new name', async () => {
     const { url } = server();

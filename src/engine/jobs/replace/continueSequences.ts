@@ -1,5 +1,6 @@
 import { BackupError } from '../../errors';
 import { withWorkers } from '../../transfer/threads/workerPool';
+import { addedConsumersOf } from '../restore/plan/addOmittedConsumers';
 import type { PlannedStream, RestorePlan } from '../restore/plan/restorePlan';
 import { chooseLastSequence, type NextSequence } from '../restore/rewrite/nextSequence';
 import { rewriteArchive } from '../restore/rewrite/rewriteArchive';
@@ -45,7 +46,8 @@ export async function continueSequences(
   const { path, remove, copy, state } = archive;
   // The plan's summary has the configurations that the consumers get during the upload.
   const configs = new Map(summary.consumers.map((each) => [each.name, each.config]));
-  const consumers = copy.summary.consumers.map((each) => ({ ...each, config: configs.get(each.name) ?? each.config }));
+  const archived = copy.summary.consumers.map((each) => ({ ...each, config: configs.get(each.name) ?? each.config }));
+  const consumers = [...archived, ...addedConsumersOf(upload)];
   const changes = { ...earlier?.changes, lastSeq };
   return {
     ...planned,
