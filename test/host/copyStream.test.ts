@@ -70,6 +70,16 @@ describe('commands that use two contexts', () => {
     assert.equal((await copyOnce())?.error?.code, 'streamNotEmpty');
   });
 
+  it('continue a copy at the sequence in nextSequence', async () => {
+    const options = { from: 'old', to: 'new', streams: 'EVENTS', renameTo: 'LATER', config: { subjects: ['later'] } };
+    await assert.rejects(
+      async () => copy({ ...options, nextSequence: 'next' }),
+      /"nextSequence" must be auto or a sequence/,
+    );
+    await copy({ ...options, nextSequence: '90001' });
+    assert.equal((await withClient(to.url, (nc) => nc.jetstream().publish('later'))).seq, 90_001);
+  });
+
   it('copy a stream within one context under a new name', async () => {
     const renaming = { renameTo: 'AGAIN', config: { subjects: ['again'] } };
     const { streams } = await copy({ from: 'old', to: 'old', streams: 'EVENTS', ...renaming });

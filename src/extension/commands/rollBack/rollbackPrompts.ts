@@ -148,24 +148,27 @@ export class RollbackPrompts {
   private report(context: string, result: RestoreResult): void {
     const { notifier } = this.services;
     const formatPath = (path: string) => workspace.asRelativePath(path);
-    const [{ name = '', filtered, replaced, explained = [] } = {}] = result.streams;
+    const [{ name = '', filtered, expired, replaced, explained = [] } = {}] = result.streams;
     const summary = summarizeRestore(context, result, formatPath);
     const source = replaced?.savedIn;
     const undo =
       source === undefined
         ? []
         : [createCommandAction(t('Restore Safety Backup…'), 'restoreStream', { source, context })];
-    if (summary.needsAttention || explained.length > 0 || filtered === undefined || source === undefined) {
-      const assessment = assessRestore(context, result, { formatPath });
-      const headline = buildHeadline(assessment, assessment.summary);
-      return notifier.warn({ ...summary, headline }, ...createRemedyActions(result.streams), ...undo);
-    }
-    const kept = countOf(filtered.kept, 'message');
-    const dropped = countOf(filtered.dropped, 'message');
-    notifier.info(
-      t('Rolled back {0}: kept {1} and dropped {2}. A safety backup has all of them.', name, kept, dropped),
-      ...undo,
-    );
+    const assessment = assessRestore(context, result, { formatPath });
+    const outcome =
+      assessment.status !== 'ok' || filtered === undefined || expired !== undefined
+        ? assessment.summary
+        : t(
+            'Rolled back {0}: kept {1} and dropped {2}. A safety backup has all of them.',
+            name,
+            countOf(filtered.kept, 'message'),
+            countOf(filtered.dropped, 'message'),
+          );
+    const message = { ...summary, headline: buildHeadline(assessment, outcome) };
+    if (summary.needsAttention || explained.length > 0)
+      notifier.warn(message, ...createRemedyActions(result.streams), ...undo);
+    else notifier.info(message, ...undo);
   }
 }
 
