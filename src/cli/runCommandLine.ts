@@ -82,11 +82,11 @@ export async function runCommandLine(args: string[], threads: WorkerThreads): Pr
 }
 
 /**
- * Returns a signal that aborts on SIGINT or SIGTERM. A second signal has no further effect, because `timeout` and npm
- * send each signal twice.
+ * Returns a signal that aborts on SIGINT, SIGTERM or SIGHUP, so that even a closed terminal leaves no stream paused. A
+ * second signal has no further effect, because `timeout` and npm send each signal twice.
  */
 function createTerminationSignal(): AbortSignal {
   const controller = new AbortController();
-  for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => controller.abort());
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => controller.abort());
   return controller.signal;
 }

@@ -22,12 +22,12 @@ describe('a stream whose application is running', () => {
       await vscode.openContainer('JetStream');
       await vscode.runContextMenuEntry('Backups', /(ORDERS| stream) ·/, 'Restore Streams…');
       await review.choose('ORDERS', 'Replace');
-      await review.waitFor(/restart the clients.*ORDERS > worker.*no sequence is reused/s);
+      await review.waitFor(/restart the clients.*worker on ORDERS.*New messages continue/s);
       await review.frame.getByLabel('Options for ORDERS').click();
       await review.field('ORDERS', 'Next sequence').fill('5');
       await review.waitFor(/cannot continue at sequence 5/);
       await review.field('ORDERS', 'Next sequence').fill('auto');
-      await review.waitFor(/no sequence is reused/);
+      await review.waitFor(/New messages continue/);
       await vscode.screenshot('in-use-review');
       await review.press('Delete and Replace');
       await vscode.waitForInputPrompt(/ORDERS/);

@@ -8,17 +8,19 @@ import type { Replacement } from '../operations/record/operationRecord';
 import type { PlannedStream } from '../restore/plan/restorePlan';
 import { assertSameStream } from '../run/knownServer';
 import { createSafetyBackup } from './createSafetyBackup';
+import { withDeleteLock } from './deleteStreamIfUnchanged';
 import { DamagedStreamError, IncompleteBackupError, MustNotWaitError } from './deletionErrors';
 import { IntakePause } from './intake/intakePause';
-import { canStopIntake } from './intake/intakeWarnings';
+import { buildCopiedMessageWarnings, canBlockPublishers } from './intake/intakeWarnings';
 import { storesAdvisories, storesApiTraffic } from './intake/ownAdvisories';
 import { isSameStream, readFingerprint, type StreamFingerprint } from './intake/streamFingerprint';
+import { watchForCreators } from './intake/watchForCreators';
 import { assertRollbackPossible } from './rollback';
 import type { SafeDeletion } from './safeDeletion';
 import { removeUnverifiedCopy, saveUnverifiedCopy } from './saveUnverifiedCopy';
 import { withApi } from './withApi';
 
-/** Maximum number of safety backups during which a stream may change. */
+/** Maximum number of safety backups during which a stream may change, and of pauses that end for a wait. */
 const maxAttempts = 3;
 
 /** A stream that is saved and about to be deleted. */
@@ -53,6 +55,7 @@ export async function backUpAndDelete(deletion: SafeDeletion, hooks: DeletionHoo
   const attempts = new DeletionAttempts(deletion, hooks);
   const log = (text: string) => ctx.emit({ kind: 'message', level: 'info', text });
   let shouldPauseFirst = false;
+  let waitCount = 0;
   for (let changeCount = 0; ;) {
     const before = await readStreamToDelete(deletion);
     const { config } = before.info;
@@ -61,13 +64,15 @@ export async function backUpAndDelete(deletion: SafeDeletion, hooks: DeletionHoo
     } catch (thrown) {
       if (!(thrown instanceof MustNotWaitError) || deletion.report.unfinished) throw thrown;
       await discardSafetyBackup(deletion);
+      if (++waitCount === maxAttempts) throw new BackupError(thrown.code, `${thrown.message} Try again later.`);
       shouldPauseFirst = false;
       log(`${thrown.message} It accepts messages again until the next attempt.`);
       continue;
     }
     await discardSafetyBackup(deletion);
-    if (++changeCount === maxAttempts) throw keepsChangingError(config);
-    shouldPauseFirst = await withApi(request, ctx.signal, (api) => canStopIntake(api, config));
+    // The attempt after a wait runs without a pause, so it is expected to see a change.
+    if (++changeCount === maxAttempts + waitCount) throw keepsChangingError(config, shouldPauseFirst);
+    shouldPauseFirst = await withApi(request, ctx.signal, (api) => canBlockPublishers(api, config));
     const nextStep = shouldPauseFirst ? 'Pausing its intake and backing it up again.' : 'Retrying.';
     log(`Stream ${stream} changed during its safety backup. ${nextStep}`);
   }
@@ -114,8 +119,11 @@ class DeletionAttempts {
   async pauseFirst(info: StreamInfo): Promise<boolean> {
     const { deletion } = this;
     const pause = new IntakePause(info.config, { coversBackup: true });
+    const { request, stream, kind, ctx } = deletion;
+    const save = () => this.pauseAndSave(info, pause);
+    const saveAndWatch = () => withApi(request, ctx.signal, (api) => watchForCreators(api, stream, save));
     return await deletion.runRecorded(info, pause, this.hooks.replacement, async () => {
-      const paused = await deletion.step('backUp', () => this.pauseAndSave(info, pause));
+      const paused = await deletion.step('backUp', kind === 'replace' ? saveAndWatch : save);
       return paused !== undefined && (await deletion.step('delete', () => deletion.deleteIfUnchanged(paused, pause)));
     });
   }
@@ -123,7 +131,8 @@ class DeletionAttempts {
   /** Returns the state that the safety backup has, or undefined if the stream has changed. */
   private async pauseAndSave(info: StreamInfo, pause: IntakePause): Promise<StreamFingerprint | undefined> {
     const { request, stream, ctx } = this.deletion;
-    const paused = await withApi(request, ctx.signal, async (api) => {
+    // Acquiring the lock waits for another restore on this machine while the stream still accepts messages.
+    const paused = await withDeleteLock(request, stream, ctx, async (api) => {
       // The pause sends the entire configuration, which would undo any change since it was recorded.
       if (!isSameStream(info, await api.streamInfo(stream), info.config)) return undefined;
       await pause.start(api);
@@ -163,7 +172,7 @@ class DeletionAttempts {
     if (this.damage !== 'unknown') return false;
     return await withApi(request, ctx.signal, async (api) => {
       const { state, config } = await api.streamInfo(stream);
-      return state.lastSeq > before.state.lastSeq && (await canStopIntake(api, config));
+      return state.lastSeq > before.state.lastSeq && (await canBlockPublishers(api, config));
     });
   }
 
@@ -196,13 +205,19 @@ function damageNotAcceptedError({ message }: DamagedStreamError): BackupError {
   return new BackupError('confirmationRequired', text, { option: 'acceptDamaged' });
 }
 
-function keepsChangingError(config: StreamConfig): BackupError {
-  const advice =
-    storesAdvisories(config) || storesApiTraffic(config)
-      ? 'The stream stores JetStream API traffic or advisories, which a backup also causes. Change its subjects to an unused one'
-      : 'Stop the clients that publish to it or change it';
+function keepsChangingError(config: StreamConfig, wasPaused: boolean): BackupError {
   const text =
     `The messages, configuration or consumers of stream ${config.name} changed during each of ${maxAttempts} safety backups. ` +
-    `${advice}, then try again.`;
+    `${adviseStoppingChanges(config, wasPaused)}, then try again.`;
   return new BackupError('changedMeanwhile', text);
+}
+
+function adviseStoppingChanges(config: StreamConfig, wasPaused: boolean): string {
+  if (buildCopiedMessageWarnings(config).length > 0)
+    return 'Stop the clients that change it or publish to the streams that it copies from';
+  if (wasPaused)
+    return 'Stop the clients that set its subjects back or change its durable consumers, and any message schedules';
+  return storesAdvisories(config) || storesApiTraffic(config)
+    ? 'The stream stores JetStream API traffic or advisories, which a backup also causes. Change its subjects to an unused one'
+    : 'Stop the clients that publish to it or change it';
 }

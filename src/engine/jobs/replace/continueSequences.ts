@@ -48,6 +48,8 @@ export async function continueSequences(
   const configs = new Map(summary.consumers.map((each) => [each.name, each.config]));
   const archived = copy.summary.consumers.map((each) => ({ ...each, config: configs.get(each.name) ?? each.config }));
   const consumers = [...archived, ...addedConsumersOf(upload)];
+  // The plan's size includes the consumers that are added during the upload.
+  const uncompressedBytes = Math.max(copy.summary.uncompressedBytes, summary.uncompressedBytes);
   const changes = { ...earlier?.changes, lastSeq };
   return {
     ...planned,
@@ -56,7 +58,7 @@ export async function continueSequences(
       ...upload,
       ...copy,
       source: { ...source, state },
-      summary: { ...copy.summary, consumers, exact: copy.summary.exact || summary.exact },
+      summary: { ...copy.summary, consumers, uncompressedBytes, exact: copy.summary.exact || summary.exact },
       rewritten: { ...archive, originalState: source.state, ...earlier, path, remove, copy, state, changes },
     },
   };

@@ -1,5 +1,6 @@
 import { toPlainError } from '../../errors';
 import type { ReplacedStream, StreamRestoreResult } from '../../results/runResults';
+import { resolveCommandName } from '../../util/userTerms';
 import type { SafetyBackupRequest } from '../delete/createSafetyBackup';
 import { recreateEmptyStream, rollBackStream, type FailedUpload } from '../delete/rollback';
 import type { SafeDeletion } from '../delete/safeDeletion';
@@ -48,6 +49,10 @@ export async function rollBackReplacement(
     }
   }
   await deletion.interrupt();
+  if (result.error?.code === 'streamExists')
+    nextSteps.push(
+      `Stop the client that created stream ${name}, then run ${resolveCommandName()} to finish or roll back.`,
+    );
   return { now: 'onlyInBackup', nextSteps };
 }
 

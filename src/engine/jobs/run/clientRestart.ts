@@ -7,7 +7,7 @@ const maxListedConsumers = 10;
 /** Advice for every restore that takes the place of a stream which clients may have been reading. */
 export const clientRestartAdvice =
   'After the restore, restart the clients that consume or watch the restored streams. Watchers keep their old values, ' +
-  'and some consumers stop permanently, such as Consume in nats.go.';
+  'Consume in nats.go stops permanently, and after a wipe, ordered consumers can miss new messages.';
 
 /** Advice for the result of a restore, whose plan has given the reasons. */
 export const clientRestartReminder = 'Now restart the clients that consume or watch the restored streams.';
@@ -27,8 +27,8 @@ export function describeClientRestart(
 ): string | undefined {
   if (streams.every(({ consumersInUse }) => consumersInUse === undefined)) return undefined;
   const names = streams.flatMap(({ name, restoredAs = name, consumersInUse = [] }) =>
-    consumersInUse.map((consumer) => `${restoredAs} > ${consumer}`),
+    consumersInUse.map((consumer) => `${consumer} on ${restoredAs}`),
   );
   if (names.length === 0) return advice;
-  return `${advice} Clients were using ${joinFirstNames(names, maxListedConsumers)}.`;
+  return `${advice} These consumers were in use: ${joinFirstNames(names, maxListedConsumers)}.`;
 }

@@ -54,6 +54,16 @@ eachServerTiered('the next sequence of a restored stream', (server) => {
     assert.equal(await publish(1), 101);
   });
 
+  it('is reported as uncertain with auto if the stream was recreated', async () => {
+    await tool.backUp(url());
+    await deleteStream(url(), 'ORDERS');
+    await withClient(url(), (_, jsm) => jsm.streams.add({ name: 'ORDERS', subjects: ['orders'] }));
+    await publish(3);
+    const plan = async (next: string) => (await replace('--dry-run', '--next-sequence', next)).details.join();
+    assert.match(await plan('auto'), /may have used higher sequences.*set --next-sequence to a number/);
+    assert.doesNotMatch(await plan('500'), /may have used higher sequences/);
+  });
+
   it('is rejected if it is invalid, already used or too far ahead', async () => {
     await tool.backUp(url());
     await publish(50);

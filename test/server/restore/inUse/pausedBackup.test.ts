@@ -21,6 +21,7 @@ import {
   readBackupPayloads,
   runReplace,
 } from '../../../support/engine/replaceRun';
+import { useTool } from '../../../support/engine/useTool';
 import { eachCluster } from '../../../support/servers/cluster';
 import { eachServerTiered } from '../../../support/servers/eachServer';
 import { startRelay, type Relay } from '../../../support/servers/network/relay';
@@ -88,6 +89,8 @@ function itToleratesActivity(url: () => string, version: string, stream: ReturnT
     // The worker is slower than the publisher, so it still has a backlog during the pause.
     await delay(100);
   };
+  const createDurable: Activity = async (nc) =>
+    (await nc.jetstreamManager()).consumers.add('S', { durable_name: 'newer', ack_policy: AckPolicy.Explicit });
   const watchBriefly: Activity = async (nc) => {
     const { consumers } = await nc.jetstreamManager();
     const { name } = await consumers.add('S', { ack_policy: AckPolicy.None, mem_storage: true, num_replicas: 1 });
@@ -98,6 +101,8 @@ function itToleratesActivity(url: () => string, version: string, stream: ReturnT
     ['a worker acknowledges jobs', { retention: RetentionPolicy.Workqueue }, [acknowledge]],
     ['a worker acknowledges an interest stream', { retention: RetentionPolicy.Interest }, [acknowledge]],
     ['watchers come and go', {}, [watchBriefly, watchBriefly]],
+    ['it has an idle source', { sources: [{ name: 'IDLE' }] }, []],
+    ['a client keeps creating a durable consumer that the backup lacks', {}, [createDurable]],
     ['messages expire', { max_age: 2e9 }, []],
     ['the server stores markers for expired messages', { max_age: 2e9, subject_delete_marker_ttl: 60e9 }, []],
   ] as const) {
@@ -121,6 +126,7 @@ eachCluster('a stream in use', (cluster, version) => {
 eachServerTiered('a stream in use', (server, version) => {
   const url = () => server().url;
   const stream = useBusyStream(url, 1);
+  const tool = useTool();
   const readOperations = () => findOperations(stream.temp('safe'));
   itToleratesActivity(url, version, stream);
 
@@ -150,6 +156,25 @@ eachServerTiered('a stream in use', (server, version) => {
     assert.deepEqual([outcome, replaced?.now], ['cancelled', 'asItWas']);
     assert.deepEqual(await stream.readConfig(), before);
     assert.deepEqual((await readOperations()).operations, []);
+  });
+
+  it('is kept if its application tries to create it during the pause', async () => {
+    const planned = await stream.plan();
+    const create: Activity = (nc) => nc.request('$JS.API.STREAM.CREATE.S', '{"name":"S","subjects":["s.*"]}');
+    const { error, replaced } = await whileInUse(url(), [create], () => runReplace(planned));
+    assert.match(error?.message ?? '', /tried to create it.*Stop the application/);
+    assert.deepEqual([replaced?.now, (await stream.readConfig()).subjects], ['asItWas', ['s.*']]);
+  });
+
+  it('gets its subjects back if the terminal of the tool closes during the pause', async () => {
+    const { request } = await stream.plan();
+    await whileInUse(url(), [], async () => {
+      const args = ['--server', request.settings.servers.join(), '--existing', 'replace', '--confirm', 'S', '--yes'];
+      const { child, ended } = tool.start('restore', request.source, ...args);
+      stream.whilePaused(() => (child.kill('SIGHUP'), ended));
+      assert.equal((await ended).code, 130);
+    });
+    assert.deepEqual((await stream.readConfig()).subjects, ['s.*']);
   });
 
   it('is paused again if its application sets the subjects back during the pause', async () => {

@@ -24,12 +24,16 @@ export async function planIntakeWarnings(
   const copyWarnings = buildCopiedMessageWarnings(config);
   if (!acceptsPublishes(config)) return copyWarnings;
   const rejection = await probeSubjectSwap(api, config);
-  if (rejection !== undefined) return [describeSubjectSwapRejection(config.name, rejection)];
   const period =
     operation === 'replace'
       ? 'while the stream is being replaced and must retry'
       : 'as soon as the safety backup is complete, or earlier if the stream is in use';
   const publisherWarning = `Publishers get errors ${period}. Messages that are published without JetStream in that time are dropped.`;
+  if (rejection !== undefined)
+    return [
+      describeSubjectSwapRejection(config.name, rejection),
+      ...(operation === 'replace' ? [publisherWarning] : []),
+    ];
   const advisoryWarning = `The safety backup of ${config.name} may lack the advisories that the backup itself causes.`;
   return [...copyWarnings, publisherWarning, ...(storesAdvisories(config) ? [advisoryWarning] : [])];
 }
@@ -37,7 +41,12 @@ export async function planIntakeWarnings(
 /** Returns whether replacing its subjects would stop a stream from receiving any message. Changes nothing. */
 export async function canStopIntake(api: JetStreamApi, config: StreamConfig): Promise<boolean> {
   if (buildCopiedMessageWarnings(config).length > 0) return false;
-  return !acceptsPublishes(config) || (await probeSubjectSwap(api, config)) === undefined;
+  return !acceptsPublishes(config) || (await canBlockPublishers(api, config));
+}
+
+/** Returns whether clients can publish to a stream, and replacing its subjects would stop them. Changes nothing. */
+export async function canBlockPublishers(api: JetStreamApi, config: StreamConfig): Promise<boolean> {
+  return acceptsPublishes(config) && (await probeSubjectSwap(api, config)) === undefined;
 }
 
 /** Returns whether clients can publish to the stream. Mirrors have no subjects, and sealed streams reject messages. */

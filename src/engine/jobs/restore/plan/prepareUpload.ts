@@ -98,7 +98,7 @@ function describeNextSequence(
     ];
   // The warnings about a filter that drops messages state the next sequence.
   if (rewritten?.changes.lastSeq === undefined || rewritten.dropped > 0) return [];
-  const caveat = isExact ? '' : ', or later if more messages arrive first, so no sequence is reused';
+  const caveat = isExact ? '' : ', or later if more messages arrive first';
   return [`New messages continue at sequence ${summary.lastSeq + 1n}${caveat}.`];
 }
 

@@ -59,7 +59,7 @@ export async function planReplacement(
   planned: PlannedStream,
   live: StreamInfo,
   listed: readonly StreamInfo[],
-  { askServer, safetyFolder, isRollback }: Pick<RestoreRequest, 'askServer' | 'safetyFolder' | 'isRollback'>,
+  { askServer, safetyFolder, isRollback, nextSequence }: RestoreRequest,
   isEmpty: boolean,
 ): Promise<PlannedStream> {
   const { upload } = planned;
@@ -90,8 +90,15 @@ export async function planReplacement(
   const consumerChanges = describeConsumerChanges(consumers, upload, newerMessages.hasReusedSequences);
   const { state } = live;
   const lostMessages = Math.min(state.messages, newerMessages.count + (planned.filtered?.dropped ?? 0));
+  const isEndUnknown = newerMessages.hasReusedSequences && nextSequence?.isExact !== true && !upload.config.mirror;
   const deletionWarnings =
-    isRollback === true ? [] : [describeMessagesLost(live, newerMessages), ...warnOfReusedSequences(live, upload)];
+    isRollback === true
+      ? []
+      : [
+          describeMessagesLost(live, newerMessages),
+          ...warnOfReusedSequences(live, upload),
+          ...(isEndUnknown ? [describeUnknownEnd()] : []),
+        ];
   return {
     ...replacement,
     replaces: {
@@ -102,6 +109,13 @@ export async function planReplacement(
     },
     warnings: [...deletionWarnings, ...consumerChanges.warnings, ...publisherWarnings, ...planned.warnings],
   };
+}
+
+function describeUnknownEnd(): string {
+  return (
+    'The stream may have used higher sequences before it was recreated or rewound. If clients or mirrors have stayed ' +
+    `connected since then, set ${optionName('nextSequence')} to a number above those, or they will miss new messages.`
+  );
 }
 
 function warnOfReusedSequences({ state }: StreamInfo, { config, summary }: PlannedUpload): string[] {

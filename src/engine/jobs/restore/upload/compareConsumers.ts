@@ -19,10 +19,14 @@ import type { ChangedConsumer } from '../plan/effects/consumerRecreation';
 import type { PlannedUpload } from '../plan/restorePlan';
 import { diffValues } from './diffValues';
 
+/** Allowance for the error in the estimate of the server's clock. */
+const clockToleranceMs = 1000;
+
 /**
  * Compares the consumers of a restored stream, and their positions, with the backup.
  *
  * @param ageMs Longest time for which the restored consumers can have run.
+ * @param serverNow The server's time in milliseconds since 1970. Default: this machine's.
  */
 export function compareConsumers(
   expected: StreamFigures,
@@ -30,15 +34,16 @@ export function compareConsumers(
   { state, config }: StreamInfo,
   consumers: readonly ConsumerInfo[],
   ageMs: number,
+  serverNow = Date.now(),
 ) {
   const recreated = source.missingConsumers;
   const live = new Map(consumers.map((consumer) => [consumer.name, consumer]));
-  const hasExpired = ({ name, config }: ConsumerSnapshot) =>
+  const isRemoved = ({ name, config }: ConsumerSnapshot) =>
     !live.has(name) && explainRemoval(config, ageMs) !== undefined;
   const archived = withoutBackupConsumers(summary.consumers);
-  const expired = [...archived, ...recreated].filter(hasExpired);
+  const removed = [...archived, ...recreated].filter(isRemoved);
   const positions = archived
-    .filter((saved) => !hasExpired(saved))
+    .filter((saved) => !isRemoved(saved))
     .map((saved) => {
       const found = live.get(saved.name);
       const because = found && explainPositionChange(saved, found.position, state.firstSeq, summary.lastSeq);
@@ -48,28 +53,30 @@ export function compareConsumers(
     compareConsumerStart(saved, live.get(saved.name), state.firstSeq, config.retention === 'workqueue');
   const unsettled = [
     ...positions.flatMap(({ because, differences }) => (because === undefined ? differences : [])),
-    ...recreated.filter((saved) => !hasExpired(saved)).flatMap(compareStart),
+    ...recreated.filter((saved) => !isRemoved(saved)).flatMap(compareStart),
   ];
   const known = new Set([...summary.consumers, ...recreated].map(({ name }) => name));
   const added = consumers.filter(({ name }) => !known.has(name));
-  // Watchers, mirrors and sourcing streams create their consumers as soon as the stream exists.
-  const isAutomatic = ({ config }: ConsumerInfo) => !isUsersDurableConsumer(config);
-  const automatic = added.filter(isAutomatic);
+  // Watchers, mirrors and sourcing streams create their consumers as soon as the stream exists, and so do many
+  // applications. An older durable consumer is a leftover.
+  const isNew = ({ config, created }: ConsumerInfo) =>
+    !isUsersDurableConsumer(config) || Date.parse(created) >= serverNow - ageMs - clockToleranceMs;
+  const created = added.filter(isNew);
   const describeAdded = ({ name }: ConsumerInfo) => diffValues(`consumer ${name}`, 'missing', 'present');
   const explain = (differences: Difference[], because: string | undefined): Explained[] =>
     because === undefined ? [] : differences.map((each) => ({ ...each, because }));
   return {
     differences: [
-      ...diffValues('consumers', expected.consumers - expired.length, consumers.length - automatic.length),
+      ...diffValues('consumers', expected.consumers - removed.length, consumers.length - created.length),
       ...unsettled,
-      ...added.filter((consumer) => !isAutomatic(consumer)).flatMap(describeAdded),
+      ...added.filter((consumer) => !isNew(consumer)).flatMap(describeAdded),
     ],
     explained: [
-      ...expired.flatMap(({ name, config }) =>
+      ...removed.flatMap(({ name, config }) =>
         explain(diffValues(`consumer ${name}`, 'present', 'missing'), explainRemoval(config, ageMs)),
       ),
       ...positions.flatMap(({ differences, because }) => explain(differences, because)),
-      ...explain(automatic.flatMap(describeAdded), 'a client or the server has created a consumer since the restore'),
+      ...explain(created.flatMap(describeAdded), 'a client or the server has created a consumer since the restore'),
     ],
     earlyConsumers: recreated.filter(
       (saved) =>

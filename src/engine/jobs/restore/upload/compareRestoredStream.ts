@@ -131,7 +131,14 @@ async function readAndCompareOnce(
     return { comparison: { ...comparison, notComparedBecause }, unsettled: 0 };
   }
   const ageMs = performance.now() - reply.recoveryStartTime;
-  const { differences, explained, earlyConsumers, unsettled } = compareConsumers(expected, upload, info, listed, ageMs);
+  const { differences, explained, earlyConsumers, unsettled } = compareConsumers(
+    expected,
+    upload,
+    info,
+    listed,
+    ageMs,
+    Date.now() + reply.clockAhead,
+  );
   comparison.differences.push(...differences);
   comparison.explained.push(...explained);
   return { comparison: { ...comparison, earlyConsumers }, unsettled };

@@ -24,7 +24,7 @@ export function describeFilterEffects(upload: PlannedUpload): string[] {
     ...(summary.messages === 0 ? [describeEmptyResult(upload, filter)] : []),
     ...describeBucketCut(upload, filter),
     ...describeOriginEffects(config),
-    `No sequence is reused: the next message gets sequence ${summary.lastSeq + 1n}.`,
+    `The sequences of dropped messages are not reused: new messages start at ${summary.lastSeq + 1n} or later.`,
     ...describeConsumers(upload, rewritten),
     ...limit,
   ];
