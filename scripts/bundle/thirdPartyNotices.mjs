@@ -32,12 +32,14 @@ function readLicense(folder) {
 }
 
 /**
- * Returns whether two packages have the same scope and declare the same license. A few packages of the AWS SDK omit the
- * license file that the others have.
+ * Returns whether two packages have the same scope or author, and declare the same license. A few packages of the AWS
+ * SDK, and Microsoft's `@vscode/l10n`, omit the license file that their publisher's other packages have.
  * @param {string} one
  * @param {string} other
  */
 function sharesLicense(one, other) {
   const [first, second] = [one, other].map((folder) => JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')));
-  return /\/@[^/]+$/.test(dirname(one)) && dirname(one) === dirname(other) && first.license === second.license;
+  const hasSameScope = /\/@[^/]+$/.test(dirname(one)) && dirname(one) === dirname(other);
+  const hasSameAuthor = typeof first.author === 'string' && first.author === second.author;
+  return (hasSameScope || hasSameAuthor) && first.license === second.license;
 }

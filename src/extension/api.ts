@@ -352,7 +352,10 @@ export interface PromoteMirrorOptions extends Cancellable, Writing {
  */
 export interface BackupConfigurationOptions extends Cancellable {
   context: string;
-  /** Target folder, absolute or relative to the first workspace folder. Default: `<backupFolder>/<context>/config`. */
+  /**
+   * Target folder, absolute or relative to the first workspace folder. Default: the context's entry in
+   * `jetstream.configurationFolders`, or else `<backupFolder>/<context>/config`.
+   */
   directory?: string;
   /** Streams to back up, with their consumers. Default: all streams. */
   streams?: string | string[];
@@ -371,7 +374,7 @@ export interface BackupConfigurationOptions extends Cancellable {
  */
 export interface RestoreConfigurationOptions extends Cancellable, Writing {
   context: string;
-  /** Path of any configuration source: a folder of `stream_*.json` files, one such file, or a backup set. */
+  /** Path of any configuration source: a folder of configuration files, one such file, or a backup set. */
   source: string;
   /**
    * Whether to update existing streams and consumers that differ. If false, they are reported and left unchanged.
@@ -380,7 +383,10 @@ export interface RestoreConfigurationOptions extends Cancellable, Writing {
   updateStreams?: boolean;
   /** Whether to return the plan without applying it. Default: false. */
   dryRun?: boolean;
-  /** Streams to restore, with their consumers. Default: all streams in the source. */
+  /**
+   * Streams to restore, with their consumers. If the source is a consumer file that identifies no stream, a single
+   * name supplies it. Default: all streams in the source.
+   */
   streams?: string | string[];
   /** A single file of the source to which the restore is limited. */
   file?: string;

@@ -14,6 +14,7 @@ import { BucketViewState } from './services/buckets/bucketViewState';
 import { EntryDocuments } from './services/buckets/entryDocuments';
 import { EntryLists } from './services/buckets/entryLists';
 import { Comparisons } from './services/configuration/comparisons';
+import { ConfigurationFolders } from './services/configuration/configurationFolders';
 import { FileContexts } from './services/configuration/fileContexts';
 import { Configurations } from './services/configuration/configurations';
 import { Peers } from './services/recovery/peers';
@@ -98,7 +99,6 @@ export function createServices(context: ExtensionContext): Services {
   const failedRestores = new FailedRestores(context.globalState);
   const transfers = new Transfers(settings, runner, requests, settingsOf, version, undoFolders, failedRestores);
   const operations = new Operations(transfers, requests, settingsOf, undoFolders);
-  const promotions = new Promotions(runner, transfers, settingsOf, context.globalState);
   // Use the global state in a window without a folder, because its workspace state is lost when the window closes.
   const isEmptyWindow = workspace.workspaceFolders === undefined;
   const openedFolders = new OpenedFolders(isEmptyWindow ? context.globalState : context.workspaceState);
@@ -125,6 +125,7 @@ export function createServices(context: ExtensionContext): Services {
   const bucketView = new BucketViewState(buckets, requests);
   const entryDocuments = new EntryDocuments(buckets, requests);
 
+  const configurationFolders = new ConfigurationFolders(backupSets);
   const configurations = new Configurations(
     runner,
     requests,
@@ -133,15 +134,19 @@ export function createServices(context: ExtensionContext): Services {
     undoFolders,
     settings,
     backupSets,
+    configurationFolders,
+  );
+  const promotions = new Promotions(runner, transfers, settingsOf, context.globalState, (name) =>
+    configurations.folderOf(name),
   );
   // Fall back to the global storage folder, which all windows without a workspace folder share.
   const { fsPath: storagePath } = context.storageUri ?? context.globalStorageUri;
   const drafts = new Drafts(
     new PersistentText(join(storagePath, 'drafts.json'), (error) => log.error(t('Could not save drafts'), error)),
   );
-  const comparisons = new Comparisons(runner, settingsOf, liveDocuments, backupDocuments);
-  const fileContexts = new FileContexts(contexts, backupSets);
-  const drift = new DriftTracker(backupSets, requests, log);
+  const comparisons = new Comparisons(runner, settingsOf, liveDocuments, backupDocuments, configurationFolders);
+  const fileContexts = new FileContexts(contexts, backupSets, configurationFolders);
+  const drift = new DriftTracker(configurationFolders, requests, log);
   const lastBackups = new LastBackups(backupSets, settings, log);
   const losses = new DataLosses({ contexts, connections, backupSets, lastBackups, transfers, requests, notifier, log });
   const scheduleFolder = join(context.globalStorageUri.fsPath, 'schedules');
@@ -155,6 +160,7 @@ export function createServices(context: ExtensionContext): Services {
   context.subscriptions.push(followedRecovery, recoveryLiveUpdates, messages, messageReading, schedules, operations);
   context.subscriptions.push(recoveries, runbooks, guard, fileContexts, drift, lastBackups, openedFolders, backupSets);
   context.subscriptions.push(buckets, entryLists, bucketView, entryDocuments, comparisons, losses);
+  context.subscriptions.push(configurationFolders);
   return {
     buckets,
     entryLists,
@@ -192,6 +198,7 @@ export function createServices(context: ExtensionContext): Services {
     verifier,
     drills: new Drills(settings, runner, requests),
     configurations,
+    configurationFolders,
     drafts,
     comparisons,
     fileContexts,

@@ -13,6 +13,8 @@ export type ResultOf<V extends ApiCommandName> = Awaited<ReturnType<JetStreamVer
 export type RowCommandName =
   | 'allowProgram'
   | 'applyComparison'
+  | 'applyToOtherContext'
+  | 'chooseConfigurationFolder'
   | 'backupAccountConfiguration'
   | 'connectContext'
   | 'planChange'
@@ -172,8 +174,10 @@ const rowCommandEffects: Readonly<Record<RowCommandName | OperationCommandName, 
   applyComparison: 'destroys',
   applyPlan: 'destroys',
   applyPlanCreations: 'writes',
+  applyToOtherContext: 'destroys',
   backupAccountConfiguration: 'reads',
   cancelPlan: 'local',
+  chooseConfigurationFolder: 'local',
   chooseSystemContext: 'reads',
   closeBackupFolder: 'local',
   closeBucketView: 'local',
@@ -390,8 +394,10 @@ export const contextKeys = {
   drafts: 'jetstream.drafts',
   /** Paths of the known backups that contain messages. */
   backupFolders: 'jetstream.backupFolders',
-  /** Paths of the known folders that contain configuration files. */
-  configurationFolders: 'jetstream.configurationFolders',
+  /** Paths of the folders in the Backups view that contain configuration files. */
+  backupConfigurationFolders: 'jetstream.backupConfigurationFolders',
+  /** Paths of the mapped folders, of their configuration files, and of the subfolders in between. */
+  mappedPaths: 'jetstream.mappedPaths',
 } as const;
 
 /** The steps of the walkthrough, in order. */

@@ -8,15 +8,18 @@ import { createApi, registerCommands, type LoadCommands } from './commands/regis
 import { trackPaletteConditions } from './commands/trackPaletteConditions';
 import { createServices, type Services } from './createServices';
 import { registerDraftLenses } from './editors/draftLenses';
-import { registerConfigurationDocuments } from './editors/configurationDocuments';
-import { registerConfigurationHovers } from './editors/configurationHovers';
-import { registerConfigurationLenses } from './editors/configurationLenses';
+import { registerConfigurationDocuments } from './editors/configuration/configurationDocuments';
+import { registerConfigurationHovers } from './editors/configuration/configurationHovers';
+import { registerConfigurationLenses } from './editors/configuration/configurationLenses';
 import { registerEntryPages } from './editors/entryPage';
-import { registerQuantityHelp } from './editors/quantityHelp';
+import { registerQuantityHelp } from './editors/configuration/quantityHelp';
+import { registerSchemaHelp } from './editors/configuration/schemaHelp';
 import { registerPages } from './editors/registerPages';
 import { protectBackupFiles } from './editors/protectBackupFiles';
 import { showUnexpandedFolders } from './services/backups/unexpandedFolders';
 import { watchStoreFolders } from './services/backups/watchStoreFolders';
+import { trackMappedPaths } from './services/configuration/trackMappedPaths';
+import { warnOfUnusableFolders } from './services/configuration/warnOfUnusableFolders';
 import { registerRemoteFiles } from './services/documents/remoteFiles';
 import { warnOfIgnoredSettings } from './services/storage/warnOfIgnoredSettings';
 import { uriSchemes } from './ids';
@@ -44,7 +47,9 @@ export function wire(context: ExtensionContext): RunningExtension {
   context.subscriptions.push(
     registerCommands(loadCommands, services),
     trackPaletteConditions(services),
+    trackMappedPaths(services.configurationFolders),
     operations.watchInterruptedOperations(),
+    warnOfUnusableFolders(services.configurationFolders, services.notifier),
     warnOfIgnoredSettings(context.globalStorageUri, services.notifier),
 
     createContextsView(services.contexts, services, services.requests),
@@ -57,9 +62,10 @@ export function wire(context: ExtensionContext): RunningExtension {
     registerRemoteFiles(),
     protectBackupFiles(services.fileContexts),
     watchStoreFolders(services.log),
-    registerConfigurationLenses(services.fileContexts),
-    registerConfigurationHovers(),
-    registerQuantityHelp(),
+    registerConfigurationLenses(services.fileContexts, services.configurationFolders),
+    registerConfigurationHovers(services.configurationFolders),
+    registerQuantityHelp(services.configurationFolders),
+    registerSchemaHelp(services.configurationFolders, context.asAbsolutePath('media/schemas'), services.log),
     registerDraftLenses(services.drafts),
     registerPages(services),
     registerDocumentProvider(uriSchemes.report, services.reports),

@@ -46,6 +46,7 @@ describe('the buttons and colors of text pages', () => {
 
   async function saveConfiguration(): Promise<void> {
     await vscode.runCommand('JetStream: Save Configuration…');
+    await vscode.pickQuickPick('jetstream-backups/shop/config');
     await vscode.waitForNotification(/Configuration of shop/);
   }
 

@@ -45,8 +45,10 @@ describe('Restricted Mode', () => {
     await vscode.page.keyboard.press('F1');
     await vscode.quickInput.locator('input.input').fill('stream_THEIRS.json');
     await vscode.quickPickRow('stream_THEIRS.json').click();
-    await vscode.page.locator('.codelens-decoration a').filter({ hasText: 'Apply to…' }).first().waitFor();
+    await vscode.page.locator('.codelens-decoration a').filter({ hasText: 'Apply to…' }).first().click();
+    await vscode.quickPickRow('mine').waitFor();
     await vscode.screenshot('restricted-mode');
+    await vscode.page.keyboard.press('Escape');
 
     await vscode.runCommand('Workspaces: Manage Workspace Trust');
     await vscode.page.locator('.workspace-trust-editor').getByRole('button', { name: 'Trust', exact: true }).click();

@@ -10,6 +10,7 @@ import type { EntryDocuments } from '../services/buckets/entryDocuments';
 import type { Comparisons } from '../services/configuration/comparisons';
 import type { Connections } from '../services/contexts/connections';
 import type { Configurations } from '../services/configuration/configurations';
+import type { ConfigurationFolders } from '../services/configuration/configurationFolders';
 import type { FileContexts } from '../services/configuration/fileContexts';
 import { ContextEditor } from '../services/contexts/contextEditor';
 import type { ContextGuard } from '../services/contexts/contextGuard';
@@ -65,6 +66,8 @@ import { createCopyStreamCommand } from './copy/copyStream';
 import { createPromoteMirrorCommand } from './copy/promoteMirror';
 import { PromotionPrompts } from './copy/promotionPrompts';
 import { ContextConnectionPrompts } from './contexts/contextConnection';
+import { FolderPrompts } from './configurationFiles/folderPrompts';
+import { TargetPrompts } from './configurationFiles/targetPrompts';
 import { ContextPrompts } from './contexts/contextPrompts';
 import { createDeleteCommands } from './delete/deleteCommands';
 import { DeletePrompts } from './delete/deletePrompts';
@@ -140,6 +143,7 @@ export interface CommandServices {
   contexts: Contexts;
   connections: Connections;
   comparisons: Comparisons;
+  configurationFolders: ConfigurationFolders;
   fileContexts: FileContexts;
   configurations: Configurations;
   plans: PlanPages;
@@ -163,20 +167,35 @@ export function createCommands(services: CommandServices): {
   const contextCommandServices = { contexts: services.contexts, editor, prompts: contextPrompts, connection, notifier };
   const backupPrompts = new BackupPrompts(transfers, contextPrompts, notifier, services.backupSets);
   const messageLossPrompts = new MessageLossPrompts(backupPrompts);
-  const sources = new ConfigurationSources(configurations, services.backupSets);
+  const folderPrompts = new FolderPrompts(services, contextPrompts);
+  const targetPrompts = new TargetPrompts(services, contextPrompts, folderPrompts);
+  const sources = new ConfigurationSources(services.configurationFolders, services.backupSets);
   const configurationPrompts = new ConfigurationPrompts(
     configurations,
     services.comparisons,
-    contextPrompts,
+    services.fileContexts,
+    targetPrompts,
     sources,
     plans,
     messageLossPrompts,
     writePrompts,
     notifier,
   );
-  const configurationBackups = new ConfigurationBackupPrompts(services, backupPrompts, configurationPrompts);
+  const configurationBackups = new ConfigurationBackupPrompts(
+    services,
+    backupPrompts,
+    folderPrompts,
+    configurationPrompts,
+  );
   const { backupSets, comparisons, fileContexts } = services;
-  const comparisonPrompts = new ComparisonPrompts(comparisons, backupSets, contextPrompts, fileContexts, notifier);
+  const comparisonPrompts = new ComparisonPrompts(
+    comparisons,
+    backupSets,
+    services.configurationFolders,
+    { folders: folderPrompts, targets: targetPrompts },
+    fileContexts,
+    notifier,
+  );
   const restorePrompts = createRestorePrompts(services, {
     contexts: contextPrompts,
     configurations: configurationPrompts,
@@ -268,7 +287,7 @@ export function createCommands(services: CommandServices): {
     showMessages: createShowMessagesCommand(services.messages, contextPrompts, services.backupSets),
   };
   const retry: RowCommand = async (selection) => void (await table.refresh.prompt(selection));
-  const rows = {
+  const rows: Record<RowCommandName, RowCommand> = {
     ...bucketCommands.rows,
     ...createBackupRowCommands(services.backupSets, services.settings),
     ...createPlanCommands(plans, configurationPrompts),
@@ -279,6 +298,8 @@ export function createCommands(services: CommandServices): {
     showBackupHistory: createShowBackupHistoryCommand(services),
     showRecoveryMap: createShowRecoveryMapCommand(services, contextPrompts),
     applyComparison: () => configurationPrompts.applyActiveDiff(),
+    applyToOtherContext: (selection) => configurationPrompts.applyToOtherContext(selection),
+    chooseConfigurationFolder: (selection) => folderPrompts.changeFolder(selection),
     backupAccountConfiguration: createBackupAccountConfigurationCommand(backupPrompts),
     planChange: createPlanChangeCommand(drafts, createStreamChangePlanner(configurationPrompts)),
     allowProgram: createAllowProgramCommand(connection, retry),

@@ -69,6 +69,7 @@ export function registerCommands(load: LoadCommands, ui: { log: Log; notifier: N
     ...storageCommandNames,
     'applyComparison',
     'backupAccountConfiguration',
+    'chooseConfigurationFolder',
     'resolveOperation',
   ];
   for (const commandName of rowCommandNames) {

@@ -44,11 +44,11 @@ function buildDecisionButtons(page: PlanPage): PageButton[] {
     ...createButton(page, t('Apply ({0})', changes.length), 'applyPlan'),
     isPrimary: true,
     // A plan that deletes messages has its own, stricter confirmation.
-    ...(sumLossesByStream(updates).length > 0 ? {} : buildClickConfirmation(plan, changes)),
+    ...(sumLossesByStream(updates).length > 0 ? {} : buildClickConfirmation(page, changes)),
   };
   const createOnly: PageButton = {
     ...createButton(page, t('Create Only ({0})', creations.length), 'applyPlanCreations'),
-    ...buildClickConfirmation(plan, creations),
+    ...buildClickConfirmation(page, creations),
   };
   return [
     ...(changes.length > 0 ? [apply] : []),
@@ -59,12 +59,13 @@ function buildDecisionButtons(page: PlanPage): PageButton[] {
 
 /** Builds the dialog for changes that have warnings. For harmless changes, the click is the confirmation. */
 function buildClickConfirmation(
-  { context }: ConfigurationPlan,
+  { plan: { context }, warning }: PlanPage,
   changes: readonly PlannedChange[],
 ): Pick<PageButton, 'clickConfirmation'> {
   const warnings = changes.flatMap(({ stream, consumer, warnings }) =>
     warnings.map((text) => escapeInvisible(`${consumer ?? stream}: ${text}`)),
   );
+  if (warning !== undefined) warnings.unshift(escapeInvisible(warning));
   const [first] = warnings;
   if (first === undefined) return {};
   const question = t('Apply {0} to context {1}?', countOf(changes.length, 'change'), escapeInvisible(context));

@@ -66,6 +66,7 @@ export function renderPlan(
     '',
     styled(selectSummaryStyle(page, entries), describePlanState(page, entries)),
     ...renderDeletionWarning(page, entries).map((text) => styled('error', text)),
+    ...renderPlanWarning(page),
     ...renderEmptyStreamsNote(page),
     ...renderValidationStatus(page).map((text) => styled('detail', text)),
     ...(result?.saved === undefined
@@ -164,6 +165,10 @@ function renderDeletionWarning({ state }: PlanPage, entries: readonly PlanEntry[
   const more =
     lossesByStream.length > 5 ? [t('and messages from {0}', countOf(lossesByStream.length - 5, 'more stream'))] : [];
   return [t('⚠ DELETES {0}.', [...first, ...more].join(', '))];
+}
+
+function renderPlanWarning({ state, warning }: PlanPage): PageLine[] {
+  return warning === undefined || (state !== 'open' && state !== 'decided') ? [] : [styled('warning', `⚠ ${warning}`)];
 }
 
 /** Renders the note that the streams that a plan creates have no messages. */

@@ -98,10 +98,10 @@ export class FolderWatch implements Disposable {
    * Watches a folder that may not exist yet, its parent, and the nearest existing folder above the parent. Has an
    * effect only on Linux; see {@link visit}.
    */
-  visitWithParents(folder: string): void {
+  visitWithParents(folder: string, visitor = ''): void {
     let ancestor = dirname(dirname(folder));
-    while (!this.visit(ancestor) && dirname(ancestor) !== ancestor) ancestor = dirname(ancestor);
-    for (const each of [dirname(folder), folder]) this.visit(each);
+    while (!this.visit(ancestor, visitor) && dirname(ancestor) !== ancestor) ancestor = dirname(ancestor);
+    for (const each of [dirname(folder), folder]) this.visit(each, visitor);
   }
 
   dispose(): void {

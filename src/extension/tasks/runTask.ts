@@ -20,6 +20,7 @@ import {
 } from '../commands/options/readOptions';
 import { resolveBackupPath } from '../commands/options/pathOptions';
 import type { Drills } from '../services/backups/drills';
+import type { ConfigurationFolders } from '../services/configuration/configurationFolders';
 import type { Contexts } from '../services/contexts/contexts';
 import type { Transfers } from '../services/runs/transfers';
 import { confirm } from '../ui/questions/ask';
@@ -28,6 +29,7 @@ import { runPruneTask, runStatusTask } from './locationTasks';
 
 /** Services that tasks need in addition to the API commands. */
 export interface TaskServices {
+  configurationFolders: ConfigurationFolders;
   contexts: Contexts;
   transfers: Transfers;
   drills: Drills;
@@ -99,12 +101,18 @@ async function drill(definition: RawOptions, run: TaskRun): Promise<RunReport> {
 async function checkDrift(definition: RawOptions, run: TaskRun): Promise<RunReport> {
   const context = readRequiredString(definition, 'context');
   const streams = readStreamsOption(definition);
-  const source =
-    resolveSourcePath(definition, run) ?? configurationFolderOf(resolveBackupFolder(definition, run), context);
+  const source = resolveSourcePath(definition, run) ?? resolveConfigurationFolder(definition, context, run);
   await confirmConnection(context, run);
   run.print(t('Comparing {0} with {1}…', source, context));
   const options = { context, source, ...(streams && { streams }), openDiffs: false, token: run.token };
   return assessDrift(await run.verbs.compareWithLive(options), streams);
+}
+
+/** Returns the context's mapped folder, unless the task names a backup folder of its own. */
+function resolveConfigurationFolder(definition: RawOptions, context: string, run: TaskRun): string {
+  const hasDirectory = readOptionalString(definition, 'directory') !== undefined;
+  const mapped = hasDirectory ? undefined : run.configurationFolders.findMapped(context, run.folder);
+  return mapped ?? configurationFolderOf(resolveBackupFolder(definition, run), context);
 }
 
 function resolveBackupFolder(definition: RawOptions, { transfers, folder }: TaskRun): string {

@@ -56,20 +56,19 @@ describe('the CodeLenses of configuration files', () => {
   const expectedLenses = (source: string, context: string) => [
     ['Diff with Server', 'jetstream.compareWithLive', context, source],
     [`Apply to ${context}`, 'jetstream.restoreConfiguration', context, source],
+    ['Apply to Another Context…', 'jetstream.applyToOtherContext', context, source],
   ];
 
-  it('use the context whose folder contains the file, or otherwise the selected context', async () => {
+  it('use the context whose folder contains the file, and never the selected context', async () => {
     const contextFile = await writeAndOpen(['lens one', 'config', 'stream_ORDERS.json'], stream);
     await eventually(async () =>
       assert.deepEqual(await readLensSummaries(contextFile.uri), expectedLenses(contextFile.fileName, 'lens one')),
     );
     const elsewhere = await writeAndOpen(['..', 'elsewhere', 'stream_ORDERS.json'], stream);
-    assert.deepEqual(await readLensSummaries(elsewhere.uri), expectedLenses(elsewhere.fileName, 'lens-two'));
-    await commands.executeCommand('jetstream.selectContext', { name: 'lens one' });
-    await eventually(async () =>
-      assert.deepEqual(await readLensSummaries(elsewhere.uri), expectedLenses(elsewhere.fileName, 'lens one')),
-    );
-    await commands.executeCommand('jetstream.selectContext', { name: 'lens-two' });
+    assert.deepEqual(await readLensSummaries(elsewhere.uri), [
+      ['Diff with Server…', 'jetstream.compareWithLive', undefined, elsewhere.fileName],
+      ['Apply to…', 'jetstream.restoreConfiguration', undefined, elsewhere.fileName],
+    ]);
     rmSync(dirname(elsewhere.fileName), { recursive: true });
   });
 
@@ -95,8 +94,8 @@ describe('the CodeLenses of configuration files', () => {
   });
 
   it('do not appear on files that are not configuration files', async () => {
-    for (const name of ['stream_settings.json', 'orders.json']) {
-      const content = name === 'orders.json' ? stream : { url: 'x', retention_days: 3 };
+    for (const name of ['stream_settings.json', 'settings.json']) {
+      const content = { url: 'x', retention_days: 3 };
       assert.deepEqual(
         await readLensSummaries((await writeAndOpen(['lens one', 'config', name], content)).uri),
         [],

@@ -91,6 +91,7 @@ describe('interactive configuration commands', () => {
     });
 
     it('shows an error if a changed file was deleted before it is opened', async () => {
+      mkdirSync(sample.path('config'), { recursive: true });
       await prompts.run('backupConfiguration', { context });
       const summary = /Configuration of prompted: 5 files written/;
       await prompts.waitFor('notification', summary);

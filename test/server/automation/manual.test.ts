@@ -175,7 +175,7 @@ describe('the shell examples of the task pages', () => {
     // Manage configuration
     'Find differences': {
       prepare: () => {
-        const path = folder('work', 'nats', 'config', 'stream_ORDERS.json');
+        const path = folder('work', 'infra', 'nats', 'prod', 'stream_ORDERS.json');
         writeFileSync(path, readFileSync(path, 'utf8').replace('"max_msgs": -1', '"max_msgs": 400'));
       },
       exitCodes: [5],

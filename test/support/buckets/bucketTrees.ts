@@ -5,6 +5,7 @@ import { OpenedFolders } from '../../../src/extension/services/backups/openedFol
 import { Buckets } from '../../../src/extension/services/buckets/buckets';
 import { BucketViewState } from '../../../src/extension/services/buckets/bucketViewState';
 import { EntryLists } from '../../../src/extension/services/buckets/entryLists';
+import { ConfigurationFolders } from '../../../src/extension/services/configuration/configurationFolders';
 import { DriftTracker } from '../../../src/extension/services/configuration/drift';
 import { Connections } from '../../../src/extension/services/contexts/connections';
 import { ContextGuard } from '../../../src/extension/services/contexts/contextGuard';
@@ -42,7 +43,7 @@ export function createBucketTrees(disposables: Disposables, storage: string) {
   const buckets = disposables.add(new Buckets(services));
   const entryLists = disposables.add(new EntryLists(buckets, requests));
   const bucketView = disposables.add(new BucketViewState(buckets, requests));
-  const drift = disposables.add(new DriftTracker(backupSets, requests, log));
+  const drift = disposables.add(new DriftTracker(disposables.add(new ConfigurationFolders(backupSets)), requests, log));
   const lastBackups = disposables.add(new LastBackups(backupSets, settings, log));
   return {
     connections,

@@ -6,11 +6,12 @@ import type { VscodePage } from './vscodePage';
 import { inputTimeoutMs } from './vscodeWindow';
 
 /**
- * Waits for the configuration backup of the context `shop`, sets a limit in the ORDERS file, and opens the plan from
+ * Accepts the default folder for the first save of `shop`, sets a limit in the ORDERS file, and opens the plan from
  * that file.
  */
 export async function planOrdersLimitChange(vscode: VscodePage, workspace: string): Promise<void> {
   const lens = (title: string) => vscode.page.locator('.codelens-decoration a').filter({ hasText: title }).first();
+  await vscode.pickQuickPick('jetstream-backups/shop/config');
   await vscode.waitForNotification(/Configuration of shop/);
   const file = join(workspace, 'jetstream-backups', 'shop', 'config', 'stream_ORDERS.json');
   writeFileSync(file, readFileSync(file, 'utf8').replace('"max_msgs": -1', '"max_msgs": 1000'));

@@ -3,6 +3,7 @@ import { basename, join } from 'node:path';
 import { commands, extensions, Uri, window, workspace, type CancellationToken } from 'vscode';
 import {
   assessExport,
+  configurationFolderOf,
   isBackupError,
   type BackupConfigurationResult,
   type ComparisonProblem,
@@ -13,14 +14,17 @@ import { groupDigits, escapeInvisible } from '../../../engine/helpers';
 import type { Comparisons } from '../../services/configuration/comparisons';
 import type { Configurations } from '../../services/configuration/configurations';
 import { runSequentially } from '../../services/runs/cancellation';
+import type { Settings } from '../../services/settings';
 import { confirm } from '../../ui/questions/ask';
-import { countOf, formatFirstNames } from '../../ui/format';
+import { countOf, formatFirstNames, joinNames } from '../../ui/format';
 import { summarizeJudgement, type Summary } from '../../ui/describeFindings';
 import { t } from '../../ui/l10n';
 import { showModal } from '../../ui/questions/dialogs';
-import { createCommandAction, type NotificationAction, type Notifier } from '../../ui/notify';
+import { createCommandAction, type NotificationAction } from '../../ui/notify';
 import { formatFieldValue } from '../../ui/texts/formatFieldValue';
 import type { BackupPrompts } from './backupPrompts';
+import type { FolderPrompts, FolderServices } from '../configurationFiles/folderPrompts';
+import { withConsumerStreams, type ConsumerStreams } from '../configurationFiles/withConsumerStreams';
 import type { Selection } from '../options/selection';
 
 /**
@@ -37,28 +41,54 @@ type FolderBackupRequest = Omit<Parameters<Configurations['backUp']>[0], 'remove
 /** Prompts the user before a configuration backup and reports the result afterward. */
 export class ConfigurationBackupPrompts {
   constructor(
-    private readonly services: { configurations: Configurations; comparisons: Comparisons; notifier: Notifier },
+    private readonly services: FolderServices & {
+      configurations: Configurations;
+      comparisons: Comparisons;
+      settings: Settings;
+    },
     private readonly backups: BackupPrompts,
+    private readonly folders: FolderPrompts,
     private readonly plans: { review(request: Parameters<Configurations['plan']>[0]): Promise<unknown> },
   ) {}
 
   /** Backs up the selected contexts sequentially, each into its own folder. */
   async backUp(selection: Selection): Promise<void> {
-    const selected = await this.backups.resolveSelectedContexts(selection);
-    const backupFolder = selected && (await this.backups.chooseFolder());
-    if (backupFolder === undefined) return;
-    await runSequentially(selected ?? [], async (each, token) => {
-      const directory = this.services.configurations.folderOf(each.context, backupFolder);
-      await this.backUpContext({ ...each, directory }, [], token);
+    const requests: FolderBackupRequest[] = [];
+    let backupFolder: string | undefined;
+    for (const each of (await this.backups.resolveSelectedContexts(selection)) ?? []) {
+      let directory: string | undefined;
+      if (this.hasKnownFolder(each.context)) directory = await this.folders.chooseForSave(each.context);
+      else {
+        backupFolder ??= await this.backups.chooseFolder();
+        directory = backupFolder && configurationFolderOf(backupFolder, each.context);
+      }
+      if (directory === undefined) return;
+      requests.push({ ...each, directory });
+    }
+    await runSequentially(requests, async (request, token) => {
+      const consumerStreams = await this.confirmOverwrite(request, token);
+      if (consumerStreams === undefined) return;
+      // The choice is stored only now, because the differences can reveal that the folder is another server's.
+      if (this.hasKnownFolder(request.context))
+        await this.services.configurationFolders.map(request.context, request.directory);
+      await this.write({ ...request, consumerStreams }, [], token);
     });
   }
 
-  private async backUpContext(
+  /** Returns false if the context needs a backup folder first, because no folder is open or that setting is unusable. */
+  private hasKnownFolder(context: string): boolean {
+    const { configurationFolders, settings } = this.services;
+    const roots = workspace.workspaceFolders;
+    return (
+      configurationFolders.isMapped(context) || (roots?.every(({ uri }) => settings.isBackupFolderUsable(uri)) ?? false)
+    );
+  }
+
+  private async write(
     request: FolderBackupRequest,
     removeGone: readonly GoneFile[],
     token?: CancellationToken,
   ): Promise<void> {
-    if (!(await this.confirmOverwrite(request, token))) return;
     const result = await this.services.configurations.backUp({ ...request, removeGone }, token);
     this.reportResult(request.context, result, () => this.removeObsoleteFiles(request, result.gone));
   }
@@ -66,31 +96,48 @@ export class ConfigurationBackupPrompts {
   /**
    * Shows the diffs of the files that differ from the server, because they may have edits that were not applied.
    *
-   * @returns Whether the files may be written.
+   * @returns The streams that the user chose for consumer files, or undefined if the files must not be written.
    */
   private async confirmOverwrite(
     { context, directory, streams }: FolderBackupRequest,
     token?: CancellationToken,
-  ): Promise<boolean> {
+  ): Promise<ConsumerStreams | undefined> {
     const { comparisons } = this.services;
-    if (!existsSync(directory)) return true;
-    const request = { context, source: directory, ...(streams && { streams }) };
-    const comparison = await comparisons.compareWithLive(request, token, false).catch((error: unknown) => {
-      // The folder has no configuration files.
-      if (isBackupError(error) && error.code === 'notABackup') return undefined;
+    if (!existsSync(directory)) return {};
+    const scope = { context, source: directory, ...(streams && { streams }) };
+    const compare = (consumerStreams: ConsumerStreams) =>
+      comparisons.compareWithLive({ ...scope, consumerStreams }, token, false);
+    const answered = await withConsumerStreams(compare).catch((error: unknown) => {
+      if (isBackupError(error) && error.code === 'notABackup') return 'noFiles' as const;
       throw error;
     });
-    if (comparison === undefined) return true;
+    if (answered === 'noFiles') return {};
+    if (answered === undefined) return undefined;
+    const { result: comparison, consumerStreams } = answered;
+    const request = { ...scope, consumerStreams };
     const pairs = comparison.pairs.filter(({ compared }) => compared.state === 'differs');
-    const fileProblems = comparison.problems.filter(({ file }) => file !== undefined);
-    if (pairs.length + fileProblems.length === 0) return true;
+    const fileProblems = comparison.problems.filter(mayBeOverwritten);
+    if (pairs.length + fileProblems.length === 0) return consumerStreams;
     await comparisons.openLiveDiffs(request, { ...comparison, pairs });
     const { question, detail } = buildOverwriteQuestion(context, pairs, fileProblems);
     const overwrite = t('Overwrite');
     const apply = t('Apply Instead…');
-    const answer = await showModal('warning', question, detail, overwrite, ...(pairs.length > 0 ? [apply] : []));
+    const sharing = await this.describeSharing(context, directory);
+    const answer = await showModal(
+      'warning',
+      question,
+      sharing + detail,
+      overwrite,
+      ...(pairs.length > 0 ? [apply] : []),
+    );
     if (answer === apply) await this.plans.review({ ...request, updateStreams: true, confirmed: [] });
-    return answer === overwrite;
+    return answer === overwrite ? consumerStreams : undefined;
+  }
+
+  /** Returns the opening paragraph of a dialog about files that other contexts use too, or an empty string. */
+  private async describeSharing(context: string, directory: string): Promise<string> {
+    const others = (await this.services.fileContexts.of(directory)).owners.filter((owner) => owner !== context);
+    return others.length === 0 ? '' : `${t('These files also belong to {0}.', escapeInvisible(joinNames(others)))}\n\n`;
   }
 
   /**
@@ -104,8 +151,11 @@ export class ConfigurationBackupPrompts {
       request.context,
     );
     const names = staleFiles.map(({ name }) => escapeInvisible(name)).join('\n');
-    if (await confirm(question, `${names}\n\n${t('Folder: {0}', request.directory)}`, t('Remove')))
-      await this.backUpContext(request, staleFiles);
+    const sharing = await this.describeSharing(request.context, request.directory);
+    const detail = `${sharing}${names}\n\n${t('Folder: {0}', request.directory)}`;
+    if (!(await confirm(question, detail, t('Remove')))) return;
+    const consumerStreams = await this.confirmOverwrite(request);
+    if (consumerStreams !== undefined) await this.write({ ...request, consumerStreams }, staleFiles);
   }
 
   private reportResult(context: string, result: BackupConfigurationResult, removeGone: () => unknown): void {
@@ -121,6 +171,11 @@ export class ConfigurationBackupPrompts {
     ];
     this.services.notifier.report(summarizeConfigurationBackup(context, result), ...actions);
   }
+}
+
+/** Returns false for a file in another format and for a consumer file without a stream, which a save never writes. */
+function mayBeOverwritten({ file, candidates }: ComparisonProblem): boolean {
+  return file !== undefined && /\.json$/i.test(file) && candidates === undefined;
 }
 
 /** Builds the dialog that lists the values that would be overwritten, because it covers their diffs. */

@@ -2,6 +2,7 @@ import type { CompareWithLiveResult, LiveComparison, CompareConfigurationRequest
 import type { Comparisons } from '../../services/configuration/comparisons';
 import { readStreamsOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
+import { defaultStreamOf } from '../options/configurationOptions';
 import type { ComparisonPrompts } from './comparisonPrompts';
 import { readBooleanOption, asRawOptions, rejectUnknownOptions, readRequiredString } from '../options/readOptions';
 import { resolveBackupPath } from '../options/pathOptions';
@@ -31,6 +32,7 @@ function readLiveComparison(options: object): ContextRequest<CompareConfiguratio
     context: readRequiredString(raw, 'context'),
     source: resolveBackupPath(readRequiredString(raw, 'source')),
     ...(streams === undefined ? {} : { streams }),
+    ...defaultStreamOf(raw),
   };
 }
 

@@ -1,6 +1,6 @@
-import { stat } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
-import { window } from 'vscode';
+import { window, workspace } from 'vscode';
 import {
   configurationFolderOf,
   identifySource,
@@ -17,12 +17,17 @@ import {
   describeComparisonSide,
   type Comparisons,
 } from '../../services/configuration/comparisons';
+import type { ConfigurationFolders } from '../../services/configuration/configurationFolders';
+import { resemblesConfiguration } from '../../services/configuration/isConfigurationDocument';
 import type { FileContexts } from '../../services/configuration/fileContexts';
 import { countOf, joinNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
+import { pickOne } from '../../ui/questions/ask';
 import { chooseBackup } from '../backup/chooseBackup';
-import type { ContextPrompts } from '../contexts/contextPrompts';
+import type { FolderPrompts } from '../configurationFiles/folderPrompts';
+import type { TargetPrompts } from '../configurationFiles/targetPrompts';
+import { offerToRecordStreams, withConsumerStreams } from '../configurationFiles/withConsumerStreams';
 import { getSingleContext, type SelectedSource, type Selection } from '../options/selection';
 import { readSourceDisplayName, createTooManySourcesError } from '../options/sourceNames';
 import type { ContextRequest } from '../../services/runs/contextRequest';
@@ -33,7 +38,8 @@ export class ComparisonPrompts {
   constructor(
     private readonly comparisons: Comparisons,
     private readonly sets: BackupSets,
-    private readonly contexts: ContextPrompts,
+    private readonly folders: ConfigurationFolders,
+    private readonly prompts: { folders: FolderPrompts; targets: TargetPrompts },
     private readonly fileContexts: FileContexts,
     private readonly notifier: Notifier,
   ) {}
@@ -41,15 +47,16 @@ export class ComparisonPrompts {
   async compareWithLive(selection: Selection): Promise<void> {
     const selected = getSingleContext(selection);
     const [first, ...additionalSources] = selection.sources;
-    if (additionalSources.length > 0 && !areFilesInSameFolder(selection)) {
+    if (additionalSources.length > 0 && !areFilesInSameFolder(selection, this.folders)) {
       const advice = t('Compare one backup at a time with the server, or compare two backups with each other.');
       throw await createTooManySourcesError(pathsOf(selection), advice);
     }
     const source = first?.source ?? (await this.chooseSource(selected));
     if (source === undefined) return;
     const knownContext = selected ?? (await this.fileContexts.findContextByFolder(source));
-    const context = await this.contexts.chooseContextToConnect(
+    const context = await this.prompts.targets.choose(
       knownContext,
+      [source],
       t('Compare {0} with which context?', await readSourceDisplayName(source)),
     );
     if (context === undefined) return;
@@ -61,10 +68,17 @@ export class ComparisonPrompts {
       ...(selection.consumer === undefined ? {} : { consumer: selection.consumer }),
       ...(additionalSources.length === 0 ? {} : { also: additionalSources.map(toComparisonSide) }),
     };
-    const comparison = await this.comparisons.compareWithLive(request);
+    const answered = await withConsumerStreams((consumerStreams) =>
+      this.comparisons.compareWithLive({ ...request, consumerStreams }, undefined, false),
+    );
+    if (answered === undefined) return;
+    const { result: comparison, consumerStreams } = answered;
+    await this.comparisons.openLiveDiffs({ ...request, consumerStreams }, comparison);
     const compared = comparison.pairs.map((pair) => pair.compared);
     const left = await describeComparisonSide(additionalSources.length === 0 ? source : comparison.source.path);
     this.reportResult(compared, comparison.problems, left, t('the server of {0}', context));
+    offerToRecordStreams(consumerStreams, this.notifier);
+    await this.prompts.targets.offerToRemember(context, source);
   }
 
   async compareBackups(selection: Selection): Promise<void> {
@@ -100,6 +114,7 @@ export class ComparisonPrompts {
     const readBackupTime = async ({ source }: ComparisonSide) => {
       const { set } = await identifySource(source);
       if (set !== undefined) return Date.parse(set.started);
+      if (this.folders.findRoot(source) !== undefined) return Infinity;
       const backup = listed.find(({ path }) => isWithin(source, path));
       return backup?.kind === 'configurationFolder' ? Infinity : (parseFolderTimestamp(source) ?? backup?.time ?? 0);
     };
@@ -109,34 +124,33 @@ export class ComparisonPrompts {
 
   /**
    * Returns the source to compare: the configuration folder of `context`, or without a context the open configuration
-   * file or the only configuration folder. If there is none, prompts the user for a backup.
+   * file or one of the configuration folders. If there is none, prompts the user for a backup.
    */
   private async chooseSource(context: string | undefined): Promise<string | undefined> {
-    const implicitSource =
-      context === undefined
-        ? (findActiveConfigurationFile() ?? (await this.findOnlyConfigurationFolder()))
-        : await this.findConfigurationFolder(context);
+    if (context === undefined) return findActiveConfigurationFile() ?? (await this.chooseAnySource());
+    const own = this.folders.listExisting(context);
+    if (own.length > 0) return await this.prompts.folders.chooseAmong(context, own);
+    const opened = this.sets
+      .folders()
+      .flatMap(({ path, opened }) => (opened ? configurationFolderOf(path, context) : []));
     return (
-      implicitSource ??
-      (await chooseBackup(
-        this.sets,
-        context === undefined ? t('Compare which backup with a server?') : t('Compare which backup with {0}?', context),
-        'configuration',
-      ))
+      opened.find((folder) => existsSync(folder)) ??
+      (await chooseBackup(this.sets, t('Compare which backup with {0}?', context), 'configuration'))
     );
   }
 
-  private async findOnlyConfigurationFolder(): Promise<string | undefined> {
-    const [only, ...others] = (await this.sets.listAll()).filter(({ kind }) => kind === 'configurationFolder');
-    return others.length === 0 ? only?.path : undefined;
-  }
-
-  private async findConfigurationFolder(context: string): Promise<string | undefined> {
-    for (const { path } of this.sets.folders()) {
-      const folder = configurationFolderOf(path, context);
-      if (await exists(folder)) return folder;
-    }
-    return undefined;
+  private async chooseAnySource(): Promise<string | undefined> {
+    const mapped = this.folders.listMapped().filter(({ path }) => existsSync(path));
+    const listed = (await this.sets.listAll()).filter(({ kind }) => kind === 'configurationFolder');
+    const folders = [...new Set([...mapped, ...listed].map(({ path }) => path))];
+    if (folders.length === 1) return folders[0];
+    const chooseListed = () => chooseBackup(this.sets, t('Compare which backup with a server?'), 'configuration');
+    if (mapped.length === 0) return await chooseListed();
+    const chosen = await pickOne<string | null>(t('Configuration'), t('Compare which files with a server?'), [
+      ...folders.map((path) => ({ label: workspace.asRelativePath(path), value: path })),
+      { label: t('Choose a Backup…'), value: null },
+    ]);
+    return chosen === null ? await chooseListed() : chosen;
   }
 
   private reportResult(
@@ -207,20 +221,23 @@ function pathsOf({ sources }: Selection): string[] {
   return sources.map(({ source }) => source);
 }
 
-/** Returns whether all selected files are in the same folder, in which case they count as parts of a single source. */
-function areFilesInSameFolder(selection: Selection): boolean {
-  const folders = pathsOf(selection).map((path) => (path.endsWith('.json') ? dirname(path) : path));
+/** Returns whether all selected files are in one folder or configuration folder, and so form a single source. */
+function areFilesInSameFolder(selection: Selection, known: ConfigurationFolders): boolean {
+  const folders = pathsOf(selection).map(
+    (path) => known.findRoot(path) ?? (path.endsWith('.json') ? dirname(path) : path),
+  );
   return new Set(folders).size === 1;
 }
 
 /**
- * Returns the path of the stream configuration file in the active editor, if any. It is the default source when the
+ * Returns the path of the configuration file in the active editor, if any. It is the default source when the
  * command runs from the Command Palette.
  */
 function findActiveConfigurationFile(): string | undefined {
-  const uri = window.activeTextEditor?.document.uri;
-  if (uri?.scheme !== 'file') return undefined;
-  return /^stream_.*\.json$/.test(basename(uri.fsPath)) ? uri.fsPath : undefined;
+  const document = window.activeTextEditor?.document;
+  if (document?.uri.scheme !== 'file') return undefined;
+  const { fileName } = document;
+  return /^stream_.*\.json$/.test(basename(fileName)) || resemblesConfiguration(document) ? fileName : undefined;
 }
 
 /** Formats the number of compared items, such as `2 streams and 1 consumer`. */
@@ -230,11 +247,4 @@ function formatCounts(compared: ComparedConfiguration<string>[]): string {
   if (consumers === 0) return countOf(streams, 'stream');
   if (streams === 0) return countOf(consumers, 'consumer');
   return t('{0} and {1}', countOf(streams, 'stream'), countOf(consumers, 'consumer'));
-}
-
-async function exists(path: string): Promise<boolean> {
-  return await stat(path).then(
-    () => true,
-    () => false,
-  );
 }

@@ -41,6 +41,22 @@ export class ContextPrompts {
     return choices.length === 1 ? choices[0]?.value : await pickOne(title, prompt, choices, preselected);
   }
 
+  /**
+   * Prompts for a context to connect to even if there is only one, because it may not be the intended one.
+   *
+   * @param isLikely Selects the contexts that are listed first.
+   */
+  async chooseExplicitly(
+    title: string,
+    prompt: string,
+    isLikely: (context: string) => boolean,
+  ): Promise<string | undefined> {
+    const choices = buildContextChoices(await this.access.listKnownContexts());
+    choices.sort((a, b) => Number(isLikely(b.value)) - Number(isLikely(a.value)));
+    const context = await pickOne(title, prompt, choices);
+    return context === undefined ? undefined : await this.chooseContextToConnect(context, title);
+  }
+
   /** Returns a context other than `context` that appears usable, preferring the default context. */
   async findOtherContext(context: string): Promise<string | undefined> {
     const others = (await this.access.listKnownContexts()).filter((each) => each.name !== context && isUsable(each));

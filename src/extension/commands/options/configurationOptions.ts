@@ -11,6 +11,7 @@ import {
   asRawOptions,
   rejectUnknownOptions,
   readRequiredString,
+  type RawOptions,
 } from './readOptions';
 import { resolveBackupPath, resolveWorkspacePath } from './pathOptions';
 import type { ContextRequest } from '../../services/runs/contextRequest';
@@ -32,6 +33,16 @@ export function readConfigurationBackup(
     removeGone: readRemoveGoneOption(raw['removeGone']),
     ...(streams === undefined ? {} : { streams }),
   };
+}
+
+/**
+ * Returns the stream for a source that is one consumer file, if the option `streams` has exactly one name. For a folder,
+ * that option only filters, because no user reviews which files it would claim.
+ */
+export function defaultStreamOf(raw: RawOptions): { defaultStream?: string } {
+  const [stream, ...others] = readStreamsOption(raw) ?? [];
+  const isFile = /\.json$/i.test(readRequiredString(raw, 'source'));
+  return isFile && stream !== undefined && others.length === 0 ? { defaultStream: stream } : {};
 }
 
 /** Reads `removeGone`: a Boolean, or the `gone` list of an earlier result. As for other flags, null means false. */
@@ -71,6 +82,7 @@ export function readConfigurationRequest(options: object): {
     updateStreams: readBooleanOption(raw, 'updateStreams', false),
     confirmed: readOptionalStrings(raw, 'confirm') ?? [],
     ...(streams === undefined ? {} : { streams }),
+    ...defaultStreamOf(raw),
     ...(file === undefined ? {} : { file: resolveBackupPath(file, 'file') }),
   };
   return { request, dryRun: readBooleanOption(raw, 'dryRun', false) };

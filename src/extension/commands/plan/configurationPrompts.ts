@@ -11,6 +11,7 @@ import {
 } from '../../../engine';
 import type { Comparisons } from '../../services/configuration/comparisons';
 import type { Configurations } from '../../services/configuration/configurations';
+import type { FileContexts } from '../../services/configuration/fileContexts';
 import type { WritePermit } from '../../services/contexts/contextGuard';
 import type { PlanPage, PlanPages } from '../../services/documents/planPages';
 import { chooseFolder } from '../../ui/questions/dialogs';
@@ -20,7 +21,8 @@ import { summarizeJudgement, type Summary } from '../../ui/describeFindings';
 import { t } from '../../ui/l10n';
 import type { NotificationAction, Notifier } from '../../ui/notify';
 import type { ConfigurationSources } from './configurationSources';
-import type { ContextPrompts } from '../contexts/contextPrompts';
+import type { TargetPrompts } from '../configurationFiles/targetPrompts';
+import { offerToRecordStreams, withConsumerStreams } from '../configurationFiles/withConsumerStreams';
 import type { WritePrompts } from '../contexts/writePrompts';
 import type { MessageLossPrompts } from './messageLossPrompts';
 import { emptySelection, getSingleContext, type SelectedSource, type Selection } from '../options/selection';
@@ -31,7 +33,8 @@ export class ConfigurationPrompts {
   constructor(
     private readonly configurations: Configurations,
     private readonly comparisons: Comparisons,
-    private readonly contexts: ContextPrompts,
+    private readonly fileContexts: FileContexts,
+    private readonly targets: TargetPrompts,
     private readonly sources: ConfigurationSources,
     private readonly pages: PlanPages,
     private readonly deletions: MessageLossPrompts,
@@ -46,12 +49,24 @@ export class ConfigurationPrompts {
   async restore(selection: Selection): Promise<void> {
     if (selection === emptySelection && this.comparisons.activeDiff !== undefined) return await this.applyActiveDiff();
     const title = t('Apply configuration to which context?');
-    const context = await this.contexts.chooseContextToConnect(getSingleContext(selection), title);
-    if (context === undefined) return;
+    const paths = selection.sources.map(({ source }) => source);
+    const context = await this.targets.choose(getSingleContext(selection), paths, title);
+    if (context !== undefined) await this.applySelection(selection, context);
+  }
+
+  /** Applies the selected files to a context that the user chooses, such as those of staging to production. */
+  async applyToOtherContext(selection: Selection): Promise<void> {
+    const paths = selection.sources.map(({ source }) => source);
+    const context = await this.targets.chooseOther(paths, t('Apply configuration to which context?'));
+    if (context !== undefined) await this.applySelection(selection, context);
+  }
+
+  private async applySelection(selection: Selection, context: string): Promise<void> {
     const [first, ...additionalSources] = selection.sources.map(toSourceRequest);
     const source =
       first?.source ?? (await this.sources.choose(context, t('Apply which configuration to {0}?', context)));
     if (source === undefined) return;
+    await this.targets.offerToRemember(context, source);
     const request = { context, ...first, source, updateStreams: false, confirmed: [] };
     await this.review(additionalSources.length === 0 ? request : { ...request, also: additionalSources });
   }
@@ -84,7 +99,14 @@ export class ConfigurationPrompts {
   async review(
     request: ContextRequest<ConfigurationRequest & ApplyRequest>,
   ): Promise<RestoreConfigurationResult | undefined> {
-    return await this.showAndApplyPlan(await this.configurations.plan(request));
+    const planned = await withConsumerStreams((answers) =>
+      this.configurations.plan({ ...request, consumerStreams: { ...request.consumerStreams, ...answers } }),
+    );
+    if (planned === undefined) return undefined;
+    const result = await this.showAndApplyPlan(planned.result);
+    // A plan cannot be applied after its files have changed, so the offer comes last.
+    if (result !== undefined) offerToRecordStreams(planned.consumerStreams, this.notifier);
+    return result;
   }
 
   /**
@@ -124,11 +146,12 @@ export class ConfigurationPrompts {
         this.notifier.warn(t('Nothing to apply: no configuration for the requested items was found in {0}.', source));
       return undefined;
     }
-    const { page, decision } = await this.pages.open(enableUpdatesIfNoCreations(plan));
+    const warning = await this.fileContexts.findPlanWarning(plan);
+    const { page, decision } = await this.pages.open(enableUpdatesIfNoCreations(plan), warning);
     let currentDecision = await decision;
     while (currentDecision !== 'cancel') {
       const chosenPlan = currentDecision === 'applyCreations' ? filterPlanToCreations(page.plan) : page.plan;
-      const approval = await this.confirmPlan(chosenPlan, source);
+      const approval = await this.confirmPlan(chosenPlan, source, warning);
       const result = approval && (await this.apply(approval.permit, approval.request, chosenPlan, page));
       if (result !== undefined && result.applied.length > 0) return result;
       currentDecision = await this.pages.decideAgain(page, result);
@@ -143,10 +166,11 @@ export class ConfigurationPrompts {
   private async confirmPlan(
     plan: ConfigurationPlan,
     source: string,
+    warning: string | undefined,
   ): Promise<{ permit: WritePermit; request: Parameters<Configurations['apply']>[1] } | undefined> {
     try {
       this.writes.assertWritable(plan.context);
-      const confirmed = await this.deletions.confirm(plan, source);
+      const confirmed = await this.deletions.confirm(plan, source, warning);
       const undoLocation = confirmed && (await this.chooseUndoFolder(plan));
       const permit = undoLocation && (await this.writes.requestPermit(plan.context, t('Change configuration')));
       return permit && { permit, request: { confirmed, ...undoLocation } };

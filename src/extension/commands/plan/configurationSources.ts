@@ -1,11 +1,11 @@
-import { stat } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
 import { workspace } from 'vscode';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { ListedBackup } from '../../services/backups/listedBackup';
-import type { Configurations } from '../../services/configuration/configurations';
+import type { ConfigurationFolders } from '../../services/configuration/configurationFolders';
 import { pickOne, type Choice } from '../../ui/questions/ask';
 import { showOpenDialog } from '../../ui/questions/dialogs';
-import { countOf, describeTime } from '../../ui/format';
+import { countOf, describeTime, joinNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { withWaitingIndicator } from '../../ui/progress';
 import { buildUnreadLocationChoice } from '../backup/chooseBackup';
@@ -13,7 +13,7 @@ import { buildUnreadLocationChoice } from '../backup/chooseBackup';
 /** Sources of configuration: the folder kept in Git, backup sets, and any file or folder that the user picks. */
 export class ConfigurationSources {
   constructor(
-    private readonly configurations: Configurations,
+    private readonly folders: ConfigurationFolders,
     private readonly sets: BackupSets,
   ) {}
 
@@ -21,7 +21,7 @@ export class ConfigurationSources {
    * Prompts for the configuration source to restore into a context. Returns its path, or undefined if the user cancels.
    */
   async choose(context: string, question: string): Promise<string | undefined> {
-    const folderChoices = await this.buildConfigurationFolderChoices(context);
+    const folderChoices = this.buildConfigurationFolderChoices(context);
     this.sets.remote.reload();
     const { backups, unread } = await withWaitingIndicator(t('Reading the backups'), this.sets.listEverywhere());
     const choices = [...folderChoices, ...backups.flatMap((backup) => buildBackupSetChoices(backup, context))];
@@ -33,23 +33,18 @@ export class ConfigurationSources {
     return chosen === '' ? await browseForSource(question) : chosen;
   }
 
-  /**
-   * Returns the choice for the context's configuration folder, which is next to its dated backup sets, if the folder
-   * exists.
-   */
-  private async buildConfigurationFolderChoices(context: string): Promise<Choice<string>[]> {
-    if (workspace.workspaceFolders === undefined) return [];
-    const path = this.configurations.folderOf(context);
-    const stats = await stat(path).catch(() => undefined);
-    if (stats?.isDirectory() !== true) return [];
-    return [
-      {
-        label: t('Configuration files of {0}', context),
-        description: t('in the workspace'),
-        detail: path,
+  /** Returns the choices for the context's configuration folders, followed by the mapped folders of other contexts. */
+  private buildConfigurationFolderChoices(context: string): Choice<string>[] {
+    const own = this.folders.listExisting(context);
+    const mapped = this.folders.listMapped().map(({ path }) => path);
+    return [...new Set([...own, ...mapped.filter((path) => existsSync(path))])].map((path) => {
+      const owners = own.includes(path) ? [context] : this.folders.findContaining(path).map((each) => each.context);
+      return {
+        label: t('Configuration files of {0}', joinNames([...new Set(owners)])),
+        description: workspace.asRelativePath(path),
         value: path,
-      },
-    ];
+      };
+    });
   }
 }
 

@@ -21,13 +21,14 @@ export class MessageLossPrompts {
    * Asks the user to confirm the message deletions in a plan.
    *
    * @param source Display name of the plan's source.
+   * @param warning A warning about the whole plan, which the dialog repeats.
    * @returns The confirmed streams, an empty array if no messages are at risk, or undefined if the user cancels.
    */
-  async confirm(plan: ConfigurationPlan, source: string): Promise<string[] | undefined> {
+  async confirm(plan: ConfigurationPlan, source: string, warning?: string): Promise<string[] | undefined> {
     const updates = plan.items.map(({ change }) => change).filter(({ action }) => action === 'update');
     const streamsAtRisk = sumLossesByStream(updates);
     if (streamsAtRisk.length === 0) return [];
-    if (!(await this.confirmLossOrBackUp(plan.context, source, streamsAtRisk))) return undefined;
+    if (!(await this.confirmLossOrBackUp(plan.context, source, streamsAtRisk, warning))) return undefined;
     const steps = buildConfirmationSteps(streamsAtRisk);
     return (await runPromptSteps(t('Changes that delete messages in {0}', plan.context), () => steps))
       ? streamsAtRisk.map(({ stream }) => stream)
@@ -38,6 +39,7 @@ export class MessageLossPrompts {
     context: string,
     source: string,
     streamsAtRisk: readonly StreamLoss[],
+    warning: string | undefined,
   ): Promise<boolean> {
     const backUp = t('Back Up First');
     const proceed = t('Delete Messages…');
@@ -50,6 +52,7 @@ export class MessageLossPrompts {
       lines.push(t('… and {0}: {1}', countOf(others.length, 'more stream'), describeLoss(sumLosses(others))));
     const question = t('Applying this plan will delete messages in {0}.', context);
     const detail = [
+      ...(warning === undefined ? [] : [escapeInvisible(warning), '']),
       t('From {0}:', source),
       lines.join('\n'),
       '',

@@ -29,6 +29,7 @@ import type { LiveDocuments } from '../documents/liveDocuments';
 import type { Runner } from '../runs/runner';
 import type { ResolveSettings } from '../runs/transfers';
 import type { ContextRequest } from '../runs/contextRequest';
+import type { ConfigurationFolders } from './configurationFolders';
 
 /** The plan that applies what a diff with the server shows. */
 export interface ApplicableDiff {
@@ -49,6 +50,7 @@ export class Comparisons implements Disposable {
     private readonly resolve: ResolveSettings,
     private readonly live: LiveDocuments,
     private readonly backups: BackupDocuments,
+    private readonly folders: ConfigurationFolders,
   ) {
     this.owned.add(window.tabGroups.onDidChangeTabs(() => this.updateContextKey()));
     this.owned.add(window.tabGroups.onDidChangeTabGroups(() => this.updateContextKey()));
@@ -71,7 +73,8 @@ export class Comparisons implements Disposable {
     shouldOpenDiffs = true,
   ): Promise<LiveComparison> {
     const { context, ...rest } = compared;
-    const request = { ...rest, settings: await this.resolve(context) };
+    const root = this.folders.findRoot(rest.source);
+    const request = { ...rest, ...(root && { root }), settings: await this.resolve(context) };
     const title = t('Comparing configuration with {0}', context);
     const comparison = await this.runner.run(title, (ctx) => compareConfiguration(request, ctx), token);
     if (shouldOpenDiffs) await this.openLiveDiffs(compared, comparison);

@@ -25,6 +25,7 @@ import type { Runner } from '../runs/runner';
 import type { BackupDestinations } from '../runs/undoFolders';
 import type { ResolveSettings } from '../runs/transfers';
 import type { ContextRequest } from '../runs/contextRequest';
+import type { ConfigurationFolders } from './configurationFolders';
 
 /**
  * Writes configuration files, compares them with a server in a plan, and applies them, showing progress for each
@@ -43,15 +44,16 @@ export class Configurations {
     private readonly undoFolders: BackupDestinations,
     private readonly settings: Settings,
     private readonly backupSets: BackupSets,
+    private readonly folders: ConfigurationFolders,
   ) {}
 
   /**
-   * Returns the folder for a context's configuration files, which is next to its dated backup sets.
+   * Returns the folder for a context's configuration files: its mapped folder, or else the one next to its backup sets.
    *
    * @throws BackupError `invalidOption`
    */
-  folderOf(context: string, backupFolder = this.backupFolder()): string {
-    return configurationFolderOf(backupFolder, context);
+  folderOf(context: string): string {
+    return this.folders.findMapped(context) ?? configurationFolderOf(this.backupFolder(), context);
   }
 
   /**
@@ -63,7 +65,11 @@ export class Configurations {
     { context, ...rest }: ContextRequest<BackupConfigurationRequest>,
     token?: CancellationToken,
   ): Promise<BackupConfigurationResult> {
-    const request = { ...rest, settings: await this.resolve(context) };
+    const isMapped = this.folders.findContaining(rest.directory).length > 0;
+    const undo = isMapped && {
+      undoFolder: await this.undoFolders.findOrDefault(context, [this.undoAnchorOf(rest.directory)]),
+    };
+    const request = { ...rest, ...undo, settings: await this.resolve(context) };
     const title = t('Saving the configuration of {0}', context);
     const result = await this.runner.run(title, (ctx) => backupConfiguration(request, ctx), token);
     this.requests.request();
@@ -81,7 +87,14 @@ export class Configurations {
   ): Promise<ConfigurationPlan> {
     const settings = await this.resolve(context);
     const askServer = this.settings.askServer();
-    const request = { ...rest, settings, askServer, backups: this.backupSets.knownBackupsOf(context) };
+    const root = this.folders.findRoot(rest.source);
+    const request = {
+      ...rest,
+      ...(root && { root }),
+      settings,
+      askServer,
+      backups: this.backupSets.knownBackupsOf(context),
+    };
     const title = t('Comparing configuration with {0}', context);
     return await this.runner.run(title, (ctx) => planConfiguration(request, ctx), token);
   }
@@ -106,7 +119,8 @@ export class Configurations {
    */
   async needsUndoFolder({ context, items, sources }: ConfigurationPlan): Promise<boolean> {
     if (!items.some(({ change }) => change.action === 'update')) return false;
-    return (await this.undoFolders.find(context, pathsOf(sources))) === undefined;
+    const anchors = sources.map(({ path }) => this.undoAnchorOf(path));
+    return (await this.undoFolders.find(context, anchors)) === undefined;
   }
 
   /**
@@ -123,9 +137,10 @@ export class Configurations {
     plan: ConfigurationPlan,
     token?: CancellationToken,
   ): Promise<RestoreConfigurationResult> {
+    const anchors = plan.sources.map(({ path }) => this.undoAnchorOf(path));
     const undoFolder =
       backupFolder === undefined
-        ? await this.undoFolders.findOrDefault(context, pathsOf(plan.sources))
+        ? await this.undoFolders.findOrDefault(context, anchors)
         : undoFolderOf(backupFolder, context);
     const request = { settings: await this.resolve(context), confirmed, undoFolder };
     const title = t('Applying configuration to {0}', context);
@@ -156,8 +171,12 @@ export class Configurations {
     this.requests.request({ context });
     return result;
   }
-}
 
-function pathsOf(sources: ConfigurationPlan['sources']): string[] {
-  return sources.map(({ path }) => path);
+  /**
+   * Returns the path by which the undo folder for a source is chosen. A mapped folder is represented by its workspace
+   * folder, because one such as `infra/prod/config` would otherwise be mistaken for part of a backup folder.
+   */
+  private undoAnchorOf(source: string): string {
+    return this.folders.findContaining(source)[0]?.root?.uri.fsPath ?? source;
+  }
 }

@@ -1,7 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
-import { EventEmitter, workspace, type Disposable, type Event } from 'vscode';
+import { EventEmitter, type Disposable, type Event } from 'vscode';
 import {
-  configurationFolderOf,
   ConfigurationReader,
   isUsersDurableConsumer,
   type AccountInfo,
@@ -15,7 +14,7 @@ import {
 import { CoalescingRunner, mapYielding } from '../../../engine/helpers';
 import { t } from '../../ui/l10n';
 import type { Log } from '../../ui/log';
-import type { BackupSets } from '../backups/backupSets';
+import type { ConfigurationFolders } from './configurationFolders';
 import { ConsumerScanner } from './consumerScanner';
 import {
   compareDrift,
@@ -36,7 +35,7 @@ export interface DriftChange {
   context: string;
   /** Streams and consumers whose drift state has changed. */
   names: readonly DriftName[];
-  /** Whether the context's configuration folder has appeared or disappeared. */
+  /** Whether the context's configuration folder has appeared, disappeared or been replaced. */
   hasFolderChanged: boolean;
 }
 
@@ -61,10 +60,9 @@ type Mutable<T> = {
 };
 
 /**
- * Tracks how the streams and consumers of open contexts differ from their files in the workspace, in
- * `<backupFolder>/<context>/config`. Callers pass in the listings that they receive, and the consumers of the other
- * streams are listed in the background. Files are read once and then watched. A context without such a folder has no
- * drift and causes no requests.
+ * Tracks how the streams and consumers of open contexts differ from the files in their configuration folders. Callers
+ * pass in the listings that they receive, and the consumers of the other streams are listed in the background. Files
+ * are read once and then watched. A context without such a folder has no drift and causes no requests.
  */
 export class DriftTracker implements Disposable {
   private readonly owned = new Disposables();
@@ -76,18 +74,13 @@ export class DriftTracker implements Disposable {
   private isDisposed = false;
 
   constructor(
-    private readonly sets: Pick<BackupSets, 'folders'>,
+    private readonly folders: ConfigurationFolders,
     requests: RefreshRequests,
     private readonly log: Log,
   ) {
     const reloadFiles = () => this.reloadFiles();
     this.owned.add(this.watch.onDidChange(reloadFiles));
-    this.owned.add(workspace.onDidChangeWorkspaceFolders(reloadFiles));
-    this.owned.add(
-      workspace.onDidChangeConfiguration(
-        (event) => event.affectsConfiguration('jetstream.backupFolder') && reloadFiles(),
-      ),
-    );
+    this.owned.add(folders.onDidChange(reloadFiles));
     this.owned.add(
       requests.onDidRequest(({ context, stream }) =>
         context === undefined ? reloadFiles() : stream && this.relistConsumers(context, stream),
@@ -119,6 +112,8 @@ export class DriftTracker implements Disposable {
     };
     const watched = known ?? createWatchedContext(live);
     this.contexts.set(context, watched);
+    // The server's streams help to determine the stream of a consumer file.
+    if (!isDeepStrictEqual([...watched.live.streams.keys()], [...byName.keys()])) watched.isStale = true;
     watched.live = live;
     watched.scanner.setStreams(api, streams);
     void this.update(context);
@@ -143,6 +138,7 @@ export class DriftTracker implements Disposable {
     const folder = this.reportOf(context) !== undefined;
     this.contexts.get(context)?.scanner.stop();
     this.contexts.delete(context);
+    this.watch.closeDirectWatchers(context);
     if (folder) this.emitter.fire({ context, names: [], hasFolderChanged: folder });
   }
 
@@ -173,12 +169,6 @@ export class DriftTracker implements Disposable {
     return new Map([...this.contexts].map(([context, watched]) => [context, countDiffering(watched)]));
   }
 
-  /** Returns the absolute paths of the context's configuration folders. */
-  foldersOf(context: string): string[] {
-    const roots = this.sets.folders().filter(({ opened }) => !opened);
-    return [...new Set(roots.map(({ path }) => configurationFolderOf(path, context)))];
-  }
-
   /**
    * Returns the configuration files of a stream's consumers that do not exist on the server. Returns an empty array if
    * the stream itself does not exist.
@@ -198,7 +188,6 @@ export class DriftTracker implements Disposable {
 
   private reloadFiles(): void {
     if (!this.visible) return;
-    this.watch.closeDirectWatchers();
     for (const [context, watched] of this.contexts) {
       watched.isStale = true;
       void this.update(context);
@@ -234,7 +223,7 @@ export class DriftTracker implements Disposable {
     if (this.contexts.get(context) !== watched) return;
     if (report === undefined) delete watched.report;
     else watched.report = report;
-    const folder = (before === undefined) !== (report === undefined);
+    const folder = !isDeepStrictEqual(before?.folders, report?.folders);
     const hasOtherCounts =
       before?.unlistedStreamCount !== report?.unlistedStreamCount ||
       before?.problems.length !== report?.problems.length;
@@ -251,15 +240,20 @@ export class DriftTracker implements Disposable {
     if (watched.hasNewConsumers) await this.update(context);
   }
 
-  private async read(context: string, { readers }: WatchedContext): Promise<FolderConfigurations[]> {
-    this.watch.watch([...this.contexts.keys()].flatMap((each) => this.foldersOf(each)));
-    const folders = this.foldersOf(context);
+  private async read(context: string, { readers, live }: WatchedContext): Promise<FolderConfigurations[]> {
+    this.watch.watch([...this.contexts.keys()].flatMap((each) => this.folders.of(each)));
+    this.watch.closeDirectWatchers(context);
+    const folders = this.folders.of(context);
+    for (const folder of readers.keys()) if (!folders.includes(folder)) readers.delete(folder);
     const contents: FolderConfigurations[] = [];
     for (const folder of folders) {
-      this.watch.visitWithParents(folder);
+      this.watch.visitWithParents(folder, context);
       const reader = readers.get(folder) ?? new ConfigurationReader(folder);
       readers.set(folder, reader);
-      const content = await reader.read();
+      const content = await reader.read({
+        visit: (each) => this.watch.visit(each, context),
+        serverStreams: [...live.streams.values()],
+      });
       if (content !== undefined) contents.push(content);
     }
     return contents;

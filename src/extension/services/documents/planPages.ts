@@ -29,6 +29,8 @@ export interface PlanPage extends ShownPlan {
   state: 'open' | 'decided' | 'applying' | 'applied' | 'cancelled';
   /** Result of applying the plan. In the `open` state, it is the result of an attempt that changed nothing. */
   result?: RestoreConfigurationResult;
+  /** A warning about the whole plan, in addition to those of its changes. */
+  warning?: string | undefined;
 }
 
 /** Number of plan documents kept in this window, so that a reopened editor still shows its content. */
@@ -66,13 +68,14 @@ export class PlanPages implements Disposable {
    * Shows a plan and returns a promise for the user's decision. The plan replaces an undecided earlier plan from the
    * same source, so that the user cannot approve an outdated one.
    */
-  async open(plan: ConfigurationPlan): Promise<{ page: PlanPage; decision: Promise<PlanDecision> }> {
+  async open(plan: ConfigurationPlan, warning?: string): Promise<{ page: PlanPage; decision: Promise<PlanDecision> }> {
     const earlier = [...this.pages.values()].find(
       (each) => each.state === 'open' && originKeyOf(each.plan) === originKeyOf(plan),
     );
     const page = earlier ?? this.createPage(plan);
     this.decisionResolvers.get(page.uri.query)?.('cancel');
     page.plan = plan;
+    page.warning = warning;
     const decision = this.reopen(page);
     await this.show(page);
     if (hasDiffs(page)) await openPlanDiffsBeside(page, () => this.show(page));

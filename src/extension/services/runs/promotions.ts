@@ -1,6 +1,5 @@
 import type { CancellationToken, Memento } from 'vscode';
 import {
-  configurationFolderOf,
   inspectMirror,
   promoteMirror,
   readConfigurations,
@@ -32,6 +31,7 @@ export class Promotions {
     private readonly transfers: Transfers,
     private readonly resolve: ResolveSettings,
     private readonly memento: Memento,
+    private readonly configurationFolderOf: (context: string) => string,
   ) {}
 
   /**
@@ -85,9 +85,7 @@ export class Promotions {
    */
   private async readSubjectsFromFile(context: string, stream: string): Promise<string[] | undefined> {
     try {
-      const { configurations } = await readConfigurations(
-        configurationFolderOf(this.transfers.backupFolder(), context),
-      );
+      const { configurations } = await readConfigurations(this.configurationFolderOf(context));
       const found = configurations.find((each) => each.kind === 'stream' && each.stream === stream);
       const subjects = found?.kind === 'stream' ? found.config.subjects : undefined;
       return subjects === undefined || subjects.length === 0 ? undefined : subjects;

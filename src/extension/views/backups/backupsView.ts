@@ -145,7 +145,7 @@ function watchListedBackups(sets: BackupSets, onListed: (listed: readonly Listed
     await commands.executeCommand('setContext', contextKeys.backupFolders, withData);
     await commands.executeCommand(
       'setContext',
-      contextKeys.configurationFolders,
+      contextKeys.backupConfigurationFolders,
       listed.flatMap(configurationFoldersOf),
     );
   };

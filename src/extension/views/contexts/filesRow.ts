@@ -1,7 +1,7 @@
-import { basename, dirname } from 'node:path';
+import { basename } from 'node:path';
 import { Range, ThemeColor, ThemeIcon, TreeItem, TreeItemCollapsibleState, Uri, type MarkdownString } from 'vscode';
 import type { ConfigurationProblem, LostStream, SourceConfiguration } from '../../../engine';
-import { groupDigits } from '../../../engine/helpers';
+import { groupDigits, isWithin } from '../../../engine/helpers';
 import { commandId } from '../../ids';
 import type { DriftName, DriftReport, DriftState } from '../../services/configuration/contextDrift';
 import { parseDriftKey } from '../../services/configuration/contextDrift';
@@ -66,7 +66,7 @@ export class ConfigurationFilesRow extends Row {
     const rows: Row[] = [
       ...differing.sort((a, b) => compareRows(a, b)),
       ...findFileOnlyConfigurations(report).map(
-        (file) => new FileOnlyRow(this, this.context, file, this.lost.get(file.stream)),
+        (file) => new FileOnlyRow(this, this.context, file, this.lost.get(file.stream), report.folders),
       ),
       ...report.problems.map((problem) => new UnusableFileRow(this, this.context, problem)),
     ];
@@ -131,18 +131,23 @@ export class FileOnlyRow extends Row {
   override readonly path: string;
   declare readonly consumer?: string;
 
-  /** @param loss The data loss of the file's stream. The file alone would create the stream without its messages. */
+  /**
+   * @param loss The data loss of the file's stream. The file alone would create the stream without its messages.
+   * @param folders The context's configuration folders.
+   */
   constructor(
     parent: Row,
     override readonly context: string,
     file: SourceConfiguration,
     private readonly loss?: LostStream,
+    folders: readonly string[] = [],
   ) {
     super(parent);
     this.stream = file.stream;
     if (file.kind === 'consumer') Object.assign(this, { consumer: file.consumer });
     // Use the folder for a stream, so that its consumers are restored too.
-    this.source = file.kind === 'stream' ? dirname(file.file) : file.file;
+    const folder = file.kind === 'stream' ? folders.find((each) => isWithin(file.file, each)) : undefined;
+    this.source = folder ?? file.file;
     this.path = file.file;
   }
 

@@ -2,6 +2,7 @@ import { ContextStore } from '../../../../src/engine';
 import { BackupSets } from '../../../../src/extension/services/backups/backupSets';
 import { LastBackups } from '../../../../src/extension/services/backups/lastBackups';
 import { OpenedFolders } from '../../../../src/extension/services/backups/openedFolders';
+import { ConfigurationFolders } from '../../../../src/extension/services/configuration/configurationFolders';
 import { DriftTracker } from '../../../../src/extension/services/configuration/drift';
 import { Connections } from '../../../../src/extension/services/contexts/connections';
 import { ContextGuard } from '../../../../src/extension/services/contexts/contextGuard';
@@ -42,7 +43,7 @@ export function createContextsTree(disposables: Disposables, schedules?: Schedul
   const sets = disposables.add(
     new BackupSets(settings, disposables.add(new OpenedFolders(createInMemoryMemento())), requests),
   );
-  const drift = disposables.add(new DriftTracker(sets, requests, log));
+  const drift = disposables.add(new DriftTracker(disposables.add(new ConfigurationFolders(sets)), requests, log));
   const lastBackups = disposables.add(new LastBackups(sets, settings, log));
   const tree = disposables.add(
     new ContextsTree(contexts, { connections, drift, lastBackups, ...(schedules && { schedules }) }, requests),

@@ -9,23 +9,20 @@ import {
   type Diagnostic,
   type TextDocument,
 } from 'vscode';
-import { listQuantities, type WrittenQuantity } from '../../engine';
-import { uriSchemes } from '../ids';
-import { t } from '../ui/l10n';
-import { configurationSelector } from './configurationHovers';
-
-/** Selector for all JSON documents, because a configuration file can have any name. */
-const jsonSelector = [{ language: 'json' }, { language: 'jsonc' }, { scheme: uriSchemes.draft }];
+import { listQuantities, type WrittenQuantity } from '../../../engine';
+import type { ConfigurationFolders } from '../../services/configuration/configurationFolders';
+import { isConfigurationDocument, jsonSelector } from '../../services/configuration/isConfigurationDocument';
+import { t } from '../../ui/l10n';
 
 /**
  * Registers inlay hints that show the numbers of a configuration in readable units, and a quick fix that replaces text
  * such as `"7d"` with its number.
  */
-export function registerQuantityHelp(): Disposable {
+export function registerQuantityHelp(folders: ConfigurationFolders): Disposable {
   return Disposable.from(
     languages.registerInlayHintsProvider(jsonSelector, {
       provideInlayHints: (document, range) =>
-        findQuantities(document, range).flatMap(({ label, replacement, range: { end } }) =>
+        findQuantities(document, folders, range).flatMap(({ label, replacement, range: { end } }) =>
           label === undefined || replacement !== undefined
             ? []
             : Object.assign(new InlayHint(end, label), { paddingLeft: true }),
@@ -36,7 +33,7 @@ export function registerQuantityHelp(): Disposable {
       {
         // Offer the fixes of whole lines, so that the cursor can be on the field's name or after the comma.
         provideCodeActions: (document, { start, end }, { diagnostics }) =>
-          findQuantities(document, document.lineAt(start).range.union(document.lineAt(end).range)).flatMap(
+          findQuantities(document, folders, document.lineAt(start).range.union(document.lineAt(end).range)).flatMap(
             (quantity) => createFix(document, quantity, diagnostics) ?? [],
           ),
       },
@@ -47,10 +44,10 @@ export function registerQuantityHelp(): Disposable {
 
 type LocatedQuantity = WrittenQuantity & { range: Range };
 
-function findQuantities(document: TextDocument, within: Range): LocatedQuantity[] {
+function findQuantities(document: TextDocument, folders: ConfigurationFolders, within: Range): LocatedQuantity[] {
   const start = document.offsetAt(within.start);
   const end = document.offsetAt(within.end);
-  return listQuantities(document.getText(), languages.match(configurationSelector, document) > 0)
+  return listQuantities(document.getText(), isConfigurationDocument(document, folders))
     .filter(({ offset, length }) => offset <= end && offset + length >= start)
     .map((each) => ({
       ...each,

@@ -1,8 +1,8 @@
 import { Disposable } from 'vscode';
-import { uriSchemes } from '../ids';
-import type { BackupDocuments } from '../services/documents/backupDocuments';
-import type { LiveDocuments } from '../services/documents/liveDocuments';
-import { registerDocumentProvider } from '../ui/documents';
+import { uriSchemes } from '../../ids';
+import type { BackupDocuments } from '../../services/documents/backupDocuments';
+import type { LiveDocuments } from '../../services/documents/liveDocuments';
+import { registerDocumentProvider } from '../../ui/documents';
 
 /** Registers the providers that show live and backed-up configurations as read-only documents. */
 export function registerConfigurationDocuments(live: LiveDocuments, backups: BackupDocuments): Disposable {
