@@ -33,8 +33,10 @@ export async function acceptResets(
       isConfirmed: true,
       isAccepted: true,
     };
-    // The next backup to any of these locations would find the loss.
-    const folders = new Set(catalog.replay(stream).current.points.map(({ set }) => dirname(set.directory)));
+    // The next backup to any of these locations would find the loss. A lost stream has only earlier restore points.
+    const { current, endings } = catalog.replay(stream);
+    const points = current.points.length > 0 ? current.points : (endings.at(-1)?.era.points ?? []);
+    const folders = new Set(points.map(({ set }) => dirname(set.directory)));
     return [...folders].map((folder) => ({ folder, observation }));
   });
   for (const [folder, entries] of groupBy(observed, (each) => each.folder)) {

@@ -1,4 +1,7 @@
 import assert from 'node:assert/strict';
+import { dirname } from 'node:path';
+import { acceptResets } from '../../../src/engine/catalog/acceptResets';
+import { readCatalog } from '../../../src/engine/catalog/catalogReader';
 import { useToolSite, type ToolSite } from '../../support/history/toolSite';
 import { startRelay } from '../../support/servers/network/relay';
 import { writeContextFiles } from '../../support/vscode/contextFiles';
@@ -50,6 +53,19 @@ describe('the effect of a restore on the status of its location', () => {
     writeContextFiles(site.folder, { prod: { url: (await site.startScratchServer()).url } });
     await site.run(0, 'restore', '--yes');
     await site.run(7, 'status');
+  });
+
+  it('reports an accepted loss again if its restore to a new server is lost too', async () => {
+    await wipeAndBackUp();
+    const catalog = await readCatalog(dirname(dirname(firstSet)), 'prod');
+    await acceptResets(catalog, new Map(['ORDERS', 'PAYMENTS'].map((stream) => [stream, 'missing'])));
+    await site.run(0, 'status');
+    await site.run(0, 'restore', firstSet, '--server', (await site.startScratchServer()).url, '--yes');
+    await wipeAndBackUp();
+    assert.match(
+      await site.run(7, 'status'),
+      /last good backup of ORDERS and PAYMENTS before a data loss that is still open/,
+    );
   });
 
   it('closes a reset immediately after a restore through another context with the same address', async () => {

@@ -95,14 +95,21 @@ describe('the streams that have lost data', () => {
       assert.deepEqual(await listLost({ A: empty }), ['A 3']);
     });
 
-    it('include a stream that is wiped after its backup was restored', async () => {
-      await accept(empty);
-      const sample = encodeLiveSample(buildLiveInfo('A', full));
-      await recordObservations([temp()], 'test', [
-        { stream: 'A', time: Date.now(), sample, isConfirmed: true, isRestored: true },
-      ]);
-      assert.deepEqual(await listLost({ A: empty }), ['A 500']);
-    });
+    for (const witness of ['a backup', 'no backup']) {
+      it(`include a stream that is wiped after a restore to another server, if ${witness} saw the first loss`, async () => {
+        if (witness === 'a backup') await writeSet(temp(), daysAgo(2), { A: empty });
+        await accept(empty);
+        const target = { ...liveDeployment, name: 'other', serverId: 'other' };
+        const sample = encodeLiveSample(buildLiveInfo('A', full));
+        await recordObservations([temp()], 'test', [
+          { stream: 'A', time: Date.now(), sample, isConfirmed: false, isRestored: true, target },
+        ]);
+        assert.deepEqual(await listLost({ A: full }), []);
+        for (const wiped of [{}, { A: empty }]) assert.deepEqual(await listLost(wiped), ['A 500']);
+        await writeSet(temp(), Date.now() + 1000, { A: empty });
+        assert.deepEqual(await listLost(), ['A 500']);
+      });
+    }
   });
 
   it('have a fingerprint that ignores new messages and follows every change of a loss', async () => {

@@ -169,8 +169,12 @@ export class StreamReplay {
   }
 
   private applyOrDefer(observation: StreamObservation): void {
-    const { target, time } = observation;
-    if (target !== undefined && !isSameDeployment(target, this.deployment)) this.pending.push(observation);
+    const { target, time, isRestored } = observation;
+    const isElsewhere = target !== undefined && !isSameDeployment(target, this.deployment);
+    // No open reset protects the backups of a written-off stream. If the restored stream were lost before the next run,
+    // that run would take the restore for a rehearsal, and prune could remove the only copy.
+    const endsWriteOff = isRestored === true && this.current.isWrittenOff === true;
+    if (isElsewhere && !endsWriteOff) this.pending.push(observation);
     else this.applyObservation(observation, this.rules.isJudged(this.tip?.time ?? this.lastSeen, time));
   }
 
