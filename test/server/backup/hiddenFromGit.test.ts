@@ -5,7 +5,9 @@ import { join } from 'node:path';
 import { createUndoFolder } from '../../../src/engine/backupSet/configuration/saveConfigurations';
 import { removeSet } from '../../../src/engine/backupSet/write/removeSet';
 import { removeHiddenFolder } from '../../../src/engine/disk/gitIgnore';
+import { createTemporaryFolder } from '../../../src/engine/disk/temporary/temporaryFolder';
 import { backup } from '../../../src/engine/jobs/backup/backup';
+import { exportTgz } from '../../../src/engine/jobs/extract/exportTgz';
 import { copySet } from '../../../src/engine/jobs/sets/copy/copySet';
 import { createSampleSet } from '../../support/disk/backupSetFixtures';
 import { useCleanUp } from '../../support/disk/cleanUp';
@@ -57,6 +59,23 @@ describe('message data in a Git repository', () => {
     const set = await createSampleSet(temp('repo'), ['A']);
     await withFault({ calls: ['rm'], place: join(set, 'data'), nth: 1, effect: { fail: 'EIO' } }, () => removeSet(set));
     assert.deepEqual([existsSync(join(set, 'data', 'A')), listVisible()], [true, '']);
+  });
+
+  it('stays hidden if the removal of a temporary folder fails', async () => {
+    const { path, remove } = cleanUp(await createTemporaryFolder('drill', 'test'), (each) => each.remove());
+    writeFiles(path, { data: 'messages' });
+    await withFault({ calls: ['rm'], place: join(path, 'data'), nth: 1, effect: { fail: 'EIO' } }, remove);
+    assert.ok(existsSync(join(path, '.gitignore')));
+  });
+
+  it('is hidden in a .tgz export only if the export creates the folder', async () => {
+    const { url } = cleanUp(await startNatsServer({ version: natsServerVersions.at(-1) ?? '' }), (each) => each.stop());
+    await createSampleStreams(url);
+    const { result } = await finishRun((ctx) => backup(backupRequest(plainSettings(url), temp('outside')), ctx));
+    const request = { source: result.directory ?? '', streams: ['ORDERS'], parallel: 1 };
+    for (const target of [temp('repo', 'new', 'files'), temp('repo')])
+      await finishRun((ctx) => exportTgz({ ...request, target }, ctx));
+    assert.equal(listVisible(), 'stream_ORDERS.tgz\n');
   });
 
   it('is kept if a link to its set is removed', async () => {

@@ -1,14 +1,10 @@
-import { rmSync } from 'node:fs';
 import { mkdtemp, readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { endOrphanedProcess } from './endOrphanedProcess';
 import { temporaryFolderError } from '../fileError';
 import { claimFolder, isAbandoned, mayOwnerBeSuspended } from '../owner';
-import { removeWithRetry } from '../retryWhileFileBusy';
 import { isTemporaryName, temporaryPathPrefixOf, temporaryRoot, type TemporaryFolderPurpose } from '../temporaryPath';
-import { hideFromGit } from '../gitIgnore';
-
-const removeOptions = { recursive: true, force: true };
+import { hideFromGit, removeHiddenFolder, removeHiddenFolderSync } from '../gitIgnore';
 
 /** A temporary file or folder. */
 export interface TemporaryEntry {
@@ -43,7 +39,7 @@ export async function createTemporaryFolder(purpose: TemporaryFolderPurpose, act
   const claimed = hideFromGit(path).then(() => claimFolder(path));
   const remove = async () => {
     await claimed.then((heartbeat) => heartbeat.stop()).catch(() => undefined);
-    await removeWithRetry(path, removeOptions).catch(() => undefined);
+    await removeHiddenFolder(path).catch(() => undefined);
     ownFolders.delete(path);
     if (ownFolders.size === 0) process.off('exit', removeOwnFolders);
   };
@@ -92,7 +88,7 @@ export async function createTemporaryFile(purpose: TemporaryFolderPurpose, actio
 function removeOwnFolders(): void {
   for (const path of ownFolders) {
     try {
-      rmSync(path, removeOptions);
+      removeHiddenFolderSync(path);
     } catch {
       // The next process that creates a temporary folder removes this one.
     }
@@ -108,6 +104,6 @@ async function removeAbandonedFolders(): Promise<void> {
     if (!(await isAbandoned(path).catch(() => false)) || (await mayOwnerBeSuspended(path).catch(() => true))) continue;
     await endOrphanedProcess(path);
     // Do not retry, because a folder that this user cannot delete would delay every operation.
-    await rm(path, removeOptions).catch(() => undefined);
+    await removeHiddenFolder(path, rm).catch(() => undefined);
   }
 }

@@ -1,7 +1,8 @@
-import type { CancellationToken } from 'vscode';
+import { homedir } from 'node:os';
+import { Uri, type CancellationToken } from 'vscode';
 import { exportTgz, type ExportTgzRequest } from '../../../engine';
 import { t } from '../../ui/l10n';
-import { chooseFolder } from '../../ui/questions/dialogs';
+import { showOpenDialog } from '../../ui/questions/dialogs';
 import { readStreamsOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import { asRawOptions, rejectUnknownOptions, readRequiredString } from '../options/readOptions';
@@ -38,7 +39,14 @@ export function createExportTgzCommand({
     prompt: async (selection) => {
       const sources = await chooseRestoreSources(selection, backupSets, 'export');
       if (sources === undefined) return;
-      const target = await chooseFolder(t('Select the destination folder'), t('Export Here'));
+      const target = await showOpenDialog({
+        title: t('Select the destination folder'),
+        openLabel: t('Export Here'),
+        canSelectFiles: false,
+        canSelectFolders: true,
+        // In the workspace, Git would see the exported messages.
+        defaultUri: Uri.file(homedir()),
+      });
       if (target === undefined) return;
       const extract = ({ source, streams }: RestoreSource, token: CancellationToken) =>
         runExport({ source, streams, target }, token);

@@ -1,6 +1,5 @@
 import { existsSync } from 'node:fs';
-import { homedir } from 'node:os';
-import { Uri, workspace } from 'vscode';
+import { workspace } from 'vscode';
 import { messageOf, parseRecipients, readIdentityFile } from '../../../engine';
 import { escapeInvisible, isInsideFolder } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
@@ -59,7 +58,7 @@ async function chooseNewKeyPath(sets: BackupSets): Promise<string | undefined> {
     ...readSchedules().schedules.map(({ directory }) => directory),
   ];
   for (;;) {
-    const path = await showSaveDialog(t('Save the private key'), 'jetstream-backup-key.txt', Uri.file(homedir()));
+    const path = await showSaveDialog(t('Save the private key'), 'jetstream-backup-key.txt');
     if (path === undefined) return undefined;
     let answer: string | undefined = saveHere;
     if (existsSync(path)) {

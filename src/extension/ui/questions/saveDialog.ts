@@ -1,5 +1,5 @@
 import { homedir } from 'node:os';
-import { Uri, window, workspace } from 'vscode';
+import { Uri, window } from 'vscode';
 import { BackupError } from '../../../engine';
 import { t } from '../l10n';
 import { sanitizeLine } from '../sanitize';
@@ -8,16 +8,12 @@ import { sanitizeLine } from '../sanitize';
  * Prompts for the path of a file to write. Returns undefined if the user cancels.
  *
  * @param fileName The proposed name. It must not contain a path separator.
- * @param folder The proposed folder. Default: the first workspace folder, or the home folder.
  */
-export async function showSaveDialog(
-  title: string,
-  fileName: string,
-  folder = workspace.workspaceFolders?.[0]?.uri ?? Uri.file(homedir()),
-): Promise<string | undefined> {
+export async function showSaveDialog(title: string, fileName: string): Promise<string | undefined> {
   const chosen = await window.showSaveDialog({
     title: sanitizeLine(title),
-    defaultUri: Uri.joinPath(folder, fileName),
+    // In the workspace, Git would see the saved value or key.
+    defaultUri: Uri.joinPath(Uri.file(homedir()), fileName),
   });
   if (chosen === undefined || chosen.scheme === 'file') return chosen?.fsPath;
   const text = t('The file was not saved. Choose a folder on the computer on which the extension runs.');
