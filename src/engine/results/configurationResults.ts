@@ -134,6 +134,8 @@ export interface BackupConfigurationResult {
   gone: GoneFile[];
   /** Folder with the previous contents of overwritten or removed files. Absent if there were none. */
   replaced?: string;
+  /** Files that were not updated because their format or stream is unknown. Absent if there were none. */
+  skipped?: SourceProblem[];
   /**
    * Streams and consumers that could not be read from the server or written to disk. The others were still processed.
    */

@@ -12,7 +12,7 @@ import { findNamedPrefix, unknownStreamError } from './resolveConsumerStreams';
 export interface ConsumerStreamChoices {
   /** Streams by the absolute path of the consumer file. They take precedence over any inference. */
   consumerStreams?: Readonly<Record<string, string>> | undefined;
-  /** The stream of the consumer files that would otherwise be ambiguous, or of a source that is one consumer file. */
+  /** The stream of a source that is one consumer file, or of the consumer files in a source that defines no other stream. */
   defaultStream?: string | undefined;
 }
 
@@ -22,7 +22,14 @@ export interface StreamHints extends ConsumerStreamChoices {
   root?: string | undefined;
   /** Returns the server's streams. Called only if a stream must be inferred. */
   listServerStreams?: (() => Promise<readonly StreamConfig[]>) | undefined;
+  /**
+   * Returns the server's consumers, which can refute weak evidence. Plans omit it, because they may create a consumer
+   * whose name another stream already uses.
+   */
+  listServerConsumers?: (() => Promise<ConsumersByStream>) | undefined;
 }
+
+type ConsumersByStream = ReadonlyMap<string, ReadonlySet<string>>;
 
 interface ConsumerFile {
   file: string;
@@ -30,7 +37,7 @@ interface ConsumerFile {
   config: ConsumerConfig;
 }
 
-type Inferred = StreamInference & { stream: string };
+type Inferred = StreamInference & { stream: string; warnings?: string[] };
 
 interface Ambiguity {
   /** Clause that explains why no stream was chosen. */
@@ -55,14 +62,16 @@ export async function inferConsumerStreams<Collected extends CollectedFiles>(
   if (!collected.problems.some(toConsumerFile)) return collected;
   const surroundings = (await readSurroundings?.()) ?? collected;
   const known = await KnownStreams.index(surroundings, (await hints.listServerStreams?.()) ?? []);
+  const onServer = await hints.listServerConsumers?.();
   const found = [...collected.found];
   const problems = await mapYielding(collected.problems, (problem): ConfigurationProblem[] => {
     const consumerFile = toConsumerFile(problem);
     if (consumerFile === undefined) return [problem];
     const { unassigned, line } = problem;
-    const choice = chooseStream(consumerFile, problem.defines?.stream, known, hints);
+    const proposed = chooseStream(consumerFile, problem.defines?.stream, known, hints);
+    const choice = (onServer && findContradiction(consumerFile, proposed, known, onServer)) ?? proposed;
     if ('reason' in choice) return [unassigned ? withCandidates(problem, consumerFile, choice, known) : problem];
-    const { stream, ...inference } = choice;
+    const { stream, warnings, ...inference } = choice;
     if (unassigned === undefined) return [{ ...problem, defines: { ...problem.defines, stream } }];
     found.push({
       kind: 'consumer',
@@ -71,6 +80,7 @@ export async function inferConsumerStreams<Collected extends CollectedFiles>(
       inference,
       ...consumerFile,
       ...unassigned,
+      ...(warnings && { warnings }),
       ...(line !== undefined && { line }),
     });
     return [];
@@ -94,12 +104,36 @@ function chooseStream(
 ): Inferred | Ambiguity {
   const { file, config } = consumerFile;
   const answer = consumerStreams?.[file];
-  if (answer !== undefined) return { stream: answer, chosenBy: 'answer' };
-  const choice = inferFromFileName(consumerFile, namedStream, known) ?? inferFromPlace(consumerFile, known);
-  if ('stream' in choice || defaultStream === undefined) return choice;
+  const fromFileName = inferFromFileName(consumerFile, namedStream, known);
+  if (answer !== undefined) return acceptAnswer(file, answer, fromFileName ?? inferFromFolderName(file, known));
+  const choice = fromFileName ?? inferFromPlace(consumerFile, known);
   // The option also selects one stream of a folder, so it must not claim the consumers of the other streams.
-  const isPlausible = choice.suggested.length === 0 || choice.suggested.includes(defaultStream);
+  if ('stream' in choice || defaultStream === undefined || known.mayDefineOtherThan(defaultStream)) return choice;
+  const isPlausible = choice.suggested.every((stream) => stream === defaultStream);
   return isPlausible && known.mayFeed(defaultStream, config) ? { stream: defaultStream, chosenBy: 'selected' } : choice;
+}
+
+/** Returns the user's choice, with a warning if the file's path suggests another stream. */
+function acceptAnswer(file: string, stream: string, fromPath: Inferred | Ambiguity | undefined): Inferred {
+  const suggested = fromPath && ('stream' in fromPath ? [fromPath.stream] : fromPath.suggested);
+  if (suggested === undefined || suggested.includes(stream)) return { stream, chosenBy: 'answer' };
+  const warning = `The path ${file} suggests stream ${suggested.join(' or ')}, but you specified ${stream}.`;
+  return { stream, chosenBy: 'answer', warnings: [warning] };
+}
+
+/** Refutes a stream that was chosen for lack of an alternative, if the server has the consumer only on other streams. */
+function findContradiction(
+  { consumer, config }: ConsumerFile,
+  choice: Inferred | Ambiguity,
+  known: KnownStreams,
+  onServer: ConsumersByStream,
+): Ambiguity | undefined {
+  if ('reason' in choice || (choice.chosenBy !== 'onlyStream' && choice.chosenBy !== 'selected')) return undefined;
+  if (onServer.get(choice.stream)?.has(consumer) === true) return undefined;
+  const owners = [...onServer].flatMap(([stream, names]) => (names.has(consumer) ? [stream] : []));
+  const suggested = owners.filter((stream) => known.mayFeed(stream, config));
+  if (suggested.length === 0) return undefined;
+  return { reason: `the server has this consumer on another stream, but not on ${choice.stream}`, suggested };
 }
 
 function inferFromFileName(
@@ -125,16 +159,25 @@ function inferFromPlace({ file, config }: ConsumerFile, known: KnownStreams): In
 
 /** Recognizes `ORDERS/new.json`, `ORDERS/consumers/new.json` and `consumers/ORDERS/new.json`. */
 function inferFromFolderName(file: string, known: KnownStreams): Inferred | Ambiguity | undefined {
-  const parent = parentOf(file);
-  const scope = isConsumersFolder(parent) ? parentOf(parent) : parent;
+  const scope = namingFolderOf(file);
   const [stream, ...others] = known.matchFolder(scope);
   if (stream === undefined) {
     if (!isConsumersFolder(parentOf(scope)) || known.definedIn(scope).size > 0) return undefined;
-    return { reason: `no stream has the name of its folder, ${basename(scope)}`, suggested: [basename(scope)] };
+    return describeUnknownFolder(scope);
   }
   const suggested = [...new Set([stream, ...others, ...known.definedIn(scope)])].filter((each) => each !== undefined);
   if (suggested.length === 1) return { stream, chosenBy: 'folderName', scope };
   return { reason: 'its folder belongs to several streams', suggested };
+}
+
+/** Returns the folder that may be named after the stream of a consumer file. */
+function namingFolderOf(file: string): string {
+  const parent = parentOf(file);
+  return isConsumersFolder(parent) ? parentOf(parent) : parent;
+}
+
+function describeUnknownFolder(folder: string): Ambiguity {
+  return { reason: `no stream has the name of its folder, ${basename(folder)}`, suggested: [basename(folder)] };
 }
 
 function isConsumersFolder(folder: string): boolean {
@@ -144,6 +187,9 @@ function isConsumersFolder(folder: string): boolean {
 function inferOnlyStream(file: string, known: KnownStreams): Inferred | Ambiguity {
   const scope = known.findScopeOf(file);
   if (scope === undefined) return { reason: 'neither the file nor its folder names a stream', suggested: [] };
+  const folder = namingFolderOf(file);
+  // A folder without stream files may be named after a stream that does not exist yet.
+  if (known.definedIn(folder).size === 0) return describeUnknownFolder(folder);
   const defined = known.definedIn(scope);
   if (defined.has(undefined)) return { reason: 'a file that was not read may define that stream', suggested: [] };
   const suggested = [...defined].filter((each) => each !== undefined);
@@ -162,7 +208,9 @@ function withCandidates(
   const ranked = [...suggested.filter((stream) => existing.has(stream)), ...existing];
   const candidates = [...new Set([...ranked.filter((stream) => known.mayFeed(stream, config)), ...ranked])];
   const option = consumerStreamOptionName();
-  const remedy = `Add "stream_name" to the file${option === undefined ? '' : `, or pass the file with ${option}`}.`;
+  const alternative =
+    option === undefined ? '' : ` To apply or compare it unchanged, pass only this file with ${option}.`;
+  const remedy = `Add "stream_name" to the file.${alternative}`;
   const text = `${reason}. ${formatCandidates(candidates)}${remedy}`;
   return { ...problem, candidates, error: unknownStreamError(file, consumer, text, problem.line) };
 }

@@ -16,6 +16,7 @@ type DefinedStreams = ReadonlySet<string | undefined>;
 export class KnownStreams {
   /** The configuration is undefined if only an invalid file defines the stream. */
   private readonly configs = new Map<string, StreamConfig | undefined>();
+  private readonly inFiles = new Set<string | undefined>();
   private readonly byFolder = new Map<string, Set<string | undefined>>();
   private readonly byFoldedName = new Map<string, Set<string>>();
   private readonly byFileStem = new Map<string, Set<string>>();
@@ -40,6 +41,11 @@ export class KnownStreams {
   /** Returns the streams that the files in a folder and its subfolders define. */
   definedIn(folder: string): DefinedStreams {
     return this.byFolder.get(folder) ?? new Set();
+  }
+
+  /** Returns whether any file defines, or may define, another stream. */
+  mayDefineOtherThan(stream: string): boolean {
+    return this.inFiles.size > (this.inFiles.has(stream) ? 1 : 0);
   }
 
   /** Returns the innermost folder around a file in which streams are defined. */
@@ -73,6 +79,7 @@ export class KnownStreams {
   }
 
   private addFile(file: string, stream: string | undefined, config?: StreamConfig): void {
+    this.inFiles.add(stream);
     for (const folder of listAncestors(file)) addTo(this.byFolder, folder, stream);
     if (stream === undefined) return;
     addTo(this.byFileStem, fileStemOf(file), stream);

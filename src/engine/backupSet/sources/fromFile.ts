@@ -1,6 +1,8 @@
 import { stat } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
 import { traitsOf } from '../../storage/traits';
+import { BackupError } from '../../errors';
+import { readFolderConfigurations } from './fromFolder';
 import { addBackupJson } from './fromData';
 import type { CollectedConfigurations, CollectedFiles } from '../configuration/collectedConfigurations';
 import { backupJsonName, configFolder, manifestName, streamNameOfStandaloneArchive } from '../layout/layout';
@@ -11,6 +13,9 @@ import { listFolder } from '../layout/listFolder';
 import { readConfigurationFiles, readIfConfiguration } from './readConfigurationFiles';
 import { joinPath, parentOf } from '../../storage/address';
 import { localOnlyError, pathExists } from '../../storage/storedFiles';
+
+/** Limits the search around a single file, whose folder can be a home folder. */
+const maxSurroundingFolders = 200;
 
 /** Reads a single file, which is either a configuration or an archive. */
 export async function readFileConfigurations(path: string): Promise<CollectedConfigurations> {
@@ -47,13 +52,26 @@ async function readTextFile(path: string): Promise<CollectedFiles> {
   return await resolveConsumerStreams(read === undefined ? [] : [read], siblings);
 }
 
-/** Reads the configuration files in the folder of a file. Omits subfolders, because the folder can be a home folder. */
-export async function readSiblingFiles(path: string): Promise<CollectedFiles> {
+/**
+ * Reads the configuration files next to a file. If they define a stream, subfolders are read too, because they can show
+ * that it is not the only one. An incomplete search is reported as a problem.
+ */
+export async function readSurroundingFiles(path: string): Promise<CollectedFiles> {
   const enclosingSet = await findEnclosingSet(path);
   const listing = await listFolder(dirname(path));
-  return await resolveConsumerStreams(
+  const siblings = await resolveConsumerStreams(
     await readConfigurationFiles(listing, (file) => readIfConfiguration(file, enclosingSet)),
   );
+  if (enclosingSet !== undefined || !siblings.found.some(({ kind }) => kind === 'stream')) return siblings;
+  const limitError = new BackupError('notABackup', `${listing.path} has too many subfolders to search.`);
+  let visited = 0;
+  const visit = () => {
+    if (++visited > maxSurroundingFolders) throw limitError;
+  };
+  return await readFolderConfigurations(listing, { visit }).catch((error: unknown) => {
+    if (error !== limitError) throw error;
+    return { ...siblings, problems: [...siblings.problems, { file: path, error: limitError }] };
+  });
 }
 
 /** Returns the backup set whose `config` folder contains the file. Symlinks must not point outside that set. */

@@ -10,7 +10,7 @@ import type { ConfigurationSource } from '../configuration/configurationSource';
 import { locationOf } from '../location/locationOf';
 import { awaitSource, classifySource, type ClassifiedSource } from '../read/classifySource';
 import { skippedFolderNames } from '../read/findBackups';
-import { readFileConfigurations, readSiblingFiles } from './fromFile';
+import { readFileConfigurations, readSurroundingFiles } from './fromFile';
 import { readFolderConfigurations } from './fromFolder';
 import type { CollectedConfigurations } from '../configuration/collectedConfigurations';
 import { configFolder, dataFolder, isSystemFolderName, manifestName } from '../layout/layout';
@@ -59,7 +59,7 @@ async function readClassifiedConfigurations(
 async function readFileSource(path: string, hints: StreamHints): Promise<ConfigurationSource> {
   const { defaultStream } = hints;
   const consumerStreams = { ...(defaultStream !== undefined && { [path]: defaultStream }), ...hints.consumerStreams };
-  const readSurroundings = createRootReader(path, hints) ?? (() => readSiblingFiles(path));
+  const readSurroundings = createRootReader(path, hints) ?? (() => readSurroundingFiles(path));
   const collected = await readFileConfigurations(path);
   return await buildSource(
     'file',

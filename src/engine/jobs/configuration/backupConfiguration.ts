@@ -1,4 +1,4 @@
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { ConfigurationFiles, updateConfigurationFile } from '../../backupSet/configuration/configurationFolder';
 import { reportProgress, type OperationContext } from '../run/operationContext';
 import { ExistingFiles } from './existingFiles';
@@ -34,6 +34,7 @@ import { withStreamName } from '../../config/text/streamFieldEdits';
 import type { ServerDefaults } from '../../config/verdict/formatToMatch';
 import { isWithin } from '../../storage/address';
 import { createStreamHints } from './read/createStreamHints';
+import { toSourceProblem } from './read/readSource';
 import { reviseFileText } from './reviseFileText';
 
 export interface BackupConfigurationRequest extends ConsumerStreamChoices {
@@ -76,7 +77,7 @@ export async function backupConfiguration(
   ctx: OperationContext,
 ): Promise<BackupConfigurationResult> {
   checkStreamNames(request.streams);
-  const { directory, undoFolder = join(dirname(directory), undoFolderName) } = request;
+  const { directory, undoFolder = defaultUndoFolderOf(directory) } = request;
   const hints = createStreamHints(request, ctx.signal);
   await assertOutsideSets(directory);
   const result: BackupConfigurationResult = {
@@ -102,7 +103,10 @@ export async function backupConfiguration(
     const files = new ConfigurationFiles(names);
     const consumers = collectConsumerNames(live);
     const renamed = await renameConfigurationFiles(directory, files.fileNameParts, consumers);
-    const existing = await ExistingFiles.read(directory, hints);
+    const listServerConsumers = async () =>
+      new Map([...consumers, ...(request.streams ? await readOtherConsumerNames(api, consumers, ctx.signal) : [])]);
+    const existing = await ExistingFiles.read(directory, { ...hints, listServerConsumers });
+    if (existing.skipped.length > 0) result.skipped = existing.skipped.map(toSourceProblem);
     const replaced = new ReplacedFiles(directory, undoFolder, existing);
     const account = await api.accountInfo().catch(() => undefined);
     const server = { version: api.rules.version, clustered: api.clustered, ...(account && { account }) };
@@ -130,6 +134,12 @@ export async function backupConfiguration(
   return result;
 }
 
+/** Returns `undo` next to the folder, unless that is the folder itself. */
+function defaultUndoFolderOf(directory: string): string {
+  const isNameTaken = basename(directory).toLowerCase() === undoFolderName;
+  return join(isNameTaken ? `${directory}-copies` : dirname(directory), undoFolderName);
+}
+
 /**
  * Returns whether a stream that could not be read may still exist, which is the case unless the server reported it as
  * not found.
@@ -147,6 +157,21 @@ function collectConsumerNames(live: readonly LiveStream[]): Map<string, Readonly
       new Set([...consumers.map(({ name }) => name), ...missing]),
     ]),
   );
+}
+
+/** Reads the durable consumer names of the streams that are not in `known`, as far as the user may list them. */
+async function readOtherConsumerNames(
+  api: JetStreamApi,
+  known: LiveNames['consumers'],
+  signal: AbortSignal,
+): Promise<LiveNames['consumers']> {
+  try {
+    const others = (await api.listStreams()).streams.filter(({ config }) => !known.has(config.name));
+    return collectConsumerNames(await readConsumers(api, others, signal));
+  } catch (error) {
+    if (isBackupError(error) && error.code === 'permissionDenied') return new Map();
+    throw error;
+  }
 }
 
 /**

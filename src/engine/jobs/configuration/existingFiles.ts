@@ -32,6 +32,8 @@ const maxFileNameBytes = 255;
 export class ExistingFiles {
   /** The consumers whose stream was inferred, by file name. */
   readonly inferred = new Map<string, SourceConfiguration>();
+  /** The problems of the user's files that belong to no known stream, and are therefore never updated. */
+  readonly skipped: ConfigurationProblem[] = [];
   /** The problems of the consumer files whose stream is unknown, by consumer name. */
   private readonly unassigned = new Map<string, ConfigurationProblem>();
   private readonly namesByEntity = new Map<string, string[]>();
@@ -66,8 +68,10 @@ export class ExistingFiles {
     for (const problem of problems.filter(isOutsideBackups)) {
       const { file, defines } = problem;
       if (defines?.stream !== undefined) existing.add(file, { ...defines, stream: defines.stream });
-      else if (defines?.consumer !== undefined && !isConfigurationFileName(basename(file)))
-        existing.unassigned.set(defines.consumer, problem);
+      else if (!isConfigurationFileName(basename(file))) {
+        existing.skipped.push(problem);
+        if (defines?.consumer !== undefined) existing.unassigned.set(defines.consumer, problem);
+      }
     }
     return existing;
   }

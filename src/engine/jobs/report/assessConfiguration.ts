@@ -94,16 +94,18 @@ export function assessExport({
   unchanged,
   gone,
   replaced,
+  skipped = [],
   failed,
 }: BackupConfigurationResult): Assessment {
+  const errors = failed.map(({ error }) => error.message);
   const notes = [
+    ...skipped.map(({ message }) => message).filter((message) => !errors.includes(message)),
     ...gone.map(
       ({ name }) =>
         `${name} was kept, although its stream or consumer no longer exists. Delete the file if that is intended.`,
     ),
     replaced && `The previous contents of the changed files are in ${replaced}`,
   ];
-  const errors = failed.map(({ error }) => error.message);
   const findings = [...toFindings('error', errors), ...toFindings('note', notes)];
   const totals = `Wrote ${countOf(written.length, 'file')}, ${unchanged.length} unchanged: ${directory}`;
   if (failed.some(({ error }) => error.code === 'cancelled'))

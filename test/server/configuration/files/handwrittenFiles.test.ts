@@ -85,10 +85,41 @@ eachServerTiered('handwritten configuration files', (server) => {
     assert.match(await apply('nats/new.json', '--stream', 'ORDERS'), /You specified this stream/);
     assert.match(await run(3, 'export', 'nats'), /Candidates: JOBS, ORDERS\..*--stream/);
     assert.equal(readdirSync(tool.folder('nats')).length, 3);
-    await run(0, 'drift', 'nats', '--stream', 'ORDERS');
+    await run(0, 'drift', 'nats/new.json', '--stream', 'ORDERS');
     assert.deepEqual((await save('--stream', 'JOBS')).written, []);
-    assert.deepEqual((await save('--stream', 'ORDERS')).written, ['new.json']);
+    await run(3, 'export', 'nats', '--stream', 'ORDERS');
+    assert.equal(read('new.json'), consumer);
+    write({ 'new.json': namedConsumer });
     await run(0, 'drift', 'nats');
+  });
+
+  for (const [scope, exitCode, args] of [
+    ['all streams', 3, []],
+    ['a third stream', 0, ['--stream', 'OTHER']],
+  ] as const) {
+    it(`get no stream_name from a save of ${scope}, if only another stream has the consumer`, async () => {
+      write({ 'orders.json': orders, 'new.json': consumer });
+      await apply('nats/orders.json');
+      for (const name of ['JOBS', 'OTHER']) await addStream(name);
+      await apply('nats/new.json', '--stream', 'JOBS');
+      assert.match(await run(exitCode, 'export', 'nats', ...args), /new\.json.*Candidates: JOBS, ORDERS/);
+      assert.equal(read('new.json'), consumer);
+    });
+  }
+
+  it("are applied with a warning if --stream contradicts their folder's name", async () => {
+    write({ 'consumers/JOBS/new.json': consumer });
+    for (const name of ['JOBS', 'ORDERS']) await addStream(name);
+    const applyTo = (stream: string) => apply('nats/consumers/JOBS/new.json', '--stream', stream);
+    assert.match(await applyTo('ORDERS'), /suggests stream JOBS, but you specified ORDERS/);
+    assert.doesNotMatch(await applyTo('JOBS'), /suggests/);
+  });
+
+  it('get no undo copies in their own folder if it is named undo', async () => {
+    await addStream('ORDERS');
+    write({ 'undo/orders.json': orders });
+    assert.match(await run(0, 'export', 'nats/undo'), /previous contents/);
+    assert.deepEqual(readdirSync(tool.folder('nats', 'undo')), ['orders.json']);
   });
 
   it('are selected by a pattern if only the server has the stream of their folder', async () => {
@@ -98,9 +129,10 @@ eachServerTiered('handwritten configuration files', (server) => {
     assert.equal(await readLimit(), 50);
   });
 
-  it('make a drift check incomplete if one is a NACK resource', async () => {
+  it('are reported by drift and export if one is a NACK resource', async () => {
     write({ 'orders.json': orders, 'returns.yaml': 'apiVersion: jetstream.nats.io/v1beta2\nkind: Stream\n' });
     await apply('nats/orders.json');
     assert.match(await run(3, 'drift', 'nats'), /returns\.yaml is .*NACK.*"jetstream-backup export"/);
+    assert.match(await run(0, 'export', 'nats'), /returns\.yaml is .*NACK/);
   });
 });

@@ -49,6 +49,7 @@ describe('the stream of a consumer file', () => {
     ['its filter contradicts the only stream', oneStream, 'new.json', filtered('LIVE'), 'one of LIVE, A'],
     ['it is named after a missing stream', oneStream, 'stream_a_consumer_NEW.json', consumer, 'one of A, LIVE'],
     ['its folder names a missing stream', oneStream, 'consumers/GONE/new.json', consumer, 'one of A, LIVE'],
+    ['its folder may name a future stream', oneStream, 'BILLING/new.json', consumer, 'one of A, LIVE'],
     ['its folder defines another stream', { 'live/a.json': stream('A') }, 'live/c.json', consumer, 'one of LIVE, A'],
     ['a stream file is unreadable', { ...oneStream, 'stream_B.json': '{' }, 'new.json', consumer, 'one of A, LIVE'],
   ];
@@ -67,11 +68,31 @@ describe('the stream of a consumer file', () => {
     assert.equal(await resolve('', { consumerStreams: { [temp('nats', 'new.json')]: 'B' } }), 'B by answer');
   });
 
+  it('is ambiguous for a single file if a subfolder defines a second stream', async () => {
+    writeFiles(temp('nats'), { 'a.json': stream('A'), 'more/b.json': stream('B'), 'new.json': consumer });
+    assert.equal(await resolve('new.json'), 'one of A, B, LIVE');
+  });
+
+  it('is ambiguous for a single file if there are too many subfolders to search', async () => {
+    const notes = Object.fromEntries(Array.from({ length: 201 }, (_, index) => [`${index}/notes.md`, '']));
+    writeFiles(temp('nats'), { ...notes, 'a.json': stream('A'), 'new.json': consumer });
+    assert.equal(await resolve('new.json'), 'one of A, LIVE');
+  });
+
+  it('is not the selected stream if the folder defines another one', async () => {
+    writeFiles(temp('nats'), { ...twoStreams, 'new.json': consumer });
+    assert.equal(await resolve('', { defaultStream: 'B' }), 'one of A, B, LIVE');
+  });
+
   it('is the selected stream only if nothing points to another one', async () => {
-    const others = { 'A/new.json': consumer, 'other.json': filtered('A'), 'stream_GONE_consumer_NEW.json': consumer };
-    writeFiles(temp('nats'), { ...twoStreams, ...others, 'new.json': consumer });
-    const expected = 'A by folderName; B by selected; one of A, B, LIVE; one of A, B, LIVE';
-    assert.equal(await resolve('', { defaultStream: 'B' }), expected);
+    const others = {
+      'LIVE/new.json': consumer,
+      'other.json': filtered('A'),
+      'stream_GONE_consumer_NEW.json': consumer,
+    };
+    writeFiles(temp('nats'), { ...others, 'old.json': { ...consumer, durable_name: 'OLD' } });
+    const expected = 'LIVE by folderName; LIVE by selected; one of LIVE; one of LIVE';
+    assert.equal(await resolve('', { defaultStream: 'LIVE' }), expected);
   });
 
   it('is found in another selected file', async () => {

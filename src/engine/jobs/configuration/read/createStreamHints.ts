@@ -6,7 +6,7 @@ import { checkStreamNames } from '../../../util/existingName';
 import { connectForRun } from '../../run/connectForRun';
 
 /** The members of a request that determine the streams of consumer files. */
-export interface StreamHintRequest extends Omit<StreamHints, 'listServerStreams'> {
+export interface StreamHintRequest extends Omit<StreamHints, 'listServerStreams' | 'listServerConsumers'> {
   /** The server that the files are meant for. */
   settings?: ConnectionSettings | undefined;
 }
