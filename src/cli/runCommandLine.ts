@@ -53,8 +53,8 @@ const runners: Record<CommandName, CommandRunner> = {
   salvage: runSalvage,
 };
 
-/** The commands whose messages can suggest restoring a consumer. */
-const consumerAdviceCommands: readonly CommandName[] = ['backup', 'restore', 'apply', 'assess'];
+/** The commands whose messages can suggest restoring a consumer or resolving an operation. */
+const adviceCommands: readonly CommandName[] = ['backup', 'restore', 'apply', 'assess', 'status'];
 
 /** Runs a command, prints its outcome and returns the exit code. */
 export async function runCommandLine(args: string[], threads: WorkerThreads): Promise<number> {
@@ -71,7 +71,7 @@ export async function runCommandLine(args: string[], threads: WorkerThreads): Pr
     // Reject an unreadable key file before any work. A backup does so itself, because it records its failure.
     if (command !== 'backup') await ctx.keyring.recipients();
     const resolved = applyAsOf(await resolveSetName(invocation));
-    if (consumerAdviceCommands.includes(command)) setCommandFormat(await createCommandFormat(resolved));
+    if (adviceCommands.includes(command)) setCommandFormat(await createCommandFormat(resolved));
     outcome = await runOperation(ctx, (each) => runners[command](resolved, each));
   } catch (error) {
     outcome = { ...reportError(error), error: toPlainError(error) };

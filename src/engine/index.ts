@@ -140,7 +140,7 @@ export { BackupMessageReader, type BackedUpStream } from './jobs/messages/backup
 export { readLiveMessages } from './jobs/messages/liveMessages';
 export { dismissOperation } from './jobs/operations/dismissOperation';
 export type { ResolutionPlan } from './jobs/operations/planResolution';
-export { resolutionsOf, type Resolution } from './jobs/operations/resolutionsOf';
+export { resolutionsOf, type Resolution } from './jobs/operations/record/resolutionsOf';
 export { findOperations, type UnfinishedOperation } from './jobs/operations/record/findOperations';
 export { describeOperation } from './jobs/operations/record/operationWarnings';
 export type { ResolutionResult } from './jobs/operations/resolveOperation';

@@ -82,10 +82,8 @@ export async function describeAlternatives(
   alternatives: readonly RestoreAlternative[],
 ): Promise<string[]> {
   if (alternatives.length === 0) return [];
-  const { command, flags } = invocation;
-  // `status --name` uses no context, so the selected one may belong to another server.
-  const isUnrelated = command === 'status' && flags.name !== undefined;
-  const context = isUnrelated ? flags.context : await findContextArgument(invocation);
+  const { flags } = invocation;
+  const context = await findSuggestedContext(invocation);
   const options = repeatedRestoreFlags.flatMap((name) => formatFlag(name, flags[name])).map(replaceDescriptor);
   return alternatives.flatMap((alternative, index) => {
     const words = ['restore', ...formatSelection(invocation, alternative), ...options];
@@ -142,9 +140,15 @@ export async function describeConsumerUndo(
 /** Returns the function that formats the commands which the engine's messages suggest. Never throws. */
 export async function createCommandFormat(invocation: Invocation): Promise<(words: readonly string[]) => string> {
   // A command that needs the context reports the error itself.
-  const context = await findContextArgument(invocation).catch(() => undefined);
+  const context = await findSuggestedContext(invocation).catch(() => undefined);
   const options = formatFlag('allow-programs', invocation.flags['allow-programs']);
   return (words) => formatConnectedCommand([...words, ...options], invocation, context);
+}
+
+async function findSuggestedContext(invocation: Invocation): Promise<string | undefined> {
+  const { command, flags } = invocation;
+  // `status --name` uses no context, so the selected one may belong to another server.
+  return command === 'status' && flags.name !== undefined ? flags.context : await findContextArgument(invocation);
 }
 
 /** Replaces the path that a shell gave to `<(…)`, which no other command can read. */

@@ -102,6 +102,7 @@ function describeResolution({
   deletesStream,
   warnings,
 }: ResolutionPlan): string[] {
+  const shown = restore?.plan?.streams.flatMap((stream) => stream.warnings) ?? [];
   return [
     describeOperation(operation),
     ...(original?.isPaused ? [`  give ${operation.stream} its own subjects again`] : []),
@@ -111,6 +112,6 @@ function describeResolution({
     ...(restore !== undefined && restore.plan === undefined
       ? [`  restore ${operation.stream} from ${restore.request.source}`]
       : []),
-    ...warnings.map((warning) => `    ${warning}`),
+    ...warnings.filter((warning) => !shown.includes(warning)).map((warning) => `    ${warning}`),
   ];
 }

@@ -11,7 +11,7 @@ import { needsRelaunch } from './needsRelaunch';
 export function prepareProcess(command: string | undefined): WorkerThreads {
   // A thread inherits these two settings only if they are made before it starts.
   provideHomeVariable();
-  setUserTerms({ options: flagsByOption, resolveCommand: 'restore with --resolve' });
+  setUserTerms({ options: flagsByOption });
   const threads = new WorkerThreads(workerFile);
   if ((command === 'backup' || command === 'restore' || command === 'verify') && !needsRelaunch())
     threads.prepare(command);

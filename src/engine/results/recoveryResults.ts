@@ -32,6 +32,8 @@ export type RecoveryVerdict =
   | 'behindBackup'
   /** The replicas are healthy, but a consumer is ahead of the stream and skips new messages. */
   | 'consumerAhead'
+  /** The replicas are healthy, but a running or interrupted replace or delete makes the stream reject publishers. */
+  | 'paused'
   /** The stream exists, but its server is too old for it and keeps it offline. No data is lost. */
   | 'needsNewerServer'
   /** The stream was not queried, so it may be healthy or lost. */
@@ -315,6 +317,8 @@ export interface SeenStream {
   differing?: string[];
   /** Durable consumers whose position is beyond the stream's last sequence. Absent if there are none. */
   consumersAhead?: ConsumerAhead[];
+  /** Present if a replace or delete has swapped the stream's subjects for a placeholder. */
+  isPaused?: true;
   leftByRestore?: LeftByRestore;
   /** Present if the listing omitted the stream and it was not queried individually. */
   wasNotQueried?: true;

@@ -49,6 +49,8 @@ export interface StreamBackupResult extends Partial<ComparedArchive> {
   rolledBackConsumers?: string[];
   /** Durable consumers that skip new messages, because they are ahead of the live stream. Absent if there are none. */
   consumersAhead?: ConsumerAhead[];
+  /** A warning if the saved configuration has the temporary limits of an interrupted restore. */
+  temporaryLimits?: string;
   /** Reason why the stream got a full backup, although an increment was requested. */
   fullBecause?: string;
   /** Reason why no server can restore the intact archive as is, and the workaround. Absent if it is restorable. */

@@ -4,8 +4,6 @@ import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
 interface UserTerms {
   /** Spellings of the API's options, by name. Any other option keeps the API's spelling. */
   options: ReadonlyMap<string, string>;
-  /** The command that finishes or rolls back an interrupted operation. */
-  resolveCommand: string;
 }
 
 const key = 'jetstream-backup/userTerms';
@@ -19,10 +17,6 @@ export function setUserTerms(terms: UserTerms): void {
 /** Returns an option's name for a message: `"config"` in the API, and `--config` in the command-line tool. */
 export function optionName(name: string): string {
   return readTerms()?.options.get(name) ?? `"${name}"`;
-}
-
-export function resolveCommandName(): string {
-  return readTerms()?.resolveCommand ?? '"Resolve Unfinished Operation"';
 }
 
 /** Returns the command that turns a store directory into a backup. Only the command-line tool sets its own terms. */
@@ -69,4 +63,16 @@ export function consumerRestoreCommandName(stream = '<STREAM>', consumer = '<CON
 export function consumerRewindCommandName(stream: string, consumer: string, needsStartSequence: boolean): string {
   const position = ['--until', '0', ...(needsStartSequence ? ['--start-sequence'] : [])];
   return `"${formatCommand?.(['restore', '--stream', stream, '--consumer', consumer, ...position]) ?? 'Restore Consumer…'}"`;
+}
+
+/**
+ * Returns the command that finishes or rolls back the interrupted operation on a stream.
+ *
+ * @param location The folder that has the operation's record, if it is known.
+ */
+export function resolveCommandName(stream: string, resolution: 'finish' | 'roll-back', location?: string): string {
+  if (readTerms() === undefined) return '"Resolve Unfinished Operation"';
+  const folder = location === undefined ? [] : ['--safety-directory', location];
+  const line = formatCommand?.(['restore', '--resolve', resolution, '--stream', stream, ...folder]);
+  return `"${line ?? `jetstream-backup restore --resolve ${resolution}`}"`;
 }

@@ -24,3 +24,8 @@ export function isTemporaryValue(value: unknown): value is TemporaryValue {
 export function describePlannedValues(values: readonly TemporaryValue[]): string {
   return values.map(({ field, planned }) => `${field} to ${planned}`).join(' and ');
 }
+
+/** Returns a phrase such as "max_bytes -1 instead of 1024". */
+export function describeTemporaryValues(values: readonly TemporaryValue[]): string {
+  return values.map(({ field, relaxed, planned }) => `${field} ${relaxed} instead of ${planned}`).join(' and ');
+}

@@ -30,7 +30,7 @@ export function hasPlaceholderSubject({ subjects }: { subjects?: string[] }): bo
 export function createPlaceholderSubjectError(stream: string): BackupError {
   const text =
     `Stream ${stream} does not have its real subjects, because a replace or delete is in progress or was interrupted. ` +
-    `Wait for that operation, or run ${resolveCommandName()} on the machine that started it. ` +
+    `Wait for that operation, or run ${resolveCommandName(stream, 'roll-back')} on the machine that started it. ` +
     `If its record is lost, set the stream's subjects manually.`;
   return new BackupError('changedMeanwhile', text);
 }

@@ -8,10 +8,11 @@ import { readKeys } from '../../encryption/keyRequests';
 import { BackupError, isCancelled, messageOf, toBackupError, type ErrorCode } from '../../errors';
 import { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { type Emit } from '../../progress';
-import type { BackupResult } from '../../results/runResults';
+import type { BackupResult, StreamBackupResult } from '../../results/runResults';
 import { assertNotAsOf } from '../../storage/address';
 import { checkStreamNames } from '../../util/existingName';
 import { abandonIfHungAfterAbort, throwIfAborted, raceWithAbort } from '../../util/async/abort';
+import { findTemporaryLimitWarnings } from '../operations/record/operationWarnings';
 import type { OperationContext } from '../run/operationContext';
 import { BackupScheduler } from './backupScheduler';
 import { buildBackupManifest, type StreamBackup } from './common/buildBackupManifest';
@@ -152,7 +153,7 @@ async function backUpAndFinishSet(set: BackupSetWriter, run: BackupRun): Promise
     const warn = (text: string) => emit({ kind: 'message', level: 'warning', text });
     const { judgement, findings } = request.safety === undefined ? await compareWithCatalog(run, all, warn) : {};
     const directory = await finishOrDiscardSet(set, run, all, judgement);
-    const result = { streams: all.map((each) => each.result), seconds: elapsedSecondsOf(run) };
+    const result = { streams: await withLimitWarnings(all, run), seconds: elapsedSecondsOf(run) };
     if (directory !== undefined) return { directory, ...result, ...findings };
     if (run.signal.aborted || judgement === undefined) return result;
     await recordFindings(request, judgement).catch((error: unknown) =>
@@ -167,6 +168,17 @@ async function backUpAndFinishSet(set: BackupSetWriter, run: BackupRun): Promise
     if (!isCancelled(error)) emit({ kind: 'message', level: 'error', text: error.message });
     return buildAllFailedResult(run, error);
   }
+}
+
+async function withLimitWarnings(
+  backups: readonly StreamBackup[],
+  { request, streams }: BackupRun,
+): Promise<StreamBackupResult[]> {
+  const warnings = await findTemporaryLimitWarnings(request.backupFolder, request.settings.context, streams);
+  return backups.map(({ result }) => {
+    const temporaryLimits = result.error === undefined ? warnings.get(result.name) : undefined;
+    return temporaryLimits === undefined ? result : { ...result, temporaryLimits };
+  });
 }
 
 function buildAllFailedResult(run: BackupRun, error: BackupError): BackupResult {

@@ -88,14 +88,15 @@ export function explainMissingMessages(config: StreamConfig, missingCount: numbe
  */
 export function describeLaggingConsumers(
   stream: string,
-  { consumers }: Pick<ArchiveSummary, 'consumers'>,
+  { consumers, lastSeq }: Pick<ArchiveSummary, 'consumers' | 'lastSeq'>,
   before: readonly Pick<ConsumerSnapshot, 'name' | 'position'>[],
 ): string[] {
   const deliveredByConsumer = new Map(before.map(({ name, position }) => [name, position.delivered.stream]));
   return consumers.flatMap(({ name, position }) => {
     const delivered = deliveredByConsumer.get(name) ?? 0n;
     const saved = position.delivered.stream;
-    if (saved >= delivered) return [];
+    // A consumer that is ahead of its stream has its own warning.
+    if (saved >= delivered || delivered > lastSeq) return [];
     return [
       `Stream ${stream}: the snapshot has consumer ${name} at sequence ${saved}, but sequence ${delivered} was ` +
         'delivered before the snapshot began. The messages in between will be redelivered after a restore.',

@@ -8,6 +8,7 @@ import type { SafetyReason } from '../../results/recoveryResults';
 import { backup } from '../backup/backup';
 import type { BackupRequest } from '../backup/common/backupRequest';
 import { isRetryableSnapshotError } from '../backup/snapshotErrors';
+import type { OperationRecord } from '../operations/record/operationRecord';
 import type { RestoreRequest } from '../restore/plan/restorePlan';
 import { deploymentOf, type KnownServer } from '../run/knownServer';
 import type { OperationContext } from '../run/operationContext';
@@ -19,7 +20,11 @@ import type { ServerTarget } from './withApi';
 
 /** Options for the safety backup that precedes a deletion. */
 export interface SafetyBackupRequest
-  extends ServerTarget, Pick<RestoreRequest, 'parallel'>, Pick<BackupRequest, 'configBeforePause'> {
+  extends
+    ServerTarget,
+    Pick<RestoreRequest, 'parallel'>,
+    Pick<BackupRequest, 'configBeforePause'>,
+    Pick<OperationRecord, 'resolves'> {
   /** Absolute path of the folder that receives the safety backup. */
   safetyFolder: string;
   /**

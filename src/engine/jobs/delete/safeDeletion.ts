@@ -157,12 +157,13 @@ export class SafeDeletion {
 
   private async beginRecord(replacement: Replacement | undefined, original?: OriginalStream): Promise<void> {
     const { stream } = this;
-    const { safetyFolder, settings, server } = this.request;
+    const { safetyFolder, settings, server, resolves } = this.request;
     this.operation = await RecordedOperation.begin(safetyFolder, {
       kind: this.kind,
       context: settings.context,
       stream,
       server,
+      ...(resolves && { resolves }),
       ...(original && { original }),
       ...(replacement && { replacement }),
     });

@@ -1,8 +1,7 @@
 import { createPlaceholderSubjectError } from '../../config/names/pausedSubject';
 import type { ConnectionSettings } from '../../model';
 import { neverAborted } from '../../util/async/abort';
-import { readInterruptedOperation } from './record/findOperations';
-import { removeRecord } from './record/recordedOperation';
+import { closeOperation, listPausedStreams, readInterruptedOperation } from './record/findOperations';
 import { withApi } from '../delete/withApi';
 
 /**
@@ -14,10 +13,13 @@ import { withApi } from '../delete/withApi';
  * publishers.
  */
 export async function dismissOperation(folder: string, settings: ConnectionSettings | undefined): Promise<void> {
-  const { stream, original } = await readInterruptedOperation(folder);
-  if (settings !== undefined && original !== undefined) {
+  const operation = await readInterruptedOperation(folder);
+  const { stream } = operation;
+  const paused = listPausedStreams(operation);
+  if (settings !== undefined && paused.length > 0) {
     const live = await withApi({ settings }, neverAborted, (api) => api.findStream(stream)).catch(() => undefined);
-    if (live?.config.subjects?.includes(original.pausedSubject) === true) throw createPlaceholderSubjectError(stream);
+    if (paused.some(({ pausedSubject }) => live?.config.subjects?.includes(pausedSubject)))
+      throw createPlaceholderSubjectError(stream);
   }
-  await removeRecord(folder);
+  await closeOperation(operation);
 }

@@ -18,13 +18,14 @@ import { findStreamWithLeader } from '../delete/intake/intakePause';
 import { planIntakeWarnings } from '../delete/intake/intakeWarnings';
 import { withoutMessages, type OperationContext } from '../run/operationContext';
 import { openBackup } from '../run/source/openBackup';
-import { readInterruptedOperation, type UnfinishedOperation } from './record/findOperations';
+import { listPausedStreams, readInterruptedOperation, type UnfinishedOperation } from './record/findOperations';
 import type { SafetyBackupRequest } from '../delete/createSafetyBackup';
 import { describeLeftover } from './uploadLeftover';
 import { buildRollbackRequest } from '../delete/rollback';
 import { withApi } from '../delete/withApi';
-import { resolutionsOf, type Resolution } from './resolutionsOf';
+import { resolutionsOf, type Resolution } from './record/resolutionsOf';
 import { planLimitReset, type LimitReset } from './limitReset';
+import { readDeletedLastSequence, warnOfDeletedSequences } from './deletedSequences';
 
 export interface ResolutionRequest extends Omit<SafetyBackupRequest, 'server'>, Pick<RestoreRequest, 'nextSequence'> {
   /** Absolute path of the operation's folder. */
@@ -69,12 +70,14 @@ export async function planResolution(request: ResolutionRequest, ctx: OperationC
   if (found !== undefined && resolution === 'rollBack')
     return { operation, ...originalField, deletesStream: false, warnings: [] };
   const warnings = found?.warnings ?? [];
-  const restore = buildResolutionRestoreRequest(request, operation);
-  if (restore === undefined) return { operation, ...originalField, deletesStream: found !== undefined, warnings };
+  const recorded = buildResolutionRestoreRequest(request, operation);
+  if (recorded === undefined) return { operation, ...originalField, deletesStream: found !== undefined, warnings };
+  const deleted = found === undefined ? await readDeletedLastSequence(operation) : { lastSeq: 0n, warnings: [] };
+  const restore = { ...recorded, deletedLastSeq: deleted.lastSeq };
   const leftover = operation.isDeleted ? await describeLeftover(request, operation.stream, ctx) : undefined;
   if (leftover !== undefined) {
     await assertSourceReadable(restore, ctx);
-    return { operation, restore: { request: restore }, deletesStream: true, warnings: [leftover] };
+    return { operation, restore: { request: restore }, deletesStream: true, warnings: [leftover, ...deleted.warnings] };
   }
   const plan = await planRestore(restore, ctx);
   const [planned] = plan.streams;
@@ -84,7 +87,12 @@ export async function planResolution(request: ResolutionRequest, ctx: OperationC
     ...originalField,
     restore: { request: restore, plan },
     deletesStream: planned?.action === 'replace',
-    warnings: [...(planned?.warnings ?? []), ...warnings],
+    warnings: [
+      ...(planned?.warnings ?? []),
+      ...warnings,
+      ...deleted.warnings,
+      ...warnOfDeletedSequences(restore, plan),
+    ],
   };
 }
 
@@ -105,17 +113,18 @@ async function assertSourceReadable(request: RestoreRequest, ctx: OperationConte
 }
 
 /** Verifies the server's identity, and returns the original stream if the operation did not delete it. */
-async function findOriginalStream(
-  api: JetStreamApi,
-  { kind, stream, server, original, isDeleted }: UnfinishedOperation,
-) {
+async function findOriginalStream(api: JetStreamApi, operation: UnfinishedOperation) {
+  const { kind, stream, server, original, isDeleted } = operation;
   const live = original === undefined || isDeleted ? undefined : await findStreamWithLeader(api, stream);
   const isPaused = original !== undefined && live?.config.subjects?.includes(original.pausedSubject) === true;
   // The placeholder subject that blocks publishers is unique to this operation. If the stream has it, that identifies
   // the server, even if all other streams have been recreated.
   if (!isPaused) await assertSameServer({ server: omitStreamFromIdentity(server, stream) }, api);
+  const isOwnPause = listPausedStreams(operation).some(({ pausedSubject }) =>
+    live?.config.subjects?.includes(pausedSubject),
+  );
   // The stream has the placeholder subject of another operation, which must be resolved first.
-  if (!isPaused && live !== undefined && hasPausedSubject(live.config)) throw createPlaceholderSubjectError(stream);
+  if (!isOwnPause && live !== undefined && hasPausedSubject(live.config)) throw createPlaceholderSubjectError(stream);
   if (original === undefined || live === undefined || (!isPaused && live.created !== original.created))
     return undefined;
   const config: StreamConfig = isPaused ? { ...live.config, subjects: original.config.subjects ?? [] } : live.config;

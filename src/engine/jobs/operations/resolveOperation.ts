@@ -1,3 +1,4 @@
+import { basename } from 'node:path';
 import { BackupError } from '../../errors';
 import type { RemoveResult, RestoreResult } from '../../results/runResults';
 import { planRestore } from '../restore/plan/planRestore';
@@ -5,13 +6,18 @@ import { omitStreamFromIdentity } from '../run/knownServer';
 import { restoreOriginalSubjects } from '../delete/intake/intakePause';
 import type { OperationContext } from '../run/operationContext';
 import type { ResolutionPlan, ResolutionRequest } from './planResolution';
-import { readInterruptedOperation } from './record/findOperations';
-import { removeRecord } from './record/recordedOperation';
+import {
+  closeOperation,
+  listPausedStreams,
+  readInterruptedOperation,
+  type UnfinishedOperation,
+} from './record/findOperations';
 import { removeFromStreams } from '../delete/removeFromStreams';
 import { restore } from '../restore/restore';
 import { deleteLeftover } from './uploadLeftover';
 import { withApi } from '../delete/withApi';
 import { applyLimitReset } from './limitReset';
+import { warnOfDeletedSequences } from './deletedSequences';
 
 export interface ResolutionResult {
   /**
@@ -21,6 +27,8 @@ export interface ResolutionResult {
   isResolved: boolean;
   restore?: RestoreResult;
   removal?: RemoveResult;
+  /** Reused sequences of the deleted stream, and the safety backups of earlier attempts. Absent if there are none. */
+  warnings?: string[];
 }
 
 /**
@@ -36,28 +44,33 @@ export async function resolveOperation(
   ctx: OperationContext,
 ): Promise<ResolutionResult> {
   // Fails if another window has resolved the operation since it was planned.
-  const { stream, server, original, folder } = await readInterruptedOperation(plan.operation.folder);
+  const operation = await readInterruptedOperation(plan.operation.folder);
+  const { stream, server, folder } = operation;
   if (plan.deletesStream && !request.confirmed.includes(stream)) {
     const text = `Resolving this operation deletes stream ${stream}. Confirm the deletion by specifying the stream's name.`;
     throw new BackupError('confirmationRequired', text, { option: 'confirm' });
   }
-  const target = { ...request, ...(plan.original && { server: plan.original.server }) };
-  if (plan.original !== undefined && original !== undefined) {
-    await withApi(target, ctx.signal, (api) => restoreOriginalSubjects(api, original.config, original.pausedSubject));
+  const resolves = { id: basename(folder), hasOriginal: plan.original !== undefined };
+  const target = { ...request, resolves, ...(plan.original && { server: plan.original.server }) };
+  if (plan.original !== undefined || plan.restore?.plan?.streams[0]?.replaces !== undefined) {
+    for (const { config, pausedSubject } of listPausedStreams(operation))
+      await withApi(target, ctx.signal, (api) => restoreOriginalSubjects(api, config, pausedSubject));
   }
+  const warnings: string[] = [];
   let result: ResolutionResult = { isResolved: true };
   if (plan.limitReset !== undefined) {
     await withApi(request, ctx.signal, (api) =>
       applyLimitReset(api, plan.operation, request.confirmed.includes(stream)),
     );
   } else if (plan.restore !== undefined) {
-    const replaceRequest = { ...request, ...plan.restore.request, settings: request.settings };
+    const replaceRequest = { ...request, ...plan.restore.request, settings: request.settings, resolves };
     let restorePlan = plan.restore.plan;
     if (restorePlan === undefined) {
       await deleteLeftover({ ...request, server: omitStreamFromIdentity(server, stream) }, stream, ctx);
       // The user confirmed the deletion of the leftover only, not of a stream that has taken its name since.
       restorePlan = await planRestore({ ...plan.restore.request, existing: 'fail' }, ctx);
     }
+    warnings.push(...warnOfDeletedSequences(replaceRequest, restorePlan));
     const restored = await restore(replaceRequest, restorePlan, ctx);
     result = { isResolved: restored.streams.every(({ outcome }) => outcome === 'restored'), restore: restored };
   } else if (plan.deletesStream) {
@@ -65,6 +78,19 @@ export async function resolveOperation(
     const removal = await removeFromStreams(removeRequest, ctx);
     result = { isResolved: removal.streams.every(({ outcome }) => outcome === 'removed'), removal };
   }
-  if (result.isResolved) await removeRecord(folder);
-  return result;
+  if (!result.isResolved) return result;
+  await closeOperation(operation);
+  warnings.push(...describeAttempts(operation));
+  return { ...result, ...(warnings.length > 0 && { warnings }) };
+}
+
+/** Names the safety backups of streams that took the original's name. No other backup has their messages. */
+function describeAttempts({ stream, original, attempts = [] }: UnfinishedOperation): string[] {
+  return attempts
+    .flatMap((attempt) => attempt.original?.savedIn ?? [])
+    .filter((savedIn) => savedIn !== original?.savedIn)
+    .map(
+      (savedIn) =>
+        `An earlier attempt to resolve this operation saved messages that stream ${stream} may no longer have. Its safety backup is ${savedIn}`,
+    );
 }

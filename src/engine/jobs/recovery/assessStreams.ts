@@ -1,4 +1,5 @@
 import { restorableBackupOf } from '../../catalog/queries/recoveryBackups';
+import { createPlaceholderSubjectError } from '../../config/names/pausedSubject';
 import { serverRules } from '../../nats/api/serverRules';
 import type {
   LeftByRestore,
@@ -42,17 +43,27 @@ export function assessStream(
     ...stream,
     quorumNeeded: quorumOf(stream.replicas),
     current: stream.peers.filter(({ state }) => state === 'current').length,
-    ...withConsumersAhead(stream, classifyStream(stream, conditions, clusterState, streamsByName)),
+    ...withConsumersAhead(stream, withPause(stream, classifyStream(stream, conditions, clusterState, streamsByName))),
     conditions,
   };
+}
+
+/** Adds a pause to a status. It determines the status if the stream needs no other action. */
+function withPause({ name, isPaused }: SeenStream, status: StreamVerdict): StreamVerdict {
+  if (!isPaused) return status;
+  const why = `It rejects publishers. ${createPlaceholderSubjectError(name).message}`;
+  return needsAction(status) ? { ...status, why: `${status.why} ${why}` } : { verdict: 'paused', why };
+}
+
+function needsAction({ verdict }: StreamVerdict): boolean {
+  return verdict !== 'healthy' && verdict !== 'healsByItself';
 }
 
 /** Adds the consumers that skip messages to a status. They determine it if the stream needs no other action. */
 function withConsumersAhead({ name: stream, consumersAhead }: SeenStream, status: StreamVerdict): StreamVerdict {
   if (consumersAhead === undefined) return status;
   const why = describeConsumersAhead(stream, consumersAhead).join(' ');
-  if (status.verdict !== 'healthy' && status.verdict !== 'healsByItself')
-    return { ...status, why: `${status.why} ${why}` };
+  if (needsAction(status)) return { ...status, why: `${status.why} ${why}` };
   const consumers = consumersAhead.flatMap(({ name, remedy }) => (remedy === 'newConsumer' ? [] : name));
   const startSequence = consumersAhead.some(({ remedy }) => remedy === 'startSequence');
   const command: RecoveryCommand = {

@@ -1,3 +1,4 @@
+import { hasPlaceholderSubject } from '../../config/names/pausedSubject';
 import type { JsonObject, StreamInfo } from '../../model';
 import type { ServerReport } from '../../nats/cluster/serverReports';
 import { listOf, numberOf, objectOf, textOf } from '../../nats/api/replies';
@@ -65,6 +66,7 @@ export function* buildObservedStreams(
       ...(info === undefined ? {} : { created: info.created, ...placementOf(info) }),
       ...(dependentsByOrigin.get(name) ?? { mirrors: [], sourcedBy: [] }),
       ...mirrorOf(info),
+      ...(info !== undefined && hasPlaceholderSubject(info.config) && { isPaused: true as const }),
       ...(differing === undefined ? {} : { differing }),
       ...(leftover === undefined ? {} : { leftByRestore: leftover }),
       ...(reason === undefined ? {} : { needsNewerServer: reason }),

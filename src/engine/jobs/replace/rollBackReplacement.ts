@@ -51,7 +51,7 @@ export async function rollBackReplacement(
   await deletion.interrupt();
   if (result.error?.code === 'streamExists')
     nextSteps.push(
-      `Stop the client that created stream ${name}, then run ${resolveCommandName()} to finish or roll back.`,
+      `Stop the client that created stream ${name}, then run ${resolveCommandName(name, savedIn === undefined ? 'finish' : 'roll-back', target.safetyFolder)}.`,
     );
   return { now: 'onlyInBackup', nextSteps };
 }

@@ -86,7 +86,11 @@ function findStreamProblems(result: StreamBackupResult): Finding[] {
       : toFindings('error', [error?.message], { ...fields, kind: outcome === 'cancelled' ? 'canceled' : 'failed' })),
     ...toFindings('urgent', [notRestorable, ...describeConsumersAhead(stream, result.consumersAhead)], fields),
     ...toFindings(compared === 'notCompared' ? 'error' : 'warning', [describeComparison(result)], fields),
-    ...toFindings('warning', [notChecked, consumers, describeRolledBackConsumers(result)], fields),
+    ...toFindings(
+      'warning',
+      [notChecked, result.temporaryLimits, consumers, describeRolledBackConsumers(result)],
+      fields,
+    ),
   ];
 }
 

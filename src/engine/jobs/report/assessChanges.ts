@@ -15,11 +15,21 @@ export function assessRemoval({ streams }: Pick<RemoveResult, 'streams'>): Judge
 /** Assesses the finishing or rollback of an interrupted operation. Only a restore has a summary. */
 export function assessResolution(
   context: string,
-  { isResolved, restore, removal }: { isResolved: boolean; restore?: RestoreResult; removal?: RemoveResult },
+  {
+    isResolved,
+    restore,
+    removal,
+    warnings = [],
+  }: { isResolved: boolean; restore?: RestoreResult; removal?: RemoveResult; warnings?: string[] },
 ): Assessment {
   const { findings } = assessRemoval(removal ?? { streams: [] });
   const assessment = restore === undefined ? createAssessment('ok', '', findings) : assessRestore(context, restore);
-  return isResolved ? assessment : { ...assessment, status: 'incomplete' };
+  return {
+    ...assessment,
+    status: isResolved ? assessment.status : 'incomplete',
+    details: [...assessment.details, ...warnings],
+    findings: [...assessment.findings, ...toFindings('warning', warnings)],
+  };
 }
 
 /** Assesses an extraction or an export. A stream that the user canceled is no problem. */

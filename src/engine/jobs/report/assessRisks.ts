@@ -9,6 +9,7 @@ const severityByVerdict: Readonly<Record<RecoveryVerdict, Severity | undefined>>
   leftByRestore: 'error',
   restoreFromBackup: 'error',
   restoreFromMirror: 'error',
+  paused: 'warning',
   consumerAhead: 'warning',
   noFreeServer: 'warning',
   waitsForPeerRemoval: 'warning',

@@ -1,6 +1,7 @@
 import { isOnFullDisk } from '../../disk/freeSpace';
 import { toPlainError, type PlainError } from '../../errors';
 import { traitsOf } from '../../storage/traits';
+import { findOperationWarnings } from '../operations/record/operationWarnings';
 import { reportError, type RunReport } from '../report/report';
 import type { BackupStatus } from './backupStatus';
 import { addMetricsFailure, writeStatusMetrics } from './metrics';
@@ -20,6 +21,7 @@ export async function checkStatus(
 ): Promise<StatusOutcome> {
   const outcome: StatusOutcome = await readStatus(request, signal)
     .then(addDiskState)
+    .then((status) => addOperations(status, request))
     .then(
       (result) => ({ ...reportStatus(result), result }),
       (error: unknown) => ({ ...reportError(error), error: toPlainError(error) }),
@@ -35,4 +37,9 @@ export async function checkStatus(
 async function addDiskState(status: BackupStatus): Promise<BackupStatus> {
   const isDiskFull = traitsOf(status.directory).isOnDisk && (await isOnFullDisk(status.directory));
   return isDiskFull ? { ...status, isDiskFull } : status;
+}
+
+async function addOperations(status: BackupStatus, { location, context }: StatusRequest): Promise<BackupStatus> {
+  const warnings = await findOperationWarnings(location, context);
+  return { ...status, notes: [...status.notes, ...[...warnings.values()].flat()] };
 }

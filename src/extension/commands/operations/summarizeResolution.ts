@@ -10,14 +10,14 @@ export function summarizeResolution(
   formatPath: (path: string) => string,
 ): Summary {
   const { context } = plan.operation;
-  const { restore, removal } = result;
+  const { restore, removal, warnings = [] } = result;
   const change = restore
     ? summarizeRestore(context, restore, formatPath)
     : removal && summarizeRemoval({ kind: 'stream' }, removal);
   const assessment = assessResolution(context, result);
   const text = change?.text ?? describeResolvedStream(plan);
   const headline = change?.headline ?? buildHeadline(assessment, text);
-  return { text, headline, needsAttention: needsAttention(assessment) };
+  return { text: [text, ...warnings].join(' '), headline, needsAttention: needsAttention(assessment) };
 }
 
 /** Describes the result of a resolution that neither restores nor deletes the stream. */

@@ -9,6 +9,7 @@ export const recoveryStatusLabels: Readonly<Record<RecoveryVerdict, string>> = {
   leftByRestore: t('possibly left by a failed restore'),
   restoreFromBackup: t('restore from backup'),
   restoreFromMirror: t('restore from a mirror'),
+  paused: t('rejects publishers'),
   consumerAhead: t('consumer skips messages'),
   noFreeServer: t('no spare server'),
   waitsForPeerRemoval: t('waiting for peer removal'),

@@ -10,6 +10,7 @@ export const recoveryStatusIcons: Readonly<Record<RecoveryVerdict, ThemeIcon>> =
   leftByRestore: new ThemeIcon('debug-disconnect', errorColor),
   restoreFromBackup: new ThemeIcon('history', errorColor),
   restoreFromMirror: new ThemeIcon('history', errorColor),
+  paused: new ThemeIcon('warning', warningColor),
   consumerAhead: new ThemeIcon('warning', warningColor),
   noFreeServer: new ThemeIcon('warning', warningColor),
   waitsForPeerRemoval: new ThemeIcon('warning', warningColor),

@@ -16,6 +16,8 @@ const steps = {
   'during the safety backup': /stream_snapshot_response/,
   'before the deletion': /STREAM\.DELETE\.ORDERS/,
   'directly after the deletion': /stream_delete_response/,
+  // The server has received the archive's data, but not the empty message that ends it.
+  'in the middle of the upload': /PUB \$JS\.SNAPSHOT\.RESTORE\.ORDERS\.\S+ \S+ 0\r\n/,
   'directly after the upload': /stream_create_response[^\n]*"name": ?"ORDERS"/,
 };
 

@@ -7,7 +7,7 @@ import { AckPolicy, RetentionPolicy, type NatsConnection } from 'nats';
 import { createArchiveVerifier } from '../../../../src/engine/archive/open';
 import { removeFromStreams } from '../../../../src/engine/jobs/delete/removeFromStreams';
 import { findOperations } from '../../../../src/engine/jobs/operations/record/findOperations';
-import { resolutionsOf } from '../../../../src/engine/jobs/operations/resolutionsOf';
+import { resolutionsOf } from '../../../../src/engine/jobs/operations/record/resolutionsOf';
 import { planPointInTime } from '../../../../src/engine/jobs/pointInTime/planPointInTime';
 import { rollBackToPoint } from '../../../../src/engine/jobs/pointInTime/rollBackToPoint';
 import { restore } from '../../../../src/engine/jobs/restore/restore';

@@ -4,7 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { dismissOperation } from '../../../../src/engine/jobs/operations/dismissOperation';
 import { planResolution } from '../../../../src/engine/jobs/operations/planResolution';
-import type { Resolution } from '../../../../src/engine/jobs/operations/resolutionsOf';
+import type { Resolution } from '../../../../src/engine/jobs/operations/record/resolutionsOf';
 import { findOperations } from '../../../../src/engine/jobs/operations/record/findOperations';
 import { resolveOperation } from '../../../../src/engine/jobs/operations/resolveOperation';
 import { deleteSet } from '../../../../src/engine/jobs/sets/assessSetDeletion';

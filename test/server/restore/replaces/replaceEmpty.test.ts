@@ -4,7 +4,7 @@ import { AckPolicy, nanos, type JetStreamManager, type StreamConfig } from 'nats
 import { copyStreams } from '../../../../src/engine/jobs/copy/copyStreams';
 import { planResolution } from '../../../../src/engine/jobs/operations/planResolution';
 import { findOperations } from '../../../../src/engine/jobs/operations/record/findOperations';
-import type { Resolution } from '../../../../src/engine/jobs/operations/resolutionsOf';
+import type { Resolution } from '../../../../src/engine/jobs/operations/record/resolutionsOf';
 import { resolveOperation } from '../../../../src/engine/jobs/operations/resolveOperation';
 import type { ReplaceRequest } from '../../../../src/engine/jobs/replace/replaceStream';
 import { restore } from '../../../../src/engine/jobs/restore/restore';

@@ -93,7 +93,7 @@ describe('consumersBehind', () => {
     },
   });
   const compare = (saved: ReturnType<typeof consumerAt>[], before: ReturnType<typeof consumerAt>[]) =>
-    describeLaggingConsumers('S', { consumers: saved }, before);
+    describeLaggingConsumers('S', { consumers: saved, lastSeq: 40n }, before);
 
   it('reports a consumer whose deliveries are missing from the archive', () => {
     const [text, ...others] = compare(
@@ -102,6 +102,10 @@ describe('consumersBehind', () => {
     );
     assert.match(text ?? '', /^Stream S: .* consumer A at sequence 20, but sequence 30 was delivered/);
     assert.deepEqual(others, []);
+  });
+
+  it('announces no redelivery for a consumer that is ahead of its stream', () => {
+    assert.deepEqual(compare([consumerAt('A', 40)], [consumerAt('A', 100)]), []);
   });
 
   it('accepts consumers that advanced, were created, or were deleted during the backup', () => {

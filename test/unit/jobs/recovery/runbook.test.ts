@@ -238,6 +238,7 @@ describe('buildRunbook', () => {
     behindBackup: ['replaceEmptied', createStream('n1', emptied)],
     leftByRestore: ['redoRestore', createStream('', { leftByRestore: { kind: 'name' } })],
     unknown: [undefined, createStream('', { wasNotQueried: true, ...withBackup })],
+    paused: [undefined, createStream('n1', { isPaused: true, ...withBackup })],
     consumerAhead: [
       'moveConsumers',
       createStream('n1', { consumersAhead: [{ name: 'C', deliveredSeq: '100', lastSeq: '30', remedy: 'move' }] }),

@@ -24,7 +24,14 @@ export interface OperationRecord {
   original?: OriginalStream;
   /** The backup that replaces the stream. Undefined for a deletion, and for a rollback until it has its safety backup. */
   replacement?: Replacement;
-  /** The limits to set back. Present only for a restore. */
+  /** Present if this operation is an attempt to resolve another one. */
+  resolves?: {
+    /** Name of the other operation's folder. */
+    id: string;
+    /** Whether that operation's original stream still existed. */
+    hasOriginal: boolean;
+  };
+  /** The limits to set back. Stored only for a restore. */
   limits?: TemporaryValue[];
   /** True once the server has confirmed the deletion. A stream of this name is then no longer the original. */
   isDeleted: boolean;
@@ -137,6 +144,7 @@ function isOperationRecord(json: JsonObject): boolean {
     isStringArray(server['addresses']) &&
     Array.isArray(server['created']) &&
     server['created'].every(isStringArray) &&
+    (json['resolves'] === undefined || hasStringFields(json['resolves'], 'id')) &&
     hasValidDetails
   );
 }

@@ -1,10 +1,14 @@
+import { describeTemporaryValues } from '../../../config/fields/temporaryValue';
+import type { StreamInfo } from '../../../model';
+import { traitsOf } from '../../../storage/traits';
 import { resolveCommandName } from '../../../util/userTerms';
-import { findOperations, type UnfinishedOperation } from './findOperations';
+import { resolutionsOf } from './resolutionsOf';
+import { findInterruptedUploads, findOperations, type UnfinishedOperation } from './findOperations';
 
 const operationNouns = { replace: 'replacement', delete: 'deletion', restore: 'restore' };
 
 /**
- * Returns a plan's warnings about the unfinished operations of a context, by stream name. Never throws.
+ * Returns the warnings about the unfinished operations of a context, by stream name. Never throws.
  *
  * @param location Absolute path of the folder that holds the safety backups. If undefined, there are no warnings.
  */
@@ -13,14 +17,37 @@ export async function findOperationWarnings(
   context: string,
 ): Promise<Map<string, string[]>> {
   const warnings = new Map<string, string[]>();
-  if (location === undefined) return warnings;
+  if (location === undefined || !traitsOf(location).isOnDisk) return warnings;
   for (const operation of (await findOperations(location)).operations) {
     if (operation.context !== context) continue;
-    const advice = operation.isRunning
-      ? 'Wait for it to finish.'
-      : `Run ${resolveCommandName()} to finish or roll it back.`;
+    const advice = operation.isRunning ? 'Wait for it to finish.' : describeResolutions(operation, location);
     const { stream } = operation;
     warnings.set(stream, [...(warnings.get(stream) ?? []), `${describeOperation(operation)} ${advice}`]);
+  }
+  return warnings;
+}
+
+function describeResolutions(operation: UnfinishedOperation, location: string): string {
+  const [first, other] = resolutionsOf(operation);
+  if (first === 'finish') return `To finish it, run ${resolveCommandName(operation.stream, 'finish', location)}.`;
+  const alternative = other === undefined ? '' : ' To complete it instead, choose "finish" in that command.';
+  return `To roll it back, run ${resolveCommandName(operation.stream, 'roll-back', location)}.${alternative}`;
+}
+
+/** Returns a backup's warnings about the streams that still have the temporary limits of an upload, by name. Never throws. */
+export async function findTemporaryLimitWarnings(
+  location: string,
+  context: string,
+  streams: readonly StreamInfo[],
+): Promise<Map<string, string>> {
+  const warnings = new Map<string, string>();
+  if (!traitsOf(location).isOnDisk) return warnings;
+  for (const { stream, limits = [] } of await findInterruptedUploads(location, context)) {
+    const live = streams.find(({ config }) => config.name === stream);
+    const saved = limits.filter(({ field, relaxed }) => live?.config[field] === relaxed);
+    if (saved.length === 0) continue;
+    const problem = `The backup of stream ${stream} has ${describeTemporaryValues(saved)}, because a restore of that stream did not finish.`;
+    warnings.set(stream, `${problem} Run ${resolveCommandName(stream, 'finish', location)}, then back it up again.`);
   }
   return warnings;
 }
@@ -31,10 +58,12 @@ export function describeOperation(operation: UnfinishedOperation): string {
   const started = startedAt.replace(/\.\d+Z$/, 'Z');
   const subject = `The ${operationNouns[kind]} of stream ${stream} in ${context}`;
   if (isRunning) return `${subject} has been in progress since ${started}.`;
-  if (kind === 'restore') {
-    const values = limits.map(({ field, relaxed, planned }) => `${field} ${relaxed} instead of ${planned}`);
-    return `${subject}, started at ${started}, did not finish. The stream may have ${values.join(' and ')}.`;
-  }
+  const limitNote = limits.length === 0 ? '' : ` The stream may have ${describeTemporaryValues(limits)}.`;
+  const opening = `${subject}, started at ${started}, did not finish.${limitNote}`;
+  if (kind === 'restore') return opening;
+  // Any other stream is deleted only after its safety backup has been recorded.
+  if (!isDeleted && original !== undefined && original.savedIn === undefined)
+    return `${opening} The stream may reject publishers. It was not deleted, unless it was empty or you accepted it as damaged.`;
   const state = !isDeleted
     ? 'The stream may be missing or reject publishers.'
     : kind === 'replace'
@@ -42,5 +71,5 @@ export function describeOperation(operation: UnfinishedOperation): string {
       : 'The stream was deleted.';
   const backup =
     original?.savedIn === undefined ? 'It has no safety backup.' : `Its safety backup is ${original.savedIn}.`;
-  return `${subject}, started at ${started}, did not finish. ${state} ${backup}`;
+  return `${opening} ${state} ${backup}`;
 }

@@ -13,7 +13,7 @@ export const recordFileName = 'operation.json';
 /** The record on disk of an operation that this process is running. */
 export class RecordedOperation {
   private constructor(
-    private readonly location: string,
+    readonly location: string,
     private readonly folder: string,
     private readonly heartbeat: Heartbeat,
     private record: OperationRecord,

@@ -3,6 +3,7 @@ import type { ArchiveSummary } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { bigintOf } from '../../../nats/api/replies';
 import type { ArchiveChanges } from '../../../transfer/threads/rewriteTask';
+import { maxBigint } from '../../../util/bigintBounds';
 import { withOverrides } from '../../configuration/plan/overrides';
 import { exceedsMaxPayload } from '../../run/notRestorable';
 import { chooseLastSequence } from '../rewrite/nextSequence';
@@ -17,7 +18,7 @@ import type { RestoreRequest } from './restorePlan';
  * @throws BackupError `invalidOption` if the stream cannot continue at the requested sequence.
  */
 export function findArchiveChanges(
-  { filter, renameBuckets, overrides, nextSequence }: RestoreRequest,
+  { filter, renameBuckets, overrides, nextSequence, deletedLastSeq = 0n }: RestoreRequest,
   { rules: { readsArchiveV2 }, server }: Pick<JetStreamApi, 'rules' | 'server'>,
   source: SourceStream,
   { name, liveLastSeq }: { name: string; liveLastSeq: bigint },
@@ -32,7 +33,10 @@ export function findArchiveChanges(
   const needsV1 = !readsArchiveV2 || isTooLarge;
   const isReadable = !needsV1 || summary?.format !== 'v2';
   const backupLastSeq = summary?.lastSeq ?? findRecordedLastSequence(source);
-  const lastSeq = chooseLastSequence(nextSequence, sent, { backup: backupLastSeq, live: liveLastSeq });
+  const lastSeq = chooseLastSequence(nextSequence, sent, {
+    backup: backupLastSeq,
+    live: maxBigint(liveLastSeq, deletedLastSeq),
+  });
   const isContinued = lastSeq > backupLastSeq;
   if (filter === undefined && rename === undefined && isReadable && !isContinued) return undefined;
   return {

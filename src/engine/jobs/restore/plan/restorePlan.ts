@@ -54,6 +54,8 @@ export interface RestoreRequest {
   filter?: MessageFilter;
   /** The sequence at which each restored stream continues. Default: after the backup, even if that reuses sequences. */
   nextSequence?: NextSequence | undefined;
+  /** The last sequence of the stream that an interrupted operation deleted. It counts like that of an existing stream. */
+  deletedLastSeq?: bigint;
   /**
    * Streams for which the user confirmed deletions: cleaning up after a failed restore, and configuration updates that
    * delete messages.

@@ -63,7 +63,9 @@ export class TemporaryLimits {
         `Set ${describePlannedValues(limits)} in stream ${config.name}, because the restore could not undo its temporary change.`,
         message,
         ...(isOutOfSpace(serverCode) ? ['Raise the storage limit, or lower max_bytes of another stream.'] : []),
-        ...(this.operation === undefined ? [] : [`To try again, run ${resolveCommandName()}.`]),
+        ...(this.operation === undefined
+          ? []
+          : [`To try again, run ${resolveCommandName(config.name, 'finish', this.operation.location)}.`]),
       ];
       return {
         differences: limits.flatMap(({ field, planned, relaxed }) =>

@@ -1,4 +1,4 @@
-import type { UnfinishedOperation } from './record/findOperations';
+import type { UnfinishedOperation } from './findOperations';
 
 export type Resolution = 'finish' | 'rollBack';
 
