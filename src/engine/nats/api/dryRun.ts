@@ -108,6 +108,11 @@ export async function dryRunReservation(
   return toDryRunResult(rejection, serverCodes.invalidStreamConfig, operation);
 }
 
+/** Returns whether the body of a request to create a stream comes from {@link dryRunReservation}. */
+export function isReservationDryRun(body: Uint8Array): boolean {
+  return Buffer.from(body).includes('"duplicate_window":-1');
+}
+
 /**
  * Tests the permission to delete a stream. Deletes the stream if it exists, so `unusedName` must be unused.
  *

@@ -1,4 +1,5 @@
 import { BackupError } from '../../../errors';
+import { isReservationDryRun } from '../../../nats/api/dryRun';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { appendSubjectTokens, parseSubjectPrefixes } from '../../../nats/connection/subject';
 import { stopCreatorAdvice } from '../../run/emptyStreams';
@@ -15,8 +16,8 @@ export async function watchForCreators<T>(
 ): Promise<T> {
   const prefix = appendSubjectTokens(parseSubjectPrefixes(connection.settings).api, 'STREAM', 'CREATE');
   let hasCreator = false;
-  const unsubscribe = connection.subscribeIfAllowed(prefix, (error, { subject }) => {
-    hasCreator ||= error === null && subject === `${prefix}.${stream}`;
+  const unsubscribe = connection.subscribeIfAllowed(prefix, (error, { subject, data }) => {
+    hasCreator ||= error === null && subject === `${prefix}.${stream}` && !isReservationDryRun(data);
   });
   const result = await work().finally(unsubscribe);
   if (!hasCreator) return result;
