@@ -63,7 +63,7 @@ describe('backup and restore in the workbench', () => {
     await vscode.typeInput('EVENTS');
     await vscode.waitForNotification(/The original stream EVENTS was backed up to jetstream-backups\//);
     await vscode.screenshot('replace-done');
-    assert.deepEqual(await readStream(url, 'EVENTS'), events);
+    assert.deepEqual(await readStream(url, 'EVENTS'), { ...events, lastSeq: events.lastSeq + 1 });
   });
 
   it('leaves no files if a backup is canceled from the status bar, by a window reload, or from its notification', async () => {

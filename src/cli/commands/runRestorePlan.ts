@@ -32,7 +32,8 @@ export interface AnnotatedPlan {
   gaps: string[];
 }
 
-const emptyStreamHint = 'To replace the streams that have never held a message, use --existing replace-empty.';
+const emptyStreamHint =
+  'To replace the streams that have never held a message, use --existing replace-empty --next-sequence auto.';
 
 const expiryHint =
   'To change max_age, pass --config a file that contains {"max_age": 0}, and add --stream and --existing replace --next-sequence auto.';

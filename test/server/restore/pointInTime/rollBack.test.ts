@@ -103,7 +103,7 @@ eachServerTiered('rolling a stream back', (server) => {
       assert.match(text, /Consumer BEHIND \(at sequence 2\) keeps its position and skips the dropped messages/);
       assert.doesNotMatch(text, /moves forward|moves back|acknowledged messages? above/);
       assert.doesNotMatch(text, /existing stream will be deleted/);
-      assert.match(text, /the next message gets sequence 16/);
+      assert.match(text, /new messages start at 16/);
       assert.match(text, /overwritten, deleted or expired before the backup cannot come back/);
       assert.deepEqual(await readStream(url(), 'ORDERS'), before);
       assert.deepEqual(listSets(), []);

@@ -82,7 +82,12 @@ describe('buildFailbackSteps', () => {
 
   it('replaces a remote origin and recreates the mirror with its original mirror configuration', () => {
     const [restoreCommand, mirror] = commandsOf(buildFailbackSteps(mirrorOfRemoteOrigin, 'ORDERS'));
-    assert.deepEqual(restoreCommand?.options, { streams: ['ORDERS'], renameTo: 'ORDERS', existing: 'replace' });
+    assert.deepEqual(restoreCommand?.options, {
+      streams: ['ORDERS'],
+      renameTo: 'ORDERS',
+      existing: 'replace',
+      nextSequence: 'auto',
+    });
     const config = { subjects: null, mirror: external };
     assert.deepEqual(mirror?.options, { ...restoreCommand?.options, config });
   });
