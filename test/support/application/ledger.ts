@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { eventually } from '../eventually';
 
-/** What an application knows about one stream: the messages that the server acknowledged, and who received them. */
+/** An application's record of one stream: the acknowledged messages, and the readers that received them. */
 export class Ledger {
   /** The acknowledged messages, in order. Every payload is unique. */
   readonly acknowledged: { payload: string; seq: number }[] = [];

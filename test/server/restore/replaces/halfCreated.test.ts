@@ -42,7 +42,7 @@ eachCluster('the rollback of a replace whose restore request gets no reply', (cl
     await publish(url, name, 'only on the server');
     let isBroken = false;
     const hold = (bytes: Buffer) => {
-      if (isBroken || !bytes.includes(`$JS.SNAPSHOT.RESTORE.${name}`)) return undefined;
+      if (isBroken || !/"deliver_subject": ?"\$JS\.SNAPSHOT\.RESTORE\./.test(bytes.toString())) return undefined;
       isBroken = true;
       return Promise.resolve(meanwhile?.()).finally(() => relay.dropConnections());
     };

@@ -55,7 +55,8 @@ describe('a replace just after the leader dies', function () {
         leader.signal('SIGKILL');
       };
       const killBeforeUpload = (bytes: Buffer) => {
-        if (!isKilled && bytes.includes('STREAM.RESTORE.ORDERS')) killLeader();
+        // The plan tests its permission with an empty request.
+        if (!isKilled && /STREAM\.RESTORE\.ORDERS \S+ [1-9]/.test(bytes.toString())) killLeader();
         return 0;
       };
       const relay = cleanUp(await startRelay({ target: new URL(survivor.url).host, late: killBeforeUpload }), (each) =>

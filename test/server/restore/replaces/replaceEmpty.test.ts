@@ -105,7 +105,9 @@ function itHandlesRaces(stream: ReturnType<typeof useRecreatedStream>, tier: str
     const isAcknowledged = stream.during('DELETE', () => stream.publish('late').then(Boolean, () => false));
     const { outcome, compared, replaced, error } = await runReplace(replace);
     assert.deepEqual([outcome, compared], ['restored', 'equal'], error?.message);
-    assert.deepEqual(replaced, { now: 'replaced', wasEmpty: true, steps: [{ step: 'delete' }, { step: 'restore' }] });
+    const { pausedSeconds = 0, ...report } = replaced ?? {};
+    assert.ok(pausedSeconds > 0);
+    assert.deepEqual(report, { now: 'replaced', wasEmpty: true, steps: [{ step: 'delete' }, { step: 'restore' }] });
     assert.equal(await isAcknowledged, false);
     assert.deepEqual([await stream.readPayloads(), await stream.listConsumers()], [['saved'], ['SAVED']]);
     assert.equal(existsSync(stream.temp('safe', 'test')), false);
