@@ -91,14 +91,8 @@ export async function planReplacement(
   const { state } = live;
   const lostMessages = Math.min(state.messages, newerMessages.count + (planned.filtered?.dropped ?? 0));
   const isEndUnknown = newerMessages.hasReusedSequences && nextSequence?.isExact !== true && !upload.config.mirror;
-  const deletionWarnings =
-    isRollback === true
-      ? []
-      : [
-          describeMessagesLost(live, newerMessages),
-          ...warnOfReusedSequences(live, upload),
-          ...(isEndUnknown ? [describeUnknownEnd()] : []),
-        ];
+  const deletionWarnings = isRollback === true ? [] : [describeMessagesLost(live, newerMessages)];
+  const sequenceWarnings = [...warnOfReusedSequences(live, upload), ...(isEndUnknown ? [describeUnknownEnd()] : [])];
   return {
     ...replacement,
     replaces: {
@@ -107,7 +101,13 @@ export async function planReplacement(
       changedConsumers: consumerChanges.count,
       rewoundConsumers: consumerChanges.rewoundCount,
     },
-    warnings: [...deletionWarnings, ...consumerChanges.warnings, ...publisherWarnings, ...planned.warnings],
+    warnings: [
+      ...deletionWarnings,
+      ...consumerChanges.warnings,
+      ...sequenceWarnings,
+      ...publisherWarnings,
+      ...planned.warnings,
+    ],
   };
 }
 
