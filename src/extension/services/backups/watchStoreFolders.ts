@@ -1,5 +1,5 @@
-import { dirname } from 'node:path';
-import { CancellationTokenSource, commands, Disposable, workspace, type Uri } from 'vscode';
+import { dirname, extname } from 'node:path';
+import { CancellationTokenSource, commands, Disposable, workspace, Uri } from 'vscode';
 import { CoalescingRunner } from '../../../engine/helpers';
 import { contextKeys } from '../../ids';
 import { t } from '../../ui/l10n';
@@ -26,12 +26,20 @@ export function watchStoreFolders(log: Log): Disposable {
     void searches.run(search).catch((error: unknown) => log.error(t('searching for store directories'), error));
   // A copied or extracted tree can appear before its innermost folders are watched.
   const watcher = workspace.createFileSystemWatcher(`{${streamFileGlob},**/jetstream}`, false, true);
+  // For a tree that is moved or written quickly, VS Code reports only the outermost folder.
+  const folderWatcher = workspace.createFileSystemWatcher('**/*', false, true, true);
+  const checkNewFolder = (uri: Uri) => {
+    if (extname(uri.path) !== '' || /\/(node_modules|\.git)\//.test(uri.path)) return;
+    workspace.fs.stat(Uri.joinPath(uri, 'jetstream')).then(refresh, () => undefined);
+  };
   refresh();
   return Disposable.from(
     watcher.onDidCreate(refresh),
     watcher.onDidDelete(refresh),
     workspace.onDidChangeWorkspaceFolders(refresh),
+    folderWatcher.onDidCreate(checkNewFolder),
     watcher,
+    folderWatcher,
     new Disposable(() => cancellation.cancel()),
     cancellation,
   );
