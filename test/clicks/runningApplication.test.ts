@@ -23,7 +23,6 @@ describe('a stream whose application is running', () => {
       await vscode.runContextMenuEntry('Backups', /(ORDERS| stream) ·/, 'Restore Streams…');
       await review.choose('ORDERS', 'Replace');
       await review.waitFor(/restart the clients.*worker on ORDERS.*New messages continue/s);
-      await review.frame.getByLabel('Options for ORDERS').click();
       await review.field('ORDERS', 'Next sequence').fill('5');
       await review.waitFor(/cannot continue at sequence 5/);
       await review.field('ORDERS', 'Next sequence').fill('auto');
