@@ -70,7 +70,7 @@ describe('Roll Back Stream', () => {
     await prompts.type(/will lose 5 messages/, stream);
     await prompts.answerDialog(/received more messages, so nothing was changed[^]*drops 6 messages/, 'Roll Back');
     assert.equal((await readSequences()).length, 15);
-    await prompts.type(/will lose 6 messages/, stream);
+    await prompts.type(/will lose at least 6 messages/, stream);
     await prompts.notification(/Rolled back ORDERS: kept 9 messages and dropped 6 messages/, 'Restore Safety Backup…');
     await prompts.review(`Restore ORDERS into ${context}`);
     assert.equal((await readSequences()).at(-1), 10);

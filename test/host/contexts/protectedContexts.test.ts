@@ -46,6 +46,7 @@ const documentCommands: (RowCommandName | OperationCommandName)[] = [
   'applyComparison',
   'applyPlan',
   'applyPlanCreations',
+  'applyToOtherContext',
   'planChange',
   'undoPlan',
   'restoreEntry',
