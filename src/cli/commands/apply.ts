@@ -1,6 +1,9 @@
+import { relative, sep } from 'node:path';
 import {
   applyConfiguration,
   assessApply,
+  configRoot,
+  ContextStore,
   describeKnownServer,
   describePlannedChanges,
   expandStreamSelection,
@@ -43,7 +46,11 @@ export async function runApply(invocation: Invocation, ctx: OperationContext): P
 
   const changes = plan.items.map(({ change }) => change);
   const toApply = changes.filter(({ action }) => action === 'create' || action === 'update');
-  const lines = [`Plan for ${plan.context} (${describeKnownServer(plan.server)}):`, ...describePlannedChanges(changes)];
+  const lines = [
+    `Plan for ${plan.context} (${describeKnownServer(plan.server)}):`,
+    ...(await warnOfOtherContext(source, plan.context)),
+    ...describePlannedChanges(changes),
+  ];
   const problemLines = plan.problems.map(({ message }) => `  cannot read: ${message}`);
   if (flags['dry-run']) return reportDryRun(plan, [...lines, ...problemLines], toApply.length);
   const location = findSafetyLocation(invocation, await identifySource(source));
@@ -66,6 +73,21 @@ export async function runApply(invocation: Invocation, ctx: OperationContext): P
   const differences =
     toApply.length > 0 ? [] : describePlannedChanges(changes.filter(({ action }) => action === 'differs'));
   return { ...report, details: [...differences, ...report.details], result };
+}
+
+/** Warns if the path to the files names another context, because the target may only be the selected one. */
+async function warnOfOtherContext(source: string, target: string): Promise<string[]> {
+  if (configRoot() === undefined) return [];
+  const contexts = await new ContextStore().list().catch(() => []);
+  const names = new Set([target, ...contexts.map(({ name }) => name)]);
+  // The name of the current folder counts too, but not those above it.
+  const owner =
+    relative('..', source)
+      .split(sep)
+      .findLast((folder) => names.has(folder)) ?? target;
+  return owner === target
+    ? []
+    : [`  Warning: these files are in a folder named after context ${owner}, but the target is ${target}.`];
 }
 
 function reportDryRun({ items, problems }: ConfigurationPlan, details: string[], changeCount: number): Outcome {

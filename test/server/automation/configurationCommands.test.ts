@@ -44,6 +44,14 @@ describe('the export, apply and assess commands', () => {
     assert.ok(result.saved?.startsWith(folder('jetstream-backups', 'prod', 'undo')));
   });
 
+  it('warns if the files are in a folder that is named after another context', async () => {
+    writeContextFiles(folder(), { staging: { url: server.url } });
+    await run(0, 'export', 'infra/staging');
+    const plan = async (...args: string[]) => (await run(0, 'apply', 'infra/staging', '--dry-run', ...args)).out;
+    assert.match(await plan(), /named after context staging, but the target is prod/);
+    assert.doesNotMatch(await plan('--context', 'staging'), /Warning/);
+  });
+
   it('exports the streams that the patterns select, and creates them on another server', async () => {
     await run(0, 'export', 'git', '--exclude', 'TMP_*');
     assert.deepEqual(
