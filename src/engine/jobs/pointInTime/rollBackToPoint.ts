@@ -61,7 +61,7 @@ export async function rollBackToPoint(request: RollBackRequest, ctx: OperationCo
     await awaitStableCluster(planned, isPaused);
     if (planned.needsPlacementProbe === true) await withApi(target, ctx.signal, (api) => probePlacement(api, planned));
     await space.checkSafetyBackup(planned, rollback);
-    return buildReplacement(cut.request, plan, planned);
+    return buildReplacement(plan, planned);
   };
   const deletion = new SafeDeletion(target, stream, 'replace', ctx);
   const toResult = (result: StreamRestoreResult) => ({

@@ -2,7 +2,7 @@ import { BackupError } from '../../errors';
 import { withWorkers } from '../../transfer/threads/workerPool';
 import { addedConsumersOf } from '../restore/plan/addOmittedConsumers';
 import type { PlannedStream, RestorePlan } from '../restore/plan/restorePlan';
-import { chooseLastSequence, type NextSequence } from '../restore/rewrite/nextSequence';
+import { chooseLastSequence } from '../restore/rewrite/nextSequence';
 import { rewriteArchive } from '../restore/rewrite/rewriteArchive';
 import { reportProgress, type OperationContext } from '../run/operationContext';
 import { RunMeter } from '../run/runMeter';
@@ -17,13 +17,13 @@ import { statisticsOfArchive } from '../verify/archiveStatistics';
 export async function continueSequences(
   { backups }: RestorePlan,
   planned: PlannedStream,
-  { next, liveLastSeq }: { next: NextSequence | undefined; liveLastSeq: bigint },
+  liveLastSeq: bigint,
   ctx: OperationContext,
 ): Promise<PlannedStream> {
   if (planned.upload === undefined) return planned;
   const { download, ...upload } = planned.upload;
   const { source, summary, config, sha256, rewritten: earlier } = upload;
-  const lastSeq = chooseLastSequence(next, config, { backup: summary.lastSeq, live: liveLastSeq });
+  const lastSeq = chooseLastSequence(planned.nextSequence, config, { backup: summary.lastSeq, live: liveLastSeq });
   if (lastSeq === summary.lastSeq) return planned;
   const [backup] = backups;
   if (backup === undefined) throw new BackupError('internal', `The plan for stream ${planned.name} has no backup.`);

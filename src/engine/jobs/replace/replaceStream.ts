@@ -43,16 +43,16 @@ export async function replaceStream(
 ): Promise<StreamRestoreResult> {
   const { name } = planned;
   const target = { ...request, server: plan.server };
-  const replacement = buildReplacement(request, plan, planned);
+  const replacement = buildReplacement(plan, planned);
   const awaitStableCluster = createStabilityCheck(target, ctx);
   const space = new ReplacementSpace(target, name, ctx);
   let continued = planned;
   const planReplacement = async ({ lastSeq, rollback, isPaused }: SavedStream) => {
-    continued = await continueSequences(plan, continued, { next: request.nextSequence, liveLastSeq: lastSeq }, ctx);
+    continued = await continueSequences(plan, continued, lastSeq, ctx);
     // A server can crash during the safety backup too.
     await awaitStableCluster(continued, isPaused);
     await space.checkSafetyBackup(continued, rollback);
-    return buildReplacement(request, plan, continued);
+    return buildReplacement(plan, continued);
   };
   const acceptDamage = (copy: string) => isDamageAccepted(request, name, copy);
   const deletion = new SafeDeletion(target, name, 'replace', ctx);
@@ -153,12 +153,8 @@ export async function restoreDeletedStream(
 /**
  * Returns the details needed to plan the restore of this stream again. A plan can combine streams from several sources.
  */
-export function buildReplacement(
-  { nextSequence }: RestoreRequest,
-  { source, backups }: RestorePlan,
-  planned: PlannedStream,
-): Replacement {
-  const { name, renamedFrom = name, upload } = planned;
+export function buildReplacement({ source, backups }: RestorePlan, planned: PlannedStream): Replacement {
+  const { name, renamedFrom = name, upload, nextSequence } = planned;
   if (upload === undefined) return { source, stream: renamedFrom, overrides: {} };
   const clearedFields = Object.fromEntries(Object.keys(upload.source.config).map((field) => [field, null]));
   const { archivePath, folder } = upload.source;

@@ -14,7 +14,10 @@ import type { PlannedStream, PlannedUpload, RestoreRequest, RewrittenUpload } fr
 import type { SourceVerification } from './verifySources';
 
 /** A stream and the upload that is prepared for it. */
-export interface PreparedUpload extends Pick<PlannedStream, 'outputs' | 'filtered' | 'consumersInUse'> {
+export interface PreparedUpload extends Pick<
+  PlannedStream,
+  'outputs' | 'filtered' | 'nextSequence' | 'consumersInUse'
+> {
   name: string;
   renamedFrom?: string;
   upload: PlannedUpload;
@@ -64,6 +67,7 @@ export function prepareUpload(
     ...renamed,
     ...planned,
     ...(rewritten?.changes.filter && { filtered: { kept: summary.messages, dropped: rewritten.dropped } }),
+    ...(request.nextSequence && { nextSequence: request.nextSequence }),
     // Clients may still be waiting for a stream that is missing from its own context.
     ...(isOwnBackup && name === from && { consumersInUse: [] }),
     warnings: [

@@ -130,6 +130,8 @@ export interface PlannedStream {
   replaces?: ReplacementEffect;
   /** Present if the existing stream has never held a message, and is replaced without a safety backup. */
   emptyOriginal?: EmptyOriginal;
+  /** The option that the stream was planned with. One run can combine plans that have different options. */
+  nextSequence?: NextSequence;
   /** See `StreamRestoreResult.consumersInUse`. */
   consumersInUse?: string[];
   /** Warning that a skipped stream is empty although its backup has messages. */
