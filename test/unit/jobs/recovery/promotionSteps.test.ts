@@ -89,7 +89,7 @@ describe('buildFailbackSteps', () => {
       nextSequence: 'auto',
     });
     const config = { subjects: null, mirror: external };
-    assert.deepEqual(mirror?.options, { ...restoreCommand?.options, config });
+    assert.deepEqual(mirror?.options, { streams: ['ORDERS'], renameTo: 'ORDERS', existing: 'replace', config });
   });
 });
 
