@@ -21,7 +21,7 @@ describe('backup and restore in the workbench', () => {
     server = cleanUp(await startNatsServer({ version: natsServerVersions.at(-1) ?? '' }), (each) => each.stop());
   });
 
-  it('backs up an account, restores a deleted stream, and replaces a stream after its name is typed @quick', async () => {
+  it('backs up an account, restores a deleted stream, and replaces a stream after its name is typed', async () => {
     const { url } = server;
     await createSampleStreams(url);
     const orders = await readStream(url, 'ORDERS');

@@ -47,7 +47,7 @@ describe('the cluster commands @quick', () => {
     assert.equal(await cluster.readMessageCount('ORDERS'), messagesPerStream);
   });
 
-  it('remove a server only if it is offline and the caller confirms the streams at risk', async () => {
+  it('remove a server only if it is offline and the caller confirms the streams at risk @full', async () => {
     const peer = (await cluster.assess()).streams[0]?.leader ?? '';
     await assert.rejects(run('removePeer', { peer }), matchesRejection('confirmationRequired', 'confirm'));
     await assert.rejects(

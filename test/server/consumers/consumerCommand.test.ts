@@ -48,7 +48,7 @@ describe('restore --consumer', () => {
     return url;
   }
 
-  it('shows the plan, and prints a command that returns to the previous position @quick', async () => {
+  it('shows the plan, and prints a command that returns to the previous position', async () => {
     const url = await backUpOrders();
     await consume(url, 'ORDERS', 'billing', 15);
     const plan = /billing: moves from sequence 56 to 41\.\n {4}It will deliver 15 messages again\./;

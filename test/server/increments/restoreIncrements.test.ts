@@ -8,6 +8,7 @@ import { useChain } from '../../support/engine/useChain';
 import { eventually } from '../../support/eventually';
 import { eachCluster } from '../../support/servers/cluster';
 import { eachServer } from '../../support/servers/eachServer';
+import { tierSuffixFor } from '../../support/tiers';
 import { hasArchiveV2 } from '../../support/servers/tools';
 
 const anySize = { ignoresIncrementSize: true };
@@ -54,7 +55,7 @@ eachServer('an incremental backup', (server, version) => {
     assert.deepEqual(await replaceFrom(second.set), secondState);
   });
 
-  it('leaves no consumer on the server or in the backup @quick', async () => {
+  it(`leaves no consumer on the server or in the backup @quick${tierSuffixFor(version)}`, async () => {
     await backUp();
     const set = await addIncrement();
     assert.equal((await observe()).consumers.size, 0);
