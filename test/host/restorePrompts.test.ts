@@ -83,7 +83,7 @@ describe('the prompts of a restore', () => {
     await prompts.type(/More messages will be lost than the review shows.* CACHE will be deleted/, 'CACHE');
     assert.match(await prompts.readDetails(/Restored CACHE into/), /The original stream CACHE was backed up/);
     await command;
-    assert.deepEqual(await readStream(origin, 'CACHE'), { ...backedUp, lastSeq: 5 });
+    assert.deepEqual(await readStream(origin, 'CACHE'), { ...backedUp, lastSeq: 6 });
   });
 
   it('replace a damaged stream only after a second warning, or with the option acceptDamaged', async () => {
