@@ -1,5 +1,19 @@
 import type { FlagName } from './flags';
 
+/** Another operation of a command, which a flag selects. */
+export interface CommandMode {
+  flag: FlagName;
+  description: string;
+  /** Whether the mode accepts the command's positional argument. */
+  acceptsSource: boolean;
+  /** The flags that only this mode accepts. */
+  ownFlags?: readonly FlagName[];
+  /** The flags of the command's default operation that this mode accepts too. */
+  flags: readonly FlagName[];
+  flagHelp?: CommandSpec['flagHelp'];
+  examples: readonly string[];
+}
+
 /** Syntax and help of a command. This file must not import the engine, so that the help starts quickly. */
 export interface CommandSpec {
   /** Positional arguments: `<name>` is required and `[name]` is optional. */
@@ -10,7 +24,14 @@ export interface CommandSpec {
   connects?: true;
   /** Whether the command never reads or writes object storage, and therefore rejects its flags. */
   isLocal?: true;
+  /** Whether credentials in variables that the context overrides are an error, unless `--context` is specified. */
+  rejectsIgnoredCredentials?: true;
+  /** The flags of the default operation and of all modes. */
   flags: readonly FlagName[];
+  /** Flags by their heading in the help. The remaining flags are listed under "Options". */
+  flagGroups?: Record<string, readonly FlagName[]>;
+  /** If flags select several modes, the first one applies, and rejects the others. */
+  modes?: readonly CommandMode[];
   /** Help of the flags that have another meaning in this command. */
   flagHelp?: Partial<Record<FlagName, string>>;
   examples: readonly string[];
@@ -20,6 +41,57 @@ const selection = ['stream', 'exclude'] as const;
 const approval = ['dry-run', 'yes'] as const;
 export const recipients = ['recipient', 'recipients-file'] as const;
 export const placement = ['replicas', 'cluster', 'tag', 'config'] as const;
+
+const safety = ['safety-directory', ...recipients] as const;
+const replacement = ['next-sequence', 'confirm', 'assume-lost', 'accept-damaged'] as const;
+const everyRestoreMode = ['as-of', 'identity', ...safety, ...approval] as const;
+
+const restoreModes: readonly CommandMode[] = [
+  {
+    flag: 'consumer',
+    description:
+      'Returns the consumers of one live stream to their backed-up position, or to the message after --until. The stream is not changed.',
+    acceptsSource: true,
+    ownFlags: ['start-sequence'],
+    flags: ['stream', 'before', 'until', 'rename-to', 'confirm', 'parallel', ...everyRestoreMode],
+    flagHelp: {
+      stream: 'Name of the one stream that has the consumers',
+      until: 'Deliver the messages after this sequence or time',
+      'rename-to': 'Name of the live stream, if it differs',
+    },
+    examples: ['restore --stream ORDERS --consumer billing', "restore --stream ORDERS --consumer '*' --until 1500"],
+  },
+  {
+    flag: 'key',
+    description:
+      'Gives deleted or overwritten keys or objects their backed-up values as new revisions. The bucket stays in use, and the values that are replaced are saved first.',
+    acceptsSource: true,
+    ownFlags: ['revision'],
+    flags: ['stream', 'before', ...everyRestoreMode],
+    flagHelp: { stream: "Name of the bucket's stream, such as KV_CONFIG" },
+    examples: ["restore --stream KV_CONFIG --key 'db.*'"],
+  },
+  {
+    flag: 'resolve',
+    description: 'Finishes or rolls back the replaces and deletions that a killed run left unfinished.',
+    acceptsSource: false,
+    flags: [...selection, 'next-sequence', 'confirm', 'parallel', ...everyRestoreMode],
+    examples: ['restore --resolve finish --dry-run', 'restore --resolve roll-back --stream ORDERS'],
+  },
+  {
+    flag: 'from-mirror',
+    description: "Replaces a lost stream with a copy of its mirror. The copy has the mirror's limits and consumers.",
+    acceptsSource: false,
+    flags: ['until', 'subject', 'keep-outputs', ...placement, ...replacement, 'parallel', ...everyRestoreMode],
+    examples: ['restore --from-mirror ORDERS_MIRROR --next-sequence auto'],
+  },
+];
+
+const restoreFlagGroups = {
+  'Choose what to restore': [...selection, 'before', 'as-of', 'until', 'subject', 'identity'],
+  'If a stream exists (it is backed up before it is replaced)': ['existing', ...replacement, ...safety],
+  'Change the restored streams': ['rename-to', 'keep-outputs', ...placement],
+} as const;
 
 export const commandTable = {
   backup: {
@@ -51,46 +123,20 @@ export const commandTable = {
     arguments: ['[source]'],
     summary: 'Restore streams from a backup',
     description:
-      "Restores streams with their messages and consumers. The source is a backup set, a backup of the NATS CLI or an archive. By default, each stream's latest good restore point is used. A replaced stream is backed up first; add --next-sequence auto so that connected clients miss no new message. --existing replace-empty replaces only streams that have never held a message, without a backup or --confirm. With --consumer, the stream is not changed: its consumers return to their backed-up position, or to the message after --until.",
+      "Restores streams with their messages and consumers. The source is a backup set, a backup of the NATS CLI or an archive. By default, each stream's latest good restore point is used.",
     connects: true,
     flags: [
-      ...selection,
-      ...([
-        'before',
-        'as-of',
-        'existing',
-        'next-sequence',
-        'rename-to',
-        'until',
-        'subject',
-        'keep-outputs',
-        'consumer',
-        'start-sequence',
-        ...placement,
-        'parallel',
-        ...approval,
-      ] as const),
-      ...([
-        'confirm',
-        'assume-lost',
-        'accept-damaged',
-        'safety-directory',
-        'from-mirror',
-        'resolve',
-        'identity',
-        ...recipients,
-      ] as const),
+      ...Object.values(restoreFlagGroups).flat(),
+      ...restoreModes.flatMap(({ flag, ownFlags = [] }) => [flag, ...ownFlags]),
+      ...approval,
+      'parallel',
     ],
+    flagGroups: restoreFlagGroups,
+    modes: restoreModes,
     examples: [
-      'restore --context new-cluster --name prod --directory /mnt/backups --yes',
-      'restore --context prod --directory s3://acme-backups/nats --identity key.txt',
-      'restore --context prod --directory s3://acme-backups/nats --as-of 2026-03-01T02:00:00Z',
-      'restore --context prod --existing replace-empty --yes',
-      'restore --context prod --before 2026-03-01T02:30:00Z --existing replace-empty',
-      'restore --context prod --stream ORDERS --existing replace --next-sequence auto',
-      'restore --context prod --stream ORDERS --until 1500 --existing replace --next-sequence auto',
-      'restore --context prod --stream ORDERS --consumer billing',
-      'restore /mnt/backups/prod/2026-03-01T02-30-00Z --context staging --replicas 1 --dry-run',
+      'restore --context new --name prod --directory /mnt/backups',
+      'restore --stream LOGS --existing replace --next-sequence auto',
+      'restore 2026-03-01T02-30-00Z --replicas 1 --dry-run',
     ],
   },
   list: {

@@ -70,6 +70,7 @@ export const flags = {
   stream: list('pattern', 'Only this stream; * matches any text'),
   exclude: list('pattern', 'Omit this stream; * matches any text'),
   consumer: list('pattern', 'Restore only the position of this consumer, on the live stream'),
+  key: list('pattern', 'Restore keys or objects into the live bucket'),
   'start-sequence': toggle('Give a consumer that cannot be reset a start sequence, which changes its configuration'),
   'no-data': toggle('Back up the configuration only'),
   'no-consumers': toggle('Omit consumers'),
@@ -87,7 +88,7 @@ export const flags = {
   'dry-run': toggle('Print the plan and change nothing'),
   yes: { ...toggle('Do not prompt; required without a terminal'), short: 'y' },
   confirm: list('stream', 'Allow the deletion of messages of this stream'),
-  existing: text('mode', 'For an existing stream: fail (default), skip, update, replace or replace-empty'),
+  existing: text('mode', 'For an existing stream: fail (default), skip, update, merge, replace or replace-empty'),
   'next-sequence': text('n', 'Give new messages sequences from n, or with auto, after all that were used'),
   'accept-damaged': list('stream', 'Replace this stream even if its safety backup is damaged'),
   'assume-lost': list('stream', 'Replace this unresponsive stream without a safety backup'),
@@ -142,4 +143,5 @@ export const flagsByOption = new Map(
 )
   .set('streams', '--stream')
   .set('consumers', '--consumer')
+  .set('keys', '--key')
   .set('subjects', '--subject');

@@ -19,23 +19,6 @@ import type { Invocation } from '../readArguments';
 import { resolveWritableSettings } from '../resolveConnection';
 import { usageError } from '../usageError';
 
-/** Flags of a restore that have no effect on a resolution, which repeats the recorded operation. */
-const restoreOnlyFlags = [
-  'before',
-  'existing',
-  'rename-to',
-  'until',
-  'subject',
-  'keep-outputs',
-  'replicas',
-  'cluster',
-  'tag',
-  'config',
-  'assume-lost',
-  'accept-damaged',
-  'from-mirror',
-] as const;
-
 /** Finishes or rolls back the operations that a killed run left unfinished. */
 export async function runResolve(invocation: Invocation, ctx: OperationContext): Promise<Outcome> {
   const resolution = readResolution(invocation);
@@ -85,10 +68,7 @@ export async function runResolve(invocation: Invocation, ctx: OperationContext):
   };
 }
 
-function readResolution({ flags, source }: Invocation): Resolution {
-  const ignored =
-    source === undefined ? restoreOnlyFlags.filter((flag) => flag in flags).map((flag) => `--${flag}`) : ['a source'];
-  if (ignored.length > 0) throw usageError(`--resolve cannot be combined with ${ignored.join(' or ')}.`);
+function readResolution({ flags }: Invocation): Resolution {
   if (flags.resolve === 'finish') return 'finish';
   if (flags.resolve === 'roll-back') return 'rollBack';
   throw usageError('--resolve must be finish or roll-back.');

@@ -8,6 +8,7 @@ import {
   type OperationContext,
   type RestoreRequest,
 } from '../../engine';
+import { checkMode } from '../checkMode';
 import { findBackupLocation, findSafetyLocation } from '../locations';
 import type { Outcome } from '../output';
 import type { Invocation } from '../readArguments';
@@ -25,9 +26,8 @@ const existingModes = ['fail', 'skip', 'update', 'replace', 'replace-empty'] as 
 
 export async function runRestore(invocation: Invocation, ctx: OperationContext): Promise<Outcome> {
   const { flags, parallel } = invocation;
+  checkMode(invocation);
   if (flags.consumer !== undefined) return await runConsumerRestore(invocation, flags.consumer, ctx);
-  if (flags['start-sequence'])
-    throw usageError('--start-sequence applies only to consumers. Select them with --consumer.');
   if (flags.resolve !== undefined) return await runResolve(invocation, ctx);
   const existing = readExistingMode(invocation);
   const overrides = await readOverrides(invocation);

@@ -14,7 +14,6 @@ import {
 } from '../../engine';
 import { countOf, isStreamPattern } from '../../engine/helpers';
 import { approvePlan } from '../approvePlan';
-import { placement } from '../commandTable';
 import { assertUsableSafetyLocation, createKnownBackups, findSafetyLocation } from '../locations';
 import type { Outcome } from '../output';
 import type { Invocation } from '../readArguments';
@@ -22,20 +21,6 @@ import { resolveWritableSettings, unnamedServer } from '../resolveConnection';
 import { usageError } from '../usageError';
 import { describeConsumerUndo } from './formatCommandLines';
 import { readBeforeTime } from './planSelectedStreams';
-
-/** The flags of `restore` that change a stream. */
-const streamFlags = [
-  'exclude',
-  'existing',
-  'next-sequence',
-  'subject',
-  'keep-outputs',
-  ...placement,
-  'assume-lost',
-  'accept-damaged',
-  'from-mirror',
-  'resolve',
-] as const;
 
 /** Runs `restore --consumer`. */
 export async function runConsumerRestore(
@@ -106,10 +91,7 @@ export async function runConsumerRestore(
   };
 }
 
-function readSingleStream({ flags, streams = [] }: Invocation): string {
-  const other = streamFlags.find((name) => flags[name] !== undefined);
-  if (other !== undefined)
-    throw usageError(`--consumer does not change the stream, so it cannot be combined with --${other}.`);
+function readSingleStream({ streams = [] }: Invocation): string {
   const [stream] = streams;
   if (stream === undefined || streams.length > 1 || isStreamPattern(stream))
     throw usageError('--consumer needs the name of exactly one stream. Specify it with --stream.');

@@ -24,12 +24,6 @@ export async function restoreFromMirror(
   target: TargetRequest,
   ctx: OperationContext,
 ): Promise<Outcome> {
-  const { flags, source } = invocation;
-  if (source !== undefined || ['stream', 'exclude', 'before', 'existing', 'rename-to'].some((flag) => flag in flags)) {
-    throw usageError(
-      '--from-mirror cannot be combined with a source, --stream, --exclude, --before, --existing or --rename-to.',
-    );
-  }
   const { settings, safetyFolder, parallel, overrides } = target;
   const mirror = await inspectMirror({ settings, stream }, ctx);
   const { origin } = mirror;
