@@ -52,6 +52,11 @@ export type StreamObservation = {
   isAccepted?: true;
   /** Present if the state is the result of a restore. */
   isRestored?: true;
+  /**
+   * Present if the state is the result of a merge. `backup` is the state of the merged backup, and is present only if each
+   * of its messages is now in the stream, was superseded or had expired.
+   */
+  merge?: { backup?: JsonObject };
   /** The deployment that was changed. If absent, the observation is about the deployment that was backed up. */
   target?: Deployment;
 };
@@ -134,16 +139,21 @@ export function decodeAcceptances(json: JsonObject): ResetAcceptance[] {
 /** Decodes the member `observations`. */
 export function decodeObservations(json: JsonObject): StreamObservation[] {
   return entriesOf(json, 'observations').map(
-    ({ stream, time, sample, isConfirmed, isAccepted, isRestored, target }) => ({
+    ({ stream, time, sample, isConfirmed, isAccepted, isRestored, merge, target }) => ({
       stream: textOf(stream),
       time: numberOf(time),
       ...(sample !== undefined && { sample: objectOf(sample) }),
       isConfirmed: isConfirmed === true,
       ...(isAccepted === true && { isAccepted }),
       ...(isRestored === true && { isRestored }),
+      ...(merge !== undefined && { merge: decodeMerge(objectOf(merge)) }),
       ...(target !== undefined && { target: decodeDeployment(target) }),
     }),
   );
+}
+
+function decodeMerge({ backup }: JsonObject): { backup?: JsonObject } {
+  return backup === undefined ? {} : { backup: objectOf(backup) };
 }
 
 function entriesOf(json: JsonObject, member: string): JsonObject[] {
