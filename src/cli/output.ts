@@ -26,8 +26,17 @@ export function printOutcome(outcome: Outcome, asJson: boolean): void {
   progress.clear();
   if (outcome.isPrinted) return;
   if (asJson) {
-    const { status, details, summary, result, error, nextSteps } = outcome;
-    const json = stringifyRedacted({ exitCode: exitCodes[status], status, details, summary, result, error, nextSteps });
+    const { status, details, summary, result, error, nextSteps, steps } = outcome;
+    const json = stringifyRedacted({
+      exitCode: exitCodes[status],
+      status,
+      details,
+      summary,
+      result,
+      error,
+      nextSteps,
+      steps,
+    });
     // JSON allows C1 control characters in strings, but a terminal would act on them.
     process.stdout.write(`${json.replace(/[\u007f-\u009f]/g, escapeInvisible)}\n`);
     return;

@@ -25,6 +25,7 @@ import { runSalvage } from './commands/salvage';
 import { runStatus } from './commands/status';
 import { runVerify } from './commands/verify';
 import { createKeyring } from './createKeyring';
+import { withCommandLines } from './formatNextStep';
 import { createEventLogger, printLog, printOutcome, type Outcome } from './output';
 import { readArguments, type Invocation } from './readArguments';
 import { needsRelaunch } from './startup/needsRelaunch';
@@ -72,13 +73,18 @@ export async function runCommandLine(args: string[], threads: WorkerThreads): Pr
     if (command !== 'backup') await ctx.keyring.recipients();
     const resolved = applyAsOf(await resolveSetName(invocation));
     if (adviceCommands.includes(command)) setCommandFormat(await createCommandFormat(resolved));
-    outcome = await runOperation(ctx, (each) => runners[command](resolved, each));
+    const result = await runOperation(ctx, (each) => runners[command](resolved, each)).catch(toErrorOutcome);
+    outcome = await withCommandLines(resolved, result, signal);
   } catch (error) {
-    outcome = { ...reportError(error), error: toPlainError(error) };
+    outcome = toErrorOutcome(error);
   }
   // Check the raw arguments, so that `--json` also applies if they could not be parsed.
   printOutcome(outcome, args.includes('--json'));
   return exitCodes[outcome.status];
+}
+
+function toErrorOutcome(error: unknown): Outcome {
+  return { ...reportError(error), error: toPlainError(error) };
 }
 
 /**

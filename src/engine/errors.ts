@@ -1,3 +1,4 @@
+import type { NextStep } from './nextStep';
 import { redact } from './redact';
 
 /**
@@ -88,6 +89,10 @@ export interface ErrorDetails {
   serverText?: string;
   /** Name of the consumer whose state in an archive cannot be restored. Default: that of the cause. */
   consumer?: string;
+  /** The sentence of the message that says what to do, for places that cannot show all of it. */
+  hint?: string;
+  /** The actions that the message advises. Default: those of the cause. */
+  steps?: NextStep[];
   cause?: unknown;
 }
 
@@ -108,6 +113,8 @@ export class BackupError extends Error {
   readonly context?: string;
   readonly serverText?: string;
   readonly consumer?: string;
+  readonly hint?: string;
+  readonly steps?: NextStep[];
 
   constructor(code: ErrorCode, message: string, details: ErrorDetails = {}) {
     super(redact(message), details.cause === undefined ? undefined : { cause: withoutSecrets(details.cause) });
@@ -117,9 +124,11 @@ export class BackupError extends Error {
     if (details.serverCode !== undefined) this.serverCode = details.serverCode;
     if (details.context !== undefined) this.context = details.context;
     const inherited: ErrorDetails = isBackupError(details.cause) ? details.cause : {};
-    const { serverText = inherited.serverText, consumer = inherited.consumer } = details;
+    const { serverText = inherited.serverText, consumer = inherited.consumer, steps = inherited.steps } = details;
     if (serverText !== undefined) this.serverText = redact(serverText);
     if (consumer !== undefined) this.consumer = consumer;
+    if (details.hint !== undefined) this.hint = redact(details.hint);
+    if (steps !== undefined) this.steps = steps;
   }
 }
 
@@ -184,7 +193,7 @@ export function toBackupError(error: unknown): BackupError {
 }
 
 export function toPlainError(error: unknown): PlainError {
-  const { code, message, option, serverCode, context, serverText, consumer } = toBackupError(error);
+  const { code, message, option, serverCode, context, serverText, consumer, hint, steps } = toBackupError(error);
   return {
     code,
     message,
@@ -193,6 +202,8 @@ export function toPlainError(error: unknown): PlainError {
     ...(context === undefined ? {} : { context }),
     ...(serverText === undefined ? {} : { serverText }),
     ...(consumer === undefined ? {} : { consumer }),
+    ...(hint === undefined ? {} : { hint }),
+    ...(steps === undefined ? {} : { steps }),
   };
 }
 

@@ -1,5 +1,7 @@
 /** The engine's operations and their types. Front ends import only this file and `helpers.ts`. */
 export * from './errors';
+export { collectSteps, type NextStep, type RestoreStep } from './nextStep';
+export { findKeyNeeds, type KeyNeeds } from './catalog/queries/findKeyNeeds';
 export * from './lazyLoading/operations';
 export * from './model';
 export * from './progress';
@@ -163,6 +165,7 @@ export { describeRestoreLeftover } from './jobs/recovery/restoreLeftovers';
 export { buildFailbackSteps, buildPromotionSteps } from './jobs/recovery/promotionSteps';
 export type { RecoveryRequest } from './jobs/recovery/recoveryRequest';
 export { buildOfflineSteps } from './jobs/recovery/runbook/offlineSteps';
+export { toNextSteps } from './jobs/recovery/runbook/toNextSteps';
 export { buildRunbook, type Runbook } from './jobs/recovery/runbook/runbook';
 export { unknownServersPlaceholder } from './jobs/recovery/runbook/serverSteps';
 export type { RunbookCommand, RunbookPhase, RunbookStep, RunbookTarget } from './jobs/recovery/runbook/step';

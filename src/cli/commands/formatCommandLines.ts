@@ -94,17 +94,6 @@ export async function describeAlternatives(
   });
 }
 
-/** Returns a sentence and the command line that restores the set of a salvage. */
-export async function describeSalvagedRestore(invocation: Invocation, set: string): Promise<string[]> {
-  const { flags } = invocation;
-  // With `--name`, the salvage used no context, so the selected one may belong to another server.
-  const isUnrelated = flags.name !== undefined && flags.context === undefined;
-  const context = isUnrelated ? undefined : await findContextArgument(invocation);
-  const identity = recipients.some((name) => flags[name] !== undefined) ? ['--identity', '<KEY FILE>'] : [];
-  const words = ['restore', set, ...identity, ...formatFlag('allow-programs', flags['allow-programs'])];
-  return ['To restore it, run:', `  ${formatToolCommand(words, invocation, context)}`];
-}
-
 /** Returns a sentence and the command lines that move consumers back to where they were. */
 export async function describeConsumerUndo(
   invocation: Invocation,

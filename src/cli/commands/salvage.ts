@@ -5,7 +5,6 @@ import { formatTable } from '../formatTable';
 import { readVersion } from '../installation';
 import type { Outcome } from '../output';
 import { resolveLocalPath, type Invocation } from '../readArguments';
-import { describeSalvagedRestore } from './formatCommandLines';
 
 /** Name of the backups if neither `--name` nor a context provides one. */
 const defaultName = 'salvaged';
@@ -40,7 +39,9 @@ export async function runSalvage(invocation: Invocation, ctx: OperationContext):
     summary,
     details: [...table, ...details],
     result,
-    ...(result.directory !== undefined && { nextSteps: await describeSalvagedRestore(invocation, result.directory) }),
+    ...(result.directory !== undefined && {
+      steps: [{ kind: 'restore', source: result.directory, goal: 'restore it' }],
+    }),
   };
 }
 

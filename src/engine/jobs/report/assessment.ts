@@ -1,3 +1,4 @@
+import { collectSteps, type NextStep } from '../../nextStep';
 import type { RunReport, RunStatus } from './report';
 
 /**
@@ -20,6 +21,8 @@ export interface Finding {
   isAboutResets?: boolean;
   /** Context of the finding in a result of several accounts. */
   context?: string | undefined;
+  /** The actions that the text advises. */
+  steps?: NextStep[] | undefined;
 }
 
 /** The engine's judgement of a result. Front ends word and arrange it, but never decide what is a problem. */
@@ -34,7 +37,8 @@ export type Assessment = Judgement & RunReport;
 export function createAssessment(status: RunStatus, summary: string, findings: Finding[]): Assessment {
   const toLine = ({ kind, stream, namesStream, text }: Finding) =>
     (kind === 'failed' || kind === 'canceled') && !namesStream ? `${stream}: ${text}` : text;
-  return { status, details: findings.map(toLine), summary, findings };
+  const steps = collectSteps(sortBySeverity(findings));
+  return { status, details: findings.map(toLine), summary, findings, ...(steps.length > 0 && { steps }) };
 }
 
 /** Returns one finding for each text that is present. */

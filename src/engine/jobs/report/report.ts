@@ -1,4 +1,5 @@
 import { isDamageCode, toPlainError, type PlainError } from '../../errors';
+import type { NextStep } from '../../nextStep';
 
 /** Exit codes for scripts. Node.js exits with 1 when it crashes, so 1 never represents a finding. */
 export const exitCodes = {
@@ -35,6 +36,8 @@ export interface RunReport {
   /** One line for each problem or notable fact. */
   details: string[];
   summary: string;
+  /** What the user can do next, most useful first. */
+  steps?: NextStep[];
 }
 
 /** Builds the report for a run that threw an error. */

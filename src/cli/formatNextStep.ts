@@ -1,0 +1,351 @@
+import { basename } from 'node:path';
+import {
+  collectSteps,
+  findKeyNeeds,
+  identifySource,
+  type IdentifiedSource,
+  type KeyNeeds,
+  type NextStep,
+  type RestoreStep,
+} from '../engine';
+import { descriptorOf, joinNames } from '../engine/helpers';
+import { commandTable, placement, recipients, type CommandSpec } from './commandTable';
+import { findContext } from './findContext';
+import { connectionFlags, storageFlags, type FlagName } from './flags';
+import { assertUsableSafetyLocation, findBackupLocation, findSafetyLocation } from './locations';
+import type { Outcome } from './output';
+import type { Invocation } from './readArguments';
+import { unnamedServer } from './resolveConnection';
+
+/** A step with its command line for a POSIX shell. Text in angle brackets is a placeholder for the user to fill in. */
+export type FormattedStep = NextStep & { goal: string; command: string };
+
+/** The words of a step's command, and the groups of options that it takes from the invocation. */
+interface Command {
+  goal: string;
+  words: string[];
+  /** True if the command needs no server. */
+  isOffline?: true;
+  /** True if the command rejects the flags of object storage. */
+  isLocal?: true;
+  /** Whether the command reads archives or only writes them. */
+  archives?: 'reads' | 'writes';
+  /** The backups that determine the keys. Default: those of the invocation. */
+  backups?: Parameters<typeof findKeyNeeds>[0];
+  /** What the command saves in the safety location. Only `records` may go to a new default folder. */
+  saves?: 'messages' | 'records';
+}
+
+/** The server and the backups of an invocation. */
+interface Scope {
+  invocation: Invocation;
+  source: IdentifiedSource | undefined;
+  /** Value of `--context`. Undefined if the invocation used no context. */
+  context: string | undefined;
+  location: string;
+  /** Name of the backups in the location. */
+  name: string;
+  findKeyNeeds(backups: Command['backups']): Promise<KeyNeeds | undefined>;
+}
+
+/** The options that an alternative to a restore keeps, because it would otherwise write something else. */
+const alternativeFlags = ['rename-to', 'until', 'subject', 'keep-outputs', ...placement, 'dry-run'] as const;
+
+/** Adds the command lines of an outcome's steps to it, as data and as the last lines of text. */
+export async function withCommandLines(
+  invocation: Invocation,
+  outcome: Outcome,
+  signal: AbortSignal,
+): Promise<Outcome> {
+  const { steps: own, ...rest } = outcome;
+  const steps = await formatNextSteps(invocation, collectSteps([{ steps: own }, outcome.error]), signal);
+  if (steps.length === 0) return rest;
+  const unprinted = steps.filter(({ command }) => !outcome.details.some((line) => line.trim() === command));
+  const nextSteps = [...(outcome.nextSteps ?? []), ...toLines(unprinted)];
+  return { ...rest, steps, ...(nextSteps.length > 0 && { nextSteps }) };
+}
+
+/** Returns a sentence and an indented command line for each step. */
+export async function describeNextSteps(
+  invocation: Invocation,
+  steps: readonly NextStep[],
+  signal?: AbortSignal,
+): Promise<string[]> {
+  return toLines(await formatNextSteps(invocation, steps, signal));
+}
+
+/**
+ * Renders steps as command lines with the invocation's connection, location and key options. Omits the steps that are not
+ * commands in the tool. Never throws, because an error must not hide the result that the steps belong to.
+ */
+export async function formatNextSteps(
+  invocation: Invocation,
+  steps: readonly NextStep[],
+  signal?: AbortSignal,
+): Promise<FormattedStep[]> {
+  if (steps.length === 0) return [];
+  const scope = await findScope(invocation, signal);
+  const formatted: FormattedStep[] = [];
+  for (const step of steps) {
+    const command = toCommand(step, scope);
+    if (command === undefined) continue;
+    // The tool cannot remove a peer.
+    const line =
+      step.kind === 'removePeer' ? formatNatsCommand(command, scope) : await formatToolCommand(command, scope);
+    formatted.push({ ...step, goal: step.goal ?? command.goal, command: line });
+  }
+  return formatted;
+}
+
+function toLines(steps: readonly FormattedStep[]): string[] {
+  return steps.flatMap(({ goal, command }, index) => [
+    ...(steps[index - 1]?.goal === goal ? [] : [`To ${goal}, run:`]),
+    `  ${command}`,
+  ]);
+}
+
+async function findScope(invocation: Invocation, signal: AbortSignal | undefined): Promise<Scope> {
+  const { command, flags } = invocation;
+  const spec: CommandSpec = commandTable[command];
+  // With `--name`, a command without a server uses no context, so the selected one may belong to another server.
+  const isUnrelated = !spec.connects && flags.name !== undefined && flags.context === undefined;
+  const context = isUnrelated ? undefined : await findContext(invocation).catch(() => undefined);
+  const source =
+    invocation.source === undefined ? undefined : await identifySource(invocation.source).catch(() => undefined);
+  const location = findBackupLocation(invocation, source);
+  const name = flags.name ?? context?.name ?? source?.set?.context ?? unnamedServer;
+  const find = (backups: NonNullable<Command['backups']>) => findKeyNeeds(backups, signal).catch(() => undefined);
+  let ownNeeds: Promise<KeyNeeds | undefined> | undefined;
+  return {
+    invocation,
+    source,
+    context: context?.path ?? context?.name,
+    location,
+    name,
+    findKeyNeeds: (backups) =>
+      backups === undefined ? (ownNeeds ??= find({ location, context: name })) : find(backups),
+  };
+}
+
+function toCommand(step: NextStep, { invocation, name }: Scope): Command | undefined {
+  switch (step.kind) {
+    case 'repair':
+      return {
+        goal: `repair ${describeStreams(step.streams, 'the lost streams')}`,
+        words: ['repair', ...formatFlag('stream', step.streams)],
+        archives: 'reads',
+        saves: 'messages',
+      };
+    case 'acceptLoss':
+      return {
+        goal: 'accept the loss instead',
+        words: ['status', ...formatFlag('accept-reset', step.streams)],
+        isOffline: true,
+      };
+    case 'restore':
+      return {
+        goal: `restore ${describeStreams(step.streams, 'the streams')}${step.source === undefined ? '' : ` from ${basename(step.source)}`}`,
+        ...restoreFrom(step.source, formatRestoreFlags(step, invocation)),
+        saves: step.existing === 'replace' || step.existing === 'merge' ? 'messages' : 'records',
+      };
+    case 'restoreConsumer': {
+      const { stream, consumer, source, until, needsStartSequence } = step;
+      const options = [
+        ...formatFlag('stream', stream),
+        ...formatFlag('consumer', consumer),
+        ...formatFlag('until', until),
+        ...formatFlag('start-sequence', needsStartSequence),
+      ];
+      return {
+        goal: `restore consumer ${consumer} of ${stream}`,
+        ...(until === undefined ? restoreFrom(source, options) : { words: ['restore', ...options] }),
+        saves: 'records',
+      };
+    }
+    case 'restoreEntries':
+      return {
+        goal: `restore entries of ${step.stream}`,
+        ...restoreFrom(step.source, [...formatFlag('stream', step.stream), ...formatFlag('key', step.keys ?? '<KEY>')]),
+        saves: 'messages',
+      };
+    case 'resolve': {
+      const { stream, resolution, location } = step;
+      return {
+        goal: `${resolution === 'finish' ? 'finish' : 'roll back'} the operation on ${stream}`,
+        words: [
+          'restore',
+          '--resolve',
+          resolution,
+          ...formatFlag('stream', stream),
+          ...formatFlag('safety-directory', location),
+        ],
+        archives: 'reads',
+        ...(location === undefined ? { saves: 'messages' } : { backups: { location, context: name } }),
+      };
+    }
+    case 'backUp':
+      return {
+        goal: `back up ${describeStreams(step.streams, 'the streams')}`,
+        words: ['backup', ...formatFlag('stream', step.streams)],
+        archives: 'writes',
+      };
+    case 'promoteMirror':
+      return {
+        goal: `replace ${step.stream} with a copy of its mirror ${step.mirror}`,
+        ...restoreFrom(undefined, [...formatFlag('from-mirror', step.mirror), '--next-sequence', 'auto']),
+        saves: 'messages',
+      };
+    case 'removePeer':
+      return {
+        goal: `remove ${step.server} from ${step.stream}`,
+        words: ['stream', 'cluster', 'peer-remove', step.stream, step.server],
+      };
+    case 'salvage':
+      return {
+        goal: 'save the intact messages as a backup',
+        words: ['salvage', step.source ?? '<COPY OF THE STORE DIRECTORY>'],
+        isOffline: true,
+        archives: 'writes',
+      };
+    case 'saveConfiguration':
+      return { goal: "save the server's configuration", words: ['export', '<FOLDER>'], isLocal: true };
+    case 'addPrivateKey':
+    case 'updateStorageCredentials':
+      // The error names the flags to add to the same command.
+      return undefined;
+  }
+}
+
+function describeStreams(streams: readonly string[] | undefined, otherwise: string): string {
+  return streams === undefined || streams.length === 0 || streams.length > 3 ? otherwise : joinNames(streams);
+}
+
+function restoreFrom(source: string | undefined, options: string[]): Pick<Command, 'words' | 'archives' | 'backups'> {
+  if (source === undefined) return { words: ['restore', ...options], archives: 'reads' };
+  return { words: ['restore', source, ...options], archives: 'reads', backups: { source } };
+}
+
+function formatRestoreFlags(step: RestoreStep, invocation: Invocation): string[] {
+  const kept = step.isAlternative ? invocation.flags : {};
+  const existing = step.existing ?? kept.existing;
+  // A suggested replace never reuses sequences.
+  const nextSequence = kept['next-sequence'] ?? (existing?.startsWith('replace') ? 'auto' : undefined);
+  const exclude = [...(step.streams === undefined ? (kept.exclude ?? []) : []), ...(step.exclude ?? [])];
+  const options = { ...kept, ...(step.renameTo !== undefined && { 'rename-to': step.renameTo }) };
+  return [
+    ...formatFlag('before', step.before),
+    ...formatFlag('stream', step.streams ?? kept.stream),
+    ...formatFlag('exclude', exclude),
+    ...formatFlag('existing', existing),
+    ...formatFlag('next-sequence', nextSequence),
+    ...formatFlag('assume-lost', step.assumeLost && step.streams),
+    ...repeatFlags(options, alternativeFlags),
+  ];
+}
+
+async function formatToolCommand(command: Command, scope: Scope): Promise<string> {
+  const { flags } = scope.invocation;
+  const words = [
+    ...command.words,
+    ...(await formatSafetyFlags(command, scope)),
+    ...(await formatKeyFlags(command, scope)),
+    ...repeatFlags(flags, ['allow-programs']),
+    ...formatLocationFlags(command, scope),
+    ...(command.isLocal ? [] : repeatFlags(flags, namesOf(storageFlags))),
+  ];
+  const connection = command.isOffline ? formatFlag('context', scope.context).map(quote) : formatConnection(scope);
+  return ['jetstream-backup', ...words.map(quote), ...connection].join(' ');
+}
+
+/** Formats a command of the NATS CLI, which combines connection flags with a context in a different way. */
+function formatNatsCommand({ words }: Command, { invocation: { flags }, context }: Scope): string {
+  const named = flags.server === undefined ? context : undefined;
+  const isComplete = named !== undefined && namesOf(connectionFlags).every((name) => flags[name] === undefined);
+  return [
+    'nats',
+    ...[...words, ...formatFlag('context', named)].map(quote),
+    ...(isComplete ? [] : ['<CONNECTION OPTIONS>']),
+  ].join(' ');
+}
+
+async function formatSafetyFlags({ saves }: Command, { invocation, source, name }: Scope): Promise<string[]> {
+  if (saves === undefined) return [];
+  try {
+    const location = findSafetyLocation(invocation, source);
+    if (invocation.flags['safety-directory'] !== undefined) return ['--safety-directory', location];
+    await assertUsableSafetyLocation(invocation, { location, context: name }, saves === 'records');
+    return [];
+  } catch {
+    return ['--safety-directory', '<SAFETY FOLDER>'];
+  }
+}
+
+async function formatKeyFlags({ archives, backups }: Command, scope: Scope): Promise<string[]> {
+  if (archives === undefined) return [];
+  const { flags } = scope.invocation;
+  const publicKeys = repeatFlags(flags, recipients);
+  if (archives === 'writes') {
+    // The keys in a manifest are not suggested, because anyone who can write to the location can change them.
+    const isMissing = publicKeys.length === 0 && (await scope.findKeyNeeds(backups))?.needsRecipients;
+    return isMissing ? ['--recipient', '<PUBLIC KEY>'] : publicKeys;
+  }
+  // A safety backup that is encrypted to the recipients needs the private key too.
+  const isMissing =
+    flags.identity === undefined && (publicKeys.length > 0 || (await scope.findKeyNeeds(backups))?.needsIdentity);
+  return [...(isMissing ? ['--identity', '<KEY FILE>'] : repeatFlags(flags, ['identity'])), ...publicKeys];
+}
+
+/** Returns the flags that select the backups. An address already includes the time of `--as-of`. */
+function formatLocationFlags({ backups }: Command, { invocation, context, location, name }: Scope): string[] {
+  const { flags, directory } = invocation;
+  const hasSource = backups !== undefined && 'source' in backups;
+  const needsName = flags.name !== undefined || (context === undefined && !hasSource);
+  const needsDirectory = flags.directory !== undefined || location !== directory;
+  return [...(needsName ? ['--name', name] : []), ...(needsDirectory ? ['--directory', location] : [])];
+}
+
+/** Returns the quoted flags that lead to the same server and account, with placeholders for secrets. */
+function formatConnection({ invocation: { flags }, context }: Scope): string[] {
+  const hide = (value: string | undefined, placeholder: string) => value && placeholder;
+  const hideUserInfo = (url: string | undefined, placeholder: string) => (url?.includes('@') ? placeholder : url);
+  const hasPassword = Boolean(flags.password ?? flags['password-file'] ?? process.env['NATS_PASSWORD']);
+  const shown = {
+    ...flags,
+    server: hideUserInfo(flags.server, '<SERVER URL>'),
+    'socks-proxy': hideUserInfo(flags['socks-proxy'], '<PROXY URL>'),
+    // A user name without a password is a token.
+    user: hasPassword ? flags.user : hide(flags.user, '<TOKEN>'),
+    password: hide(flags.password, '<PASSWORD>'),
+    token: hide(flags.token, '<TOKEN>'),
+    jwt: hide(flags.jwt, '<JWT>'),
+    seed: hide(flags.seed, '<SEED>'),
+  };
+  const words = [...formatFlag('context', context), ...repeatFlags(shown, ['no-context', ...namesOf(connectionFlags)])];
+  const isServerKnown = context !== undefined || flags.server !== undefined;
+  return [...words.map(quote), ...(isServerKnown ? [] : ['<CONNECTION OPTIONS>'])];
+}
+
+type FlagValue = string | boolean | readonly string[] | undefined;
+
+function namesOf<Name extends FlagName>(group: Record<Name, unknown>): Name[] {
+  return Object.keys(group) as Name[];
+}
+
+/** Repeats flags. No other command can read the path that a shell gave to `<(…)`, so it becomes a placeholder. */
+function repeatFlags(values: Partial<Record<FlagName, FlagValue>>, names: readonly FlagName[]): string[] {
+  return names.flatMap((name) => {
+    const placeholder = name === 'identity' ? '<KEY FILE>' : '<FILE>';
+    return formatFlag(name, values[name]).map((word) => ((descriptorOf(word) ?? 0) > 0 ? placeholder : word));
+  });
+}
+
+function formatFlag(name: string, value: FlagValue): string[] {
+  if (typeof value === 'boolean') return value ? [`--${name}`] : [];
+  // The parser would take a separate value that starts with a dash for another flag.
+  return [value ?? []].flat().flatMap((each) => (each.startsWith('-') ? [`--${name}=${each}`] : [`--${name}`, each]));
+}
+
+/** Quotes a word for a POSIX shell, because names come from servers. */
+export function quote(word: string): string {
+  return /^[\w./:-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
+}

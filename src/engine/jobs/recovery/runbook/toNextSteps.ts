@@ -1,0 +1,46 @@
+import type { NextStep } from '../../../nextStep';
+import type { RecoveryReport } from '../../../results/recoveryResults';
+import { groupBy } from '../../../util/groupBy';
+import type { RunbookCommand } from './step';
+
+/** Maximum number of steps for one command. The next assessment shows more. */
+const maxSteps = 5;
+
+/** Returns the steps that perform a runbook's command on its own server. A command that only VS Code has returns none. */
+export function toNextSteps({ id, targets, elsewhere }: RunbookCommand, report: RecoveryReport): NextStep[] {
+  if (elsewhere) return [];
+  const namesOf = (group: RunbookCommand['targets']) => group.flatMap(({ stream }) => stream ?? []);
+  const findStream = (name: string) => report.streams.find((each) => each.name === name);
+  const first = targets.slice(0, maxSteps);
+  switch (id) {
+    case 'backupStream':
+      return [{ kind: 'backUp', ...(targets.length <= maxSteps && { streams: namesOf(targets) }) }];
+    case 'restoreStream':
+      return [...groupBy(targets, ({ source = '' }) => source)]
+        .slice(0, maxSteps)
+        .map(([source, group]) => ({ kind: 'restore', source, streams: namesOf(group), existing: 'replace' }));
+    case 'restoreConsumers':
+      return first.map(({ stream = '', consumer = '' }) => {
+        const remedy = findStream(stream)?.consumersAhead?.find(({ name }) => name === consumer)?.remedy;
+        return {
+          kind: 'restoreConsumer',
+          stream,
+          consumer,
+          until: '0',
+          needsStartSequence: remedy === 'startSequence',
+        };
+      });
+    case 'promoteMirror':
+      return namesOf(first).flatMap((stream) => {
+        const { command, mirrors = [] } = findStream(stream) ?? {};
+        const candidates = command?.id === 'promoteMirror' ? [command.options.stream] : mirrors;
+        return candidates.map((mirror) => ({ kind: 'promoteMirror', stream, mirror }));
+      });
+    case 'removePeer':
+      return first.flatMap(({ stream, server = '' }) =>
+        stream === undefined ? [] : { kind: 'removePeer', stream, server },
+      );
+    default:
+      return [];
+  }
+}

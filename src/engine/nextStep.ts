@@ -1,0 +1,66 @@
+/**
+ * Something that the user can do next. The engine never names a command of a front end in its texts. It attaches steps to
+ * findings, results and errors, which the tool renders as command lines and VS Code as buttons.
+ *
+ * A step applies to the server and the backup location of the operation that returned it.
+ */
+export type NextStep = StepAction & {
+  /** Purpose of the step, as it completes "To …, run:". Default: a general phrase for the kind. */
+  goal?: string;
+};
+
+type StepAction =
+  /** Plans and runs the repair of lost streams. Without `streams`, the plan selects them. */
+  | { kind: 'repair'; streams?: string[] }
+  | { kind: 'acceptLoss'; streams: string[] }
+  | RestoreStep
+  | RestoreConsumerStep
+  /** Writes keys or objects of a backup back to their bucket. Without `keys`, the user selects them. */
+  | { kind: 'restoreEntries'; stream: string; source?: string; keys?: string[] }
+  /** Resolves an interrupted operation. `location` is the folder with its record, if that is known. */
+  | { kind: 'resolve'; stream: string; resolution: 'finish' | 'roll-back'; location?: string }
+  /** Without `streams`, backs up all streams. */
+  | { kind: 'backUp'; streams?: string[] }
+  /** Replaces the lost origin `stream` with its mirror. */
+  | { kind: 'promoteMirror'; stream: string; mirror: string }
+  | { kind: 'removePeer'; stream: string; server: string }
+  /** Turns a store directory into a backup set. Without `source`, the user specifies the directory. */
+  | { kind: 'salvage'; source?: string }
+  | { kind: 'saveConfiguration' }
+  | { kind: 'addPrivateKey' }
+  | { kind: 'updateStorageCredentials' };
+
+export interface RestoreStep {
+  kind: 'restore';
+  /** Path or address of a backup. Default: each stream's latest good restore point. */
+  source?: string;
+  /** Names or patterns. Default: all streams. */
+  streams?: string[];
+  exclude?: string[];
+  /** Selects each stream's last good restore point before this time. */
+  before?: string;
+  existing?: 'fail' | 'skip' | 'update' | 'replace' | 'replace-empty' | 'merge';
+  renameTo?: string;
+  /** True if the streams do not respond, so that a replace cannot take a safety backup. */
+  assumeLost?: true;
+  /** True if the step is an alternative to the restore that returned it, and keeps its selection and other options. */
+  isAlternative?: true;
+}
+
+export interface RestoreConsumerStep {
+  kind: 'restoreConsumer';
+  stream: string;
+  consumer: string;
+  /** The backup that has the position. Default: the latest such backup. */
+  source?: string;
+  /** Sequence of the last processed message, to use instead of a backup. With `0`, all messages are delivered. */
+  until?: string;
+  /** True if the consumer can be moved only by giving it a start sequence. */
+  needsStartSequence?: boolean;
+}
+
+/** Returns the steps of findings, results or errors in order, without duplicates. */
+export function collectSteps(items: readonly ({ steps?: readonly NextStep[] | undefined } | undefined)[]): NextStep[] {
+  const steps = items.flatMap((item) => item?.steps ?? []);
+  return [...new Map(steps.map((step) => [JSON.stringify(step), step])).values()];
+}
