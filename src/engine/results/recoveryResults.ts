@@ -174,6 +174,68 @@ export interface StreamReset {
   others?: VerifiedBackup[];
 }
 
+/** A way to bring a stream's messages back. None of these removes a message from the server. */
+export type RepairAction = 'restore' | 'replaceEmpty' | 'merge' | 'none';
+
+/** The state of a stream that determines its {@link RepairAction}. */
+export type RepairReason =
+  | 'unresponsive'
+  | 'intact'
+  | 'deleted'
+  /** The stream is missing, and only a salvaged set or a safety backup has it. */
+  | 'onlyCopy'
+  | 'noBackup'
+  | 'oldLoss'
+  | 'partialLoss'
+  | 'missing'
+  /** The stream exists, and has never held a message. */
+  | 'unused'
+  | 'used'
+  | 'unmergeable';
+
+/** The part of a repair plan for one stream. */
+export interface StreamRepair {
+  name: string;
+  action: RepairAction;
+  /** The action if the user selects the stream by name, which also repairs a deletion and an old or partial loss. */
+  actionIfNamed: RepairAction;
+  reason: RepairReason;
+  /** Sentences that explain the action. They call the stream "it". */
+  why: string;
+  /** The restore point to use, even if the action is `none`. Absent if there is no good one. */
+  backup?: VerifiedBackup;
+  /** The latest loss that is neither repaired nor accepted. Absent for a deletion and for a partial loss. */
+  loss?: OpenLoss;
+  cautions: RepairCaution[];
+  offers: RepairOffer[];
+}
+
+export interface OpenLoss {
+  /** Clause that describes the evidence. */
+  reason: string;
+  /** Time at which the loss was first seen (RFC 3339, UTC). */
+  seenAt: string;
+  /** Whether the user has evidently moved on since the loss, so that it is repaired only on request. */
+  isOld: boolean;
+  /** Number of the stream's open losses, including this one. */
+  count: number;
+}
+
+/** A fact that the user should know before a repair. Several streams can have the same text. */
+export interface RepairCaution {
+  kind: 'copyStore' | 'otherServer' | 'olderBackup' | 'noConsumers';
+  text: string;
+}
+
+/** Another backup of a stream that the user may need instead of the planned one, or after it. */
+export interface RepairOffer {
+  /** `regular` is the backup that a salvaged set was preferred to. The others have messages that the repair leaves out. */
+  kind: 'otherLoss' | 'salvaged' | 'safety' | 'regular';
+  backup: VerifiedBackup;
+  /** Sentences that say what the backup has, without its path. */
+  text: string;
+}
+
 export interface AcceptResetResult {
   /** Names of the streams whose resets were accepted. */
   streams: string[];

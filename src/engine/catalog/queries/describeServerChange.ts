@@ -1,0 +1,21 @@
+import { mayBeSameDeployment, type Deployment } from '../judgement/deployment';
+import type { CatalogSet } from '../restorePoint';
+
+/**
+ * Returns the sentences about a loss that a backup found on another server or in another account, if it did.
+ *
+ * @param before The last set before the loss.
+ * @param after The deployment in which the loss was found.
+ */
+export function describeServerChange(before: CatalogSet | undefined, after: Deployment | undefined): string | undefined {
+  const earlier = before?.verdict?.deployment;
+  if (earlier === undefined || after === undefined || mayBeSameDeployment(earlier, after)) return undefined;
+  return (
+    `The backup that found the loss came from another server or account: ${describe(after)} instead of ${describe(earlier)}. ` +
+    'If that was a mistake, back up the right one again.'
+  );
+}
+
+function describe({ addresses, account }: Deployment): string {
+  return addresses.join(', ') + (account === undefined ? '' : ` (account ${account})`);
+}

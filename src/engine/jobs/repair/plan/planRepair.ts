@@ -1,0 +1,134 @@
+import type { Catalog } from '../../../catalog/catalog';
+import type { StreamHistory } from '../../../catalog/judgement/streamHistory';
+import { addLiveFindings, type LiveAccount } from '../../../catalog/liveState';
+import { isSalvaged, toVerifiedBackup } from '../../../catalog/restorePoint';
+import { compareNames } from '../../../nats/api/jetstreamApi';
+import type { OpenLoss, StreamRepair } from '../../../results/recoveryResults';
+import { mapYielding } from '../../../util/async/eventLoopYielder';
+import { dayMs } from '../../../util/dayMs';
+import { isStreamSelected, type StreamSelection } from '../../../util/streamSelection';
+import { countOf } from '../../../util/text/countOf';
+import { findMergeObstacle } from '../../merge/findMergeObstacle';
+import { isUnusedStream } from '../../run/emptyStreams';
+import { listCautions } from './listCautions';
+import { listOffers } from './listOffers';
+import { selectRepairPoint } from './selectRepairPoint';
+
+/** Age from which a loss counts as old if the stream is in use again. */
+const oldLossAgeMs = dayMs;
+
+/** The state of a stream on the server. */
+type Presence =
+  | { kind: 'unresponsive' | 'missing' | 'unused' }
+  | { kind: 'used'; messages: number; mergeObstacle?: string | undefined };
+
+type Remedy = Pick<StreamRepair, 'action' | 'reason' | 'why'>;
+
+/**
+ * Decides which backup and which action each stream needs. Lists the selected streams that are lost, deleted,
+ * unresponsive or named, sorted by name. The result depends only on the arguments.
+ *
+ * @param live The state of the server. Default: the state that was last recorded.
+ */
+export async function planRepair(
+  recorded: Catalog,
+  live?: LiveAccount,
+  selection: StreamSelection = {},
+): Promise<StreamRepair[]> {
+  const catalog = live === undefined ? recorded : await addLiveFindings(recorded, live);
+  const times = { now: catalog.input.now, latestLoss: catalog.findLatestLossTime(catalog.histories.keys()) ?? Infinity };
+  const named = new Set(selection.streams);
+  const repairs = await mapYielding(catalog.histories, ([name, history]): StreamRepair[] => {
+    if (!isStreamSelected(name, selection)) return [];
+    const presence = live === undefined ? findRecordedPresence(history) : findLivePresence(name, live);
+    const isAvailable = presence.kind === 'used' || presence.kind === 'unused';
+    const isIntact = isAvailable && history.resets.length + history.partialLosses.length === 0;
+    if (isIntact && !named.has(name)) return [];
+
+    const loss = findOpenLoss(history, presence, times);
+    const choice = selectRepairPoint(history, isAvailable);
+    const remedy = isIntact ? intact : chooseRemedy(presence, choice.point !== undefined);
+    const restraint = isIntact ? undefined : findRestraint(history, presence, loss);
+    const isHeldBack = restraint !== undefined && !named.has(name);
+    const advice = isHeldBack && remedy.action !== 'none' ? 'It is repaired only if you select it by name.' : remedy.why;
+    const evidence = restraint?.why ?? (loss && `It lost data: ${loss.reason}.`);
+    return [
+      {
+        name,
+        action: isHeldBack ? 'none' : remedy.action,
+        actionIfNamed: remedy.action,
+        reason: isHeldBack ? restraint.reason : remedy.reason,
+        why: [evidence, advice].filter(Boolean).join(' '),
+        ...(choice.point && { backup: toVerifiedBackup(choice.point) }),
+        ...(loss && { loss }),
+        cautions: isIntact ? [] : listCautions(catalog, history, choice, remedy.action),
+        offers: listOffers(catalog, history, choice),
+      },
+    ];
+  });
+  return repairs.flat().sort((a, b) => compareNames(a.name, b.name));
+}
+
+function findLivePresence(stream: string, { streams, isComplete }: LiveAccount): Presence {
+  const info = streams.get(stream);
+  if (info === undefined) return { kind: isComplete && !streams.has(stream) ? 'missing' : 'unresponsive' };
+  if (isUnusedStream(info)) return { kind: 'unused' };
+  return { kind: 'used', messages: info.state.messages, mergeObstacle: findMergeObstacle(info.config) };
+}
+
+function findRecordedPresence({ missingSince, baseline, latest }: StreamHistory): Presence {
+  if (missingSince !== undefined) return { kind: 'missing' };
+  const state = baseline ?? latest?.sample;
+  return state?.serverLastSeq === '0' ? { kind: 'unused' } : { kind: 'used', messages: state?.messages ?? 0 };
+}
+
+/** @param times The current time and the time of the account's latest loss, in milliseconds since 1970. */
+function findOpenLoss(
+  { resets }: StreamHistory,
+  presence: Presence,
+  times: { now: number; latestLoss: number },
+): OpenLoss | undefined {
+  const last = resets.at(-1);
+  if (last === undefined) return undefined;
+  const { seenAt, after, reason } = last;
+  const isEarlier = (after?.set.started ?? seenAt) < times.latestLoss;
+  const isAged = times.now - seenAt > oldLossAgeMs;
+  const hasMessages = presence.kind === 'used' && presence.messages > 0;
+  // Restoring a missing stream disturbs no client, so it takes more to leave one out.
+  const isOld = presence.kind === 'missing' ? isEarlier && isAged : isEarlier || (isAged && hasMessages);
+  return { reason, seenAt: new Date(seenAt).toISOString(), isOld, count: resets.length };
+}
+
+/** Returns the reason why a stream is repaired only if the user names it, if there is one. */
+function findRestraint(
+  { onlyCopy, partialLosses }: StreamHistory,
+  { kind }: Presence,
+  loss: OpenLoss | undefined,
+): Omit<Remedy, 'action'> | undefined {
+  if (kind === 'unresponsive' || loss?.isOld === false) return undefined;
+  if (loss !== undefined)
+    return { reason: 'oldLoss', why: `It has an earlier data loss, from ${loss.seenAt}: ${loss.reason}.` };
+  if (kind !== 'missing')
+    return { reason: 'partialLoss', why: `It lost some messages: ${partialLosses.at(-1)?.reason}.` };
+  if (onlyCopy === undefined)
+    return { reason: 'deleted', why: 'It no longer exists, and seems to have been deleted on purpose.' };
+  const copy = isSalvaged(onlyCopy) ? 'was salvaged from a store directory' : 'is a safety backup';
+  return { reason: 'onlyCopy', why: `It no longer exists, and its only copy ${copy}.` };
+}
+
+const intact: Remedy = { action: 'none', reason: 'intact', why: 'It has no open data loss.' };
+
+function chooseRemedy(presence: Presence, hasBackup: boolean): Remedy {
+  if (presence.kind === 'unresponsive') {
+    const why = 'It does not respond, and may still have its messages. Recover its servers first.';
+    return { action: 'none', reason: 'unresponsive', why };
+  }
+  if (!hasBackup) return { action: 'none', reason: 'noBackup', why: 'No good backup has its earlier messages.' };
+  if (presence.kind === 'missing') return { action: 'restore', reason: 'missing', why: 'A restore creates it again.' };
+  if (presence.kind !== 'used')
+    return { action: 'replaceEmpty', reason: 'unused', why: 'It has held no message since, so the backup replaces it.' };
+  const { messages, mergeObstacle } = presence;
+  if (mergeObstacle !== undefined) return { action: 'none', reason: 'unmergeable', why: mergeObstacle };
+  const kept = messages === 0 ? 'any that arrive' : `the ${countOf(messages, 'message')} that it has now`;
+  return { action: 'merge', reason: 'used', why: `A merge brings the lost messages back, and keeps ${kept}.` };
+}

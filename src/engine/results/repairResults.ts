@@ -1,0 +1,12 @@
+import type { StreamRepair } from './recoveryResults';
+import type { RestoreResult } from './runResults';
+
+/** The result of a repair. `streams` has the streams that it restored or merged, or tried to. */
+export interface RepairResult extends RestoreResult {
+  /** The plan for each selected stream that is lost, deleted, unresponsive or named, sorted by name. */
+  plan: StreamRepair[];
+  /** The plan for the selected streams that still need a repair. After a dry run, those that the plan leaves out. */
+  remaining: StreamRepair[];
+  /** Sentences about backups and streams that could not be read or found. They make the repair incomplete. */
+  gaps: string[];
+}
