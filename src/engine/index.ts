@@ -259,3 +259,5 @@ export {
   type ConsumerRestorePlan,
   type ConsumerRestoreRequest,
 } from './jobs/consumers/consumerRestorePlan';
+export { listRepairOffers } from './jobs/repair/plan/listOffers';
+export { planRepair } from './jobs/repair/plan/planRepair';

@@ -9,4 +9,6 @@ export interface RepairResult extends RestoreResult {
   remaining: StreamRepair[];
   /** Sentences about backups and streams that could not be read or found. They make the repair incomplete. */
   gaps: string[];
+  /** The lines of the plan. Present only after a dry run, in which `streams` has only the rejected streams. */
+  preview?: string[];
 }

@@ -128,7 +128,7 @@ function chooseRemedy(presence: Presence, hasBackup: boolean): Remedy {
   if (presence.kind !== 'used')
     return { action: 'replaceEmpty', reason: 'unused', why: 'It has held no message since, so the backup replaces it.' };
   const { messages, mergeObstacle } = presence;
-  if (mergeObstacle !== undefined) return { action: 'none', reason: 'unmergeable', why: mergeObstacle };
+  if (mergeObstacle !== undefined) return { action: 'none', reason: 'unmergeable', why: `It cannot be merged, because ${mergeObstacle}.` };
   const kept = messages === 0 ? 'any that arrive' : `the ${countOf(messages, 'message')} that it has now`;
   return { action: 'merge', reason: 'used', why: `A merge brings the lost messages back, and keeps ${kept}.` };
 }
