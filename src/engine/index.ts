@@ -11,6 +11,7 @@ export * from './results/consumerResults';
 export * from './results/drillResults';
 export * from './results/peerResults';
 export * from './results/recoveryResults';
+export * from './results/repairResults';
 export * from './results/runResults';
 export { configurationFolderOf } from './backupSet/configuration/configurationFolder';
 export type {

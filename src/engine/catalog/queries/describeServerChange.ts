@@ -7,7 +7,10 @@ import type { CatalogSet } from '../restorePoint';
  * @param before The last set before the loss.
  * @param after The deployment in which the loss was found.
  */
-export function describeServerChange(before: CatalogSet | undefined, after: Deployment | undefined): string | undefined {
+export function describeServerChange(
+  before: CatalogSet | undefined,
+  after: Deployment | undefined,
+): string | undefined {
   const earlier = before?.verdict?.deployment;
   if (earlier === undefined || after === undefined || mayBeSameDeployment(earlier, after)) return undefined;
   return (

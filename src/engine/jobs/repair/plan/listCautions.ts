@@ -40,7 +40,9 @@ function describeUnusableBackup(
   const lossTime = (history.resets.at(-1) ?? history.partialLosses.find(({ before }) => before === base))?.seenAt;
   const unusable = listRegularPoints(history)
     .filter(({ time }) => time > base.time && time < (lossTime ?? Infinity))
-    .filter(({ sample }) => sample.messages > 0 && !(Date.parse(sample.lastTime ?? '') <= Date.parse(chosen.lastTime ?? '')))
+    .filter(
+      ({ sample }) => sample.messages > 0 && !(Date.parse(sample.lastTime ?? '') <= Date.parse(chosen.lastTime ?? '')),
+    )
     .findLast((point) => !point.isComplete || !catalog.isGood(point));
   return unusable && `An older backup is used, because a newer one is damaged or incomplete: ${unusable.set.directory}`;
 }

@@ -36,7 +36,10 @@ export async function planRepair(
   selection: StreamSelection = {},
 ): Promise<StreamRepair[]> {
   const catalog = live === undefined ? recorded : await addLiveFindings(recorded, live);
-  const times = { now: catalog.input.now, latestLoss: catalog.findLatestLossTime(catalog.histories.keys()) ?? Infinity };
+  const times = {
+    now: catalog.input.now,
+    latestLoss: catalog.findLatestLossTime(catalog.histories.keys()) ?? Infinity,
+  };
   const named = new Set(selection.streams);
   const repairs = await mapYielding(catalog.histories, ([name, history]): StreamRepair[] => {
     if (!isStreamSelected(name, selection)) return [];
@@ -50,7 +53,8 @@ export async function planRepair(
     const remedy = isIntact ? intact : chooseRemedy(presence, choice.point !== undefined);
     const restraint = isIntact ? undefined : findRestraint(history, presence, loss);
     const isHeldBack = restraint !== undefined && !named.has(name);
-    const advice = isHeldBack && remedy.action !== 'none' ? 'It is repaired only if you select it by name.' : remedy.why;
+    const advice =
+      isHeldBack && remedy.action !== 'none' ? 'It is repaired only if you select it by name.' : remedy.why;
     const evidence = restraint?.why ?? (loss && `It lost data: ${loss.reason}.`);
     return [
       {
@@ -126,9 +130,14 @@ function chooseRemedy(presence: Presence, hasBackup: boolean): Remedy {
   if (!hasBackup) return { action: 'none', reason: 'noBackup', why: 'No good backup has its earlier messages.' };
   if (presence.kind === 'missing') return { action: 'restore', reason: 'missing', why: 'A restore creates it again.' };
   if (presence.kind !== 'used')
-    return { action: 'replaceEmpty', reason: 'unused', why: 'It has held no message since, so the backup replaces it.' };
+    return {
+      action: 'replaceEmpty',
+      reason: 'unused',
+      why: 'It has held no message since, so the backup replaces it.',
+    };
   const { messages, mergeObstacle } = presence;
-  if (mergeObstacle !== undefined) return { action: 'none', reason: 'unmergeable', why: `It cannot be merged, because ${mergeObstacle}.` };
+  if (mergeObstacle !== undefined)
+    return { action: 'none', reason: 'unmergeable', why: `It cannot be merged, because ${mergeObstacle}.` };
   const kept = messages === 0 ? 'any that arrive' : `the ${countOf(messages, 'message')} that it has now`;
   return { action: 'merge', reason: 'used', why: `A merge brings the lost messages back, and keeps ${kept}.` };
 }

@@ -1,6 +1,5 @@
-import { hasSurvived } from '../../../catalog/judgement/compareStates';
+import { findLoss, hasSurvived } from '../../../catalog/judgement/compareStates';
 import { findPointWithNewerMessages } from '../../../catalog/judgement/findPointWithNewerMessages';
-import { findSalvageLoss } from '../../../catalog/judgement/findSalvageLoss';
 import type { StreamHistory } from '../../../catalog/judgement/streamHistory';
 import type { DataRestorePoint } from '../../../catalog/restorePoint';
 
@@ -20,7 +19,7 @@ export function selectRepairPoint(history: StreamHistory, isAvailable: boolean):
   const base = selectBeforeLatestLoss(history, isAvailable);
   if (base === undefined) return { point: undefined, base };
   const continuations = history.salvaged.filter(
-    (salvaged) => hasSurvived(base, salvaged.sample) && findSalvageLoss(salvaged, base) === undefined,
+    (salvaged) => hasSurvived(base, salvaged.sample) && findLoss(base.stream, base.sample, salvaged) === undefined,
   );
   return { point: findPointWithNewerMessages(continuations, base) ?? base, base };
 }
