@@ -8,7 +8,7 @@ import {
   type NextStep,
   type RestoreStep,
 } from '../engine';
-import { descriptorOf, joinNames } from '../engine/helpers';
+import { countOf, descriptorOf, joinNames } from '../engine/helpers';
 import { commandTable, placement, recipients, type CommandSpec } from './commandTable';
 import { findContext } from './findContext';
 import { connectionFlags, storageFlags, type FlagName } from './flags';
@@ -47,6 +47,8 @@ interface Scope {
   name: string;
   findKeyNeeds(backups: Command['backups']): Promise<KeyNeeds | undefined>;
 }
+
+const maxPrintedSteps = 10;
 
 /** The options that an alternative to a restore keeps, because it would otherwise write something else. */
 const alternativeFlags = ['rename-to', 'until', 'subject', 'keep-outputs', ...placement, 'dry-run'] as const;
@@ -98,10 +100,16 @@ export async function formatNextSteps(
 }
 
 function toLines(steps: readonly FormattedStep[]): string[] {
-  return steps.flatMap(({ goal, command }, index) => [
-    ...(steps[index - 1]?.goal === goal ? [] : [`To ${goal}, run:`]),
-    `  ${command}`,
-  ]);
+  const lines = steps
+    .slice(0, maxPrintedSteps)
+    .flatMap(({ goal, command }, index) => [
+      ...(steps[index - 1]?.goal === goal ? [] : [`To ${goal}, run:`]),
+      `  ${command}`,
+    ]);
+  const omitted = steps.length - maxPrintedSteps;
+  return omitted > 0
+    ? [...lines, `Not shown: ${countOf(omitted, 'more command')}. The output of --json has all of them.`]
+    : lines;
 }
 
 async function findScope(invocation: Invocation, signal: AbortSignal | undefined): Promise<Scope> {
@@ -209,6 +217,7 @@ function toCommand(step: NextStep, { invocation, name }: Scope): Command | undef
       };
     case 'saveConfiguration':
       return { goal: "save the server's configuration", words: ['export', '<FOLDER>'], isLocal: true };
+    case 'addBackupLocation':
     case 'addPrivateKey':
     case 'updateStorageCredentials':
       // The error names the flags to add to the same command.

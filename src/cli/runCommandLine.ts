@@ -7,7 +7,6 @@ import {
   type OperationContext,
   type WorkerThreads,
 } from '../engine';
-import { setCommandFormat } from '../engine/helpers';
 import { applyAsOf } from './applyAsOf';
 import { runApply } from './commands/apply';
 import { runAssess } from './commands/assess';
@@ -16,7 +15,6 @@ import { runCopy } from './commands/copy';
 import { runDrift } from './commands/drift';
 import { runDrill } from './commands/drill';
 import { runExport } from './commands/export';
-import { createCommandFormat } from './commands/formatCommandLines';
 import { runGet } from './commands/get';
 import { runList } from './commands/list';
 import { runPrune } from './commands/prune';
@@ -54,9 +52,6 @@ const runners: Record<CommandName, CommandRunner> = {
   salvage: runSalvage,
 };
 
-/** The commands whose messages can suggest restoring a consumer or resolving an operation. */
-const adviceCommands: readonly CommandName[] = ['backup', 'restore', 'apply', 'assess', 'status'];
-
 /** Runs a command, prints its outcome and returns the exit code. */
 export async function runCommandLine(args: string[], threads: WorkerThreads): Promise<number> {
   let outcome: Outcome;
@@ -72,7 +67,6 @@ export async function runCommandLine(args: string[], threads: WorkerThreads): Pr
     // Reject an unreadable key file before any work. A backup does so itself, because it records its failure.
     if (command !== 'backup') await ctx.keyring.recipients();
     const resolved = applyAsOf(await resolveSetName(invocation));
-    if (adviceCommands.includes(command)) setCommandFormat(await createCommandFormat(resolved));
     const result = await runOperation(ctx, (each) => runners[command](resolved, each)).catch(toErrorOutcome);
     outcome = await withCommandLines(resolved, result, signal);
   } catch (error) {

@@ -89,6 +89,10 @@ export interface ErrorDetails {
   serverText?: string;
   /** Name of the consumer whose state in an archive cannot be restored. Default: that of the cause. */
   consumer?: string;
+  /** Path or address of the damaged file that the message names. */
+  path?: string;
+  /** True if object storage rejected a write because of a quota, not because of the credentials. */
+  isOverQuota?: true;
   /** The sentence of the message that says what to do, for places that cannot show all of it. */
   hint?: string;
   /** The actions that the message advises. Default: those of the cause. */
@@ -113,6 +117,8 @@ export class BackupError extends Error {
   readonly context?: string;
   readonly serverText?: string;
   readonly consumer?: string;
+  readonly path?: string;
+  readonly isOverQuota?: true;
   readonly hint?: string;
   readonly steps?: NextStep[];
 
@@ -127,6 +133,8 @@ export class BackupError extends Error {
     const { serverText = inherited.serverText, consumer = inherited.consumer, steps = inherited.steps } = details;
     if (serverText !== undefined) this.serverText = redact(serverText);
     if (consumer !== undefined) this.consumer = consumer;
+    if (details.path !== undefined) this.path = redact(details.path);
+    if (details.isOverQuota ?? inherited.isOverQuota) this.isOverQuota = true;
     if (details.hint !== undefined) this.hint = redact(details.hint);
     if (steps !== undefined) this.steps = steps;
   }
@@ -146,6 +154,13 @@ export class ContextError extends BackupError {
 /** Returns the message of an error without a leading context name. */
 export function reasonOf(error: Error): string {
   return error instanceof ContextError ? error.reason : error.message;
+}
+
+/** Returns the steps that an error advises, or else those that its code implies. */
+export function stepsOfError({ code, steps, isOverQuota }: Omit<PlainError, 'message'>): NextStep[] {
+  if (steps !== undefined) return steps;
+  if (code === 'keyRequired') return [{ kind: 'addPrivateKey' }];
+  return code === 'storageDenied' && !isOverQuota ? [{ kind: 'updateStorageCredentials' }] : [];
 }
 
 export function isBackupError(error: unknown): error is BackupError {
@@ -193,7 +208,8 @@ export function toBackupError(error: unknown): BackupError {
 }
 
 export function toPlainError(error: unknown): PlainError {
-  const { code, message, option, serverCode, context, serverText, consumer, hint, steps } = toBackupError(error);
+  const { code, message, option, serverCode, context, serverText, consumer, path, isOverQuota, hint, steps } =
+    toBackupError(error);
   return {
     code,
     message,
@@ -202,6 +218,8 @@ export function toPlainError(error: unknown): PlainError {
     ...(context === undefined ? {} : { context }),
     ...(serverText === undefined ? {} : { serverText }),
     ...(consumer === undefined ? {} : { consumer }),
+    ...(path === undefined ? {} : { path }),
+    ...(isOverQuota && { isOverQuota }),
     ...(hint === undefined ? {} : { hint }),
     ...(steps === undefined ? {} : { steps }),
   };

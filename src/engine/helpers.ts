@@ -59,4 +59,3 @@ export {
 } from './util/streamSelection';
 export { bucketOf, bucketSubjectsOf, streamNameOf } from './util/bucketNames';
 export { isRfc3339Timestamp, isSequence, parseMessagePosition } from './util/parseMessagePosition';
-export { setCommandFormat } from './util/userTerms';

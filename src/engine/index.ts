@@ -185,6 +185,7 @@ export {
   describeRestorePlan,
   assessRestore,
   statusOfRestorePlan,
+  stepsOfRestorePlan,
 } from './jobs/report/assessRestore';
 export { findDamage } from './jobs/verify/isInconclusive';
 export { assessVerification } from './jobs/report/assessVerification';

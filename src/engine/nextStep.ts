@@ -27,6 +27,7 @@ type StepAction =
   /** Turns a store directory into a backup set. Without `source`, the user specifies the directory. */
   | { kind: 'salvage'; source?: string }
   | { kind: 'saveConfiguration' }
+  | { kind: 'addBackupLocation' }
   | { kind: 'addPrivateKey' }
   | { kind: 'updateStorageCredentials' };
 
@@ -59,8 +60,25 @@ export interface RestoreConsumerStep {
   needsStartSequence?: boolean;
 }
 
+/** Sentences for the user, with the steps that they advise. */
+export interface Advice {
+  text: string;
+  steps?: NextStep[];
+}
+
+type StepHolder = { steps?: readonly NextStep[] | undefined } | undefined;
+
+/** Returns a `steps` field with the steps of all items, or no field if they have none. */
+export function stepsFieldOf(items: readonly StepHolder[]): { steps?: NextStep[] } {
+  const steps = collectSteps(items);
+  return steps.length === 0 ? {} : { steps };
+}
+
 /** Returns the steps of findings, results or errors in order, without duplicates. */
-export function collectSteps(items: readonly ({ steps?: readonly NextStep[] | undefined } | undefined)[]): NextStep[] {
+export function collectSteps(items: readonly StepHolder[]): NextStep[] {
   const steps = items.flatMap((item) => item?.steps ?? []);
-  return [...new Map(steps.map((step) => [JSON.stringify(step), step])).values()];
+  // A paused stream suggests a resolution without knowing its record, so a step that knows the record replaces it.
+  const recorded = new Set(steps.flatMap((step) => (step.kind === 'resolve' && step.location ? step.stream : [])));
+  const useful = steps.filter((step) => step.kind !== 'resolve' || step.location || !recorded.has(step.stream));
+  return [...new Map(useful.map((step) => [JSON.stringify(step), step])).values()];
 }

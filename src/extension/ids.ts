@@ -1,5 +1,6 @@
 // Identifiers that `package.json` and the code share.
 import type { Bucket } from '../engine';
+import type { RowAction } from '../webview/protocol/restoreReview';
 import type { JetStreamVerbs } from './api';
 
 /** Name of an API method and of its command. */
@@ -308,6 +309,8 @@ export interface CommandTarget {
   readonly source?: string;
   /** Absolute path or remote address of the file or folder that the row represents. */
   readonly path?: string;
+  /** The action that the review of a restore preselects for existing streams. */
+  readonly restoreAction?: RowAction;
   /** Set for a row that groups the backups of a context. It is never selected together with other kinds of rows. */
   readonly isGroup?: true;
   /** URI of a plan document. */

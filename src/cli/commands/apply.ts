@@ -2,6 +2,7 @@ import { relative, sep } from 'node:path';
 import {
   applyConfiguration,
   assessApply,
+  collectSteps,
   configRoot,
   ContextStore,
   describeKnownServer,
@@ -15,6 +16,7 @@ import {
 } from '../../engine';
 import { countOf, onlyNamedStreamOf } from '../../engine/helpers';
 import { approvePlan } from '../approvePlan';
+import { describeNextSteps } from '../formatNextStep';
 import {
   assertUsableSafetyLocation,
   createKnownBackups,
@@ -60,7 +62,12 @@ export async function runApply(invocation: Invocation, ctx: OperationContext): P
   const destroyed = [...new Set(toApply.flatMap(({ stream, deletes }) => (deletes === undefined ? [] : stream)))];
   if (toApply.length > 0) {
     const question = `Apply ${countOf(toApply.length, 'change')} to ${plan.context}?`;
-    await approvePlan(invocation, { lines: [...lines, ...problemLines], question, destroyed }, ctx.signal);
+    const alternatives = await describeNextSteps(invocation, collectSteps(changes), ctx.signal);
+    await approvePlan(
+      invocation,
+      { lines: [...lines, ...problemLines, ...alternatives], question, destroyed },
+      ctx.signal,
+    );
   }
   const confirmed = [...destroyed, ...(flags.confirm ?? [])];
   const result = await applyConfiguration(
@@ -98,6 +105,7 @@ function reportDryRun({ items, problems }: ConfigurationPlan, details: string[],
     status: isComplete ? 'ok' : 'incomplete',
     details,
     summary,
+    steps: collectSteps([...plan, ...problems]),
     result: { plan, problems, applied: [], failed: [] },
   };
 }

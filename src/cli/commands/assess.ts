@@ -6,19 +6,20 @@ import {
   readCatalog,
   restorableBackupOf,
   riskOf,
+  toNextSteps,
   type OperationContext,
   type RecoveryReport,
-  type RunbookCommand,
   type RunbookStep,
   type StreamRecovery,
   type VerifiedBackup,
 } from '../../engine';
 import { findContextArgument } from '../findContext';
+import { connectionFlags } from '../flags';
+import { formatNextSteps, type FormattedStep } from '../formatNextStep';
 import { formatTable } from '../formatTable';
 import { type Outcome } from '../output';
 import type { Invocation } from '../readArguments';
 import { resolveOtherContext, resolveReadOnlySettings } from '../resolveConnection';
-import { formatCommandLines } from './formatCommandLines';
 
 export async function runAssess(invocation: Invocation, ctx: OperationContext): Promise<Outcome> {
   const settings = await resolveReadOnlySettings(invocation, ctx.signal);
@@ -29,10 +30,16 @@ export async function runAssess(invocation: Invocation, ctx: OperationContext): 
       : { systemSettings: await resolveOtherContext(systemContext, invocation, ctx.signal) };
   const catalog = await readCatalog(invocation.directory, settings.context, { signal: ctx.signal });
   const report = await assessRecovery({ settings, catalog, ...system }, ctx);
-  // Command lines for the NATS CLI must name the real context, which `--name` and `--server` override.
-  const context = invocation.flags.server === undefined ? await findContextArgument(invocation) : undefined;
+  // Command lines for the NATS CLI must name the real context, which `--name` and the connection flags override.
+  const hasConnectionFlags = Object.keys(connectionFlags).some((name) => name in invocation.flags);
+  const context = hasConnectionFlags ? undefined : await findContextArgument(invocation);
   const { steps } = await buildRunbook({ ...report, context: context ?? '' });
 
+  const commands = await Promise.all(
+    steps.map((step) =>
+      formatNextSteps(invocation, step.commands?.flatMap((each) => toNextSteps(each, report)) ?? [], ctx.signal),
+    ),
+  );
   const assessment = assessRisks(report, system.systemSettings !== undefined);
   const details = [
     ...formatStreamTable(report),
@@ -40,9 +47,14 @@ export async function runAssess(invocation: Invocation, ctx: OperationContext): 
     ...assessment.details,
     ...describeServers(report),
     ...report.notKnown,
-    ...describeSteps(steps, (command) => formatCommandLines(command, { invocation, context, report })),
+    ...describeSteps(steps, commands),
   ];
-  return { ...assessment, details, result: { ...report, steps } };
+  return {
+    ...assessment,
+    details,
+    steps: [...commands.flat(), ...(assessment.steps ?? [])],
+    result: { ...report, steps },
+  };
 }
 
 function formatStreamTable({ streams, onlyInBackups = [] }: RecoveryReport): string[] {
@@ -68,13 +80,13 @@ function describeServers({ servers }: RecoveryReport): string[] {
   return offline.length === 0 ? [] : [`Servers that do not respond: ${offline.join(', ')}.`];
 }
 
-function describeSteps(steps: readonly RunbookStep[], formatCommand: (command: RunbookCommand) => string[]): string[] {
+function describeSteps(steps: readonly RunbookStep[], commands: readonly FormattedStep[][]): string[] {
   const headings = { first: 'First:', ifGone: 'If the servers cannot be restarted:', afterwards: 'Afterward:' };
-  return steps.flatMap(({ phase, text, why, typed = [], commands = [] }, index) => [
+  return steps.flatMap(({ phase, text, why, typed = [] }, index) => [
     ...(steps[index - 1]?.phase === phase ? [] : ['', headings[phase]]),
     `${index + 1}. ${text}`,
     ...(why === undefined ? [] : [`   ${why}`]),
-    ...[...commands.flatMap(formatCommand), ...typed].map((line) => `     ${line}`),
+    ...[...(commands[index] ?? []).map(({ command }) => command), ...typed].map((line) => `     ${line}`),
     ...(index === steps.length - 1 ? [''] : []),
   ]);
 }

@@ -1,5 +1,6 @@
 import {
   assessConsumerRestore,
+  collectSteps,
   countChangedConsumers,
   describeConsumerMove,
   describeKnownServer,
@@ -10,7 +11,9 @@ import {
   restoreConsumers,
   undoFolderOf,
   type ConsumerRestorePlan,
+  type NextStep,
   type OperationContext,
+  type RestoreConsumersResult,
 } from '../../engine';
 import { countOf, isStreamPattern } from '../../engine/helpers';
 import { approvePlan } from '../approvePlan';
@@ -19,7 +22,6 @@ import type { Outcome } from '../output';
 import type { Invocation } from '../readArguments';
 import { resolveWritableSettings, unnamedServer } from '../resolveConnection';
 import { usageError } from '../usageError';
-import { describeConsumerUndo } from './formatCommandLines';
 import { readBeforeTime } from './planSelectedStreams';
 
 /** Runs `restore --consumer`. */
@@ -87,7 +89,8 @@ export async function runConsumerRestore(
     ...report,
     details: shown,
     result,
-    nextSteps: [...saved, ...(await describeConsumerUndo(invocation, result))],
+    nextSteps: saved,
+    steps: collectSteps([report, { steps: listUndoSteps(result, flags['start-sequence'] === true) }]),
   };
 }
 
@@ -109,4 +112,21 @@ function describePlan({
     ...consumers.flatMap((move) => describeConsumerMove(move).map((text, at) => `${at === 0 ? '  ' : '    '}${text}`)),
     ...notes,
   ];
+}
+
+/** Returns the steps that move consumers back to where they were. */
+function listUndoSteps({ stream, consumers }: RestoreConsumersResult, needsStartSequence: boolean): NextStep[] {
+  const goal = 'return to the previous position';
+  return consumers.flatMap(({ name: consumer, previousSeq, wasAhead, action, error }) =>
+    previousSeq === undefined || wasAhead || action === 'unchanged' || error !== undefined
+      ? []
+      : {
+          kind: 'restoreConsumer',
+          stream,
+          consumer,
+          until: String(BigInt(previousSeq) - 1n),
+          needsStartSequence,
+          goal,
+        },
+  );
 }

@@ -1,9 +1,11 @@
 import {
   assessRestore,
+  collectSteps,
   describeRestorePlan,
   needsConfirmation,
   restore,
   statusOfRestorePlan,
+  stepsOfRestorePlan,
   undoFolderOf,
   type OperationContext,
   type PlannedStream,
@@ -14,6 +16,7 @@ import {
 } from '../../engine';
 import { countOf } from '../../engine/helpers';
 import { approvePlan } from '../approvePlan';
+import { describeNextSteps } from '../formatNextStep';
 import { readVersion } from '../installation';
 import { assertUsableSafetyLocation } from '../locations';
 import type { Invocation } from '../readArguments';
@@ -66,6 +69,7 @@ export async function runRestorePlan(
     return {
       status: status === 'ok' && gaps.length > 0 ? 'incomplete' : status,
       details: lines,
+      steps: stepsOfRestorePlan(plan),
       summary,
       result: { plan: summarizedPlan, streams: [], seconds: 0 },
     };
@@ -73,6 +77,7 @@ export async function runRestorePlan(
   const destroyed = listDestroyedStreams(plan);
   if (changed.length > 0) {
     const question = `Restore ${countOf(changed.length, 'stream')} into ${plan.context}?`;
+    lines.push(...(await describeNextSteps(invocation, stepsOfRestorePlan(plan), ctx.signal)));
     await approvePlan(invocation, { lines, question, destroyed }, ctx.signal);
   }
   const approved = {
@@ -99,7 +104,8 @@ export async function runRestorePlan(
     ...(hasExistingStreams ? ['Choose what happens to an existing stream with --existing, or use --rename-to.'] : []),
     ...(mayHaveEmptyStreams ? [emptyStreamHint] : []),
   ];
-  return { ...report, details, result: { plan: summarizedPlan, ...result } };
+  const steps = collectSteps([...plan.streams.filter((stream) => !changed.includes(stream)), report]);
+  return { ...report, details, steps, result: { plan: summarizedPlan, ...result } };
 }
 
 /** Returns the names of the streams whose replacement needs a confirmation, or whose update deletes messages. */

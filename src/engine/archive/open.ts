@@ -1,6 +1,6 @@
 import { BackupError, isProcessFailure, toBackupError } from '../errors';
 import type { ArchiveFormat, ArchiveSummary } from '../model';
-import { archiveTruncatedError, damagedStoreAdvice } from './bytes/archiveErrors';
+import { archiveTruncatedError, damagedSnapshotError } from './bytes/archiveErrors';
 import { SequenceRecorder } from './bytes/sequenceRecorder';
 import type { VerifierOptions } from './bytes/verifierOptions';
 import { NatsArchiveReader, natsArchiveMagic } from './v2/natsArchive';
@@ -139,13 +139,10 @@ class Verifier implements ArchiveVerifier {
       limitExceeded: 'exceeds a limit',
     }[error.code as string];
     const location = `chunk ${this.s2.chunkCount}, byte ${this.s2.compressedBytes} of the archive`;
-    const text = `${archiveLabel} ${problemText ?? 'is damaged'}: ${error.message} (${location}). ${this.describeRemedy(error)}`;
-    return new BackupError(error.code, text, { cause: error });
-  }
-
-  private describeRemedy({ code }: BackupError): string {
-    if (this.options.isNewSnapshot !== true) return 'Use another backup, or create a new one.';
-    if (code !== 'archiveDamaged') return 'Back up the stream again.';
-    return damagedStoreAdvice;
+    const text = `${archiveLabel} ${problemText ?? 'is damaged'}: ${error.message} (${location}).`;
+    const { isNewSnapshot } = this.options;
+    if (isNewSnapshot && error.code === 'archiveDamaged') return damagedSnapshotError(error.code, text, error);
+    const hint = isNewSnapshot ? 'Back up the stream again.' : 'Use another backup, or create a new one.';
+    return new BackupError(error.code, `${text} ${hint}`, { cause: error, hint });
   }
 }

@@ -118,5 +118,7 @@ function assertSameIdentity(path: string, now: FileIdentity, before: FileIdentit
 }
 
 function fileChangedError(path: string, when: string): BackupError {
-  return new BackupError('archiveMismatch', `${path} changed ${when}. Verify it again before you restore it.`);
+  return new BackupError('archiveMismatch', `${path} changed ${when}. Verify it again before you restore it.`, {
+    path,
+  });
 }

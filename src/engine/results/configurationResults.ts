@@ -3,6 +3,7 @@
  * RPC. In these results, integers above 2^53 are decimal strings and absent values are null.
  */
 import type { PlainError } from '../errors';
+import type { NextStep } from '../nextStep';
 
 export type ConfigurationKind = 'stream' | 'consumer';
 
@@ -71,6 +72,8 @@ export interface PlannedChange {
   deletes?: MessagesAtStake;
   /** Warnings to review before applying the change. */
   warnings: string[];
+  /** The restores that the warnings advise instead of the change. */
+  steps?: NextStep[];
   /** Reason for the rejection, if no single field causes it. */
   error?: PlainError;
   /** Absolute path of the file that the configuration was read from. Absent if the change does not come from a file. */

@@ -4,6 +4,7 @@
  */
 import type { PlainError } from '../errors';
 import type { ArchiveFormat, ConsumerPosition, JsonObject } from '../model';
+import type { NextStep } from '../nextStep';
 import type { ConsumerAhead } from './consumerResults';
 
 /** Outcome of comparing a backup with the server. */
@@ -51,6 +52,8 @@ export interface StreamBackupResult extends Partial<ComparedArchive> {
   consumersAhead?: ConsumerAhead[];
   /** A warning if the saved configuration has the temporary limits of an interrupted restore. */
   temporaryLimits?: string;
+  /** The actions that `temporaryLimits` advises. */
+  steps?: NextStep[];
   /** Reason why the stream got a full backup, although an increment was requested. */
   fullBecause?: string;
   /** Reason why no server can restore the intact archive as is, and the workaround. Absent if it is restorable. */
@@ -288,6 +291,8 @@ export interface StreamRestoreResult {
   warnings?: string[];
   /** Actions that the user must still take, such as restarting the server for an MQTT stream. Absent if there are none. */
   nextSteps?: string[];
+  /** The actions among `nextSteps` that a command performs. */
+  steps?: NextStep[];
   error?: PlainError;
 }
 

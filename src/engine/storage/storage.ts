@@ -86,12 +86,9 @@ export interface Storage {
   removeFolder(folder: string, options?: RequestOptions): Promise<FolderRemoval>;
 }
 
-/** The cause in the message of a `storageDenied` error that is due to a quota. */
-export const quotaCause = "the bucket's quota is exceeded";
-
 /** Returns whether a write failed because the credentials or the address allow only reading. */
 export function isReadOnlyFailure(error: unknown): boolean {
-  return isBackupError(error) && error.code === 'storageDenied' && !error.message.includes(quotaCause);
+  return isBackupError(error) && error.code === 'storageDenied' && !error.isOverQuota;
 }
 
 /**

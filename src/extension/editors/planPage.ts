@@ -1,5 +1,11 @@
 import { workspace } from 'vscode';
-import { withUpdateStreams, type ConfigurationPlan, type PlanAction, type PlannedChange } from '../../engine';
+import {
+  collectSteps,
+  withUpdateStreams,
+  type ConfigurationPlan,
+  type PlanAction,
+  type PlannedChange,
+} from '../../engine';
 import { escapeInvisible } from '../../engine/helpers';
 import { commandId, type PlanCommandName } from '../ids';
 import { renderPlannedConfiguration, hasDiffs } from '../services/documents/planDiffs';
@@ -7,10 +13,13 @@ import type { PlanPage, PlanPages } from '../services/documents/planPages';
 import { createCommandTarget } from '../ui/commandTarget';
 import { countOf } from '../ui/format';
 import { t } from '../ui/l10n';
+import { toStepButtons } from '../ui/stepButtons';
 import { sumLossesByStream } from '../ui/texts/sumLossesByStream';
 import type { PageButton } from './page/pageLine';
 import type { PageProvider } from './page/pageTexts';
 import { renderPlan } from './planText';
+
+const maxAdviceButtons = 5;
 
 /** Creates the provider that shows plans, and the planned configurations that have no file. */
 export function createPlanProvider(pages: PlanPages): PageProvider {
@@ -20,7 +29,7 @@ export function createPlanProvider(pages: PlanPages): PageProvider {
       const page = pages.find(uri);
       if (page === undefined)
         return [t('This plan is no longer available. Only recent plans from the current window are kept.')];
-      const buttonGroups = [buildDecisionButtons(page), buildReviewButtons(page)];
+      const buttonGroups = [buildDecisionButtons(page), buildReviewButtons(page), buildAdviceButtons(page)];
       return (
         renderPlannedConfiguration(page, uri) ??
         renderPlan(page, (path) => workspace.asRelativePath(path), buttonGroups)
@@ -87,6 +96,13 @@ function buildReviewButtons(page: PlanPage): PageButton[] {
     ...(canToggle ? [createButton(page, toggleTitle, 'togglePlanUpdates')] : []),
     ...(hasDiffs(page) ? [createButton(page, t('Show Differences'), 'showPlanDifferences')] : []),
   ];
+}
+
+/** Builds the buttons for the first steps that the plan's warnings and problems advise. */
+function buildAdviceButtons({ plan, state }: PlanPage): PageButton[] {
+  if (state !== 'open') return [];
+  const steps = collectSteps([...listChanges(plan, 'create'), ...plan.problems]);
+  return toStepButtons(steps.slice(0, maxAdviceButtons), plan.context);
 }
 
 function createButton({ uri }: PlanPage, title: string, commandName: PlanCommandName): PageButton {

@@ -1,8 +1,9 @@
+import { commandId } from '../ids';
 import type { Runbooks } from '../services/recovery/runbooks';
+import { createCommandTarget } from '../ui/commandTarget';
 import { t } from '../ui/l10n';
-import { arrangeButtons } from './page/pageLine';
+import { arrangeButtons, type PageButton } from './page/pageLine';
 import type { PageProvider } from './page/pageTexts';
-import { createReopenButton } from './runbookButtons';
 import { renderRunbook } from './runbookText';
 
 /** Creates the provider that shows runbooks. */
@@ -15,4 +16,10 @@ export function createRunbookProvider(runbooks: Runbooks): PageProvider {
       return [t('This runbook is from a previous window.'), '', ...arrangeButtons([createReopenButton(uri.query)])];
     },
   };
+}
+
+/** Creates the button that opens the runbook of a tab from a previous window. */
+function createReopenButton(context: string): PageButton {
+  const title = t('Open the Runbook for {0}', context);
+  return { title, command: commandId('openRunbook'), targets: [createCommandTarget({ context })], isPrimary: true };
 }

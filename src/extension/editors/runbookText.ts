@@ -11,9 +11,9 @@ import { groupDigits } from '../../engine/helpers';
 import type { RunbookPage } from '../services/recovery/runbooks';
 import { describeTime, formatLostCount, joinNames, withLocalTimes } from '../ui/format';
 import { t } from '../ui/l10n';
+import { toRunbookButton, toStepButtons } from '../ui/stepButtons';
 import { groupByRecoveryStatus } from '../ui/texts/recoveryStatusLabels';
 import { arrangeButtons, escapeLine, styled, type PageLine } from './page/pageLine';
-import { createCommandButton, createRestoreLostButton } from './runbookButtons';
 
 /** Maximum number of names that a step includes in its own text. */
 const maxNamesInStep = 3;
@@ -55,7 +55,7 @@ function renderAssessment({ context, runbook, offline }: RunbookPage): PageLine[
     return [styled('detail', lastCheckText), '', ...renderStatus(report)];
   }
   const checkText = t('Checked at {0}, nats-server {1}.', time, report.serverVersion);
-  const systemContextButton = createCommandButton({ id: 'chooseSystemContext', targets: [{}] }, context, false);
+  const systemContextButton = toRunbookButton({ id: 'chooseSystemContext', targets: [{}] }, context);
   return [
     styled('detail', t('{0} This runbook updates automatically while it is visible.', checkText)),
     '',
@@ -91,20 +91,23 @@ function renderDeletedStreams({ context, onlyInBackups = [] }: RecoveryReport): 
     styled('heading', t('Only in backups')),
     `  ${formatNames(deleted.map(({ name }) => name))}`,
     styled('detail', `  ${t('These streams appear to have been deleted on purpose. If they were not, restore them.')}`),
-    ...arrangeButtons([createCommandButton({ id: 'restoreStream', targets }, context, false)], 2),
+    ...arrangeButtons([toRunbookButton({ id: 'restoreStream', targets }, context)], 2),
   ];
 }
 
 /** Renders the buttons of a step that can be performed now. */
 function renderStepButtons({ kind, state, commands = [] }: RunbookStep, context: string): PageLine[] {
   if (state !== 'open') return [];
-  const buttons = commands.map((command, index) =>
+  const buttons = commands.flatMap((command) =>
     // The steps for emptied and for missing streams belong to one loss, which one restore repairs.
     lossStepKinds.includes(kind) && command.id === 'restoreStream' && !command.elsewhere
-      ? createRestoreLostButton(context)
-      : createCommandButton(command, context, index === 0),
+      ? toStepButtons([{ kind: 'repair' }], context)
+      : toRunbookButton(command, context),
   );
-  return arrangeButtons(buttons, stepIndent);
+  return arrangeButtons(
+    buttons.map((button, index) => ({ ...button, isPrimary: index === 0 })),
+    stepIndent,
+  );
 }
 
 function formatPhaseTitle(phase: RunbookPhase, steps: readonly RunbookStep[]): string {

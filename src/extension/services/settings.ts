@@ -148,7 +148,10 @@ export function createRemoteFolderError(): BackupError {
   const text = t(
     'The setting "jetstream.backupFolder" must be a local folder. To use a bucket, reset it and run "Add Backup Location…".',
   );
-  return new BackupError('invalidOption', text, { option: 'jetstream.backupFolder' });
+  return new BackupError('invalidOption', text, {
+    option: 'jetstream.backupFolder',
+    steps: [{ kind: 'addBackupLocation' }],
+  });
 }
 
 /** Returns a setting as the user wrote it in the user settings, without validating it. Workspace values are ignored. */

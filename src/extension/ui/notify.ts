@@ -1,5 +1,6 @@
 import { commands, window } from 'vscode';
-import { isBackupError, isCancelled, messageOf, type ErrorCode } from '../../engine';
+import { isBackupError, isCancelled, messageOf, stepsOfError, type Finding, type PlainError } from '../../engine';
+import { groupBy } from '../../engine/helpers';
 import { commandId, type CommandTarget } from '../ids';
 import { createCommandTarget } from './commandTarget';
 import type { Summary } from './describeFindings';
@@ -8,6 +9,7 @@ import { t } from './l10n';
 import type { Log } from './log';
 import { arrangeDetails, condenseError, shortenNotification } from './shortenNotification';
 import { sanitizeLine } from './sanitize';
+import { toStepButtons, type StepButton } from './stepButtons';
 
 /** A notification button and its action. */
 export interface NotificationAction {
@@ -18,6 +20,9 @@ export interface NotificationAction {
 
 /** The text of a notification. A string is its own headline. */
 type Message = string | Pick<Summary, 'text' | 'headline'>;
+
+/** Maximum number of steps in a notification, whose buttons share one line. */
+const maxStepActions = 2;
 
 type ShowMessage = typeof window.showErrorMessage;
 
@@ -30,7 +35,7 @@ export class Notifier {
 
   /**
    * Logs an error and shows it with the given actions, followed by *Edit Context* if a context caused it, *Add Context*
-   * if the context is missing, any of {@link createRemedyActions}, and *Show Log* or *Show Details*.
+   * if the context is missing, the error's steps, and *Show Log* or *Show Details*.
    * A cancellation is not an error and shows nothing.
    */
   error(summary: string, error: unknown, ...actions: NotificationAction[]): void {
@@ -43,15 +48,19 @@ export class Notifier {
       isBackupError(error) && error.code === 'contextNotFound'
         ? [createCommandAction(t('Add Context'), 'addContext')]
         : [];
-    const remedies = createRemedyActions(isBackupError(error) ? [{ error }] : []);
+    const remedies = createStepActions(isBackupError(error) ? [{ error }] : [], context);
     const text = messageOf(error);
-    this.showNotification(window.showErrorMessage, { text, headline: condenseError(text) }, [
-      ...actions,
-      ...editActions,
-      ...addActions,
-      ...remedies.filter(({ title }) => !actions.some((action) => action.title === title)),
-      this.showLogAction(),
-    ]);
+    this.showNotification(
+      window.showErrorMessage,
+      { text, headline: condenseError(text, isBackupError(error) ? error.hint : undefined) },
+      [
+        ...actions,
+        ...editActions,
+        ...addActions,
+        ...remedies.filter(({ title }) => !actions.some((action) => action.title === title)),
+        this.showLogAction(),
+      ],
+    );
   }
 
   /**
@@ -124,13 +133,25 @@ export function createCommandAction(
   return { title, run: () => commands.executeCommand(commandId(command), ...args) };
 }
 
-/** Returns the buttons that provide the private key or the bucket credentials that these results failed without. */
-export function createRemedyActions(results: readonly { error?: { code: ErrorCode } }[]): NotificationAction[] {
-  const remedies: [ErrorCode, NotificationAction][] = [
-    ['keyRequired', createCommandAction(t('Add Private Key…'), 'addPrivateKey')],
-    ['storageDenied', createCommandAction(t('Update Credentials…'), 'updateLocationCredentials')],
-  ];
-  return remedies.filter(([code]) => results.some(({ error }) => error?.code === code)).map(([, action]) => action);
+/**
+ * Returns the buttons for the first steps that findings, results and their errors advise.
+ *
+ * @param context The context of the items that name none.
+ */
+export function createStepActions(
+  items: readonly (Pick<Finding, 'steps' | 'context'> & { error?: PlainError })[],
+  context?: string,
+): NotificationAction[] {
+  const buttons = items.flatMap(({ steps = [], error, context: own = context }) =>
+    toStepButtons([...steps, ...(error === undefined ? [] : stepsOfError(error))], own),
+  );
+  return [...groupBy(buttons, ({ title }) => title)]
+    .slice(0, maxStepActions)
+    .map(([title, [button]]) => ({ title: sanitizeLine(title), run: () => button && runStepButton(button) }));
+}
+
+export async function runStepButton({ command, targets }: StepButton): Promise<void> {
+  await commands.executeCommand(command, ...(targets.length === 0 ? [] : [targets[0], targets]));
 }
 
 /** Returns the buttons of every notification about a data loss. */

@@ -17,15 +17,17 @@ export function shortenNotification(message: string): string {
 }
 
 /**
- * Fits an error into two sentences. An error states what failed, then why, and ends with the next step, so the second
- * sentence moves into the first one, in parentheses, and the last sentence follows.
+ * Fits an error into two sentences: what failed, with the cause in parentheses, and what to do.
+ *
+ * @param hint The sentence that says what to do. Default: the last one.
  */
-export function condenseError(message: string): string {
+export function condenseError(message: string, hint?: string): string {
   const [failure = '', cause = '', ...rest] = splitSentences(message);
   if (rest.length === 0) return message;
+  if (cause === hint) return `${failure} ${hint}`;
   // Any other first word can be a name, which must keep its case.
   const aside = withoutFinalPeriod(cause).replace(/^(?:The|It|Its|This|They) /, (word) => word.toLowerCase());
-  return `${withoutFinalPeriod(failure)} (${aside}). ${rest.at(-1)}`;
+  return `${withoutFinalPeriod(failure)} (${aside}). ${hint ?? rest.at(-1)}`;
 }
 
 export function withoutFinalPeriod(sentence: string): string {

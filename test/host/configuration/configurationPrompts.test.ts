@@ -144,7 +144,8 @@ describe('interactive configuration commands', () => {
           assert.fail('no plan is visible'),
       );
       assert.match(text, /EVENTS will be empty/);
-      assert.ok(text.includes(`run "Restore Streams…" instead, with the backup ${backup}`), text);
+      assert.ok(text.includes(`restore the stream instead, from the backup ${backup}`), text);
+      assert.match(text, /^ Restore EVENTS… $/m);
       await pressPageButton('Cancel');
       await running;
     });

@@ -228,7 +228,7 @@ describe('the restore command', () => {
     }
     assert.match(
       (await run(0, 'restore', '--stream', 'ORDERS', '--dry-run')).out,
-      /did not finish.*jetstream-backup restore --resolve roll-back --stream ORDERS/,
+      /did not finish[^]*jetstream-backup restore --resolve roll-back --stream ORDERS/,
     );
     await run(0, 'restore', '--resolve', 'roll-back', '--yes');
     assert.deepEqual(await readPayloads(server.url, 'ORDERS'), ['old', 'new']);

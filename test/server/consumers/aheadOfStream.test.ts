@@ -64,7 +64,7 @@ for (const version of [...natsServerVersions, ...intermediateServerVersions]) {
     /** Runs the command that an output suggests, and checks that the skipped messages arrive. */
     async function followAdvice(url: string, out: string): Promise<string> {
       assert.match(out, problem);
-      const command = /run "jetstream-backup (restore .*?)"/.exec(out)?.[1] ?? assert.fail(out);
+      const command = /^ +jetstream-backup (restore .*--consumer .*)/m.exec(out)?.[1] ?? assert.fail(out);
       const repair = await run(0, ...command.split(' '), '--yes');
       assert.deepEqual(await consume(url, 'JOBS', 'worker', 30), range(1, 30));
       await run(0, 'assess', ...prod);
@@ -76,7 +76,7 @@ for (const version of [...natsServerVersions, ...intermediateServerVersions]) {
         const url = await createIncident(retention);
         const { out } = await run(8, 'assess', ...prod);
         assert.match(out, /^JOBS +consumerAhead/m);
-        assert.match(out, /run "(jetstream-backup .*?)"[^]*Move back the consumers.*\n.*\n +\1\n/);
+        assert.match(out, /Move back the consumers.*\n.*\n +jetstream-backup restore /);
         assert.doesNotMatch(await followAdvice(url, out), /To return to the previous position/);
         await createConsumer(url, 'JOBS', 'worker');
       });

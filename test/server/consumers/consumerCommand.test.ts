@@ -67,8 +67,8 @@ describe('restore --consumer', () => {
     const { out, log } = await run(0, 'backup', '--context', 'prod');
     const apply = await run(0, 'apply', '--context', 'prod', '--dry-run');
     const lines = [
-      /Consumer billing of stream ORDERS no longer exists.* run "(.*)"/.exec(out + log)?.[1],
-      /Delivery starts at the stream's first message, sequence 1\. .* run "(.*)"/.exec(apply.out)?.[1],
+      /Consumer billing of stream ORDERS no longer exists[^]*, run:\n {2}(.*)/.exec(out + log)?.[1],
+      /Delivery starts at the stream's first message, sequence 1\. [^]*, run:\n {2}(.*)/.exec(apply.out)?.[1],
     ];
     for (const line of lines) {
       assert.match(line ?? '', /restore \S*prod\/\d{4}-\S* --stream ORDERS --consumer billing .*--context prod$/);

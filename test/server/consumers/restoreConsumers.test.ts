@@ -383,12 +383,13 @@ eachServerTiered('restoring consumers', (server, version) => {
   it('says where delivery starts if a configuration plan or an update creates a consumer', async () => {
     const source = await backUpWorker();
     await deleteConsumer(url, stream, 'worker');
-    const expected = `Delivery starts at the stream's first message, sequence 1. To continue at its position in the backup ${source} instead, run "Restore Consumer…".`;
+    const expected = `Delivery starts at the stream's first message, sequence 1. To continue at its position in the backup ${source}, restore the consumer instead.`;
     const { items } = await planConfiguration(
       { settings: plainSettings(url), source, updateStreams: false },
       createContext(),
     );
     assert.deepEqual(items.at(-1)?.change.warnings, [expected]);
+    assert.deepEqual(items.at(-1)?.change.steps, [{ kind: 'restoreConsumer', stream, consumer: 'worker', source }]);
     const update = await planRestore(
       restoreRequest(plainSettings(url), source, { existing: 'update' }),
       createContext(),

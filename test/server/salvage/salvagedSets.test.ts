@@ -93,7 +93,7 @@ describe('a salvaged set and its store', () => {
       pack(stream, ...readdirSync(stream).sort()),
     ];
     for (const source of sources) {
-      const expected = { code: 'notABackup', message: /store directory.*Run "Salvage Store Directory…"/ };
+      const expected = { code: 'notABackup', message: /store directory.*Salvage it/ };
       await assert.rejects(verify(source), expected, source);
       const request = restoreRequest(plainSettings('nats://nats.invalid:1'), source);
       await assert.rejects(
@@ -103,7 +103,7 @@ describe('a salvaged set and its store', () => {
       );
     }
     const { out, log } = await run(1, 'verify', store);
-    assert.match(out + log, /Run "jetstream-backup salvage"/);
+    assert.match(out + log, /run:\n {2}jetstream-backup salvage \//);
   });
 
   it('still verifies an exported snapshot', async () => {
@@ -125,6 +125,7 @@ describe('a salvaged set and its store', () => {
     withDamagedStream({ version, messages: 100 }, async ({ url, damage }) => {
       await damage(50, 'body');
       const { result } = await runBackup(backupRequest(plainSettings(url), site.newFolder()));
-      assert.match(result.streams[0]?.error?.message ?? '', /before you restart the server.*Salvage Store Directory…/);
+      assert.match(result.streams[0]?.error?.message ?? '', /before you restart the server/);
+      assert.deepEqual(result.streams[0]?.error?.steps, [{ kind: 'salvage' }]);
     }));
 });

@@ -1,7 +1,6 @@
 import { readdir } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { BackupError } from '../../errors';
-import { salvageCommandName } from '../../util/userTerms';
 import { isSetFolderName } from '../layout/layout';
 
 /** Limits of the search, which only improves an error message. */
@@ -13,7 +12,8 @@ export class StoreDirectoryError extends BackupError {
     super(
       'notABackup',
       `${path} contains stream files from the store directory of a server, which must be turned into a backup first. ` +
-        `Run ${salvageCommandName()} on it. Copy it before you start a server on it, because a server can truncate damaged files.`,
+        'Salvage it, and copy it before you start a server on it, because a server can truncate damaged files.',
+      { steps: [{ kind: 'salvage', source: path }] },
     );
   }
 }

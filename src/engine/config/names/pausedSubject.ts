@@ -1,5 +1,4 @@
 import { BackupError } from '../../errors';
-import { resolveCommandName } from '../../util/userTerms';
 
 /**
  * Prefix of the placeholder subject that replaces a stream's subjects before the stream is deleted. The placeholder is
@@ -28,9 +27,12 @@ export function hasPlaceholderSubject({ subjects }: { subjects?: string[] }): bo
  * a placeholder subject.
  */
 export function createPlaceholderSubjectError(stream: string): BackupError {
+  const hint = 'Wait for that operation, or roll it back on the machine that started it.';
   const text =
     `Stream ${stream} does not have its real subjects, because a replace or delete is in progress or was interrupted. ` +
-    `Wait for that operation, or run ${resolveCommandName(stream, 'roll-back')} on the machine that started it. ` +
-    `If its record is lost, set the stream's subjects manually.`;
-  return new BackupError('changedMeanwhile', text);
+    `${hint} If its record is lost, set the stream's subjects manually.`;
+  return new BackupError('changedMeanwhile', text, {
+    hint,
+    steps: [{ kind: 'resolve', stream, resolution: 'roll-back' }],
+  });
 }

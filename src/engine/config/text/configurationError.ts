@@ -1,4 +1,4 @@
-import { BackupError, type ErrorCode } from '../../errors';
+import { BackupError, type ErrorCode, type ErrorDetails } from '../../errors';
 
 /** An error in the contents of a configuration file. */
 export class ConfigurationError extends BackupError {
@@ -11,8 +11,8 @@ export class ConfigurationError extends BackupError {
    * @param file Absolute path of the file.
    * @param text Message text that follows the file name and includes a remedy: `is empty. Remove it.`
    */
-  constructor(code: ErrorCode, file: string, text: string, line?: number) {
-    super(code, `${file}${line === undefined ? '' : `, line ${line},`} ${text}`);
+  constructor(code: ErrorCode, file: string, text: string, line?: number, details?: ErrorDetails) {
+    super(code, `${file}${line === undefined ? '' : `, line ${line},`} ${text}`, details);
     this.line = line;
   }
 }

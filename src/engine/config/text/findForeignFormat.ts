@@ -1,4 +1,3 @@
-import { saveCommandName } from '../../util/userTerms';
 import { ConfigurationError } from './configurationError';
 
 const terraformTypes = 'jetstream_(stream|consumer|kv_bucket|obj_bucket)';
@@ -28,6 +27,6 @@ export function findForeignFormat(text: string, file: string): ConfigurationErro
   if (format === undefined) return undefined;
   const problem =
     `is ${format.description}, but only the JSON format of the JetStream API is read. ` +
-    `Deploy the file, then run ${saveCommandName()} to save the server's configuration in a separate folder.`;
-  return new ConfigurationError('notABackup', file, problem);
+    `Deploy the file, then save the server's configuration in a separate folder.`;
+  return new ConfigurationError('notABackup', file, problem, undefined, { steps: [{ kind: 'saveConfiguration' }] });
 }

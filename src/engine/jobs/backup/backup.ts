@@ -176,8 +176,8 @@ async function withLimitWarnings(
 ): Promise<StreamBackupResult[]> {
   const warnings = await findTemporaryLimitWarnings(request.backupFolder, request.settings.context, streams);
   return backups.map(({ result }) => {
-    const temporaryLimits = result.error === undefined ? warnings.get(result.name) : undefined;
-    return temporaryLimits === undefined ? result : { ...result, temporaryLimits };
+    const warning = result.error === undefined ? warnings.get(result.name) : undefined;
+    return warning === undefined ? result : { ...result, temporaryLimits: warning.text, steps: warning.steps };
   });
 }
 

@@ -1,5 +1,5 @@
-import { damagedStoreAdvice } from '../../archive/bytes/archiveErrors';
-import { BackupError } from '../../errors';
+import { damagedSnapshotError } from '../../archive/bytes/archiveErrors';
+import type { BackupError } from '../../errors';
 import type { ArchiveFormat, ArchiveSummary, ConsumerSnapshot, StreamConfig, StreamState } from '../../model';
 import { countOf } from '../../util/text/countOf';
 import { groupDigits } from '../../util/text/groupDigits';
@@ -109,9 +109,8 @@ function hasLostNoMessages(announced: StreamState, after: StreamState | undefine
 }
 
 function archiveMismatchError(stream: string, detail: string): BackupError {
-  return new BackupError(
+  return damagedSnapshotError(
     'archiveMismatch',
-    `Stream ${stream}: the snapshot does not match the state that the server reported: ${detail}. Back it up again. ` +
-      damagedStoreAdvice,
+    `Stream ${stream}: the snapshot does not match the state that the server reported: ${detail}. Back it up again.`,
   );
 }

@@ -3,7 +3,6 @@ import type { BackupResult, DeletedConsumers, FoundReset } from '../../results/r
 import { countOf } from '../../util/text/countOf';
 import { joinFirstNames } from '../../util/text/joinNames';
 import { isStreamSelected } from '../../util/streamSelection';
-import { consumerRestoreCommandName } from '../../util/userTerms';
 
 const maxListedStreams = 5;
 
@@ -40,8 +39,7 @@ export function describeOtherLosses({
 
 /** Returns the warnings about durable consumers that have disappeared since the previous backup. */
 export function describeDeletedConsumers(deleted: readonly DeletedConsumers[] = []): string[] {
-  const [first] = deleted;
-  if (first === undefined) return [];
+  if (deleted.length === 0) return [];
   const warnings = deleted.slice(0, maxListedStreams).map(({ stream, consumers }) => {
     const names = joinFirstNames(consumers, maxListedStreams);
     return consumers.length === 1
@@ -50,9 +48,7 @@ export function describeDeletedConsumers(deleted: readonly DeletedConsumers[] = 
   });
   if (deleted.length > maxListedStreams)
     warnings.push(`In total, ${countOf(deleted.length, 'stream')} lost consumers.`);
-  return [
-    `${warnings.join(' ')} To restore a consumer from an earlier backup, run ${consumerRestoreCommandName(first.stream, first.consumers[0], first.directory)}.`,
-  ];
+  return [`${warnings.join(' ')} A consumer can be restored from an earlier backup.`];
 }
 
 /** Returns a warning if resets are expected in every stream of a backup. */

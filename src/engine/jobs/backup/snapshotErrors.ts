@@ -1,8 +1,6 @@
-import { damagedStoreAdvice } from '../../archive/bytes/archiveErrors';
 import { BackupError, isDamageCode } from '../../errors';
 import type { StreamInfo } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
-import { salvageCommandName } from '../../util/userTerms';
 
 /**
  * Returns whether a failed snapshot is likely to succeed if retried. Servers up to 2.14 abort a snapshot if the stream
@@ -36,13 +34,4 @@ export async function diagnoseSnapshotError(
   if (after?.created === info.created) return error;
   const text = `Stream ${name} was deleted during the backup, so its incomplete snapshot was discarded.`;
   return new BackupError('streamNotFound', text, { cause: error });
-}
-
-/** Adds the way to save the remaining messages to the last error of a stream whose files may be damaged. */
-export function withSalvageAdvice(error: BackupError): BackupError {
-  if (!error.message.includes(damagedStoreAdvice)) return error;
-  const advice =
-    'Make that copy before you restart the server, which can truncate a damaged block. ' +
-    `To save the intact messages, run ${salvageCommandName()} on the copy.`;
-  return new BackupError(error.code, `${error.message} ${advice}`, { cause: error });
 }

@@ -12,12 +12,7 @@ import type { ListedStream, StreamBackup } from './common/buildBackupManifest';
 import type { Snapshot } from './completeSnapshot';
 import type { DataBackupRun } from './common/dataBackupRun';
 import { retakeUntilNoBlockIsSkipped } from './skippedBlock';
-import {
-  diagnoseSnapshotError,
-  isRetryableSnapshotError,
-  mayRejectSnapshot,
-  withSalvageAdvice,
-} from './snapshotErrors';
+import { diagnoseSnapshotError, isRetryableSnapshotError, mayRejectSnapshot } from './snapshotErrors';
 import { SnapshotWindow, type SnapshotAttempt } from './snapshotWindow';
 
 /** Default timeout between two chunks. A server with a slow disk may need more than 5 s. */
@@ -95,8 +90,7 @@ export class SnapshotTaker {
     } catch (thrown) {
       const error = toBackupError(thrown);
       const problem = describeConsumerProblem(error);
-      if (problem === undefined) throw withSalvageAdvice(error);
-      if (!consumers) throw thrown;
+      if (problem === undefined || !consumers) throw error;
       this.context.log(
         'warning',
         `A consumer of stream ${name} ${problem}. Taking a snapshot without consumers instead.`,

@@ -31,7 +31,8 @@ export async function planRemoval(
   const warnings = await inParallel(live, maxConcurrentApiRequests, async ({ config }): Promise<[string, string[]]> => {
     const intakeWarnings = blocksPublishers ? await planIntakeWarnings(api, config, 'delete') : [];
     const mqttWarnings = removal.kind === 'stream' ? describeMqttDeletion(config.name) : [];
-    return [config.name, [...(operationWarnings.get(config.name) ?? []), ...mqttWarnings, ...intakeWarnings]];
+    const unfinished = (operationWarnings.get(config.name) ?? []).map(({ text }) => text);
+    return [config.name, [...unfinished, ...mqttWarnings, ...intakeWarnings]];
   });
   return { server: identifyServer(api, live), warnings: new Map(warnings) };
 }

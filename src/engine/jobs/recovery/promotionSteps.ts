@@ -1,6 +1,5 @@
 import { serverRules } from '../../nats/api/serverRules';
 import type { GuidedStep, SeenMirror } from '../../results/recoveryResults';
-import { consumerRestoreCommandName } from '../../util/userTerms';
 import { isFullMirror } from './buildObservedStreams';
 import { countOf } from '../../util/text/countOf';
 
@@ -92,7 +91,7 @@ function buildPromoteInPlaceStep({ name, origin, serverVersion }: SeenMirror): G
 function buildConfigurationStep({ origin, originIs }: SeenMirror, as: string): GuidedStep {
   const why =
     `${as} has the mirror's consumers and limits. A consumer that is created from its configuration starts where its deliver policy says, ` +
-    `by default at the first message. If a backup of ${origin} has its position, run ${consumerRestoreCommandName()} first.`;
+    `by default at the first message. If a backup of ${origin} has its position, restore the consumer from that backup first.`;
   if (as !== origin || originIs === 'elsewhere') {
     const locationNote = originIs === 'elsewhere' ? ' in its original location' : '';
     return { text: `Give ${as} the consumers and the limits that ${origin} had${locationNote}.`, why };

@@ -132,19 +132,18 @@ export async function restoreDeletedStream(
     const replaced = { ...buildReplacedReport(deletion, 'replaced'), ...(reusedSequences && { reusedSequences }) };
     return { ...result, consumersInUse, replaced };
   }
-  const { now, nextSteps: rollbackSteps } = await rollBackReplacement(
-    targetAfterDelete,
-    planned,
-    result,
-    deletion,
-    ctx,
-  );
+  const {
+    now,
+    nextSteps: rollbackSteps,
+    steps,
+  } = await rollBackReplacement(targetAfterDelete, planned, result, deletion, ctx);
   const { nextSteps: leftoverSteps = [], ...failure } = result;
   const nextSteps = now === 'putBack' ? rollbackSteps : [...leftoverSteps, ...rollbackSteps];
   return {
     ...failure,
     ...(now === 'putBack' && { leftBehind: 'nothing', consumersInUse }),
     ...(nextSteps.length > 0 && { nextSteps }),
+    ...(steps && { steps }),
     // A lost or damaged stream has no safety backup, so its only copy is the backup that was to be restored.
     replaced: { ...(now === 'onlyInBackup' && { savedIn: plan.source }), ...buildReplacedReport(deletion, now) },
   };

@@ -1,6 +1,6 @@
 import { toPlainError } from '../../errors';
+import type { NextStep } from '../../nextStep';
 import type { ReplacedStream, StreamRestoreResult } from '../../results/runResults';
-import { resolveCommandName } from '../../util/userTerms';
 import type { SafetyBackupRequest } from '../delete/createSafetyBackup';
 import { recreateEmptyStream, rollBackStream, type FailedUpload } from '../delete/rollback';
 import type { SafeDeletion } from '../delete/safeDeletion';
@@ -22,7 +22,7 @@ export async function rollBackReplacement(
   result: StreamRestoreResult,
   deletion: SafeDeletion,
   ctx: OperationContext,
-): Promise<{ now: ReplacedStream['now']; nextSteps: string[] }> {
+): Promise<{ now: ReplacedStream['now']; nextSteps: string[]; steps?: NextStep[] }> {
   const nextSteps: string[] = [];
   const failed: FailedUpload = {
     upload: result.leftBehind === 'nothing' ? undefined : upload,
@@ -49,11 +49,16 @@ export async function rollBackReplacement(
     }
   }
   await deletion.interrupt();
-  if (result.error?.code === 'streamExists')
-    nextSteps.push(
-      `Stop the client that created stream ${name}, then run ${resolveCommandName(name, savedIn === undefined ? 'finish' : 'roll-back', target.safetyFolder)}.`,
-    );
-  return { now: 'onlyInBackup', nextSteps };
+  if (result.error?.code !== 'streamExists') return { now: 'onlyInBackup', nextSteps };
+  const resolution = savedIn === undefined ? 'finish' : 'roll-back';
+  nextSteps.push(
+    `Stop the client that created stream ${name}, then ${savedIn === undefined ? 'finish' : 'roll back'} the operation.`,
+  );
+  return {
+    now: 'onlyInBackup',
+    nextSteps,
+    steps: [{ kind: 'resolve', stream: name, resolution, location: target.safetyFolder }],
+  };
 }
 
 /** Creates an empty stream again after its replacement failed, unless its name is in use. Ends or interrupts `deletion`. */

@@ -1,3 +1,4 @@
+import { stepsFieldOf, type NextStep } from '../../nextStep';
 import type { AccountBackup, BackupResult, StreamBackupResult } from '../../results/runResults';
 import { countOf } from '../../util/text/countOf';
 import { formatBytes } from '../../util/text/formatBytes';
@@ -5,10 +6,12 @@ import { groupBy } from '../../util/groupBy';
 import { joinFirstNames, joinNames } from '../../util/text/joinNames';
 import { describeComparison } from '../backup/describeComparison';
 import { describeDeletedConsumers, describeOtherLosses, describeResets } from '../backup/describeLosses';
-import { describeConsumersAhead } from '../run/consumersAhead';
+import { describeConsumersAhead, listRewindSteps } from '../run/consumersAhead';
 import { describeRolledBackConsumers } from '../run/describeRolledBackConsumers';
 import { createAssessment, toFindings, type Assessment, type Finding } from './assessment';
 import type { RunStatus } from './report';
+
+const maxConsumerSteps = 5;
 
 interface BackupAssessment extends Assessment {
   /** The sentence that opens the summary of a backup that did not succeed. */
@@ -60,11 +63,27 @@ function findLosses(account: AccountResult): Finding[] {
   const { context, resets, expectedResets } = account;
   const accepted = expectedResets && `Accepted the expected data loss of ${joinFirstNames(expectedResets, 5)}.`;
   return [
-    ...toFindings('urgent', describeResets(resets), { kind: 'loss', context, isAboutResets: true }),
+    ...toFindings('urgent', describeResets(resets), {
+      kind: 'loss',
+      context,
+      isAboutResets: true,
+      steps: [{ kind: 'repair' }],
+    }),
     ...toFindings('urgent', describeOtherLosses(account), { kind: 'loss', context }),
-    ...toFindings('warning', describeDeletedConsumers(account.deletedConsumers), { context }),
+    ...toFindings('warning', describeDeletedConsumers(account.deletedConsumers), {
+      context,
+      steps: listConsumerSteps(account),
+    }),
     ...toFindings('note', [accepted], { context }),
   ];
+}
+
+function listConsumerSteps({ deletedConsumers = [] }: AccountResult): NextStep[] {
+  return deletedConsumers
+    .flatMap(({ stream, consumers, directory: source }) =>
+      consumers.map((consumer): NextStep => ({ kind: 'restoreConsumer', stream, consumer, source })),
+    )
+    .slice(0, maxConsumerSteps);
 }
 
 /** Returns whether a stream's backup is complete. A partially saved stream also has an `error`. */
@@ -83,14 +102,19 @@ function findStreamProblems(result: StreamBackupResult): Finding[] {
   return [
     ...(error?.code === 'streamNotFound'
       ? toFindings('error', [`${stream}: the stream does not exist. Check its name and the context.`], fields)
-      : toFindings('error', [error?.message], { ...fields, kind: outcome === 'cancelled' ? 'canceled' : 'failed' })),
-    ...toFindings('urgent', [notRestorable, ...describeConsumersAhead(stream, result.consumersAhead)], fields),
+      : toFindings('error', [error?.message], {
+          ...fields,
+          kind: outcome === 'cancelled' ? 'canceled' : 'failed',
+          ...stepsFieldOf([error]),
+        })),
+    ...toFindings('urgent', [notRestorable], fields),
+    ...toFindings('urgent', describeConsumersAhead(stream, result.consumersAhead), {
+      ...fields,
+      steps: listRewindSteps(stream, result.consumersAhead),
+    }),
     ...toFindings(compared === 'notCompared' ? 'error' : 'warning', [describeComparison(result)], fields),
-    ...toFindings(
-      'warning',
-      [notChecked, result.temporaryLimits, consumers, describeRolledBackConsumers(result)],
-      fields,
-    ),
+    ...toFindings('warning', [result.temporaryLimits], { ...fields, steps: result.steps }),
+    ...toFindings('warning', [notChecked, consumers, describeRolledBackConsumers(result)], fields),
   ];
 }
 

@@ -1,4 +1,5 @@
 import { formatChangedValues } from '../../config/fields/describeField';
+import { stepsFieldOf } from '../../nextStep';
 import type {
   BackupConfigurationResult,
   PlannedChange,
@@ -67,7 +68,7 @@ export function assessApply({ plan, problems, applied, failed, saved }: RestoreC
   );
   const gaps = [...problems.map(({ message }) => message), ...failed.map(({ error }) => error.message), ...altered];
   const findings = [
-    ...toFindings('error', gaps),
+    ...toFindings('error', gaps, stepsFieldOf(problems)),
     ...toFindings('note', [saved && `To undo the updates, apply ${saved}`]),
   ];
   const count = (items: readonly { action: string }[], action: string) =>
@@ -106,7 +107,10 @@ export function assessExport({
     ),
     replaced && `The previous contents of the changed files are in ${replaced}`,
   ];
-  const findings = [...toFindings('error', errors), ...toFindings('note', notes)];
+  const findings = [
+    ...toFindings('error', errors, stepsFieldOf(failed.map(({ error }) => error))),
+    ...toFindings('note', notes),
+  ];
   const totals = `Wrote ${countOf(written.length, 'file')}, ${unchanged.length} unchanged: ${directory}`;
   if (failed.some(({ error }) => error.code === 'cancelled'))
     return createAssessment('cancelled', `The export was canceled. ${totals}`, findings);

@@ -1,4 +1,5 @@
 import { formatChangedValues } from '../../config/fields/describeField';
+import { stepsFieldOf } from '../../nextStep';
 import type { ComparedConfiguration, CompareWithLiveResult, LiveState } from '../../results/configurationResults';
 import { countOf } from '../../util/text/countOf';
 import { createAssessment, toFindings, type Assessment } from './assessment';
@@ -26,7 +27,10 @@ export function assessDrift(
       .map((name) => `${name}: found neither in the files nor on the server.`),
   ];
   const drifted = compared.filter(({ state }) => state !== 'same');
-  const findings = [...toFindings('warning', drifted.flatMap(describeDrift)), ...toFindings('error', gaps)];
+  const findings = [
+    ...toFindings('warning', drifted.flatMap(describeDrift)),
+    ...toFindings('error', gaps, stepsFieldOf(problems)),
+  ];
   if (compared.length === 0) return createAssessment('failed', 'Nothing was compared.', findings);
   const totalText = countOf(compared.length, 'configuration');
   const driftSummary =

@@ -1,4 +1,5 @@
 import { isDamageCode, type ErrorCode, type PlainError } from '../../errors';
+import { collectSteps, stepsFieldOf, type NextStep } from '../../nextStep';
 import type { Difference, ReplacedStream, RestoreResult, StreamRestoreResult } from '../../results/runResults';
 import { countOf } from '../../util/text/countOf';
 import { formatBytes } from '../../util/text/formatBytes';
@@ -51,6 +52,12 @@ function describePlannedStream({
       : `; keeps ${countOf(filtered.kept, 'message')} (${describeMessageFilter(filter)}) and drops ${countOf(filtered.dropped, 'message')}`;
   const takenAt = upload?.source.manifestEntry?.takenAt?.replace(/\.\d+Z$/, 'Z');
   return `  ${action} ${label}: ${contents}${takenAt === undefined ? '' : `, backed up at ${takenAt}`}${dropped}`;
+}
+
+/** Returns the steps that the warnings and the errors of a plan advise. */
+export function stepsOfRestorePlan({ streams, configuration }: RestorePlan): NextStep[] {
+  const changes = configuration?.items.map(({ change }) => change) ?? [];
+  return collectSteps([...streams.flatMap((stream) => [stream, stream.error]), ...changes]);
 }
 
 /** Returns the status that a restore would have if every planned change succeeded. */
@@ -178,7 +185,11 @@ function findStreamProblems(result: StreamRestoreResult, formatPath: (path: stri
     leftBehind !== 'nothing' && actual === undefined ? describeLeftBehind(stream, leftBehind) : undefined;
   const namesStream = error !== undefined && streamCodes.includes(error.code);
   const findings = [
-    ...toFindings('error', [error?.message], { kind: outcome === 'cancelled' ? 'canceled' : 'failed', namesStream }),
+    ...toFindings('error', [error?.message], {
+      kind: outcome === 'cancelled' ? 'canceled' : 'failed',
+      namesStream,
+      ...stepsFieldOf([error]),
+    }),
     ...differences.flatMap((each) => toFindings('error', [`${describeDifference(each)}.`])),
     ...explained.flatMap((each) => toFindings('note', [`${describeDifference(each)}: ${each.because}.`])),
     ...toFindings('note', [
@@ -188,7 +199,8 @@ function findStreamProblems(result: StreamRestoreResult, formatPath: (path: stri
     ...toFindings('error', [notCompared]),
     ...(replaced === undefined ? [] : [findOriginal(stream, replaced, formatPath)]),
     ...toFindings('warning', [replaced?.reusedSequences && describeReusedSequences(stream, replaced.reusedSequences)]),
-    ...toFindings('urgent', [...(replaced?.warnings ?? []), leftover, ...(result.nextSteps ?? [])]),
+    ...toFindings('urgent', [...(replaced?.warnings ?? []), leftover]),
+    ...toFindings('urgent', result.nextSteps, stepsFieldOf([result])),
   ];
   return findings.map((finding) => ({ ...finding, stream }));
 }

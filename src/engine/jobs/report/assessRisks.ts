@@ -1,3 +1,5 @@
+import { createPlaceholderSubjectError } from '../../config/names/pausedSubject';
+import { stepsFieldOf } from '../../nextStep';
 import type { RecoveryReport, RecoveryVerdict, SavedStream, StreamRecovery } from '../../results/recoveryResults';
 import { countOf } from '../../util/text/countOf';
 import { describeReset } from '../recovery/describeResetBackups';
@@ -44,7 +46,8 @@ export function assessRisks(report: RecoveryReport, hasSystemContext = false): A
     const severity = riskOf(stream);
     if (severity === undefined) return [];
     const why = 'verdict' in stream ? stream.why : describeReset(stream.lastVerifiedBackup);
-    return [{ severity, stream: stream.name, text: `${stream.name}: ${why}` }];
+    const pause = 'verdict' in stream && stream.isPaused ? createPlaceholderSubjectError(stream.name) : undefined;
+    return [{ severity, stream: stream.name, text: `${stream.name}: ${why}`, ...stepsFieldOf([pause]) }];
   });
   const needingAction = listStreamsNeedingAction(report);
   const lacksQuorum = report.quorumOfMeta?.held === false;

@@ -1,4 +1,4 @@
-import { collectSteps, type NextStep } from '../../nextStep';
+import { stepsFieldOf, type NextStep } from '../../nextStep';
 import type { RunReport, RunStatus } from './report';
 
 /**
@@ -37,8 +37,7 @@ export type Assessment = Judgement & RunReport;
 export function createAssessment(status: RunStatus, summary: string, findings: Finding[]): Assessment {
   const toLine = ({ kind, stream, namesStream, text }: Finding) =>
     (kind === 'failed' || kind === 'canceled') && !namesStream ? `${stream}: ${text}` : text;
-  const steps = collectSteps(sortBySeverity(findings));
-  return { status, details: findings.map(toLine), summary, findings, ...(steps.length > 0 && { steps }) };
+  return { status, details: findings.map(toLine), summary, findings, ...stepsFieldOf(sortBySeverity(findings)) };
 }
 
 /** Returns one finding for each text that is present. */

@@ -7,9 +7,9 @@ import { configuredStartSequence, isAheadOfStream } from '../../config/fields/co
 import { isUsersDurableConsumer } from '../../config/names/serverOwned';
 import type { ConsumerInfo, StreamInfo } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
+import type { NextStep } from '../../nextStep';
 import type { ConsumerAhead } from '../../results/consumerResults';
 import { countOf } from '../../util/text/countOf';
-import { consumerRewindCommandName } from '../../util/userTerms';
 import { hasResettablePolicy } from './consumerPositioning';
 
 /** Time for a stream's leader to store the messages that a consumer has already read from another replica. */
@@ -64,9 +64,24 @@ export function describeConsumersAhead(stream: string, consumers: readonly Consu
     const advice =
       remedy === 'newConsumer'
         ? 'Switch its application to a new consumer with the deliver policy "all", and only then delete this one.'
-        : `To deliver all of the stream's messages, run ${consumerRewindCommandName(stream, name, remedy === 'startSequence')}.`;
+        : "To deliver all of the stream's messages, move the consumer back.";
     return `${problem} ${advice}`;
   });
   const rest = consumers.length - described.length;
   return rest === 0 ? described : [...described, `The same applies to ${countOf(rest, 'more consumer')} of ${stream}.`];
+}
+
+/** Returns the steps that move consumers that are ahead of a stream back to its first message. */
+export function listRewindSteps(stream: string, consumers: readonly ConsumerAhead[] = []): NextStep[] {
+  return consumers
+    .slice(0, maxDescribedConsumers)
+    .filter(({ remedy }) => remedy !== 'newConsumer')
+    .map(({ name: consumer, remedy }) => ({
+      kind: 'restoreConsumer',
+      stream,
+      consumer,
+      until: '0',
+      needsStartSequence: remedy === 'startSequence',
+      goal: `move consumer ${consumer} of ${stream} back`,
+    }));
 }

@@ -1,5 +1,6 @@
 import { isOnFullDisk } from '../../disk/freeSpace';
 import { toPlainError, type PlainError } from '../../errors';
+import { stepsFieldOf } from '../../nextStep';
 import { traitsOf } from '../../storage/traits';
 import { findOperationWarnings } from '../operations/record/operationWarnings';
 import { reportError, type RunReport } from '../report/report';
@@ -21,11 +22,8 @@ export async function checkStatus(
 ): Promise<StatusOutcome> {
   const outcome: StatusOutcome = await readStatus(request, signal)
     .then(addDiskState)
-    .then((status) => addOperations(status, request))
-    .then(
-      (result) => ({ ...reportStatus(result), result }),
-      (error: unknown) => ({ ...reportError(error), error: toPlainError(error) }),
-    );
+    .then((status) => reportWithOperations(status, request))
+    .catch((error: unknown) => ({ ...reportError(error), error: toPlainError(error) }));
   if (request.metricsFile === undefined) return outcome;
   const result = 'result' in outcome ? outcome.result : undefined;
   return await writeStatusMetrics(request.metricsFile, request.context, outcome.status, result).then(
@@ -39,7 +37,12 @@ async function addDiskState(status: BackupStatus): Promise<BackupStatus> {
   return isDiskFull ? { ...status, isDiskFull } : status;
 }
 
-async function addOperations(status: BackupStatus, { location, context }: StatusRequest): Promise<BackupStatus> {
-  const warnings = await findOperationWarnings(location, context);
-  return { ...status, notes: [...status.notes, ...[...warnings.values()].flat()] };
+async function reportWithOperations(
+  status: BackupStatus,
+  { location, context }: StatusRequest,
+): Promise<StatusOutcome> {
+  const warnings = [...(await findOperationWarnings(location, context)).values()].flat();
+  const result = { ...status, notes: [...status.notes, ...warnings.map(({ text }) => text)] };
+  const report = reportStatus(result);
+  return { ...report, ...stepsFieldOf([...warnings, report]), result };
 }

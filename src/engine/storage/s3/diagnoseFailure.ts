@@ -1,6 +1,6 @@
-import { BackupError, isBackupError, messageOf } from '../../errors';
+import { BackupError, isBackupError, messageOf, toPlainError } from '../../errors';
 import { escapeInvisible } from '../../util/text/escapeInvisible';
-import { isStorageFailure, quotaCause } from '../storage';
+import { isStorageFailure } from '../storage';
 import { StallError } from './httpTransport';
 
 /** The verb for each request in an error message, by the name of the permission that it needs. */
@@ -24,6 +24,7 @@ interface Diagnosis {
    */
   recovery: 'retry' | 'reconnect' | 'renew' | 'trust' | 'none';
   isDenied?: boolean;
+  isOverQuota?: true;
   /** The cause and the next step. */
   text: string;
   /** The bucket's region, if the request went to another one. */
@@ -126,7 +127,8 @@ function diagnoseFeature(text: string, status: number, action: S3Action, reply: 
   if (status === 429 || (status >= 500 && status !== 501)) return undefined;
   if (quotaPattern.test(text)) {
     return {
-      ...permanent(`${quotaCause} (${reply}). Prune backups, or raise the quota.`),
+      ...permanent(`the bucket's quota is exceeded (${reply}). Prune backups, or raise the quota.`),
+      isOverQuota: true,
       isDenied: true,
     };
   }
@@ -184,11 +186,12 @@ function diagnoseTransport(error: unknown, { code = '' }: Failure, hasReply: boo
 /** Converts the last error of a request to one that names the address, the service, the cause and the next step. */
 export function toStorageError(error: unknown, action: S3Action, path: string, service?: string): BackupError {
   if (isBackupError(error) && !isStorageFailure(error)) return error;
-  const { isDenied = false, text } = diagnoseFailure(error, action);
+  const { isDenied = false, isOverQuota, text } = diagnoseFailure(error, action);
   const code = isBackupError(error) ? error.code : isDenied ? 'storageDenied' : 'storageUnavailable';
   return new BackupError(
     code,
     `Could not ${verbs[action]} ${path}${service === undefined ? '' : ` at ${service}`}: ${text}`,
+    isBackupError(error) ? toPlainError(error) : { ...(isOverQuota && { isOverQuota }) },
   );
 }
 

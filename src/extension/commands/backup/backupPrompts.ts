@@ -1,5 +1,5 @@
 import { commands, Uri, workspace } from 'vscode';
-import { BackupError, type BackupRequest, type BackupResult } from '../../../engine';
+import { assessBackup, BackupError, type BackupRequest, type BackupResult } from '../../../engine';
 import { traitsOf } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { Transfers } from '../../services/runs/transfers';
@@ -7,7 +7,7 @@ import { describeFoundLoss } from '../../ui/dataLoss';
 import { chooseFolder, showWorkspaceFolderPick } from '../../ui/questions/dialogs';
 import { t } from '../../ui/l10n';
 import { withoutHiddenLosses } from '../../services/disposableContexts';
-import { createDataLossActions, createRemedyActions, type Notifier } from '../../ui/notify';
+import { createDataLossActions, createStepActions, type Notifier } from '../../ui/notify';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { SelectedContext, Selection } from '../options/selection';
 import type { ContextRequest } from '../../services/runs/contextRequest';
@@ -185,7 +185,9 @@ export class BackupPrompts {
     const { directory } = result;
     const title = traitsOf(directory ?? '').isOnDisk ? t('Open Folder') : t('Show in Backups');
     const openActions = directory === undefined ? [] : [{ title, run: () => this.reveal(directory) }];
-    const remedies = createRemedyActions([...result.streams, ...(result.accounts ?? [])]);
+    // A data loss has its own buttons.
+    const findings = assessBackup(result).findings.filter(({ isAboutResets }) => !isAboutResets);
+    const remedies = createStepActions([...result.streams, ...(result.accounts ?? []), ...findings], context);
     const isEncrypted = await this.areArchivesEncrypted(result);
     const summary = summarizeBackup(result, (path) => workspace.asRelativePath(path), isEncrypted);
     const [loss, ...otherLosses] = [{ ...result, context }, ...(result.accounts ?? [])].filter(

@@ -68,14 +68,14 @@ export class ConsumerPrompts {
   }
 
   /** A row of the Backups view names the consumer and its position, so only the server is left to choose. */
-  private async chooseForBackup({ sources, consumer }: Selection): Promise<ConsumerChoice | undefined> {
+  private async chooseForBackup({ sources, contexts, consumer }: Selection): Promise<ConsumerChoice | undefined> {
     const [{ source = '', streams = [] } = {}] = sources;
     const stream = streams[0]?.name;
     if (stream === undefined || consumer === undefined)
       throw new BackupError('invalidOption', t('Select one consumer to restore.'));
     const origin = (await identifySource(source)).set?.context;
     const context = await this.contexts.chooseContextToConnect(
-      undefined,
+      contexts[0]?.context,
       t('Restore Consumer'),
       t('Restore it in which context?'),
       origin,

@@ -3,7 +3,7 @@ import type { Connections } from '../../services/contexts/connections';
 import type { BackupDestinations } from '../../services/runs/undoFolders';
 import { runPromptSteps, pickOne, type TextStep } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
-import { createCommandAction, createRemedyActions, type Notifier } from '../../ui/notify';
+import { createCommandAction, createStepActions, type Notifier } from '../../ui/notify';
 import { createTypedConfirmationSteps } from '../../ui/questions/typedName';
 import type { WritePrompts } from '../contexts/writePrompts';
 import { listPlanWarnings, titleOfRemoval, describePendingRemoval, summarizeRemoval } from './removalTexts';
@@ -53,7 +53,11 @@ export class DeletePrompts {
     const source = result.streams.find(({ savedIn }) => savedIn !== undefined)?.savedIn;
     const showBackup =
       source === undefined ? [] : [createCommandAction(t('Show Safety Backup'), 'openBackupFolder', { source })];
-    this.notifier.report(summarizeRemoval(removal, result), ...createRemedyActions(result.streams), ...showBackup);
+    this.notifier.report(
+      summarizeRemoval(removal, result),
+      ...createStepActions(result.streams, context),
+      ...showBackup,
+    );
     return result.streams.some(({ outcome }) => outcome === 'removed');
   }
 }

@@ -44,6 +44,8 @@ export interface Selection {
   readonly hasConsumers?: true;
   /** Name of the server that the clicked tree item represents. */
   readonly server?: string;
+  /** The action that the review of a restore preselects for existing streams. */
+  readonly restoreAction?: NonNullable<CommandTarget['restoreAction']>;
   /** Absolute local paths of the selected items, without duplicates. */
   readonly paths: readonly string[];
   /** URI of a plan document. */
@@ -99,6 +101,7 @@ export function parseSelection(args: readonly unknown[]): Selection {
     ...(consumer === undefined ? {} : { consumer }),
     ...(targets.some((each) => each.consumer !== undefined) ? { hasConsumers: true } : {}),
     ...(target.server === undefined ? {} : { server: target.server }),
+    ...(target.restoreAction === undefined ? {} : { restoreAction: target.restoreAction }),
     ...(target.plan === undefined ? {} : { plan: target.plan }),
     ...(target.draft === undefined ? {} : { draft: target.draft }),
     ...(target.messages === undefined ? {} : { messages: target.messages }),

@@ -7,7 +7,7 @@ import type { Runner } from '../../services/runs/runner';
 import type { Settings } from '../../services/settings';
 import { summarizeJudgement } from '../../ui/describeFindings';
 import { countOf } from '../../ui/format';
-import { createRemedyActions, type Notifier } from '../../ui/notify';
+import { createStepActions, type Notifier } from '../../ui/notify';
 import type { RestoreSource } from './restoreSource';
 
 export interface ExtractionServices {
@@ -56,6 +56,6 @@ function reportExtractedStreams(
     names.length > 1 ? successMessages.several(countOf(names.length, 'stream')) : first && successMessages.one(first);
   const summary = summarizeJudgement(assessExtraction(streams), success);
   const cause = streams.find(({ outcome }) => outcome === 'failed')?.error;
-  if (success) notifier.report(summary, ...createRemedyActions(streams));
+  if (success) notifier.report(summary, ...createStepActions(streams));
   else if (cause !== undefined) notifier.error(commandName, new BackupError(cause.code, summary.text));
 }

@@ -14,7 +14,7 @@ import type { ResultPages } from '../../services/documents/resultPages';
 import type { Transfers } from '../../services/runs/transfers';
 import { countOf, formatStreamNameOrCount, joinNames, joinWithAnd } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import { createRemedyActions, type Notifier } from '../../ui/notify';
+import { createStepActions, type Notifier } from '../../ui/notify';
 import { runPromptSteps } from '../../ui/questions/ask';
 import { createTypedConfirmationSteps } from '../../ui/questions/typedName';
 import type { ContextPrompts } from '../contexts/contextPrompts';
@@ -156,7 +156,7 @@ export class RestorePrompts {
     const showResultActions =
       page === undefined ? [] : [{ title: t('Show Result'), run: async () => this.pages.show(await page) }];
     const summary = summarizeRestore(context, result, (path) => workspace.asRelativePath(path));
-    this.notifier.report(summary, ...createRemedyActions(result.streams), ...showResultActions);
+    this.notifier.report(summary, ...createStepActions(result.streams, context), ...showResultActions);
     // The outcome of the restore has already been reported, even if the result document fails to open.
     await page?.catch((error: unknown) => this.notifier.error(t('showing the result of a restore'), error));
   }

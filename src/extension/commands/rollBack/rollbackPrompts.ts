@@ -16,7 +16,7 @@ import type { Transfers } from '../../services/runs/transfers';
 import { buildHeadline } from '../../ui/describeFindings';
 import { countOf, describeTimestamp } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import { createCommandAction, createRemedyActions, type Notifier } from '../../ui/notify';
+import { createCommandAction, createStepActions, type Notifier } from '../../ui/notify';
 import { confirm, pickOne, runPromptSteps } from '../../ui/questions/ask';
 import { withBackNavigation } from '../../ui/questions/backNavigation';
 import { createTypedConfirmationStep } from '../../ui/questions/typedName';
@@ -167,7 +167,7 @@ export class RollbackPrompts {
           );
     const message = { ...summary, headline: buildHeadline(assessment, outcome) };
     if (summary.needsAttention || explained.length > 0)
-      notifier.warn(message, ...createRemedyActions(result.streams), ...undo);
+      notifier.warn(message, ...createStepActions(result.streams, context), ...undo);
     else notifier.info(message, ...undo);
   }
 }

@@ -8,7 +8,7 @@ import { confirm, pickMany, type Choice } from '../../ui/questions/ask';
 import { describeStoredSize } from '../../ui/texts/describeSource';
 import { countOf, describeAge, describeTime, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import { createRemedyActions, type Notifier } from '../../ui/notify';
+import { createStepActions, type Notifier } from '../../ui/notify';
 import { withWaitingIndicator } from '../../ui/progress';
 import { describeReleasedStreams } from '../../ui/texts/releasedStreams';
 import { readToken } from '../options/backupOptions';
@@ -95,7 +95,7 @@ export function createPruneBackupsCommand(
         confirmPermanentDeletionOnce,
       );
       const summary = summarizePrune(result, chosen);
-      if (summary !== undefined) notifier.report(summary, ...createRemedyActions(result.sets));
+      if (summary !== undefined) notifier.report(summary, ...createStepActions(result.sets));
     },
   };
 }

@@ -68,7 +68,10 @@ export function findLocation(path: string): RemoteLocation | undefined {
 export function resolveRemotePath(address: string, option: string): string {
   const path = resolvePath(address);
   if (findLocation(path) !== undefined) return path;
-  throw new BackupError('invalidOption', describeUnknownLocation(path), { option });
+  throw new BackupError('invalidOption', describeUnknownLocation(path), {
+    option,
+    steps: [{ kind: 'addBackupLocation' }],
+  });
 }
 
 export function describeUnknownLocation(path: string): string {

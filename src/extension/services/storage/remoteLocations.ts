@@ -132,7 +132,8 @@ function toS3Settings(location: RemoteLocation, credentials: S3Credentials | und
 /** @throws BackupError `storageDenied`, which the engine never mistakes for a missing file or for damage. */
 function requireLocation(path: string): RemoteLocation {
   const location = findLocation(path);
-  if (location === undefined) throw new BackupError('storageDenied', describeUnknownLocation(path));
+  if (location === undefined)
+    throw new BackupError('storageDenied', describeUnknownLocation(path), { steps: [{ kind: 'addBackupLocation' }] });
   return location;
 }
 

@@ -132,7 +132,7 @@ eachServerTiered('handwritten configuration files', (server) => {
   it('are reported by drift and export if one is a NACK resource', async () => {
     write({ 'orders.json': orders, 'returns.yaml': 'apiVersion: jetstream.nats.io/v1beta2\nkind: Stream\n' });
     await apply('nats/orders.json');
-    assert.match(await run(3, 'drift', 'nats'), /returns\.yaml is .*NACK.*"jetstream-backup export"/);
+    assert.match(await run(3, 'drift', 'nats'), /returns\.yaml is .*NACK[^]*jetstream-backup export '<FOLDER>'/);
     assert.match(await run(0, 'export', 'nats'), /returns\.yaml is .*NACK/);
   });
 });

@@ -100,8 +100,10 @@ describe('an unfinished replace', () => {
         const { out } = await (command === 'assess'
           ? tool.run(exitCodes.degraded, command, '--server', url, ...location())
           : tool.run(0, command, ...location()));
-        const words = /"jetstream-backup (restore --resolve roll-back .*?) <CONNECTION OPTIONS>"/.exec(out)?.[1];
-        await tool.run(0, ...(words ?? assert.fail(out)).replaceAll("'", '').split(' '), '--server', url, '--yes');
+        const words = /jetstream-backup (restore --resolve roll-back .*)/
+          .exec(out)?.[1]
+          ?.replace('<CONNECTION OPTIONS>', `--server ${url}`);
+        await tool.run(0, ...(words ?? assert.fail(out)).replaceAll("'", '').split(' '), '--yes');
         assert.equal(await publish(url, 'next'), 3);
       }));
   }

@@ -54,7 +54,7 @@ describe('configuration files as users save them', () => {
     it(`names the format ${format} for ${name}, in a folder or alone`, async () => {
       write('f/ok.json', stream('OK'));
       write(`f/${name}`, content);
-      const expected = new RegExp(` is a .*${format}.* run "Save Configuration…"`);
+      const expected = new RegExp(` is a .*${format}.* save the server's configuration`);
       assert.match((await read()).problems.get(name) ?? '', expected);
       assert.match((await read(temp('f', name))).problems.get('') ?? '', expected);
     });

@@ -19,6 +19,7 @@ describe('a notification', () => {
       condenseError('Could not read A. The disk is full. Nothing was changed. Free some space.'),
       'Could not read A (the disk is full). Free some space.',
     );
+    assert.equal(condenseError('A failed. It is paused. Wait. Or not.', 'Wait.'), 'A failed (it is paused). Wait.');
     assert.equal(condenseError('A failed. Try again.'), 'A failed. Try again.');
   });
 

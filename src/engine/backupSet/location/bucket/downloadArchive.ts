@@ -4,7 +4,7 @@ import { readFileIdentity, type FileIdentity } from '../../../disk/archiveFile';
 import { readFreeDiskBytes } from '../../../disk/freeSpace';
 import { createTemporaryFile, type TemporaryEntry } from '../../../disk/temporary/temporaryFolder';
 import { temporaryFolderVariable } from '../../../disk/temporaryPath';
-import { BackupError, toBackupError } from '../../../errors';
+import { BackupError, toBackupError, toPlainError } from '../../../errors';
 import type { ArchiveSummary, JsonObject, StreamConfig } from '../../../model';
 import { parentOf } from '../../../storage/address';
 import type { FileTransferOptions, TransferredFile } from '../../../storage/storage';
@@ -82,5 +82,9 @@ async function classifyFailure({ path, sha256 }: RemoteFile, error: BackupError)
 export function withAddress(error: BackupError, copyPath: string, address: string): BackupError {
   if (!error.message.includes(copyPath)) return error;
   const message = error.message.replaceAll(copyPath, () => address);
-  return new BackupError(error.code, message, error);
+  return new BackupError(error.code, message, {
+    ...toPlainError(error),
+    cause: error.cause,
+    path: error.path?.replace(copyPath, () => address) ?? address,
+  });
 }

@@ -9,8 +9,8 @@ import {
 import { skipUnlessCanceled } from '../../../errors';
 import type { JsonObject, StreamInfo } from '../../../model';
 import { bigintOf, textOf } from '../../../nats/api/replies';
+import { stepsFieldOf, type Advice } from '../../../nextStep';
 import { isWithin } from '../../../storage/address';
-import { consumerRestoreCommandName } from '../../../util/userTerms';
 import type { PlannedConfiguration } from './plan';
 
 /** Adds to each consumer that is created on a stream with messages where its delivery starts, and which backup has its position. */
@@ -36,21 +36,29 @@ export class ConsumerStarts {
           ? await this.describe(item, change.consumer)
           : undefined;
       annotated.push(
-        warning === undefined ? item : { ...item, change: { ...change, warnings: [...change.warnings, warning] } },
+        warning === undefined
+          ? item
+          : {
+              ...item,
+              change: { ...change, warnings: [...change.warnings, warning.text], ...stepsFieldOf([warning]) },
+            },
       );
     }
     return annotated;
   }
 
-  private async describe(item: PlannedConfiguration, consumer: string): Promise<string | undefined> {
+  private async describe(item: PlannedConfiguration, consumer: string): Promise<Advice | undefined> {
     const info = this.streams.get(item.change.stream);
     if (info === undefined || info.state.messages === 0) return undefined;
     const start = `Delivery starts ${describeStart(item.wanted, info)}.`;
     // A work queue has only the messages that are still to be processed.
-    if (info.config.retention === 'workqueue') return start;
+    if (info.config.retention === 'workqueue') return { text: start };
     const backup = await this.findPosition(item, consumer).catch(skipUnlessCanceled);
-    if (backup === undefined) return start;
-    return `${start} To continue at its position in the backup ${backup} instead, run ${consumerRestoreCommandName(item.change.stream, consumer, backup)}.`;
+    if (backup === undefined) return { text: start };
+    return {
+      text: `${start} To continue at its position in the backup ${backup}, restore the consumer instead.`,
+      steps: [{ kind: 'restoreConsumer', stream: item.change.stream, consumer, source: backup }],
+    };
   }
 
   /** Returns the backup that has a consumer's position: the source of its configuration, or else the latest such backup. */

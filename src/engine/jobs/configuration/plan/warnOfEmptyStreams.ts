@@ -3,7 +3,7 @@ import { ManifestCache } from '../../../backupSet/manifest/manifestCache';
 import { selectBackup, type Catalog } from '../../../catalog/catalog';
 import type { KnownBackups } from '../../../catalog/queries/findConsumerBackups';
 import { skipUnlessCanceled } from '../../../errors';
-import { restoreCommandName } from '../../../util/userTerms';
+import type { NextStep } from '../../../nextStep';
 import { createsEmptyStream, type PlannedConfiguration } from './plan';
 
 /**
@@ -34,8 +34,12 @@ export async function warnOfEmptyStreams(
   return items.map((item) => {
     const backup = createsEmptyStream(item) ? findBackup(item) : undefined;
     if (backup === undefined) return item;
-    const warning = `The stream will be empty, but a backup has its messages. To get them back, run ${restoreCommandName()} instead, with the backup ${backup}`;
-    return { ...item, change: { ...item.change, warnings: [...item.change.warnings, warning] } };
+    const warning = `The stream will be empty, but a backup has its messages. To get them back, restore the stream instead, from the backup ${backup}`;
+    // The step must also work after the plan has created the empty stream.
+    const steps: NextStep[] = [
+      { kind: 'restore', source: backup, streams: [item.change.stream], existing: 'replace-empty' },
+    ];
+    return { ...item, change: { ...item.change, warnings: [...item.change.warnings, warning], steps } };
   });
 }
 

@@ -1,7 +1,7 @@
 import { describeTemporaryValues } from '../../../config/fields/temporaryValue';
 import type { StreamInfo } from '../../../model';
+import type { Advice } from '../../../nextStep';
 import { traitsOf } from '../../../storage/traits';
-import { resolveCommandName } from '../../../util/userTerms';
 import { resolutionsOf } from './resolutionsOf';
 import { findInterruptedUploads, findOperations, type UnfinishedOperation } from './findOperations';
 
@@ -15,23 +15,31 @@ const operationNouns = { replace: 'replacement', delete: 'deletion', restore: 'r
 export async function findOperationWarnings(
   location: string | undefined,
   context: string,
-): Promise<Map<string, string[]>> {
-  const warnings = new Map<string, string[]>();
+): Promise<Map<string, Advice[]>> {
+  const warnings = new Map<string, Advice[]>();
   if (location === undefined || !traitsOf(location).isOnDisk) return warnings;
   for (const operation of (await findOperations(location)).operations) {
     if (operation.context !== context) continue;
-    const advice = operation.isRunning ? 'Wait for it to finish.' : describeResolutions(operation, location);
     const { stream } = operation;
-    warnings.set(stream, [...(warnings.get(stream) ?? []), `${describeOperation(operation)} ${advice}`]);
+    warnings.set(stream, [...(warnings.get(stream) ?? []), adviseOn(operation, location)]);
   }
   return warnings;
 }
 
-function describeResolutions(operation: UnfinishedOperation, location: string): string {
-  const [first, other] = resolutionsOf(operation);
-  if (first === 'finish') return `To finish it, run ${resolveCommandName(operation.stream, 'finish', location)}.`;
-  const alternative = other === undefined ? '' : ' To complete it instead, choose "finish" in that command.';
-  return `To roll it back, run ${resolveCommandName(operation.stream, 'roll-back', location)}.${alternative}`;
+function adviseOn(operation: UnfinishedOperation, location: string): Advice {
+  const description = describeOperation(operation);
+  if (operation.isRunning) return { text: `${description} Wait for it to finish.` };
+  const resolutions = resolutionsOf(operation).map((each) => (each === 'finish' ? each : 'roll-back'));
+  const advice =
+    resolutions.length > 1
+      ? 'Roll it back or finish it.'
+      : resolutions[0] === 'finish'
+        ? 'Finish it.'
+        : 'Roll it back.';
+  return {
+    text: `${description} ${advice}`,
+    steps: resolutions.map((resolution) => ({ kind: 'resolve', stream: operation.stream, resolution, location })),
+  };
 }
 
 /** Returns a backup's warnings about the streams that still have the temporary limits of an upload, by name. Never throws. */
@@ -39,15 +47,18 @@ export async function findTemporaryLimitWarnings(
   location: string,
   context: string,
   streams: readonly StreamInfo[],
-): Promise<Map<string, string>> {
-  const warnings = new Map<string, string>();
+): Promise<Map<string, Required<Advice>>> {
+  const warnings = new Map<string, Required<Advice>>();
   if (!traitsOf(location).isOnDisk) return warnings;
   for (const { stream, limits = [] } of await findInterruptedUploads(location, context)) {
     const live = streams.find(({ config }) => config.name === stream);
     const saved = limits.filter(({ field, relaxed }) => live?.config[field] === relaxed);
     if (saved.length === 0) continue;
     const problem = `The backup of stream ${stream} has ${describeTemporaryValues(saved)}, because a restore of that stream did not finish.`;
-    warnings.set(stream, `${problem} Run ${resolveCommandName(stream, 'finish', location)}, then back it up again.`);
+    warnings.set(stream, {
+      text: `${problem} Finish that restore, then back it up again.`,
+      steps: [{ kind: 'resolve', stream, resolution: 'finish', location }],
+    });
   }
   return warnings;
 }

@@ -6,6 +6,7 @@ import { originStreamNamesOf, sortOriginsFirst } from '../../../config/names/ori
 import { connectServer } from '../../../nats/connection/connect';
 import { assertOwnAccount } from '../../../nats/api/importedApi';
 import { JetStreamApi, maxConcurrentApiRequests } from '../../../nats/api/jetstreamApi';
+import { stepsFieldOf } from '../../../nextStep';
 import { inParallel } from '../../../util/async/inParallel';
 import { mapYielding, EventLoopYielder } from '../../../util/async/eventLoopYielder';
 import { toStreamState } from '../../../nats/api/replies';
@@ -206,8 +207,15 @@ async function withOperationWarnings(
 ): Promise<PlannedStream[]> {
   const found = await findOperationWarnings(safetyFolder, settings.context);
   return streams.map((stream) => {
-    const unfinished = found.get(stream.name);
-    return unfinished === undefined ? stream : { ...stream, unfinished, warnings: [...unfinished, ...stream.warnings] };
+    const advice = found.get(stream.name);
+    if (advice === undefined) return stream;
+    const unfinished = advice.map(({ text }) => text);
+    return {
+      ...stream,
+      unfinished,
+      ...stepsFieldOf([stream, ...advice]),
+      warnings: [...unfinished, ...stream.warnings],
+    };
   });
 }
 

@@ -11,6 +11,7 @@ import type {
   StreamConfig,
   StreamState,
 } from '../../../model';
+import type { NextStep } from '../../../nextStep';
 import type { StreamFingerprint } from '../../delete/intake/streamFingerprint';
 import type { StreamFigures, StreamRestoreResult } from '../../../results/runResults';
 import type { ConfigurationPlan } from '../../configuration/plan/plan';
@@ -148,6 +149,8 @@ export interface PlannedStream {
   warnings: string[];
   /** The entries of `warnings` that report an unfinished replace or delete. They apply regardless of the action. */
   unfinished?: string[];
+  /** The actions that `warnings` advise before the restore, or instead of it. */
+  steps?: NextStep[];
   /** The entries of `warnings` that require an action from the user after the restore. */
   nextSteps?: string[];
   /** Sourcing consumers of the backup that no stream will use again. They are deleted after the restore. */

@@ -3,8 +3,8 @@ import { firstUnacknowledgedSequence, resumeAfterSequence } from '../../../confi
 import { withoutServerMetadata } from '../../../config/text/canonicalJson';
 import { messageOf, toBackupError } from '../../../errors';
 import type { ConsumerConfig, ConsumerSnapshot, StreamConfig } from '../../../model';
+import type { Advice } from '../../../nextStep';
 import { neverAborted } from '../../../util/async/abort';
-import { consumerRestoreCommandName } from '../../../util/userTerms';
 import { canReleaseConsumers, releaseConsumer, withHold, withStart } from '../../run/consumerPositioning';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { chooseRecreationStrategy, type RecreationStrategy } from '../plan/effects/consumerRecreation';
@@ -21,9 +21,9 @@ export async function recreateConsumers(
   api: JetStreamApi,
   stream: StreamConfig,
   missing: readonly ConsumerSnapshot[],
-): Promise<string[]> {
+): Promise<Advice[]> {
   if (missing.length === 0) return [];
-  const notes: string[] = [];
+  const notes: Advice[] = [];
   const consumersToReset: ConsumerSnapshot[] = [];
   // The permissions that earlier releases documented for a restore do not include resuming a consumer.
   const canHold = api.rules.supportsConsumerReset && (await canReleaseConsumers(api, stream.name));
@@ -44,12 +44,11 @@ export async function recreateConsumers(
     try {
       const resumeText = await create(consumer, strategy);
       if (strategy === 'move') consumersToReset.push(consumer);
-      notes.push(`${notePrefix} and was recreated. It resumes ${resumeText}.`);
+      notes.push({ text: `${notePrefix} and was recreated. It resumes ${resumeText}.` });
     } catch (error) {
       const mayBeOnHold = strategy === 'move' && canHold && toBackupError(error).serverCode === undefined;
-      notes.push(
-        `${notePrefix} and could not be created: ${messageOf(error)}${mayBeOnHold ? ` ${holdAdvice(stream, consumer)}` : ''}`,
-      );
+      const text = `${notePrefix} and could not be created: ${messageOf(error)}`;
+      notes.push(mayBeOnHold ? withHoldAdvice(text, stream, consumer) : { text });
     }
   }
   for (const consumer of consumersToReset) {
@@ -60,24 +59,26 @@ export async function recreateConsumers(
       const seq = resumeSequenceOf(consumer, 'move', state.lastSeq);
       if (seq > state.firstSeq) await api.resetConsumer(stream.name, consumer.name, seq);
     } catch (error) {
-      notes.push(
-        `Consumer ${consumer.name} of ${stream.name} could not be repositioned and starts at the first message: ${messageOf(error)}`,
-      );
+      notes.push({
+        text: `Consumer ${consumer.name} of ${stream.name} could not be repositioned and starts at the first message: ${messageOf(error)}`,
+      });
     }
     try {
       const release = () => releaseConsumer(api, stream.name, consumer.name, consumer.config);
       if (canHold) await retryRequest(api.connection, `Resuming consumer ${consumer.name}`, neverAborted, release);
     } catch (error) {
-      notes.push(
-        `Consumer ${consumer.name} of ${stream.name} could not be resumed: ${messageOf(error)} ${holdAdvice(stream, consumer)}`,
-      );
+      const text = `Consumer ${consumer.name} of ${stream.name} could not be resumed: ${messageOf(error)}`;
+      notes.push(withHoldAdvice(text, stream, consumer));
     }
   }
   return notes;
 }
 
-function holdAdvice(stream: StreamConfig, consumer: ConsumerSnapshot): string {
-  return `It may exist, but be paused. To finish its restore, run ${consumerRestoreCommandName(stream.name, consumer.name)}.`;
+function withHoldAdvice(problem: string, stream: StreamConfig, consumer: ConsumerSnapshot): Advice {
+  return {
+    text: `${problem} It may exist, but be paused. Restore the consumer again to resume it.`,
+    steps: [{ kind: 'restoreConsumer', stream: stream.name, consumer: consumer.name }],
+  };
 }
 
 /** Returns the configuration to create a consumer with, and a description of where it resumes. */

@@ -1,6 +1,7 @@
 import { toBackupError, type PlainError } from '../../../errors';
 import type { StreamState } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { stepsFieldOf, type Advice } from '../../../nextStep';
 import type { Compared, StreamFigures, StreamRestoreResult } from '../../../results/runResults';
 import { countOf } from '../../../util/text/countOf';
 import type { OperationContext } from '../../run/operationContext';
@@ -61,11 +62,13 @@ export class RestoreFinisher {
       recreateConsumers(this.api, upload.config, upload.source.missingConsumers),
     );
     // The consumers may need a relaxed `max_consumers`, and the limits are set back even if creating them fails.
-    await recreating.catch(() => undefined);
-    const unreset = await temporary.reset(this.api, this.cleanupSignal);
+    const notes = await recreating.catch(() => []);
+    const unreset = withAdvice(await temporary.reset(this.api, this.cleanupSignal), notes);
     try {
-      const notes = await recreating;
-      for (const text of notes) this.ctx.emit({ kind: 'message', level: 'warning', text });
+      await recreating;
+      // The other notes are logged with the next steps of the result.
+      for (const { text, steps } of notes)
+        if (steps === undefined) this.ctx.emit({ kind: 'message', level: 'warning', text });
       const expired = await withRetries(`Reading stream ${name}`, () =>
         awaitExpiry(this.api, upload, Date.now() + reply.clockAhead),
       );
@@ -127,6 +130,16 @@ export class RestoreFinisher {
     const text = `Stream ${stream} was restored, but not compared with the backup. ${reason}`;
     this.ctx.emit({ kind: 'message', level: 'warning', text });
   }
+}
+
+/** Adds the notes that need an action to a result's next steps. */
+function withAdvice<T extends Pick<StreamRestoreResult, 'nextSteps' | 'steps'>>(
+  result: T,
+  notes: readonly Advice[],
+): T {
+  const texts = notes.flatMap(({ text, steps }) => (steps === undefined ? [] : text));
+  if (texts.length === 0) return result;
+  return { ...result, nextSteps: [...(result.nextSteps ?? []), ...texts], ...stepsFieldOf([result, ...notes]) };
 }
 
 /**

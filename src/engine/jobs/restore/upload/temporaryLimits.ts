@@ -4,8 +4,7 @@ import type { StreamConfig } from '../../../model';
 import { isOutOfSpace } from '../../../nats/api/apiRequest';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import type { Emit } from '../../../progress';
-import type { Difference } from '../../../results/runResults';
-import { resolveCommandName } from '../../../util/userTerms';
+import type { StreamRestoreResult } from '../../../results/runResults';
 import { RecordedOperation } from '../../operations/record/recordedOperation';
 import type { KnownServer } from '../../run/knownServer';
 import type { RelaxedLimit } from '../checks/findRelaxedLimits';
@@ -49,7 +48,10 @@ export class TemporaryLimits {
   }
 
   /** Sets the limits back. Returns those that still differ, with advice, and keeps their record. */
-  async reset(api: JetStreamApi, signal: AbortSignal): Promise<{ differences: Difference[]; nextSteps?: string[] }> {
+  async reset(
+    api: JetStreamApi,
+    signal: AbortSignal,
+  ): Promise<Pick<StreamRestoreResult, 'differences' | 'nextSteps' | 'steps'>> {
     const { config, limits } = this;
     if (limits.length === 0) return { differences: [] };
     try {
@@ -63,15 +65,16 @@ export class TemporaryLimits {
         `Set ${describePlannedValues(limits)} in stream ${config.name}, because the restore could not undo its temporary change.`,
         message,
         ...(isOutOfSpace(serverCode) ? ['Raise the storage limit, or lower max_bytes of another stream.'] : []),
-        ...(this.operation === undefined
-          ? []
-          : [`To try again, run ${resolveCommandName(config.name, 'finish', this.operation.location)}.`]),
+        ...(this.operation === undefined ? [] : ['To try again, finish the operation.']),
       ];
       return {
         differences: limits.flatMap(({ field, planned, relaxed }) =>
           diffValues(field, String(planned), String(relaxed)),
         ),
         nextSteps: [sentences.join(' ')],
+        ...(this.operation && {
+          steps: [{ kind: 'resolve', stream: config.name, resolution: 'finish', location: this.operation.location }],
+        }),
       };
     }
   }

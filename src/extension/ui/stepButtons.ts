@@ -1,0 +1,147 @@
+import type { NextStep, RestoreStep, RunbookCommand } from '../../engine';
+import type { RowAction } from '../../webview/protocol/restoreReview';
+import { commandId, type CommandId, type CommandTarget } from '../ids';
+import { createCommandTarget } from './commandTarget';
+import { countOf } from './format';
+import { t } from './l10n';
+
+/** A button that runs a command as if its targets were selected. Each command prompts before it writes to a server. */
+export interface StepButton {
+  title: string;
+  command: CommandId;
+  targets: readonly CommandTarget[];
+}
+
+interface StepCommand {
+  id:
+    | RunbookCommand['id']
+    | 'addBackupLocation'
+    | 'addPrivateKey'
+    | 'backupConfiguration'
+    | 'compareBucket'
+    | 'resolveOperation'
+    | 'restoreLostStreams'
+    | 'salvageStore'
+    | 'updateLocationCredentials';
+  targets: Parameters<typeof createCommandTarget>[0][];
+}
+
+const reviewActions = {
+  fail: undefined,
+  skip: undefined,
+  update: 'update',
+  replace: 'replace',
+  'replace-empty': 'replaceEmpty',
+  merge: undefined,
+} satisfies Record<NonNullable<RestoreStep['existing']>, RowAction | undefined>;
+
+/**
+ * Renders steps as buttons. Of several steps with the same title, only the first gets a button.
+ *
+ * @param context The context of the operation that returned the steps. Without it, the commands prompt for one.
+ */
+export function toStepButtons(steps: readonly NextStep[], context?: string): StepButton[] {
+  const buttons = new Map<string, StepButton>();
+  for (const button of steps.map((step) => toButton(toCommand(step), context)))
+    if (!buttons.has(button.title)) buttons.set(button.title, button);
+  return [...buttons.values()];
+}
+
+/** Renders a runbook's command as a button. */
+export function toRunbookButton({ id, targets, elsewhere }: RunbookCommand, context: string): StepButton {
+  return toButton({ id, targets }, elsewhere ? undefined : context);
+}
+
+function toButton(command: StepCommand, context: string | undefined): StepButton {
+  const targets = command.targets.map((target) => createCommandTarget({ ...target, context }));
+  return { title: formatTitle(command), command: commandId(command.id), targets };
+}
+
+function toCommand(step: NextStep): StepCommand {
+  const select = (streams: readonly string[] | undefined) => streams?.map((stream) => ({ stream })) ?? [{}];
+  switch (step.kind) {
+    case 'repair':
+      return { id: 'restoreLostStreams', targets: select(step.streams) };
+    case 'acceptLoss':
+      return { id: 'acceptReset', targets: select(step.streams) };
+    case 'restore': {
+      const { source, streams, existing = 'fail', renameTo } = step;
+      const restoreAction = renameTo === undefined ? reviewActions[existing] : 'rename';
+      return { id: 'restoreStream', targets: select(streams).map((each) => ({ ...each, source, restoreAction })) };
+    }
+    case 'restoreConsumer':
+      return {
+        id: 'restoreConsumers',
+        targets: [{ stream: step.stream, consumer: step.consumer, source: step.source }],
+      };
+    case 'restoreEntries':
+      return { id: 'compareBucket', targets: [{ stream: step.stream, source: step.source }] };
+    case 'resolve':
+      return { id: 'resolveOperation', targets: [] };
+    case 'backUp':
+      return { id: 'backupStream', targets: select(step.streams) };
+    case 'promoteMirror':
+      return { id: 'promoteMirror', targets: [{ stream: step.stream }] };
+    case 'removePeer':
+      return { id: 'removePeer', targets: [{ stream: step.stream, server: step.server }] };
+    case 'salvage':
+      return { id: 'salvageStore', targets: [{ source: step.source }] };
+    case 'saveConfiguration':
+      return { id: 'backupConfiguration', targets: [{}] };
+    case 'addBackupLocation':
+    case 'addPrivateKey':
+      return { id: step.kind, targets: [] };
+    case 'updateStorageCredentials':
+      return { id: 'updateLocationCredentials', targets: [] };
+  }
+}
+
+function formatTitle({ id, targets }: StepCommand): string {
+  const [{ server = '', consumer = '', restoreAction } = {}] = targets;
+  const streams = targets.flatMap(({ stream }) => stream ?? []);
+  const streamsLabel = streams.length > 1 ? countOf(streams.length, 'Stream') : (streams[0] ?? t('Streams'));
+  switch (id) {
+    case 'restoreStream':
+      return restoreAction === 'rename' ? t('Restore a Copy of {0}…', streamsLabel) : t('Restore {0}…', streamsLabel);
+    case 'restoreLostStreams':
+      return streams.length === 0 ? t('Restore Lost Streams…') : t('Restore Lost Messages of {0}…', streamsLabel);
+    case 'compareBucket':
+      return t('Compare {0} with the Backup', streamsLabel);
+    case 'resolveOperation':
+      return t('Resolve Unfinished Operation…');
+    case 'salvageStore':
+      return t('Salvage Store Directory…');
+    case 'backupConfiguration':
+      return t('Save Configuration…');
+    case 'addBackupLocation':
+      return t('Add Backup Location…');
+    case 'addPrivateKey':
+      return t('Add Private Key…');
+    case 'updateLocationCredentials':
+      return t('Update Credentials…');
+    case 'restoreConsumers':
+      return t('Restore Consumer {0} of {1}…', consumer, streamsLabel);
+    case 'backupStream':
+      return t('Back Up {0}', streamsLabel);
+    case 'promoteMirror':
+      return t('Promote Mirror of {0}…', streamsLabel);
+    case 'extractToStore':
+      return t('Extract {0}…', streamsLabel);
+    case 'removePeer':
+      return streams.length === 0
+        ? t('Remove {0} from the Cluster…', server)
+        : t('Remove {0} from {1}…', server, streamsLabel);
+    case 'acceptReset':
+      return t('Accept Data Loss of {0}…', streamsLabel);
+    case 'addContext':
+      return t('Add Context…');
+    case 'chooseSystemContext':
+      return t('Choose System Context…');
+    case 'cleanUpRestore':
+      return t('Clean Up {0}…', streamsLabel);
+    case 'compareWithLive':
+      return t('Diff with Server…');
+    case 'openBackupFolder':
+      return t('Open Backup Folder…');
+  }
+}
