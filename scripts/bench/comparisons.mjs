@@ -94,7 +94,7 @@ export async function compareIncrements(comparison) {
  * @param {Comparison} comparison
  * @param {number} run
  */
-function startRun({ topic, runs, tool, nats }, run) {
+export function startRun({ topic, runs, tool, nats }, run) {
   logStatus(topic, `run ${run} of ${runs}, load ${loadavg()[0]?.toFixed(1)} on ${availableParallelism()} CPUs`);
   return run % 2 === 1 ? [tool, nats] : [nats, tool];
 }
@@ -104,10 +104,11 @@ function startRun({ topic, runs, tool, nats }, run) {
  * @param {Implementation} implementation
  * @param {string} folder
  * @param {string} counts The expected result of `countMessages`.
+ * @param {string} [operation] The row that gets the measurement.
  */
-async function measureRestore({ nc, url, measure }, implementation, folder, counts) {
+export async function measureRestore({ nc, url, measure }, implementation, folder, counts, operation = 'restore') {
   await removeStreams(nc);
-  await measure('restore', implementation, () => implementation.restore(url, folder));
+  await measure(operation, implementation, () => implementation.restore(url, folder));
   if ((await countMessages(nc)) !== counts) throw new Error(`${implementation.name} did not restore every message`);
 }
 

@@ -13,6 +13,7 @@ import { benchInVscode } from './inVscode.mjs';
 import { startRelay } from './link.mjs';
 import { benchLongHistory } from './longHistory.mjs';
 import { parseBenchOptions } from './options.mjs';
+import { compareOutages } from './outages.mjs';
 import { readCpuSeconds } from './processor.mjs';
 import { benchSalvage } from './salvage.mjs';
 import { createStreams } from './streams.mjs';
@@ -90,7 +91,8 @@ async function benchWorkload(workload, version, { runs, parallel }) {
         });
       },
     };
-    await (workload.growth === undefined ? compareFullBackups(comparison) : compareIncrements(comparison));
+    if (workload.existing !== undefined) await compareOutages(comparison, workload.existing);
+    else await (workload.growth === undefined ? compareFullBackups(comparison) : compareIncrements(comparison));
   } finally {
     await nc.close();
     relay.stop();

@@ -27,6 +27,7 @@ export function parseBenchOptions(args) {
       quick: { type: 'boolean', default: false },
       only: { type: 'string', multiple: true },
       runs: { type: 'string' },
+      scale: { type: 'string', default: '1' },
       server: { type: 'string', multiple: true },
       parallel: { type: 'string', default: '2' },
       json: { type: 'string' },
@@ -37,7 +38,7 @@ export function parseBenchOptions(args) {
     only ?? workloads.flatMap(({ id, inQuick, onlyByName }) => (onlyByName || (quick && !inQuick) ? [] : [id]));
   const inVscode = only === undefined || only.includes(vscodeBenchmarkId);
   return {
-    workloads: chosenIds.filter((id) => id !== vscodeBenchmarkId).map(findWorkload),
+    workloads: chosenIds.filter((id) => id !== vscodeBenchmarkId).map((id) => scaleWorkload(findWorkload(id), values.scale)),
     inVscode: inVscode ? { streams: quick ? 1_500 : 10_000, big: findWorkload(quick ? 'far' : 'big') } : undefined,
     runs: parsePositiveInteger('--runs', values.runs ?? (quick ? '1' : '5')),
     servers: values.server ?? (quick ? versions.natsServer.slice(-1) : versions.natsServer.slice(1)),
@@ -53,6 +54,18 @@ function findWorkload(requested) {
   throw new Error(
     `--only ${requested}: expected one of ${[...workloads.map(({ id }) => id), vscodeBenchmarkId].join(', ')}`,
   );
+}
+
+/**
+ * Multiplies the number of messages of a workload.
+ * @param {import('./workloads.mjs').Workload} workload
+ * @param {string} factor
+ */
+function scaleWorkload(workload, factor) {
+  const messages = Math.ceil(workload.messages * Number(factor));
+  if (!Number.isSafeInteger(messages) || messages < 1) throw new Error(`--scale ${factor}: expected a positive number`);
+  if (messages === workload.messages) return workload;
+  return { ...workload, messages, title: `${workload.title}, scaled by ${factor}` };
 }
 
 /**

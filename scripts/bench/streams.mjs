@@ -55,7 +55,7 @@ export async function appendMessages(nc, workload) {
 }
 
 /** @param {import('./workloads.mjs').Workload} workload */
-function listNames({ streams }) {
+export function listNames({ streams }) {
   return Array.from({ length: streams }, (_, index) => `BENCH-${String(index).padStart(4, '0')}`);
 }
 

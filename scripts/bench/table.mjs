@@ -20,13 +20,14 @@ const header = [
   'nats s',
   'min–max',
   'nats ÷ ours',
+  'ours ÷ nats',
   'ours MB/s',
   'ours MB over idle',
   'cpu s ours+server',
   'nats+server',
   'requests',
 ];
-const columnWidths = [12, 9, 9, 14, 9, 14, 13, 11, 19, 19, 14, 10];
+const columnWidths = [12, 9, 9, 14, 9, 14, 13, 13, 11, 19, 19, 14, 10];
 
 /**
  * Prints one row per operation, with the median, minimum and maximum time of both implementations.
@@ -94,6 +95,7 @@ function formatCells({ operation, server, bytes, ours, nats, ratio }) {
       formatNumberPair(min, '–', max),
     ]),
     formatNumber(ratio),
+    formatNumber(1 / ratio),
     formatNumber(operation === 'start' ? NaN : bytes / 1e6 / ours.seconds.median, 0),
     formatNumber(ours.memory / 1e6, 0),
     ...[ours, nats].map(({ processor, serverProcessor }) => formatNumberPair(processor, '+', serverProcessor)),

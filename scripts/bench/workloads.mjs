@@ -11,6 +11,7 @@
  * @property {boolean} inQuick Whether `--quick` includes the workload.
  * @property {boolean} [onlyByName] Whether the workload runs only if `--only` names it.
  * @property {number} [growth] If set, time increments. Before each, the streams grow by this fraction of their size.
+ * @property {'replace' | 'merge'} [existing] If set, time the outage of a publisher during a restore in this mode.
  * @property {boolean} [uploads] Whether to time only an encrypted backup to object storage.
  * @property {'folder' | 'bucket'} [history] If set, time the commands on a location of this kind with 1,000 sets.
  * @property {boolean} [salvages] Whether to time only a salvage of the store, and a verification.
@@ -194,6 +195,28 @@ export const workloads = [
     cluster: false,
     inQuick: false,
     growth: 0.01,
+  },
+  {
+    id: 'replace',
+    title: 'one stream of 1.1 GB that is replaced under a publisher, loopback',
+    streams: 1,
+    messages: 1_000_000,
+    messageSize: 1024,
+    roundTripMs: 0,
+    cluster: false,
+    inQuick: false,
+    existing: 'replace',
+  },
+  {
+    id: 'merge',
+    title: 'one stream of 1.1 GB that is merged under a publisher after half was purged, loopback',
+    streams: 1,
+    messages: 1_000_000,
+    messageSize: 1024,
+    roundTripMs: 0,
+    cluster: false,
+    inQuick: false,
+    existing: 'merge',
   },
   {
     id: 'unchanged-far',
