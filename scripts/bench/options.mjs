@@ -38,7 +38,9 @@ export function parseBenchOptions(args) {
     only ?? workloads.flatMap(({ id, inQuick, onlyByName }) => (onlyByName || (quick && !inQuick) ? [] : [id]));
   const inVscode = only === undefined || only.includes(vscodeBenchmarkId);
   return {
-    workloads: chosenIds.filter((id) => id !== vscodeBenchmarkId).map((id) => scaleWorkload(findWorkload(id), values.scale)),
+    workloads: chosenIds
+      .filter((id) => id !== vscodeBenchmarkId)
+      .map((id) => scaleWorkload(findWorkload(id), values.scale)),
     inVscode: inVscode ? { streams: quick ? 1_500 : 10_000, big: findWorkload(quick ? 'far' : 'big') } : undefined,
     runs: parsePositiveInteger('--runs', values.runs ?? (quick ? '1' : '5')),
     servers: values.server ?? (quick ? versions.natsServer.slice(-1) : versions.natsServer.slice(1)),

@@ -56,7 +56,7 @@ async function publishDuring(nc, subject, work) {
   let outageMs = 0;
   let lastAckTime = performance.now();
   let wasRejected = false;
-  for (let hasEnded = false; !hasEnded; ) {
+  for (let hasEnded = false; !hasEnded;) {
     hasEnded = await Promise.race([ended, delay(publishIntervalMs, false)]);
     try {
       await js.publish(subject);

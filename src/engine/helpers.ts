@@ -57,5 +57,5 @@ export {
   onlyNamedStreamOf,
   selectStreams,
 } from './util/streamSelection';
-export { bucketOf, bucketSubjectsOf, streamNameOf } from './util/bucketNames';
+export { bucketOf, bucketSubjectsOf, entryNounOf, streamNameOf } from './util/bucketNames';
 export { isRfc3339Timestamp, isSequence, parseMessagePosition } from './util/parseMessagePosition';

@@ -110,6 +110,12 @@ export type { BackupRequest } from './jobs/backup/common/backupRequest';
 export { BucketClient } from './jobs/buckets/bucketClient';
 export type * from './jobs/buckets/bucketRequests';
 export { mergeRevisions, type KnownRevision } from './jobs/buckets/mergeRevisions';
+export {
+  assessEntryRestore,
+  describePlannedEntries,
+  isEntryWrite,
+  predictEntryRestore,
+} from './jobs/report/assessEntryRestore';
 export { findBucketByName } from './jobs/buckets/findBucketArchive';
 export type { BackupConfigurationRequest } from './jobs/configuration/backupConfiguration';
 export type { BackupComparison, CompareBackupsRequest } from './jobs/configuration/compare/compareBackups';

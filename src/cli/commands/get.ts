@@ -49,7 +49,8 @@ export async function runGet(invocation: Invocation, ctx: OperationContext): Pro
   }
 }
 
-function readRevision(text: string): bigint {
+/** Parses the value of `--revision`. */
+export function readRevision(text: string): bigint {
   if (!/^[1-9]\d{0,18}$/.test(text)) throw usageError('--revision must be a positive whole number.');
   return BigInt(text);
 }

@@ -19,6 +19,7 @@ import { describeAlternatives } from './formatCommandLines';
 import { planSelectedStreams } from './planSelectedStreams';
 import { runResolve } from './resolve';
 import { runConsumerRestore } from './restoreConsumers';
+import { runEntryRestore } from './restoreEntries';
 import { restoreFromMirror } from './restoreFromMirror';
 import { runRestorePlan } from './runRestorePlan';
 
@@ -28,6 +29,7 @@ export async function runRestore(invocation: Invocation, ctx: OperationContext):
   const { flags, parallel } = invocation;
   checkMode(invocation);
   if (flags.consumer !== undefined) return await runConsumerRestore(invocation, flags.consumer, ctx);
+  if (flags.key !== undefined) return await runEntryRestore(invocation, ctx);
   if (flags.resolve !== undefined) return await runResolve(invocation, ctx);
   const existing = readExistingMode(invocation);
   const overrides = await readOverrides(invocation);

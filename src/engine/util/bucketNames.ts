@@ -20,3 +20,8 @@ export function bucketSubjectsOf(bucket: Bucket): string[] {
   const prefix = subjectPrefixOf(bucket);
   return bucket.kind === 'kv' ? [`${prefix}>`] : [`${prefix}C.>`, `${prefix}M.>`];
 }
+
+/** Returns the word for one entry of a bucket. */
+export function entryNounOf({ kind }: Bucket): 'key' | 'object' {
+  return kind === 'kv' ? 'key' : 'object';
+}

@@ -41,7 +41,8 @@ export function describeUnmatchedPatterns({ streams = [] }: StreamSelection, sel
     .map((pattern) => `--stream ${pattern} selects no stream.`);
 }
 
-function matchesPattern(name: string, pattern: string): boolean {
+/** Returns whether a name matches a pattern in which `*` stands for any text. */
+export function matchesPattern(name: string, pattern: string): boolean {
   const [prefix = '', ...parts] = pattern.split('*');
   const suffix = parts.pop();
   if (suffix === undefined) return name === pattern;

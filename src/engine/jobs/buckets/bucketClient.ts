@@ -18,6 +18,7 @@ import { IdleWorkerPool } from '../messages/idleWorkerPool';
 import { reportProgress, type OperationContext } from '../run/operationContext';
 import { RunMeter } from '../run/runMeter';
 import type {
+  BackedUpBucket,
   BucketLocation,
   CompareBucketRequest,
   EntryHistoryRequest,
@@ -25,10 +26,12 @@ import type {
   EntryRestorePlan,
   EntryRestoreRequest,
   LiveBucket,
+  MatchingEntries,
 } from './bucketRequests';
 import { resolveLocation, serverOf, taskBaseOf, type BucketRun } from './bucketRun';
 import { planEntryRestore, runEntryRestore } from './entryRestore';
 import { findBucketArchive } from './findBucketArchive';
+import { findMatchingEntries } from './findMatchingEntries';
 import { readEntryHistory } from './readEntryHistory';
 import { readFollowingLinks } from './readFollowingLinks';
 import { RevisionCache } from './revisionCache';
@@ -53,6 +56,20 @@ export class BucketClient {
       const from = await resolveLocation(location, run);
       return await run.runTask({ kind: 'listEntries', ...taskBaseOf(location.bucket), from, query });
     });
+  }
+
+  /**
+   * Finds the keys or objects of a backup by names and patterns, in which `*` matches any text. A name is returned even
+   * if the backup lacks it, so that a plan reports the reason.
+   *
+   * @throws BackupError `entryNotFound` if a pattern matches no entry that has content
+   */
+  findMatching(
+    location: BackedUpBucket,
+    selection: readonly string[],
+    ctx: OperationContext,
+  ): Promise<MatchingEntries> {
+    return this.start(location, ctx, (run) => findMatchingEntries(location, selection, run));
   }
 
   /**

@@ -36,6 +36,13 @@ export interface CompareBucketRequest extends LiveBucket, BackedUpBucket {
   limit?: number;
 }
 
+/** The keys or objects that names and patterns select in a backup. */
+export interface MatchingEntries {
+  names: string[];
+  /** Sentences about matching entries that are omitted, because the backup has no content of them. */
+  notes: string[];
+}
+
 /** A key or object to restore. */
 export interface EntryToRestore extends EntrySelector {
   /**

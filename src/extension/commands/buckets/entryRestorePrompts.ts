@@ -1,12 +1,12 @@
 import { workspace } from 'vscode';
 import {
   BackupError,
+  isEntryWrite,
+  predictEntryRestore,
   toBackupError,
   type EntryRestorePlan,
   type EntryRestoreResult,
   type EntryToRestore,
-  type PlannedEntry,
-  type RestoredEntry,
 } from '../../../engine';
 import { groupBy, streamNameOf } from '../../../engine/helpers';
 import type { EntryTarget } from '../../ids';
@@ -21,7 +21,7 @@ import { confirm } from '../../ui/questions/ask';
 import type { WritePrompts } from '../contexts/writePrompts';
 import { readSourceDisplayName } from '../options/sourceNames';
 import type { BucketPrompts } from './bucketPrompts';
-import { buildEntryRestoreQuestion, isWrite, summarizeEntryRestore } from './entryRestoreTexts';
+import { buildEntryRestoreQuestion, summarizeEntryRestore } from './entryRestoreTexts';
 import { withLeafNodeConsent } from './withLeafNodeConsent';
 
 type Outcome = Omit<EntryRestoreResult, 'seconds'>;
@@ -46,8 +46,11 @@ export class EntryRestorePrompts {
     this.writes.assertWritable(context);
     const plans = await this.plan(context, entries);
     if (plans === undefined) return;
-    if (!plans.some((plan) => plan.entries.some(isWrite)))
-      return this.report(context, plans.map(toOutcomeWithoutWrites));
+    if (!plans.some((plan) => plan.entries.some(isEntryWrite)))
+      return this.report(
+        context,
+        plans.map((plan) => predictEntryRestore(plan.request.bucket, plan.entries)),
+      );
     if (!(await this.confirmPlans(context, plans))) return;
     const permit = await this.writes.requestPermit(context, t('Restore Keys or Objects'));
     if (permit !== undefined) this.report(context, await this.runPlans(permit, plans));
@@ -146,13 +149,6 @@ function toEntryToRestore({ name, revision, expectedRevision }: EntryTarget): En
     ...(revision !== undefined && { revision }),
     ...(expectedRevision !== undefined && { expectedRevision }),
   };
-}
-
-function toOutcomeWithoutWrites({ request: { bucket }, entries }: EntryRestorePlan): Outcome {
-  const toResult = ({ name, action, error }: PlannedEntry): RestoredEntry => {
-    return { name, outcome: action === 'none' ? 'unchanged' : 'failed', ...(error && { error }) };
-  };
-  return { bucket, entries: entries.map(toResult) };
 }
 
 /** Returns the button that shows the history, if the restore was for a single entry. */

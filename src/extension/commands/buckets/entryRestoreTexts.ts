@@ -1,4 +1,12 @@
-import type { Bucket, EntryRestoreResult, PlannedEntry, RestoredEntry } from '../../../engine';
+import {
+  assessEntryRestore,
+  isEntryWrite,
+  needsAttention,
+  type Bucket,
+  type EntryRestoreResult,
+  type PlannedEntry,
+  type RestoredEntry,
+} from '../../../engine';
 import { escapeInvisible, streamNameOf } from '../../../engine/helpers';
 import { countEntries, describeRevision, quoteEntryName } from '../../ui/texts/describeEntry';
 import type { Summary } from '../../ui/describeFindings';
@@ -17,14 +25,11 @@ interface DescribedPlan {
 /** Maximum number of entries that the dialog lists for each action. The others are counted. */
 const maxListedEntries = 5;
 
-/** Returns whether a planned entry would be written. */
-export function isWrite({ action }: PlannedEntry): boolean {
-  return action === 'create' || action === 'overwrite';
-}
-
 /** Builds the dialog that shows the plans and asks for confirmation. */
 export function buildEntryRestoreQuestion(context: string, plans: readonly DescribedPlan[], safetyFolder: string) {
-  const writes = plans.flatMap(({ bucket, entries }) => entries.filter(isWrite).map((entry) => ({ ...entry, bucket })));
+  const writes = plans.flatMap(({ bucket, entries }) =>
+    entries.filter(isEntryWrite).map((entry) => ({ ...entry, bucket })),
+  );
   const overwrites = writes.some(({ action }) => action === 'overwrite');
   const paragraphs = [
     ...plans.flatMap(describePlan),
@@ -101,7 +106,7 @@ export function summarizeEntryRestore(
   return {
     text: sentences.join(' '),
     ...(outcomes.length > 1 && { headline: outcomes.slice(0, 2).join(' ') }),
-    needsAttention: failures.length + warnings.length > 0,
+    needsAttention: results.map(assessEntryRestore).some(needsAttention),
   };
 }
 

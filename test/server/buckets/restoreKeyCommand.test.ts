@@ -1,0 +1,109 @@
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { existsSync, writeFileSync } from 'node:fs';
+import type { Bucket, EntryRestoreResult } from '../../../src/engine';
+import { streamNameOf } from '../../../src/engine/helpers';
+import { useBuckets } from '../../support/engine/useBuckets';
+import { useTool } from '../../support/engine/useTool';
+import { eachServerTiered } from '../../support/servers/eachServer';
+import { withClient } from '../../support/streams/sampleStreams';
+
+eachServerTiered('restore --key', (server) => {
+  const { nats, create, getKey, putObject, getObject } = useBuckets(() => server().url);
+  const { folder, run, runWithJson } = useTool();
+  const target = (bucket: Bucket) => ['--server', server().url, '--name', 'prod', '--stream', streamNameOf(bucket)];
+  const backUp = (bucket: Bucket) => run(0, 'backup', ...target(bucket));
+  const restore = (exitCode: number, bucket: Bucket, ...args: string[]) =>
+    runWithJson<EntryRestoreResult>(exitCode, 'restore', ...args, ...target(bucket), '--yes');
+  const getKeys = (bucket: Bucket, ...keys: string[]) => Promise.all(keys.map((key) => getKey(bucket, key)));
+  /** Writes values, and deletes the keys whose value is undefined. */
+  const write = ({ name }: Bucket, values: Record<string, string | undefined>) =>
+    withClient(server().url, async (nc) => {
+      const kv = await nc.jetstream().views.kv(name, { bindOnly: true });
+      for (const [key, value] of Object.entries(values))
+        await (value === undefined ? kv.delete(key) : kv.put(key, value));
+    });
+
+  async function createDamagedBucket(): Promise<Bucket> {
+    const bucket = await create('kv', '--history=5');
+    await write(bucket, { 'db.url': 'good', 'db.user': 'shop', 'db.port': '5432', 'old.db.url': 'first' });
+    await backUp(bucket);
+    await write(bucket, { 'db.url': 'wrong', 'db.user': undefined, 'db.pool': 'added', 'old.db.url': 'second' });
+    return bucket;
+  }
+
+  it('restores only the matching keys, after saving the values that it overwrites @quick', async () => {
+    const bucket = await createDamagedBucket();
+    const { result, summary } = await restore(0, bucket, '--key', 'db.*');
+    assert.equal(summary, `Restored 2 keys of bucket ${bucket.name}. Already equal to the backup: 1.`);
+    assert.deepEqual(await getKeys(bucket, 'db.url', 'db.user', 'db.pool', 'old.db.url'), [
+      'good',
+      'shop',
+      'added',
+      'second',
+    ]);
+    assert.ok(result.savedIn);
+    await restore(0, bucket, result.savedIn, '--key', '*');
+    assert.deepEqual(await getKeys(bucket, 'db.url', 'db.user'), ['wrong', 'shop']);
+  });
+
+  it('changes nothing in a dry run or without approval', async () => {
+    const bucket = await createDamagedBucket();
+    const command = ['restore', ...target(bucket), '--key', 'db.>'];
+    const { out } = await run(0, ...command, '--dry-run');
+    assert.match(
+      out,
+      /overwrite "db.url": revision 1 .* replaces revision 5 .*\n {2}create "db.user": .*\n {2}skip 1 key/,
+    );
+    assert.match((await run(2, ...command)).log, /add --yes/);
+    assert.equal(await getKey(bucket, 'db.url'), 'wrong');
+    assert.equal(existsSync(folder('jetstream-backups', 'prod', 'overwritten')), false);
+  });
+
+  it('overwrites nothing if the current values cannot be saved', async () => {
+    const bucket = await createDamagedBucket();
+    writeFileSync(folder('jetstream-backups', 'prod', 'overwritten'), '');
+    assert.match((await restore(1, bucket, '--key', 'db.url')).details.join(), /could not be saved first/);
+    assert.equal(await getKey(bucket, 'db.url'), 'wrong');
+  });
+
+  it('needs --before or --revision if the latest backup has the damage', async () => {
+    const bucket = await createDamagedBucket();
+    const before = new Date().toISOString();
+    await backUp(bucket);
+    const { summary, details } = await restore(0, bucket, '--key', 'db.*');
+    assert.match(summary, /^Nothing was changed.*choose an earlier backup/);
+    assert.match(details.join(), /only the deletion of 1 matching key \("db.user"\)/);
+    assert.match((await restore(1, bucket, '--key', '*.user')).summary, /already deleted/);
+    await restore(0, bucket, '--key', 'db.url', '--before', before);
+    await restore(0, bucket, '--key', 'db.user', '--revision', '2');
+    assert.deepEqual(await getKeys(bucket, 'db.url', 'db.user'), ['good', 'shop']);
+  });
+
+  it('is incomplete if the backup lacks one of the named keys', async () => {
+    const bucket = await createDamagedBucket();
+    const { details } = await restore(3, bucket, '--key', 'db.url', '--key', 'db.uri');
+    assert.match(details.join(), /Could not restore "db.uri"/);
+    assert.equal(await getKey(bucket, 'db.url'), 'good');
+  });
+
+  it('rejects an unusable selection before it writes', async () => {
+    const bucket = await createDamagedBucket();
+    assert.equal((await restore(1, bucket, '--key', 'db.url', '--key', 'DB.*')).error?.code, 'entryNotFound');
+    await restore(2, bucket, '--key', 'db.*', '--revision', '1');
+    await restore(2, bucket, '--key', 'db.url', '--stream', 'KV_OTHER');
+    assert.equal(await getKey(bucket, 'db.url'), 'wrong');
+  });
+
+  it('restores deleted and overwritten objects', async () => {
+    const bucket = await create('object');
+    const content = randomBytes(300_000);
+    const names = ['logo 1.png', 'logo 2.png'] as const;
+    for (const name of names) await putObject(bucket, name, content);
+    await backUp(bucket);
+    await nats('object', 'del', bucket.name, names[0], '--force');
+    await putObject(bucket, names[1], 'wrong');
+    await restore(0, bucket, '--key', 'logo *.png');
+    for (const name of names) assert.ok(content.equals(await getObject(bucket, name)), name);
+  });
+});
