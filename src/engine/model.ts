@@ -206,6 +206,8 @@ export interface ArchiveSummary {
    * True if a block of a V1 archive skips sequences between records. Servers before 2.9.21 cannot read such a block.
    */
   hasGaps?: true;
+  /** Present if the last block of a V1 archive only records the last sequence. Collected for a restore. */
+  endMarker?: EndMarkerLocation;
   /** Present if the server may have skipped a block of a V1 archive. */
   blockGap?: BlockGap;
   /** Messages that `index.db` lists, but that the server lost when it cut off a damaged block. */
@@ -248,6 +250,26 @@ export interface ArchiveSummary {
   /** Size of the archive before S2 compression. */
   uncompressedBytes: number;
   archiveBytes: number;
+}
+
+/** The files of a block without messages at the end of a V1 archive. See `encodeEndMarker`. */
+export interface EndMarkerLocation {
+  /** Name of the stream in the archive. The block's checksum depends on it, and on `blockNumber`. */
+  stream: string;
+  blockNumber: number;
+  index: ArchiveFileLocation;
+  block: ArchiveFileLocation;
+}
+
+/** A last sequence that an upload gives to a stream whose archive ends earlier. */
+export interface LaterEnd {
+  seq: bigint;
+  /** Time of the stream's last message. */
+  nanoseconds: bigint;
+  /** The files that are overwritten in a V1 archive. */
+  marker: EndMarkerLocation | undefined;
+  /** The fields that change in the `state.json` of a V2 archive. */
+  stateChanges: JsonObject;
 }
 
 /** A number of messages that an archive lacks, and the range of their sequences. */

@@ -1,7 +1,8 @@
-import type { ArchiveSummary, ArchiveFileLocation, ReplacedFile } from '../model';
+import type { ArchiveSummary, ArchiveFileLocation, LaterEnd, ReplacedFile } from '../model';
 import type { ArchivedConsumer } from './bytes/consumerState';
 import { splitIntoSlices, S2Decoder } from './s2/s2Stream';
 import { s2Header, encodeUncompressedS2Chunk } from './s2/writeS2';
+import { encodeEndMarker } from './v1/endMarker';
 import { IndexDowngrader } from './v1/indexDowngrader';
 
 /** Describes the changes that a restore makes to the saved archive while sending it. */
@@ -16,6 +17,7 @@ export interface ArchiveAdjustments extends Pick<ArchiveSummary, 'index' | 'ahea
   addedConsumers?: ArchivedConsumer[];
   /** Whether the `N.fss` files of a V1 archive are omitted; see `ServerRules.trustsSubjectFiles`. */
   dropsSubjectFiles?: boolean;
+  laterEnd?: LaterEnd;
 }
 
 /** A file in the archive that is rewritten as it streams through. Its size does not change. */
@@ -27,9 +29,9 @@ interface ChangedFile {
 
 /**
  * Adapts a V1 archive for the target server. Converts `index.db` to the version that the server supports (see
- * {@link IndexDowngrader}) or erases a misleading one, and replaces the state of consumers that are ahead of the stream. Chunks from the first changed
- * file to the last are stored uncompressed; all other chunks pass through unchanged. Holds only one or two chunks in
- * memory, regardless of the size of the archive or the files.
+ * {@link IndexDowngrader}) or erases a misleading one, replaces the state of consumers that are ahead of the stream, and
+ * raises the last sequence. Chunks from the first changed file to the last are stored uncompressed; all other chunks
+ * pass through unchanged. Holds only one or two chunks in memory, regardless of the size of the archive or the files.
  *
  * @param indexVersion Newest index version that the server supports, or 0 if it does not use `index.db`.
  * @throws BackupError `archiveDamaged`, and any error from `chunks`.
@@ -37,10 +39,10 @@ interface ChangedFile {
 export async function* adaptArchiveForServer(
   chunks: AsyncIterable<Uint8Array>,
   stream: string,
-  { index, ahead = [] }: ArchiveAdjustments,
+  { index, ahead = [], laterEnd }: ArchiveAdjustments,
   indexVersion: number,
 ): AsyncGenerator<Uint8Array, void, undefined> {
-  const files: ChangedFile[] = ahead.map(createOverwrittenFile);
+  const files: ChangedFile[] = [...ahead, ...buildEndMarkerFiles(laterEnd)].map(createOverwrittenFile);
   if (index?.isMisleading === true) {
     files.push(createOverwrittenFile({ ...index, bytes: new Uint8Array(0) }));
   } else if (index !== undefined && indexVersion > 0 && index.version > indexVersion) {
@@ -49,6 +51,16 @@ export async function* adaptArchiveForServer(
     files.push({ place: index, write: (bytes) => downgrader.write(bytes) });
   }
   yield* files.length === 0 ? chunks : rewriteFiles(chunks, files);
+}
+
+function buildEndMarkerFiles(end: LaterEnd | undefined): ReplacedFile[] {
+  if (end?.marker === undefined) return [];
+  const { marker } = end;
+  const { index, block } = encodeEndMarker(marker.stream, marker.blockNumber, end);
+  return [
+    { ...marker.index, bytes: index },
+    { ...marker.block, bytes: block },
+  ];
 }
 
 function createOverwrittenFile({ bytes: content, ...place }: ReplacedFile): ChangedFile {

@@ -1,6 +1,6 @@
-import type { ConsumerConfig } from '../model';
+import type { ConsumerConfig, JsonObject } from '../model';
 import type { ArchivedConsumer } from './bytes/consumerState';
-import { splitIntoSlices, S2Decoder } from './s2/s2Stream';
+import { S2Decoder } from './s2/s2Stream';
 import { S2Writer, s2Header, encodeSmallestS2Chunk } from './s2/writeS2';
 import { TarRewriter, type StreamChanges } from './v1/tarRewriter';
 import { ConsumerRewriter } from './v2/consumerRewriter';
@@ -18,6 +18,8 @@ type ChangeConsumer = (config: ConsumerConfig) => ConsumerConfig | undefined;
 interface ArchiveConverter {
   take(bytes: Uint8Array): void;
   finish(): void;
+  /** True once the rest of the archive needs no change. Its compressed chunks then pass through. */
+  readonly isPastChanges?: boolean;
 }
 
 /**
@@ -36,7 +38,7 @@ export async function* rewriteArchiveV1(
 }
 
 /**
- * Rewrites a verified V2 archive with changed and added consumers.
+ * Rewrites a verified V2 archive with changed and added consumers, and with changed fields of its state.
  *
  * @throws The same errors as {@link rewriteArchiveV1}.
  */
@@ -44,9 +46,14 @@ export async function* rewriteArchiveV2(
   chunks: AsyncIterable<Uint8Array>,
   change: ChangeConsumer,
   added: readonly ArchivedConsumer[],
+  stateChanges: JsonObject,
 ): Chunks {
   yield s2Header;
-  yield* convertArchive(chunks, (write) => new ConsumerRewriter(change, write, added), encodeSmallestS2Chunk);
+  yield* convertArchive(
+    chunks,
+    (write) => new ConsumerRewriter(change, write, added, stateChanges),
+    encodeSmallestS2Chunk,
+  );
 }
 
 /**
@@ -70,10 +77,13 @@ async function* convertArchive(
   const converter = createConverter((bytes) => void readyChunks.push(...writer.write(bytes)));
   const decoder = new S2Decoder((plain) => converter.take(plain));
   for await (const chunk of chunks) {
-    for (const slice of splitIntoSlices(chunk)) {
-      decoder.write(slice);
+    let at = 0;
+    while (at < chunk.length && converter.isPastChanges !== true) {
+      at = decoder.writeChunk(chunk, at);
       yield* readyChunks.splice(0);
     }
+    // An upload reuses the buffer of a chunk only if it was not sliced.
+    if (at < chunk.length) yield* [...writer.end(), at === 0 ? chunk : chunk.subarray(at)];
   }
   decoder.end();
   converter.finish();

@@ -28,7 +28,7 @@ const maxSingleReadBytes = 256 * 1024;
 
 interface StreamOptions extends Pick<ReadOptions, 'inPlace' | 'allocate'> {
   /** Receives the bytes of the file, or the recompressed bytes of an unencrypted gzip file. */
-  hash?: { update(bytes: Uint8Array): unknown };
+  hash?: { update(bytes: Uint8Array): unknown } | undefined;
 }
 
 /**
@@ -119,7 +119,7 @@ export async function openArchiveBytes(
 export async function openArchiveForRestore(
   { archivePath, identity, stream, config, format, changes, renamed: isRenamed }: RestoreTask,
   { streamIndexVersion, version }: ServerRules,
-  hash: Hash,
+  hash: Hash | undefined,
   memory: ChunkBufferPool,
   signal: AbortSignal,
 ): Promise<AsyncGenerator<Uint8Array, void>> {
@@ -134,13 +134,13 @@ export async function openArchiveForRestore(
     };
     return Object.keys(changed).length === 0 ? undefined : changed;
   };
-  const { addedConsumers: added = [] } = changes;
+  const { addedConsumers: added = [], laterEnd } = changes;
   const changesConsumers =
     changes.redirectsConsumers === true || changes.suspendsExpiry === true || changes.adaptsConsumers === true;
-  if (format === 'v2')
-    return memory.track(
-      changesConsumers || added.length > 0 ? rewriteArchiveV2(chunks, changeConsumer, added) : chunks,
-    );
+  if (format === 'v2') {
+    if (!changesConsumers && added.length === 0 && laterEnd === undefined) return memory.track(chunks);
+    return memory.track(rewriteArchiveV2(chunks, changeConsumer, added, laterEnd?.stateChanges ?? {}));
+  }
   const isRewritten = changesConsumers || isRenamed === true || changes.dropsSubjectFiles === true;
   const rewritten = isRewritten ? rewriteArchiveV1(chunks, stream, changeConsumer) : chunks;
   return memory.track(prependConsumers(rewritten, stream, added));

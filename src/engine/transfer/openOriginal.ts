@@ -1,4 +1,5 @@
 import type { ArchivedConsumer } from '../archive/bytes/consumerState';
+import { highestSequence } from '../archive/bytes/limits';
 import { MessageIndexer } from '../archive/messages/messageIndex';
 import type { MessageBatches, SequenceBounds } from '../archive/messages/messageSource';
 import { readMessages, readSections } from '../archive/messages/readSections';
@@ -24,7 +25,7 @@ export interface OriginalArchive {
    * Starts a pass over the live messages.
    *
    * @param passCount Total number of passes, for progress reports.
-   * @param range Must begin and end between blocks.
+   * @param range Default: all messages.
    */
   readMessages(passCount: number, range?: SequenceBounds): MessageBatches;
   /** Returns the timestamp of the last live message, or 0 if there is none. */
@@ -95,14 +96,14 @@ export async function openOriginal(
     summary,
     consumers: observer.consumers,
     reusableBlocks: findReusableBlocks(index, archive).map(withProgress),
-    async *readMessages(passCount, range) {
-      const sections = index.sections.filter(
-        ({ firstSeq, lastSeq }) => range === undefined || (firstSeq >= range.firstSeq && lastSeq <= range.lastSeq),
-      );
+    async *readMessages(passCount, { firstSeq, lastSeq } = { firstSeq: 0n, lastSeq: highestSequence }) {
+      const sections = index.sections.filter((section) => section.lastSeq >= firstSeq && section.firstSeq <= lastSeq);
       if (sections[0] !== undefined) firstSeqsRead.add(sections[0].firstSeq);
+      const isInRange = ({ seq }: { seq: bigint }) => seq >= firstSeq && seq <= lastSeq;
       for await (const batch of readMessages(index, archive, sections, { inPlace: true })) {
-        yield batch;
-        await advance(batch.length, passCount);
+        const selected = isInRange(batch[0]!) && isInRange(batch.at(-1)!) ? batch : batch.filter(isInRange);
+        if (selected.length > 0) yield selected;
+        await advance(selected.length, passCount);
       }
     },
     async readLastTimestamp() {

@@ -36,12 +36,9 @@ export class ReadAhead {
     if (this.failure !== undefined) throw this.failure.error;
   }
 
-  /**
-   * Returns the first bytes of the file once they are buffered. Returns fewer than requested if the first chunk is
-   * shorter.
-   */
+  /** Returns the first bytes of the file once they are buffered. They can span chunks, as in a rewritten archive. */
   peekLeadingBytes(bytes: number): Uint8Array {
-    return this.pieces[0]?.subarray(0, bytes) ?? new Uint8Array(0);
+    return Buffer.concat(this.pieces, Math.min(bytes, this.bufferedBytes));
   }
 
   /** Returns the next piece of at most `pieceSize` bytes, or undefined at the end. */

@@ -19,8 +19,8 @@ type EmitProgress = (progress: TransferProgress) => void;
 type FailureDetails = Omit<RestoreTaskFailure, 'error'>;
 
 /**
- * Uploads verified archives to a server in the calling thread. Each archive is hashed again during the upload, and its
- * last chunk is sent only if the hash matches the verified one.
+ * Uploads verified archives to a server in the calling thread. A stored archive is hashed again during the upload, and
+ * its last chunk is sent only if the hash matches the verified one.
  */
 export class RestoreSender {
   /**
@@ -61,7 +61,7 @@ export class RestoreSender {
     waitForLock: () => Promise<void>,
   ): Promise<RestoreTaskSuccess> {
     const rules = serverRules(task.serverVersion);
-    const hash = createHash('sha256');
+    const hash = task.sha256 === undefined ? undefined : createHash('sha256');
     const bufferPool = new ChunkBufferPool();
     const chunks = await openArchiveForRestore(task, rules, hash, bufferPool, signal);
     const chunkSize = uploadChunkSize(connection, rules, task.clustered === true);
@@ -164,7 +164,7 @@ class HashedSource implements UploadSource {
 
   constructor(
     private readonly task: RestoreTask,
-    private readonly hash: Hash,
+    private readonly hash: Hash | undefined,
     private readonly readAhead: ReadAhead,
   ) {}
 
@@ -192,7 +192,7 @@ class HashedSource implements UploadSource {
   }
 
   checkSent(): void {
-    if (this.hash.digest('hex') === this.task.sha256) return;
+    if (this.hash?.digest('hex') === this.task.sha256) return;
     throw new BackupError(
       'archiveMismatch',
       `Stream ${this.task.stream}: ${this.task.archivePath} changed after it was verified, so the restore was not ` +

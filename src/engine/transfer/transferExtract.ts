@@ -9,7 +9,7 @@ import { openArchiveStream } from './archiveStream';
 import type { ExtractTask } from './threads/transferTasks';
 
 /**
- * Extracts the files of a verified archive in the calling thread, and hashes the archive again while reading it.
+ * Extracts the files of a verified archive in the calling thread, and hashes a stored archive again while reading it.
  *
  * @throws BackupError `archiveMismatch` if the archive changed after verification, in which case the output must be
  * discarded
@@ -30,7 +30,7 @@ export async function transferExtract(
   emit: (progress: TransferProgress) => void,
   signal: AbortSignal,
 ): Promise<void> {
-  const hash = createHash('sha256');
+  const hash = sha256 === undefined ? undefined : createHash('sha256');
   const archive = await openArchiveStream(archivePath, identity, signal, { hash });
   const report = () => {
     const bytes = archive.fileBytes;
@@ -40,7 +40,7 @@ export async function transferExtract(
   const tar = withProgress(convertToStoreTar(chunks, streamChanges), report);
   if (outputFormat === 'tgz') await writeGzipFile(path, tar);
   else await writeStreamFolder(path, tar, owner);
-  if (hash.digest('hex') === sha256) return;
+  if (hash?.digest('hex') === sha256) return;
   const text = `${archivePath} changed after it was verified, so the extracted data was discarded. Verify the backup again.`;
   throw new BackupError('archiveMismatch', text);
 }

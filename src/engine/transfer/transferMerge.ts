@@ -1,11 +1,10 @@
 import type { MessageBatches, SequenceBounds } from '../archive/messages/messageSource';
 import { selectRanges } from '../archive/messages/selectRanges';
-import type { StreamContent } from '../archive/write/streamContent';
+import { lastMessageOf, subjectCountOf, type StreamContent } from '../archive/write/streamContent';
 import { BackupError, isCancelled, toPlainError } from '../errors';
 import { toStreamState } from '../nats/api/replies';
 import type { TransferProgress } from '../progress';
 import { containsRange, countSequences } from '../util/sequenceRanges';
-import { lastMessageOf } from './increment/writeStreamArchive';
 import { openOriginal, type OriginalArchive } from './openOriginal';
 import type { MergeTask, MergeTaskResult } from './threads/incrementTasks';
 import { countPasses, temporaryEncryption, writeStreamCopy } from './writeVerifiedCopy';
@@ -41,15 +40,16 @@ export async function transferMerge(
     for (const [index, original] of originals.entries())
       yield* selectRanges(original.readMessages(countPasses(format), range), links[index]!.ranges);
   }
-  const subjectCount = task.state['num_subjects'];
   const content: StreamContent = {
     config,
     created,
     messages: readMergedMessages,
-    reusableBlocks: originals[0]!.reusableBlocks.filter(({ firstSeq, lastSeq }) =>
-      containsRange(links[0]!.ranges, Number(firstSeq), Number(lastSeq)),
+    reusableBlocks: originals.flatMap(({ reusableBlocks }, index) =>
+      reusableBlocks.filter(({ firstSeq, lastSeq }) =>
+        containsRange(links[index]!.ranges, Number(firstSeq), Number(lastSeq)),
+      ),
     ),
-    subjectCount: typeof subjectCount === 'number' ? subjectCount : undefined,
+    subjectCount: subjectCountOf(task.state),
     last: lastMessageOf(toStreamState(task.state)),
     consumers: originals.at(-1)!.consumers,
   };

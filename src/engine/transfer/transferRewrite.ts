@@ -2,7 +2,7 @@ import { highestSequence } from '../archive/bytes/limits';
 import { BucketRenamer } from '../archive/change/bucketRenamer';
 import { createMessageFilter, keepsEntireRange } from '../archive/change/messageFilter';
 import type { MessageBatches, SequenceBounds } from '../archive/messages/messageSource';
-import type { LastMessage, StreamContent } from '../archive/write/streamContent';
+import { subjectCountOf, type LastMessage, type StreamContent } from '../archive/write/streamContent';
 import { readCompressionFormat } from '../disk/compressionFormat';
 import { requestKeys } from '../encryption/keyRequests';
 import { BackupError } from '../errors';
@@ -53,6 +53,7 @@ export async function transferRewrite(
     created: summary.created,
     messages: readChangedMessages,
     reusableBlocks: rename ? [] : original.reusableBlocks.filter((block) => keepsEntireRange(filter, block)),
+    subjectCount: task.changes.filter === undefined ? subjectCountOf(task.state) : undefined,
     last: await findLastMessage(task, original),
     consumers: original.consumers.map((each) => ({
       ...each,

@@ -59,14 +59,14 @@ async function writeArchive(
 ): Promise<Pick<SalvageTaskResult, 'state' | 'archive'>> {
   // Every supported server restores V1.
   const name = archiveFileNameOf('v1', encryption !== undefined);
-  const target = { path: join(folder, name), stream, format: 'v1', encryption, inputBytes } as const;
+  const target = { path: join(folder, name), stream, format: 'v1', encryption, inputBytes, shouldHash: true } as const;
   const { copy, state } = await writeStreamCopy(target, content, workerFile).catch((error: unknown) => {
     // Intact blocks are copied without a second scan, so only the verification notices that their bytes have changed.
     const { code, cause } = toBackupError(error);
     throw code === 'internal' && isDamageCode(toBackupError(cause).code) ? createChangedError(stream, cause) : error;
   });
   const files = [
-    { name, size: copy.identity.size, sha256: copy.sha256 },
+    { name, size: copy.identity.size, sha256: copy.sha256! },
     writeBackupJson(folder, { config: content.config, state }, { shouldFlush: false }),
   ];
   return { state, archive: { summary: copy.summary, files } };

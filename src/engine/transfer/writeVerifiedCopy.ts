@@ -14,7 +14,14 @@ import { removeNullFields } from './transferVerify';
 /** Minimum uncompressed size at which verifying the copy takes much longer than starting a thread for it. */
 const minThreadedVerificationBytes = 128 * 1024 * 1024;
 
-type CopyFile = Pick<RewriteTask, 'path' | 'stream' | 'sent'> & { encryption?: Encryption | undefined };
+interface CopyFile extends Pick<RewriteTask, 'path' | 'stream' | 'sent'> {
+  encryption?: Encryption | undefined;
+  /**
+   * Whether to compute the SHA-256 for a manifest. A temporary archive needs none: its file is private, a read fails if
+   * the file was modified, and a server checks the CRC of every chunk. Default: false.
+   */
+  shouldHash?: boolean;
+}
 
 /** Returns the encryption of a temporary copy, which only this process can then decrypt. */
 export function temporaryEncryption(isEncrypted: boolean): Encryption | undefined {
@@ -42,21 +49,21 @@ export async function writeStreamCopy(
 }
 
 /**
- * Creates the file at `path`, and verifies and hashes the archive that `produce` writes to it. The file is not flushed.
+ * Creates the file at `path`, and verifies the archive that `produce` writes to it. The file is not flushed.
  *
  * @param workerFile Script for a thread that writes and verifies the archive. If undefined, the calling thread does.
  * @param produce Writes the archive, and returns its stream state.
  * @throws BackupError `diskFull`, `fileAccess`; `internal` if the archive fails verification; any error from `produce`
  */
 export async function writeVerifiedCopy(
-  { path, stream, sent, encryption }: CopyFile,
+  { path, stream, sent, encryption, shouldHash = false }: CopyFile,
   workerFile: string | undefined,
   produce: (write: WriteBytes) => Promise<JsonObject>,
 ): Promise<Pick<RewriteTaskResult, 'copy' | 'state'>> {
   const key = await createKeyForFile(encryption);
   const file = withWriteErrors(path, () => openSync(path, exclusiveCreateFlags, privateFileMode));
   async function fillFile() {
-    const sink = await startCopySink({ file, path, stream, key, ...(sent && { sent }) }, workerFile);
+    const sink = await startCopySink({ file, path, stream, key, shouldHash, ...(sent && { sent }) }, workerFile);
     try {
       return { state: await produce((bytes) => sink.write(bytes)), ...(await sink.end()) };
     } finally {

@@ -1,12 +1,19 @@
 import { BackupError } from '../../errors';
-import type { ArchiveSummary, ArchiveFileLocation, ArchiveIndexLocation, JsonObject, StreamConfig } from '../../model';
+import type {
+  ArchiveSummary,
+  ArchiveFileLocation,
+  ArchiveIndexLocation,
+  EndMarkerLocation,
+  JsonObject,
+  StreamConfig,
+} from '../../model';
 import { readBlockIndex } from './blockIndex';
 import { ConsumerFileReader } from './consumerFileReader';
 import { archiveDamagedError } from '../bytes/archiveErrors';
 import { createBufferingSink, createDiscardingSink } from './fileSinks';
 import { hashKeys } from '../bytes/highwayHash';
 import { limits } from '../bytes/limits';
-import { MessageBlockScanner } from './messageBlock';
+import { MessageBlockScanner, minRecordSize } from './messageBlock';
 import { MetaFile, streamFromMeta } from '../bytes/metaFile';
 import { SourceTally } from '../bytes/sourceTally';
 import { SpreadTally } from '../bytes/spreadTally';
@@ -56,6 +63,8 @@ export class TarArchiveReader {
    * ignored.
    */
   private indexedBlock: number | undefined;
+  private blockIndexLocation: ArchiveFileLocation | undefined;
+  private endMarker: EndMarkerLocation | undefined;
 
   constructor(
     private readonly options: VerifierOptions,
@@ -94,6 +103,7 @@ export class TarArchiveReader {
       config,
       ...(created === undefined ? {} : { created }),
       ...contents,
+      ...(this.options.sent && this.endMarker && { endMarker: this.endMarker }),
       ...(indexPlace === undefined
         ? {}
         : { index: { ...indexPlace, hides, ...(contents.truncated && { isMisleading: true }) } }),
@@ -223,11 +233,24 @@ export class TarArchiveReader {
     }
     if (kind === 'idx') {
       if (this.contents.hasBlock(index)) throw archiveDamagedError('it appears after its block');
-      return createBufferingSink(size, limits.blockIndex, (bytes) => {
+      const sink = createBufferingSink(size, limits.blockIndex, (bytes) => {
         this.contents.addBlockIndex(index, readBlockIndex(bytes));
       });
+      return this.trackLocation(size, sink, (place) => (this.blockIndexLocation = place));
     }
-    const key = hashKeys.block(this.requireStreamMeta().config.name, index);
+    const stream = this.requireStreamMeta().config.name;
+    const sink = this.openBlock(stream, index);
+    const { blockIndexLocation } = this;
+    this.endMarker = this.blockIndexLocation = undefined;
+    // A message has a subject, so its record is larger.
+    if (size !== minRecordSize || blockIndexLocation === undefined) return sink;
+    return this.trackLocation(size, sink, (block) => {
+      this.endMarker = { stream, blockNumber: index, index: blockIndexLocation, block };
+    });
+  }
+
+  private openBlock(stream: string, index: number): FileSink {
+    const key = hashKeys.block(stream, index);
     const { tally } = this.contents;
     const scanner = new MessageBlockScanner(index, key, tally, this.contents.blockIndexOf(index));
     let hasBegun = false;

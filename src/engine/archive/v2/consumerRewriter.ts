@@ -1,4 +1,4 @@
-import type { ConsumerConfig } from '../../model';
+import type { ConsumerConfig, JsonObject } from '../../model';
 import { isObject } from '../../util/isObject';
 import { stringifyJson } from '../../util/json/losslessJson';
 import { archiveTruncatedError } from '../bytes/archiveErrors';
@@ -26,12 +26,19 @@ export class ConsumerRewriter {
    * @param change Returns the fields to change in a consumer, or undefined to keep it as it is.
    * @param write Receives the output, in memory that may be reused after the call.
    * @param added Consumers that are written after the archive's own, without `change`.
+   * @param stateChanges Fields to change in `state.json`.
    */
   constructor(
     private readonly change: (config: ConsumerConfig) => ConsumerConfig | undefined,
     private readonly write: (bytes: Uint8Array) => void,
     private readonly added: readonly ArchivedConsumer[],
+    private readonly stateChanges: JsonObject,
   ) {}
+
+  /** Whether all further bytes pass through unchanged. */
+  get isPastChanges(): boolean {
+    return this.remainingConsumers === 0;
+  }
 
   /**
    * Consumes the next uncompressed bytes of the archive.
@@ -39,7 +46,7 @@ export class ConsumerRewriter {
    * @throws BackupError `archiveDamaged`, `limitExceeded`
    */
   take(bytes: Uint8Array): void {
-    if (this.remainingConsumers === 0) return this.write(bytes);
+    if (this.isPastChanges) return this.write(bytes);
     this.parts.push(Buffer.from(bytes));
     this.missingBytes -= bytes.length;
     if (this.missingBytes > 0) return;
@@ -105,8 +112,9 @@ export class ConsumerRewriter {
     const json = parseObject(data, 'an entry');
     if (this.remainingConsumers === undefined) {
       this.remainingConsumers = Number(json['consumer_count'] ?? 0);
-      if (this.added.length === 0) return data;
-      return Buffer.from(stringifyJson({ ...json, consumer_count: this.remainingConsumers + this.added.length }));
+      return Buffer.from(
+        stringifyJson({ ...json, ...this.stateChanges, consumer_count: this.remainingConsumers + this.added.length }),
+      );
     }
     this.remainingConsumers -= 1;
     const config = isObject(json['config']) ? json['config'] : {};

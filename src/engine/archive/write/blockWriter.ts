@@ -2,11 +2,11 @@ import { BackupError } from '../../errors';
 import { hashKeys } from '../bytes/highwayHash';
 import { limits } from '../bytes/limits';
 import { splitIntoHalves, uint64FromHalves } from '../bytes/uint64';
-import { encodeVarints, toZigzag } from '../bytes/varint';
 import { loadWasm } from '../bytes/wasm';
 import type { MessageRecord } from '../messages/messageRecord';
 import type { ReusableBlock } from '../messages/reusableBlocks';
 import type { LastMessage } from './streamContent';
+import { encodeEndMarker } from '../v1/endMarker';
 import { erasedBit, hasHeadersBit, hashSize, minRecordSize, recordHeaderSize, storedSizeOf } from '../v1/messageBlock';
 
 /** The largest block size that servers use. With smaller blocks, the numbers of reusable blocks would be taken. */
@@ -14,7 +14,6 @@ const targetBlockBytes = 8 * 1024 * 1024;
 /** Maximum number of missing sequences that are filled with erased records. A larger gap starts a new block. */
 const maxFilledGap = 1000;
 const maxSubjectBytes = 0xffff;
-const blockIndexHeader = Uint8Array.of(22, 1);
 
 /**
  * Writes messages as the block files of a V1 archive, in a layout that servers 2.9.10 to 2.15 all read. It has no
@@ -77,18 +76,11 @@ export class BlockWriter {
    * Writes the remaining messages. If the last message of the stream is not among them, adds a block with an erased
    * record for it, without which the server would reuse sequences.
    */
-  end({ seq, nanoseconds }: LastMessage): void {
+  end(last: LastMessage): void {
     this.flush();
-    if (seq <= uint64FromHalves(this.lastSeqHigh, this.lastSeqLow)) return;
-    const [high, low] = splitIntoHalves(seq);
-    this.appendRecord(minRecordSize, high | erasedBit, low, ...splitIntoHalves(nanoseconds));
-    const block = this.finishBlock();
-    // Without an index for this block, server 2.9.10 reports 0 as the first sequence of an empty stream.
-    const numbers = encodeVarints([0n, 0n, seq + 1n, 0n, seq, toZigzag(nanoseconds), 0n]);
-    this.writeFile(
-      `msgs/${this.lastBlockNumber}.idx`,
-      Buffer.concat([blockIndexHeader, numbers, block.subarray(-hashSize)]),
-    );
+    if (last.seq <= uint64FromHalves(this.lastSeqHigh, this.lastSeqLow)) return;
+    const { index, block } = encodeEndMarker(this.stream, ++this.lastBlockNumber, last);
+    this.writeFile(`msgs/${this.lastBlockNumber}.idx`, index);
     this.writeFile(`msgs/${this.lastBlockNumber}.blk`, block);
   }
 

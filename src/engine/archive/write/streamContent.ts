@@ -1,4 +1,5 @@
-import type { StreamConfig } from '../../model';
+import type { JsonObject, StreamConfig, StreamState } from '../../model';
+import { isServerTime, parseTimeToNanoseconds } from '../../util/serverTime';
 import type { ArchivedConsumer } from '../bytes/consumerState';
 import type { MessageBatches, SequenceBounds } from '../messages/messageSource';
 import type { ReusableBlock } from '../messages/reusableBlocks';
@@ -23,6 +24,18 @@ export interface StreamContent {
   /** The end of the stream, which is preserved so that the restored stream does not reuse a sequence. */
   last: LastMessage;
   consumers: readonly ArchivedConsumer[];
+}
+
+/** Returns a stream's last message. Its time is 0 if the server does not know it. */
+export function lastMessageOf({ lastSeq, lastTime }: StreamState): LastMessage {
+  const nanoseconds = isServerTime(lastTime) ? parseTimeToNanoseconds(lastTime) : 0n;
+  return { seq: lastSeq, nanoseconds: nanoseconds > 0n ? nanoseconds : 0n };
+}
+
+/** Returns the number of subjects in a stream state, if the server reported it. */
+export function subjectCountOf(state: JsonObject = {}): number | undefined {
+  const count = state['num_subjects'];
+  return typeof count === 'number' ? count : undefined;
 }
 
 /** Receives the next bytes of an archive. They are valid only during the call. */

@@ -33,7 +33,7 @@ export interface SourceStream {
   /** SHA-256 of the text of `backup.json`, from `sha256OfText`. */
   backupJsonSha256?: string;
   /** SHA-256 of the archive from the set's manifest, in lowercase hex. */
-  sha256?: string;
+  sha256?: string | undefined;
   manifestEntry?: ManifestStream;
   /** The restore point's messages, for `decodeStoredSequences`. Present if an increment can continue it. */
   sequences?: JsonObject;

@@ -1,7 +1,10 @@
+import { encodeVarints } from '../../archive/bytes/varint';
+import { lastMessageOf } from '../../archive/write/streamContent';
 import { BackupError } from '../../errors';
+import { toStreamState } from '../../nats/api/replies';
 import { withWorkers } from '../../transfer/threads/workerPool';
 import { addedConsumersOf } from '../restore/plan/addOmittedConsumers';
-import type { PlannedStream, RestorePlan } from '../restore/plan/restorePlan';
+import type { PlannedStream, PlannedUpload, RestorePlan } from '../restore/plan/restorePlan';
 import { chooseLastSequence } from '../restore/rewrite/nextSequence';
 import { rewriteArchive } from '../restore/rewrite/rewriteArchive';
 import { reportProgress, type OperationContext } from '../run/operationContext';
@@ -10,7 +13,7 @@ import { statisticsOfArchive } from '../verify/archiveStatistics';
 
 /**
  * Returns a planned stream whose archive also skips the sequences that the existing stream has used since the plan was
- * created. The new archive replaces any temporary copy of `planned`, and belongs to the plan's backup.
+ * created. A new archive replaces any temporary copy of `planned`, and belongs to the plan's backup.
  *
  * @throws BackupError `invalidOption` if the stream has passed an exact sequence, or an error of the rewrite.
  */
@@ -21,10 +24,14 @@ export async function continueSequences(
   ctx: OperationContext,
 ): Promise<PlannedStream> {
   if (planned.upload === undefined) return planned;
-  const { download, ...upload } = planned.upload;
+  const { download, laterEnd, ...upload } = planned.upload;
   const { source, summary, config, sha256, rewritten: earlier } = upload;
   const lastSeq = chooseLastSequence(planned.nextSequence, config, { backup: summary.lastSeq, live: liveLastSeq });
   if (lastSeq === summary.lastSeq) return planned;
+  if (canRaiseDuringUpload(planned.upload, lastSeq)) {
+    const expected = { ...planned.expected, lastSeq: String(lastSeq) };
+    return { ...planned, expected, upload: withLaterEnd(planned.upload, lastSeq) };
+  }
   const [backup] = backups;
   if (backup === undefined) throw new BackupError('internal', `The plan for stream ${planned.name} has no backup.`);
   const local = {
@@ -62,4 +69,25 @@ export async function continueSequences(
       rewritten: { ...archive, originalState: source.state, ...earlier, path, remove, copy, state, changes },
     },
   };
+}
+
+/**
+ * Returns whether the archive can stay as it is, which matters if publishers are waiting. A server's own archive cannot,
+ * because its index and its consumers depend on its end. An empty one gets another first sequence too.
+ */
+function canRaiseDuringUpload({ rewritten, summary }: PlannedUpload, lastSeq: bigint): boolean {
+  if (rewritten === undefined || summary.messages === 0) return false;
+  if (summary.format === 'v2') return true;
+  // The marker's index is overwritten, so the two sequences in it must keep their size.
+  const sizeOf = (seq: bigint) => encodeVarints([seq, seq + 1n]).length;
+  return summary.endMarker !== undefined && sizeOf(lastSeq) === sizeOf(summary.lastSeq);
+}
+
+function withLaterEnd(upload: PlannedUpload, lastSeq: bigint): PlannedUpload {
+  const { source, summary } = upload;
+  const { firstSeq, messages, endMarker: marker } = summary;
+  const stateChanges = { last_seq: lastSeq, num_deleted: lastSeq - firstSeq + 1n - BigInt(messages) };
+  const state = { ...source.state, ...stateChanges };
+  const laterEnd = { ...lastMessageOf(toStreamState(state)), marker, stateChanges };
+  return { ...upload, source: { ...source, state }, summary: { ...summary, lastSeq }, laterEnd };
 }

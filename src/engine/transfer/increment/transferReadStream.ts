@@ -1,3 +1,4 @@
+import { lastMessageOf } from '../../archive/write/streamContent';
 import { toCheckpointTime } from '../../archive/bytes/sequenceRecorder';
 import type { MessageSource } from '../../archive/messages/messageSource';
 import { readEntries } from '../../archive/messages/readEntries';
@@ -17,7 +18,7 @@ import type { TransferConnectionPool } from '../threads/transferConnectionPool';
 import { assertContinues, Declined, findAnchor } from './findAnchor';
 import { scanSequences, shouldScan } from './scanSequences';
 import { spoolNewMessages } from './spoolNewMessages';
-import { lastMessageOf, writeStreamArchive } from './writeStreamArchive';
+import { writeStreamArchive } from './writeStreamArchive';
 
 type Emit = (progress: TransferProgress) => void;
 

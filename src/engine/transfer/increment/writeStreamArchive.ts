@@ -1,15 +1,14 @@
 import type { MessageSource } from '../../archive/messages/messageSource';
 import { createArchiveVerifier } from '../../archive/open';
-import type { LastMessage } from '../../archive/write/streamContent';
+import { lastMessageOf } from '../../archive/write/streamContent';
 import { writeArchiveV2 } from '../../archive/write/writeArchiveV2';
 import { incrementJsonName } from '../../backupSet/layout/layout';
 import { writeBackupJson } from '../../backupSet/read/backupJson';
 import { openArchiveFile } from '../../backupSet/write/openArchiveFile';
 import { createKeyForFile } from '../../encryption/fileKeys';
 import { BackupError } from '../../errors';
-import type { ArchiveSummary, StoredSequences, StreamState } from '../../model';
+import type { ArchiveSummary, StoredSequences } from '../../model';
 import { clipRanges, containsRange, countSequences } from '../../util/sequenceRanges';
-import { isServerTime, parseTimeToNanoseconds } from '../../util/serverTime';
 import type { ReadStreamTask, StreamArchiveWritten } from '../threads/incrementTasks';
 import { Declined } from './findAnchor';
 import type { Moment } from './spoolNewMessages';
@@ -63,12 +62,6 @@ export async function writeStreamArchive(
   } finally {
     file.abort();
   }
-}
-
-/** Returns a stream's last message. Its time is 0 if the server does not know it. */
-export function lastMessageOf({ lastSeq, lastTime }: StreamState): LastMessage {
-  const nanoseconds = isServerTime(lastTime) ? parseTimeToNanoseconds(lastTime) : 0n;
-  return { seq: lastSeq, nanoseconds: nanoseconds > 0n ? nanoseconds : 0n };
 }
 
 function continueSequences(

@@ -16,11 +16,12 @@ interface CopyOptions extends Pick<RewriteTask, 'path' | 'stream' | 'sent'> {
   file: number;
   /** A new key, or undefined for an unencrypted copy. */
   key: FileKey | undefined;
+  shouldHash: boolean;
 }
 
 interface VerifiedCopy {
   summary: ArchiveSummary;
-  sha256: string;
+  sha256: string | undefined;
 }
 
 /**
@@ -47,14 +48,21 @@ export function serveCopySink(port: MessagePort): void {
   serveRing(port, createCopySink);
 }
 
-async function createCopySink({ file, path, stream, sent, key }: CopyOptions): Promise<ByteSink<VerifiedCopy>> {
+async function createCopySink({
+  file,
+  path,
+  stream,
+  sent,
+  key,
+  shouldHash,
+}: CopyOptions): Promise<ByteSink<VerifiedCopy>> {
   // Reserve the memory now, so that a thread that cannot get it fails to start.
   loadWasm();
   const verifier = createArchiveVerifier(sent === undefined ? {} : { sent });
-  const hash = createHash('sha256');
+  const hash = shouldHash ? createHash('sha256') : undefined;
   const writeToFile = (bytes: Uint8Array) => {
     withWriteErrors(path, () => writeAllSync(file, bytes));
-    hash.update(bytes);
+    hash?.update(bytes);
   };
   const output =
     key === undefined ? { write: writeToFile, end: () => undefined } : await AgeEncryptor.create(key, writeToFile);
@@ -65,7 +73,7 @@ async function createCopySink({ file, path, stream, sent, key }: CopyOptions): P
     },
     end: () => {
       output.end();
-      return { summary: withVerificationErrors(stream, () => verifier.end()), sha256: hash.digest('hex') };
+      return { summary: withVerificationErrors(stream, () => verifier.end()), sha256: hash?.digest('hex') };
     },
   };
 }

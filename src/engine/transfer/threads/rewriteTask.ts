@@ -21,7 +21,7 @@ export interface RewriteTask {
   /** Whether `stream` is only a guess, so that the archive may contain any stream. */
   anyStream?: boolean;
   /** Expected hash of the original, from the manifest. */
-  sha256?: string;
+  sha256?: string | undefined;
   /** Stream configuration and state from `backup.json`. Absent for a standalone archive. */
   config?: StreamConfig;
   state?: JsonObject;
@@ -36,7 +36,7 @@ export interface RewriteTaskResult {
   /** Contents of the original archive. */
   original: ArchiveSummary;
   /** The verified copy. */
-  copy: { summary: ArchiveSummary; sha256: string; identity: FileIdentity };
+  copy: { summary: ArchiveSummary; sha256: string | undefined; identity: FileIdentity };
   /** Stream state of the copy, in the form of `backup.json`. */
   state: JsonObject;
   /** Number of messages that the filter dropped. */

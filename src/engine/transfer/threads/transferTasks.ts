@@ -123,7 +123,7 @@ export interface VerifyTask {
   /** Known fields of the stream configuration that a restore will send. See `VerifierOptions.sent`. */
   sent?: Partial<StreamConfig>;
   /** Expected hash from the manifest. An intact archive with a different hash is not the one that was backed up. */
-  sha256?: string;
+  sha256?: string | undefined;
   /** True if the archive is an increment that has not been merged with its ancestors. The task then fails. */
   isIncrement?: boolean;
   /**
@@ -135,7 +135,8 @@ export interface VerifyTask {
 
 export interface VerifyTaskResult {
   summary: ArchiveSummary;
-  sha256: string;
+  /** Undefined for a temporary archive that this process wrote. See `writeVerifiedCopy`. */
+  sha256: string | undefined;
   identity: FileIdentity;
 }
 
@@ -151,7 +152,7 @@ export interface RestoreTask {
   config: JsonObject;
   state: JsonObject;
   /** Hash of the verified archive. The last chunk is sent only if the data still matches it. */
-  sha256: string;
+  sha256: VerifyTaskResult['sha256'];
   identity: FileIdentity;
   /** Number of bytes to send. It equals the file size unless the file is gzip-compressed or encrypted. */
   archiveBytes: number;
@@ -200,7 +201,7 @@ export interface ExtractTask {
   stream: string;
   streamChanges: StreamChanges;
   /** Hash of the verified archive. */
-  sha256: string;
+  sha256: VerifyTaskResult['sha256'];
   identity: FileIdentity;
   changes: ArchiveAdjustments;
   /** The newest version of `index.db` that the server supports. */

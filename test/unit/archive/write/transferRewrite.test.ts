@@ -86,7 +86,7 @@ describe('transferRewrite', () => {
       await writeOriginal([1n, 2n, 3n].map((seq) => createMessage(seq)));
       const { copy, dropped } = await rewrite('original', 'copy', { format, filter: { until: { seq: 2n } } });
       const task = { ...createTask('copy', '', {}), kind: 'verify' as const };
-      assert.deepEqual(copy, await transferVerify(task, ignoreProgress, neverAborted));
+      assert.deepEqual(copy, { ...(await transferVerify(task, ignoreProgress, neverAborted)), sha256: undefined });
       assert.deepEqual([copy.summary.messages, dropped, copy.summary.lastSeq], [2, 1, 3n]);
       if (process.platform !== 'win32') assert.equal(statSync(temp('copy')).mode & 0o777, 0o600);
     });

@@ -34,7 +34,7 @@ for (const [title, script] of Object.entries(threads)) {
         sent,
         changes: {},
       };
-      return writeVerifiedCopy(task, script, (write) => {
+      return writeVerifiedCopy({ ...task, shouldHash: true }, script, (write) => {
         for (const part of parts) write(part);
         return Promise.resolve({});
       });

@@ -16,7 +16,9 @@ import { downloadFile, type RemoteFile } from './downloadFile';
 import { assertHasManifestObject } from './readUploadState';
 
 /** A local copy of a remote archive, in a private temporary folder. */
-export interface DownloadedArchive extends TransferredFile, TemporaryEntry {
+export interface DownloadedArchive extends Omit<TransferredFile, 'sha256'>, TemporaryEntry {
+  /** Undefined for a merged archive. */
+  sha256: string | undefined;
   identity: FileIdentity;
   /**
    * Present if the copy is an increment that was merged with its ancestors. `summary` is the result of verifying it for a
@@ -36,7 +38,7 @@ export interface DownloadedArchive extends TransferredFile, TemporaryEntry {
 export async function downloadArchive(
   archive: RemoteFile,
   options: FileTransferOptions = {},
-): Promise<DownloadedArchive> {
+): Promise<DownloadedArchive & TransferredFile> {
   throwIfAborted(options.signal, `The download of ${archive.path}`);
   let file: TemporaryEntry | undefined;
   try {

@@ -7,6 +7,7 @@ import type {
   ConsumerConfig,
   ConnectionSettings,
   JsonObject,
+  LaterEnd,
   MessageFilter,
   StreamConfig,
   StreamState,
@@ -198,7 +199,8 @@ export type ReadableSource = SourceStream & Required<Pick<SourceStream, 'archive
 export interface PlannedUpload {
   source: ReadableSource;
   summary: ArchiveSummary;
-  sha256: string;
+  /** Undefined for a temporary archive that this process wrote. */
+  sha256: string | undefined;
   identity: FileIdentity;
   config: StreamConfig;
   /**
@@ -210,6 +212,8 @@ export interface PlannedUpload {
   suspendsExpiry?: true;
   /** Names of the consumers that the archive lacks and the upload adds. `summary` already contains them. */
   addedConsumers?: string[];
+  /** Set if the upload raises the last sequence. `summary` and the state of `source` already contain it. */
+  laterEnd?: LaterEnd;
   /** The local copy of a remote archive. `identity` then describes the copy. */
   download?: Pick<DownloadedArchive, 'path' | 'sha256'>;
   /** The temporary copy that is uploaded instead of the backup's archive. The other fields then describe the copy. */

@@ -173,7 +173,7 @@ export class StreamRestorer {
     lock: ServerLockHandle,
   ): Promise<RestoreTaskResult> {
     const { name: stream } = planned;
-    const { source, config, sha256, identity, summary, redirectsConsumers, suspendsExpiry } = upload;
+    const { source, config, sha256, identity, summary, redirectsConsumers, suspendsExpiry, laterEnd } = upload;
     const { archiveBytes, format, index, ahead } = summary;
     const { state } = source;
     const archivePath = upload.rewritten?.path ?? upload.download?.path ?? source.archivePath;
@@ -188,6 +188,7 @@ export class StreamRestorer {
       ...(ahead && { ahead }),
       ...(redirectsConsumers && { redirectsConsumers }),
       ...(suspendsExpiry && { suspendsExpiry }),
+      ...(laterEnd && { laterEnd }),
       addedConsumers: buildAddedConsumers(upload, rules.version),
       adaptsConsumers: summary.consumers.some(
         (each) => adaptConsumer(each.config, config, rules.version) !== undefined,
