@@ -139,6 +139,34 @@ export const commandTable = {
       'restore 2026-03-01T02-30-00Z --replicas 1 --dry-run',
     ],
   },
+  repair: {
+    arguments: [],
+    summary: 'Bring lost messages back, and keep the new ones',
+    description:
+      'Compares the server with the backups, prints a plan for each stream that lost data, and runs it. A missing stream is restored, an unused one is replaced, and any other is merged with its last good backup before the loss. No message is removed. A deleted stream, an old loss or a partial loss is repaired only if --stream names it. Exits with 3 if a loss remains.',
+    connects: true,
+    rejectsIgnoredCredentials: true,
+    flags: [
+      ...selection,
+      ...approval,
+      'confirm',
+      'next-sequence',
+      ...placement,
+      'as-of',
+      'identity',
+      ...safety,
+      'parallel',
+    ],
+    flagHelp: {
+      confirm: 'Allow the merge of this stream, which pauses its publishers',
+      'next-sequence': 'Give new messages sequences from n (default: auto)',
+    },
+    examples: [
+      'repair --context prod --dry-run',
+      'repair --context prod --stream ORDERS --yes --confirm ORDERS',
+      'repair --context new --name prod --directory /mnt/backups',
+    ],
+  },
   list: {
     arguments: [],
     summary: 'List backup sets or restore points',

@@ -140,10 +140,17 @@ function toCommand(step: NextStep, { invocation, name }: Scope): Command | undef
     case 'repair':
       return {
         goal: `repair ${describeStreams(step.streams, 'the lost streams')}`,
-        words: ['repair', ...formatFlag('stream', step.streams)],
+        words: [
+          'repair',
+          ...formatFlag('stream', step.streams),
+          ...formatFlag('exclude', step.exclude),
+          ...formatTargetFlags(invocation),
+        ],
         archives: 'reads',
         saves: 'messages',
       };
+    case 'assess':
+      return { goal: 'see the steps that recover the servers', words: ['assess'] };
     case 'acceptLoss':
       return {
         goal: 'accept the loss instead',
@@ -151,6 +158,8 @@ function toCommand(step: NextStep, { invocation, name }: Scope): Command | undef
         isOffline: true,
       };
     case 'restore':
+      // A drill selects its backups as a restore does, but a restore is no alternative to it.
+      if (step.isAlternative && invocation.command === 'drill') return undefined;
       return {
         goal: `restore ${describeStreams(step.streams, 'the streams')}${step.source === undefined ? '' : ` from ${basename(step.source)}`}`,
         ...restoreFrom(step.source, formatRestoreFlags(step, invocation)),
@@ -234,13 +243,23 @@ function restoreFrom(source: string | undefined, options: string[]): Pick<Comman
   return { words: ['restore', source, ...options], archives: 'reads', backups: { source } };
 }
 
+/** Returns the options that a repair takes from a restore or repair of the same streams. */
+function formatTargetFlags({ command, flags }: Invocation): string[] {
+  const isSameTarget = command === 'repair' || (command === 'restore' && flags['rename-to'] === undefined);
+  return isSameTarget ? repeatFlags(flags, placement) : [];
+}
+
 function formatRestoreFlags(step: RestoreStep, invocation: Invocation): string[] {
   const kept = step.isAlternative ? invocation.flags : {};
   const existing = step.existing ?? kept.existing;
   // A suggested replace never reuses sequences.
   const nextSequence = kept['next-sequence'] ?? (existing?.startsWith('replace') ? 'auto' : undefined);
   const exclude = [...(step.streams === undefined ? (kept.exclude ?? []) : []), ...(step.exclude ?? [])];
-  const options = { ...kept, ...(step.renameTo !== undefined && { 'rename-to': step.renameTo }) };
+  const options = {
+    ...kept,
+    ...(step.renameTo !== undefined && { 'rename-to': step.renameTo }),
+    ...(step.needsSubjects && { config: '<FILE WITH NEW SUBJECTS>' }),
+  };
   return [
     ...formatFlag('before', step.before),
     ...formatFlag('stream', step.streams ?? kept.stream),

@@ -18,6 +18,7 @@ import { runExport } from './commands/export';
 import { runGet } from './commands/get';
 import { runList } from './commands/list';
 import { runPrune } from './commands/prune';
+import { runRepair } from './commands/repair';
 import { runRestore } from './commands/restore';
 import { runSalvage } from './commands/salvage';
 import { runStatus } from './commands/status';
@@ -38,6 +39,7 @@ type CommandRunner = (invocation: Invocation, ctx: OperationContext) => Promise<
 const runners: Record<CommandName, CommandRunner> = {
   backup: runBackup,
   restore: runRestore,
+  repair: runRepair,
   list: runList,
   verify: runVerify,
   drill: runDrill,

@@ -1,6 +1,6 @@
 /** The engine's operations and their types. Front ends import only this file and `helpers.ts`. */
 export * from './errors';
-export { collectSteps, type NextStep, type RestoreStep } from './nextStep';
+export { collectSteps, createRepairStep, type NextStep, type RestoreStep } from './nextStep';
 export { findKeyNeeds, type KeyNeeds } from './catalog/queries/findKeyNeeds';
 export * from './lazyLoading/operations';
 export * from './model';
@@ -53,7 +53,6 @@ export type { Catalog } from './catalog/catalog';
 export { CatalogReader, readCatalog } from './catalog/catalogReader';
 export { hasNoSoundSet, readLocation } from './catalog/readLocation';
 export type { Deployment } from './catalog/judgement/deployment';
-export type { RestoreAlternative } from './catalog/queries/explainRestorePoints';
 export { findLostStreams, fingerprintLosses, type LostStream } from './catalog/queries/findLostStreams';
 export { findOtherBackups, type OtherBackups } from './catalog/queries/findOtherBackups';
 export { judgeLiveStream, toLiveAccount, type LiveAccount, type LiveReading } from './catalog/liveState';
@@ -66,12 +65,7 @@ export {
   restorableBackupOf,
 } from './catalog/queries/recoveryBackups';
 export type { RetentionRule } from './catalog/retention/retentionSlots';
-export {
-  AmbiguousRestoreError,
-  listRepairAlternatives,
-  selectDefaultRestorePoints,
-  selectSetsBefore,
-} from './catalog/queries/selectDefaultRestorePoints';
+export { selectDefaultRestorePoints, selectSetsBefore } from './catalog/queries/selectDefaultRestorePoints';
 export type { Gap } from './catalog/logs/gapLog';
 export { assessSet, describeThawing, type SetHealth } from './catalog/setHealth';
 export { readSetDrills, type SetDrills } from './catalog/readSetDrills';
@@ -140,7 +134,11 @@ export { planRemoval, type RemovalPlan } from './jobs/delete/planRemoval';
 export type { Removal, RemoveRequest } from './jobs/delete/removeFromStreams';
 export type { DrillRequest } from './jobs/drill/drillRequest';
 export { formatDrillReport } from './jobs/report/formatDrillReport';
-export { assessConsumerRestore, describeConsumerMove } from './jobs/report/assessConsumerRestore';
+export {
+  assessConsumerRestore,
+  describeConsumerMove,
+  describeOtherPosition,
+} from './jobs/report/assessConsumerRestore';
 export { assessDrill } from './jobs/report/assessDrill';
 export type { ExportTgzRequest, ExtractToStoreRequest } from './jobs/extract/extractRequest';
 export type * from './jobs/history/backupHistory';
@@ -268,4 +266,7 @@ export {
   type ConsumerRestoreRequest,
 } from './jobs/consumers/consumerRestorePlan';
 export { listRepairOffers } from './jobs/repair/plan/listOffers';
+export { assessRepair } from './jobs/report/assessRepair';
+export type { RepairProposal, RepairRequest } from './jobs/repair/repair';
+export { describeOverwriteRisk } from './jobs/report/describeOverwriteRisk';
 export { planRepair } from './jobs/repair/plan/planRepair';

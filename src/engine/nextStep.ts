@@ -11,7 +11,9 @@ export type NextStep = StepAction & {
 
 type StepAction =
   /** Plans and runs the repair of lost streams. Without `streams`, the plan selects them. */
-  | { kind: 'repair'; streams?: string[] }
+  | { kind: 'repair'; streams?: string[]; exclude?: string[] }
+  /** Shows the state of the servers, and the steps that recover them. */
+  | { kind: 'assess' }
   | { kind: 'acceptLoss'; streams: string[] }
   | RestoreStep
   | RestoreConsumerStep
@@ -42,6 +44,8 @@ export interface RestoreStep {
   before?: string;
   existing?: 'fail' | 'skip' | 'update' | 'replace' | 'replace-empty' | 'merge';
   renameTo?: string;
+  /** True if the user must give the renamed stream other subjects, because its original exists. */
+  needsSubjects?: boolean;
   /** True if the streams do not respond, so that a replace cannot take a safety backup. */
   assumeLost?: true;
   /** True if the step is an alternative to the restore that returned it, and keeps its selection and other options. */
@@ -81,4 +85,16 @@ export function collectSteps(items: readonly StepHolder[]): NextStep[] {
   const recorded = new Set(steps.flatMap((step) => (step.kind === 'resolve' && step.location ? step.stream : [])));
   const useful = steps.filter((step) => step.kind !== 'resolve' || step.location || !recorded.has(step.stream));
   return [...new Map(useful.map((step) => [JSON.stringify(step), step])).values()];
+}
+
+/** Returns the step that repairs the lost streams of a selection. */
+export function createRepairStep({
+  streams,
+  exclude = [],
+}: Partial<Record<'streams' | 'exclude', readonly string[] | undefined>>): NextStep {
+  return {
+    kind: 'repair',
+    ...(streams && { streams: [...streams] }),
+    ...(exclude.length > 0 && { exclude: [...exclude] }),
+  };
 }

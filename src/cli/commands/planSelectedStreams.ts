@@ -1,9 +1,10 @@
-import type { Catalog, OpenedBackup } from '../../engine';
+import type { Catalog, NextStep, OpenedBackup } from '../../engine';
 import {
   BackupError,
   CatalogReader,
   createRejectedStream,
   hasNoSoundSet,
+  planRepair,
   planRestore,
   planRestoreFromSources,
   readLocation,
@@ -20,10 +21,10 @@ import {
   withFinalPeriod,
 } from '../../engine/helpers';
 import { readTime } from '../applyAsOf';
+import { createKnownBackups } from '../locations';
 import type { Invocation } from '../readArguments';
 import { describeBackupNames, resolveBackupName } from '../resolveConnection';
 import { usageError } from '../usageError';
-import { describeAlternatives } from './formatCommandLines';
 import type { AnnotatedPlan, TargetRequest } from './runRestorePlan';
 
 /**
@@ -40,18 +41,10 @@ export async function planSelectedStreams(
   const { directory } = invocation;
   const before = readBeforeTime(invocation);
   if (source !== undefined) return await planFromSource(invocation, source, request, ctx);
-  const name = await resolveBackupName(invocation);
   const reader = new CatalogReader();
   // The sets that `--before` selects are not the ones that the catalog checks by default.
   const selectsChecked = (catalog: Catalog) => (before === undefined ? [] : selectSetsBefore(catalog, before));
-  const backups = await readLocation(directory, name, { signal: ctx.signal, selectsChecked }, reader);
-  if (backups.catalog.input.sets.length + backups.unreadableSets.length === 0) {
-    const advice = 'Specify the location with --directory, and the name of the backups with --name.';
-    throw new BackupError(
-      'notABackup',
-      `${directory} has no backups of ${name}. ${advice}${await describeBackupNames(directory, name)}${suggestAsOf(directory)}`,
-    );
-  }
+  const backups = await readBackups(invocation, { signal: ctx.signal, selectsChecked }, reader);
   const { points, notes, omissions, alternatives, gaps, unavailable } = selectDefaultRestorePoints(backups, {
     streams: invocation.streams,
     exclude: invocation.exclude,
@@ -67,19 +60,40 @@ export async function planSelectedStreams(
   }
   if (request.renameTo !== undefined && points.size > 1)
     throw usageError('--rename-to needs exactly one stream. Select it with --stream.');
-  const sources = new Map([...points].map(([stream, point]) => [stream, point.directory]));
+  const sources = [...points].map(([name, point]) => ({ name, source: point.directory, existing: request.existing }));
   const plan = await planRestoreFromSources({ ...request, sources, manifests: reader.manifests }, ctx);
   const rejected = [...unavailable].map(([stream, error]) => createRejectedStream(stream, error));
-  const commands = await describeAlternatives(invocation, alternatives);
   return {
     plan: { ...plan, streams: [...plan.streams, ...rejected] },
-    notes: [...notes, ...(omissions.length === 0 ? commands : [])],
+    notes,
+    steps: alternatives,
     gaps: [
-      ...(omissions.length === 0 ? [] : [...omissions, ...commands]),
+      ...omissions,
       ...gaps,
       ...describeUnmatchedPatterns(invocation, [...backups.catalog.histories.keys(), ...unavailable.keys()]),
     ],
   };
+}
+
+/**
+ * Reads the backups that `--directory` and `--name` select.
+ *
+ * @throws BackupError `notABackup` if there are none.
+ */
+export async function readBackups(
+  invocation: Invocation,
+  options: Parameters<typeof readLocation>[2],
+  reader: CatalogReader,
+): ReturnType<typeof readLocation> {
+  const { directory } = invocation;
+  const name = await resolveBackupName(invocation);
+  const backups = await readLocation(directory, name, options, reader);
+  if (backups.catalog.input.sets.length + backups.unreadableSets.length > 0) return backups;
+  const advice = 'Specify the location with --directory, and the name of the backups with --name.';
+  throw new BackupError(
+    'notABackup',
+    `${directory} has no backups of ${name}. ${advice}${await describeBackupNames(directory, name)}${suggestAsOf(directory)}`,
+  );
 }
 
 /** Returns the value of `--before` in milliseconds since 1970. */
@@ -119,8 +133,22 @@ async function planFromSource(
   return {
     plan,
     notes: [],
+    steps: await suggestOtherSets(invocation, streams?.filter((name) => !available.has(name)) ?? [], ctx.signal),
     gaps: [...gaps, ...describeUnmatchedPatterns(invocation, [...available, ...unsaved.map(({ name }) => name)])],
   };
+}
+
+/** Returns a restore for each of the streams that the source lacks, but that the location has. */
+async function suggestOtherSets(invocation: Invocation, streams: string[], signal: AbortSignal): Promise<NextStep[]> {
+  if (streams.length === 0) return [];
+  // A restore from a source needs no location, so there may be none.
+  const catalog = await createKnownBackups(invocation)
+    .readCatalog(signal)
+    .catch(() => undefined);
+  const repairs = catalog === undefined ? [] : await planRepair(catalog, undefined, { streams });
+  return repairs.flatMap(({ name, backup }) =>
+    backup === undefined ? [] : { kind: 'restore', source: backup.directory, streams: [name], isAlternative: true },
+  );
 }
 
 function describeUnmatchedPatterns({ streams = [] }: Invocation, names: readonly string[]): string[] {

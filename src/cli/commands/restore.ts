@@ -1,10 +1,7 @@
 import {
-  AmbiguousRestoreError,
   openBackup,
   parseMessageFilter,
   parseNextSequenceOption,
-  reportError,
-  toPlainError,
   type OperationContext,
   type RestoreRequest,
 } from '../../engine';
@@ -15,7 +12,6 @@ import type { Invocation } from '../readArguments';
 import { readOverrides } from '../readOverrides';
 import { resolveWritableSettings, unnamedServer } from '../resolveConnection';
 import { usageError } from '../usageError';
-import { describeAlternatives } from './formatCommandLines';
 import { planSelectedStreams } from './planSelectedStreams';
 import { runResolve } from './resolve';
 import { runConsumerRestore } from './restoreConsumers';
@@ -61,13 +57,7 @@ export async function runRestore(invocation: Invocation, ctx: OperationContext):
   };
   if (flags['from-mirror'] !== undefined)
     return await restoreFromMirror(invocation, flags['from-mirror'], request, ctx);
-  try {
-    return await runRestorePlan(invocation, request, await planSelectedStreams(invocation, backup, request, ctx), ctx);
-  } catch (error) {
-    if (!(error instanceof AmbiguousRestoreError)) throw error;
-    const nextSteps = await describeAlternatives(invocation, error.alternatives);
-    return { ...reportError(error), error: toPlainError(error), nextSteps };
-  }
+  return await runRestorePlan(invocation, request, await planSelectedStreams(invocation, backup, request, ctx), ctx);
 }
 
 function readExistingMode({ flags: { existing = 'fail' } }: Invocation): RestoreRequest['existing'] {

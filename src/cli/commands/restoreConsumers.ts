@@ -4,6 +4,7 @@ import {
   countChangedConsumers,
   describeConsumerMove,
   describeKnownServer,
+  describeOtherPosition,
   identifySource,
   mayDeleteMessages,
   parseMessageFilter,
@@ -104,13 +105,14 @@ function readSingleStream({ streams = [] }: Invocation): string {
 function describePlan({
   context,
   server,
-  preview: { stream, source, consumers, notes },
+  preview: { stream, source, consumers, notes, otherPositions = [] },
 }: ConsumerRestorePlan): string[] {
   return [
     `Plan for the consumers of stream ${stream} in ${context} (${describeKnownServer(server)}):`,
     ...(source === undefined ? [] : [`Backup: ${source}`]),
     ...consumers.flatMap((move) => describeConsumerMove(move).map((text, at) => `${at === 0 ? '  ' : '    '}${text}`)),
     ...notes,
+    ...otherPositions.map(describeOtherPosition),
   ];
 }
 

@@ -1,12 +1,15 @@
 import {
   assessRestore,
   collectSteps,
+  createRepairStep,
+  describeOverwriteRisk,
   describeRestorePlan,
   needsConfirmation,
   restore,
   statusOfRestorePlan,
   stepsOfRestorePlan,
   undoFolderOf,
+  type NextStep,
   type OperationContext,
   type PlannedStream,
   type RestorePlan,
@@ -33,6 +36,8 @@ export interface AnnotatedPlan {
   notes: string[];
   /** Sentences about selected data that the plan may omit. They make the restore incomplete. */
   gaps: string[];
+  /** The restores of the backups that the plan passes over. */
+  steps?: NextStep[];
 }
 
 const emptyStreamHint =
@@ -45,31 +50,21 @@ const expiryHint =
 export async function runRestorePlan(
   invocation: Invocation,
   request: TargetRequest,
-  { plan, notes, gaps }: AnnotatedPlan,
+  { plan, notes, gaps, steps = [] }: AnnotatedPlan,
   ctx: OperationContext,
 ): Promise<RunReport & { result: RestoreResult & { plan: object[] } }> {
   const { flags } = invocation;
-  const lines = [...describeRestorePlan(plan), ...notes, ...gaps];
-  const changed = plan.streams.filter(({ action }) => action !== 'skip' && action !== 'refused');
+  const lines = [...describeRestorePlan(plan), ...notes, ...gaps, ...describeOverwriteRisk(plan)];
+  const changed = listChangedStreams(plan);
   const summarizedPlan = plan.streams.map(summarizePlannedStream);
-  if (changed.some(({ action }) => action !== 'restore')) {
-    // Replacing an empty stream stores only a temporary record, for which the default folder is enough.
-    const keepsNothing = changed.every(
-      ({ action, emptyOriginal }) => action === 'restore' || emptyOriginal !== undefined,
-    );
-    await assertUsableSafetyLocation(
-      invocation,
-      { location: request.safetyFolder, context: plan.context },
-      keepsNothing,
-    );
-  }
+  await assertCanSaveOriginals(invocation, request.safetyFolder, plan);
   if (flags['dry-run']) {
     const summary = `Dry run: ${countOf(changed.length, 'stream')} of ${plan.streams.length} would be restored. Nothing was changed.`;
     const status = statusOfRestorePlan(plan);
     return {
       status: status === 'ok' && gaps.length > 0 ? 'incomplete' : status,
       details: lines,
-      steps: stepsOfRestorePlan(plan),
+      steps: [...stepsOfRestorePlan(plan), ...steps],
       summary,
       result: { plan: summarizedPlan, streams: [], seconds: 0 },
     };
@@ -104,8 +99,39 @@ export async function runRestorePlan(
     ...(hasExistingStreams ? ['Choose what happens to an existing stream with --existing, or use --rename-to.'] : []),
     ...(mayHaveEmptyStreams ? [emptyStreamHint] : []),
   ];
-  const steps = collectSteps([...plan.streams.filter((stream) => !changed.includes(stream)), report]);
-  return { ...report, details, steps, result: { plan: summarizedPlan, ...result } };
+  const isRefused = hasExistingStreams || result.streams.some(({ error }) => error?.code === 'streamNotEmpty');
+  // A repair chooses its own backups, and restores them as they are.
+  const isDefault = [invocation.source, flags.before, request.filter, request.renameTo].every(
+    (each) => each === undefined,
+  );
+  const repairSteps = isRefused && isDefault ? [createRepairStep(invocation)] : [];
+  return {
+    ...report,
+    details,
+    steps: collectSteps([...plan.streams.filter((stream) => !changed.includes(stream)), { steps: repairSteps }, report, { steps }]),
+    result: { plan: summarizedPlan, ...result },
+  };
+}
+
+export function listChangedStreams({ streams }: RestorePlan): PlannedStream[] {
+  return streams.filter(({ action }) => action !== 'skip' && action !== 'refused');
+}
+
+/**
+ * Checks that the existing streams that a plan changes can be saved in `location`.
+ *
+ * @throws BackupError `invalidOption`
+ */
+export async function assertCanSaveOriginals(
+  invocation: Invocation,
+  location: string,
+  plan: RestorePlan,
+): Promise<void> {
+  const existing = listChangedStreams(plan).filter(({ action }) => action !== 'restore');
+  if (existing.length === 0) return;
+  // Replacing an empty stream stores only a temporary record, for which the default folder is enough.
+  const keepsNothing = existing.every(({ emptyOriginal }) => emptyOriginal !== undefined);
+  await assertUsableSafetyLocation(invocation, { location, context: plan.context }, keepsNothing);
 }
 
 /** Returns the names of the streams whose replacement needs a confirmation, or whose update deletes messages. */

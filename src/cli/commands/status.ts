@@ -1,9 +1,8 @@
-import { checkStatus, listRepairAlternatives, type OperationContext } from '../../engine';
+import { checkStatus, type OperationContext } from '../../engine';
 import { printLog, type Outcome } from '../output';
 import { resolveLocalPath, type Invocation } from '../readArguments';
 import { describeBackupNames, resolveBackupName } from '../resolveConnection';
 import { readDuration } from '../usageError';
-import { describeAlternatives } from './formatCommandLines';
 
 export async function runStatus(invocation: Invocation, ctx: OperationContext): Promise<Outcome> {
   const { directory: location, streams, exclude, flags } = invocation;
@@ -21,8 +20,5 @@ export async function runStatus(invocation: Invocation, ctx: OperationContext): 
   for (const text of 'result' in outcome ? outcome.result.warnings : []) printLog(invocation, 'warning', text);
   const isEmpty = 'result' in outcome && outcome.result.streams.length === 0;
   const names = isEmpty ? (await describeBackupNames(location, request.context)).trim() : '';
-  const alternatives = 'result' in outcome ? listRepairAlternatives(outcome.result) : [];
-  const details = [...outcome.details, ...(await describeAlternatives(invocation, alternatives))];
-  if (names !== '') details.push(names);
-  return { ...outcome, details };
+  return names === '' ? outcome : { ...outcome, details: [...outcome.details, names] };
 }

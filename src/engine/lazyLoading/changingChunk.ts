@@ -19,6 +19,7 @@ export { rollBackToPoint } from '../jobs/pointInTime/rollBackToPoint';
 export { inspectMirror } from '../jobs/promote/inspectMirror';
 export { promoteMirror } from '../jobs/promote/promoteMirror';
 export { cleanUpRestore } from '../jobs/recovery/cleanUpRestore';
+export { repair } from '../jobs/repair/repair';
 export { planRestore } from '../jobs/restore/plan/planRestore';
 export { planRestoreFromSources } from '../jobs/restore/plan/planRestoreFromSources';
 export { restore } from '../jobs/restore/restore';

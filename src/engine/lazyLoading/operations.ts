@@ -45,6 +45,7 @@ export const planStreamChange = lazy(loadChanging, 'planStreamChange');
 export const promoteMirror = lazy(loadChanging, 'promoteMirror');
 export const removeFromStreams = lazy(loadChanging, 'removeFromStreams');
 export const removePeer = lazy(loadChanging, 'removePeer');
+export const repair = lazy(loadChanging, 'repair');
 export const resolveOperation = lazy(loadChanging, 'resolveOperation');
 export const restore = lazy(loadChanging, 'restore');
 export const restoreConsumers = lazy(loadChanging, 'restoreConsumers');

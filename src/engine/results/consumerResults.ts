@@ -57,6 +57,17 @@ export interface ConsumerAhead {
   remedy: 'move' | 'startSequence' | 'newConsumer';
 }
 
+/** A consumer's position in another backup than the one that was used. */
+export interface OtherPosition {
+  name: string;
+  /** First unacknowledged sequence. */
+  nextSeq: string;
+  /** Path or address of the backup. */
+  source: string;
+  /** Present if the consumer can get to that position only with the option `startSequence`. */
+  needsStartSequence?: true;
+}
+
 /** Result of restoring consumers. A consumer without an `error` is at its position, unless this was a dry run. */
 export interface RestoreConsumersResult {
   /** Name of the live stream. */
@@ -66,6 +77,8 @@ export interface RestoreConsumersResult {
   consumers: ConsumerMove[];
   /** Sentences about the choice of the backup and of the consumers. */
   notes: string[];
+  /** The consumers that are further in another backup, or that only another backup has. Absent if there are none. */
+  otherPositions?: OtherPosition[];
   /** Folder with the previous positions and configurations. Absent if no existing consumer was changed. */
   savedIn?: string;
 }

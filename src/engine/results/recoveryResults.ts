@@ -217,6 +217,8 @@ export interface OpenLoss {
   seenAt: string;
   /** Whether the user has evidently moved on since the loss, so that it is repaired only on request. */
   isOld: boolean;
+  /** Present if only the live state shows the loss, because no backup has run since. */
+  isUnrecorded?: true;
   /** Number of the stream's open losses, including this one. */
   count: number;
 }
@@ -245,6 +247,8 @@ export interface AcceptResetResult {
 export interface SavedStream {
   name: string;
   lastVerifiedBackup: VerifiedBackup;
+  /** The stream's part of the repair plan. */
+  repair?: StreamRepair;
 }
 
 /** A condition for automatic recovery, with its state and the evidence for it. */
@@ -278,7 +282,15 @@ export type RecoveryCommand =
   | { id: 'changeStreams'; options: { streams: string[]; change: JsonObject } }
   /** Restores from configuration files or a backup that the user selects. */
   | { id: 'restoreConfiguration'; options: { streams: string[]; updateStreams: true } }
-  | { id: 'restoreStream'; options: { source: string; streams: string[]; existing?: 'replace'; nextSequence?: string } }
+  | {
+      id: 'restoreStream';
+      options: {
+        source: string;
+        streams: string[];
+        existing?: 'replace' | 'replace-empty' | 'merge';
+        nextSequence?: string;
+      };
+    }
   | {
       id: 'copyStream';
       options: {
@@ -387,6 +399,8 @@ export interface SeenStream {
   /** Reason why the server keeps the stream offline, as worded by the server. */
   needsNewerServer?: string;
   lastVerifiedBackup?: VerifiedBackup;
+  /** The stream's part of the repair plan. Absent if it responds and has lost nothing, or has no backup. */
+  repair?: StreamRepair;
 }
 
 export interface StreamRecovery extends SeenStream {

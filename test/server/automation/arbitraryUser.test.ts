@@ -39,6 +39,7 @@ describe('the tool under an arbitrary user ID without HOME', () => {
       verify: [],
       status: [],
       assess: [],
+      repair: [],
       export: [],
       drift: [set],
       apply: [set, '--yes'],

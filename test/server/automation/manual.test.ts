@@ -141,7 +141,7 @@ describe('the shell examples of the task pages', () => {
       prepare: () => backUp().then(() => deleteConsumer(prod.url, 'ORDERS', 'billing')),
       check: async () => assert.equal((await readConsumer(prod.url, 'ORDERS', 'billing')).num_pending, 20),
     },
-    'A stream is empty or missing': { prepare: purgeOrders, exitCodes: [8, 0], check: () => assertOrders(500) },
+    'A stream is empty or missing': { prepare: purgeOrders, check: () => assertOrders(500) },
     'A stream has bad messages': { prepare: () => publishOrders(501, 530), check: () => assertOrders(500) },
     // Get started. Outputs name the account of a credentials file, which differs between runs.
     'Back up': { prepare: () => writeContextFiles(folder(), { prod: { url: prod.url } }) },

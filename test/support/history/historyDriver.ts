@@ -1,4 +1,5 @@
 import type { RetentionRule } from '../../../src/engine/catalog/retention/retentionSlots';
+import type { StreamRepair } from '../../../src/engine/results/recoveryResults';
 
 /** `log` and `outbox` have limits retention, `queue` is a work queue, and `ttl` is a bucket whose keys expire overnight. */
 export type StreamKind = 'log' | 'outbox' | 'queue' | 'ttl';
@@ -63,6 +64,10 @@ export interface HistoryDriver {
   restoreStream(set: string, stream: string, target: 'production' | 'scratch'): Promise<void>;
   /** Plans a restore without a source into an empty server. */
   planDefaultRestore(location: LocationName, options?: RestoreOptions): Promise<RestoreOutcome>;
+  /** Repairs production from the main location, and returns the plan that it followed. */
+  repair(streams?: string[]): Promise<StreamRepair[]>;
+  /** Returns a text for each message in production that stays the same if the message is renumbered. */
+  listMessages(): Promise<string[]>;
   readStatus(location: LocationName): Promise<{ exitCode: number; output: string }>;
   listSets(location: LocationName): Promise<string[]>;
 }

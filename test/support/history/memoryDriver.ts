@@ -2,23 +2,24 @@ import { basename } from 'node:path';
 import { formatSetFolderName } from '../../../src/engine/backupSet/layout/layout';
 import { toAcceptance } from '../../../src/engine/catalog/acceptResets';
 import { Catalog } from '../../../src/engine/catalog/catalog';
-import type { RestoreAlternative } from '../../../src/engine/catalog/queries/explainRestorePoints';
 import type { HistoryLog } from '../../../src/engine/catalog/judgement/records';
 import { deferJudgement, judgeRun } from '../../../src/engine/catalog/judgement/judgeRun';
 import type { Sighting } from '../../../src/engine/catalog/judgement/streamReplay';
 import type { CatalogSet, RestorePoint } from '../../../src/engine/catalog/restorePoint';
 import { applyRetention } from '../../../src/engine/catalog/retention/applyRetention';
 import type { RetentionRule } from '../../../src/engine/catalog/retention/retentionSlots';
-import {
-  AmbiguousRestoreError,
-  selectDefaultRestorePoints,
-} from '../../../src/engine/catalog/queries/selectDefaultRestorePoints';
+import { selectDefaultRestorePoints } from '../../../src/engine/catalog/queries/selectDefaultRestorePoints';
 import { decodeSample, encodeSample } from '../../../src/engine/catalog/streamSample';
+import { isBackupError } from '../../../src/engine/errors';
+import { planRepair } from '../../../src/engine/jobs/repair/plan/planRepair';
 import { exitCodes } from '../../../src/engine/jobs/report/report';
 import { listForgottenDeletions } from '../../../src/engine/jobs/sets/cleanUpAfterPrune';
 import { assessLocation } from '../../../src/engine/jobs/status/readStatus';
 import { reportStatus } from '../../../src/engine/jobs/status/reportStatus';
 import type { JsonObject, SequenceRange } from '../../../src/engine/model';
+import { toStreamInfo } from '../../../src/engine/nats/api/replies';
+import type { NextStep } from '../../../src/engine/nextStep';
+import type { StreamRepair } from '../../../src/engine/results/recoveryResults';
 import { appendRange } from '../../../src/engine/util/sequenceRanges';
 import { isStreamSelected } from '../../../src/engine/util/streamSelection';
 import type {
@@ -251,7 +252,7 @@ export class MemoryDriver implements HistoryDriver {
     return resets.length > 0;
   }
 
-  restoreStream(set: string, stream: string, target: 'production' | 'scratch'): Promise<void> {
+  restoreStream(set: string, stream: string, target: 'production' | 'scratch', isConfirmed = false): Promise<void> {
     const archive = this.archives.get(`${set} ${stream}`)!;
     const time = this.tick();
     if (target === 'production') this.streams.set(stream, { ...archive });
@@ -259,7 +260,7 @@ export class MemoryDriver implements HistoryDriver {
       stream,
       time,
       sample: encodeState(archive),
-      isConfirmed: false,
+      isConfirmed,
       isRestored: true,
       target: this.identify(target),
     });
@@ -268,14 +269,44 @@ export class MemoryDriver implements HistoryDriver {
 
   /** Purges a stream through the product, which records the state before and after the confirmed change. */
   async purgeWithConfirmation(stream: string): Promise<void> {
-    const observe = (isConfirmed: boolean) => {
-      const sample = encodeState(this.streams.get(stream)!);
-      const target = this.identify('production');
-      this.locations.main.log.observations.push({ stream, time: this.tick(), sample, isConfirmed, target });
-    };
-    observe(false);
+    this.observe(stream, { isConfirmed: false });
     await this.change({ kind: 'empty', stream });
-    observe(true);
+    this.observe(stream, { isConfirmed: true });
+  }
+
+  async repair(streams?: string[]): Promise<StreamRepair[]> {
+    const infos = [...this.streams].map(([name, stream]) => {
+      const reply = {
+        config: { name, ...stream.config },
+        state: encodeState(stream),
+        created: formatTime(stream.created),
+      };
+      return [name, toStreamInfo(reply)] as const;
+    });
+    const live = {
+      time: this.tick(),
+      deployment: this.identify('production'),
+      streams: new Map(infos),
+      isComplete: true,
+    };
+    const plan = await planRepair(await this.readCatalog('main'), live, { streams });
+    for (const { name, action, backup } of plan.filter((each) => each.action !== 'none')) {
+      const set = basename(backup!.directory);
+      const existing = this.streams.get(name);
+      if (existing !== undefined) this.observe(name, { isConfirmed: false });
+      // A restore overwrites the stream, so a wrong action shows as removed messages.
+      await this.restoreStream(set, name, 'production', existing !== undefined);
+      if (action !== 'merge') continue;
+      this.streams.set(name, merge(existing!, this.streams.get(name)!));
+      this.observe(name, { isConfirmed: true });
+    }
+    return plan;
+  }
+
+  listMessages(): Promise<string[]> {
+    return Promise.resolve(
+      [...this.streams].flatMap(([name, { messages }]) => messages.map(({ time }) => `${name} ${time}`)),
+    );
   }
 
   async planDefaultRestore(name: LocationName, { before, exclude }: RestoreOptions = {}): Promise<RestoreOutcome> {
@@ -291,11 +322,11 @@ export class MemoryDriver implements HistoryDriver {
         output: [...notes, ...problems, ...alternatives.map(formatCommand)].join('\n'),
       };
     } catch (error) {
-      if (!(error instanceof AmbiguousRestoreError)) throw error;
+      if (!isBackupError(error)) throw error;
       return {
         exitCode: 2,
         sources: new Map(),
-        output: [error.message, ...error.alternatives.map(formatCommand)].join('\n'),
+        output: [error.message, ...(error.steps ?? []).map(formatCommand)].join('\n'),
       };
     }
   }
@@ -336,6 +367,12 @@ export class MemoryDriver implements HistoryDriver {
       reference: { started: takenAt, sha256: name },
       ...(isContinued && { parent: previous!.reference! }),
     };
+  }
+
+  private observe(stream: string, change: { isConfirmed: boolean }): void {
+    const sample = encodeState(this.streams.get(stream)!);
+    const target = this.identify('production');
+    this.locations.main.log.observations.push({ stream, time: this.tick(), sample, ...change, target });
   }
 
   private identify(server: 'production' | 'scratch') {
@@ -388,8 +425,18 @@ function formatTime(time: number): string {
   return new Date(time).toISOString().replace(/(\.000|0{0,2})Z$/, 'Z');
 }
 
-function formatCommand(alternative: RestoreAlternative): string {
-  if ('before' in alternative) return `restore --before ${alternative.before}`;
-  if ('exclude' in alternative) return `restore ${alternative.exclude.map((each) => `--exclude ${each}`).join(' ')}`;
-  return `restore ${alternative.source} --stream ${alternative.stream}`;
+/** Returns a stream with the messages of both. The newer ones are renumbered if they reuse a sequence of the backup. */
+function merge(live: MemoryStream, backup: MemoryStream): MemoryStream {
+  const known = new Set(backup.messages.map(({ time }) => time));
+  const added = live.messages.filter(({ time }) => !known.has(time));
+  const shift = Math.max(0, backup.lastSeq + 1 - (added[0]?.seq ?? live.lastSeq + 1));
+  const messages = [...backup.messages, ...added.map(({ seq, time }) => ({ seq: seq + shift, time }))];
+  return { ...live, messages, lastSeq: live.lastSeq + shift, lastTime: Math.max(live.lastTime, backup.lastTime) };
+}
+
+function formatCommand(step: NextStep): string {
+  if (step.kind !== 'restore') return step.kind;
+  const { source, streams = [], exclude = [] } = step;
+  const flags = [...streams.map((each) => `--stream ${each}`), ...exclude.map((each) => `--exclude ${each}`)];
+  return ['restore', source ?? [], flags].flat().join(' ');
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
 import { basename, join, relative, sep } from 'node:path';
 import { nanos, RetentionPolicy, type StreamConfig } from 'nats';
-import type { BackupResult, BackupStatus, RunReport } from '../../../src/engine';
+import type { BackupResult, BackupStatus, RepairResult, RunReport, StreamRepair } from '../../../src/engine';
 import type { RetentionRule } from '../../../src/engine/catalog/retention/retentionSlots';
 import { flipBit } from '../disk/flipBit';
 import type { NatsServer } from '../servers/natsServer';
@@ -159,6 +159,26 @@ export class ToolDriver implements HistoryDriver {
     }
     await this.clearScratchServer();
     return { exitCode, sources, output: [...details, summary, ...nextSteps].join('\n') };
+  }
+
+  async repair(streams?: string[]): Promise<StreamRepair[]> {
+    const confirmations = repeatFlag('--confirm', Object.keys(await this.site.countMessages()));
+    const args = ['repair', ...repeatFlag('--stream', streams), ...confirmations, '--yes', '--json'];
+    const { out, output } = await this.site.startTool(...args).ended;
+    return ((JSON.parse(out) as { result?: RepairResult }).result ?? assert.fail(output)).plan;
+  }
+
+  /** Leaves out the messages that can expire during a repair. */
+  async listMessages(): Promise<string[]> {
+    return await withClient(this.site.server.url, async (_, jsm) => {
+      const messages: string[] = [];
+      for (const { config, state } of await jsm.streams.list().next())
+        for (let seq = state.first_seq; seq <= state.last_seq && config.max_age === 0; seq += 1) {
+          const message = await jsm.streams.getMessage(config.name, { seq }).catch(() => undefined);
+          if (message !== undefined) messages.push(`${config.name} ${message.timestamp}`);
+        }
+      return messages;
+    });
   }
 
   async readStatus(location: LocationName): Promise<{ exitCode: number; output: string }> {

@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
+import { basename } from 'node:path';
 import type { RetentionRule } from '../../../src/engine/catalog/retention/retentionSlots';
+import type { StreamRepair } from '../../../src/engine/results/recoveryResults';
 import { isStreamSelected } from '../../../src/engine/util/streamSelection';
 import type { SeededRandom } from '../mutation/seededRandom';
 import type { BackupJob, HistoryDriver, LocationName, ServerChange, StreamKind } from './historyDriver';
@@ -42,6 +44,8 @@ const hasMessages = ({ firstSeq, lastSeq }: TrueState) => lastSeq >= firstSeq;
  *
  * - Safe: after a wipe, a default restore returns the last state that was backed up before each loss, or it fails and
  *   prints a way to that state.
+ * - Repairable: the repair plan uses each stream's last backup before the wipe, removes no message from the server, and
+ *   closes every loss that has a good backup.
  * - Quiet: if nothing was lost, `status` succeeds and the number of sets is bounded.
  */
 export class TrueHistory {
@@ -119,6 +123,7 @@ export class TrueHistory {
     // A set without a comparison does not repeat the resets that were found in sets which the copy lacks.
     const newestCopied = [...this.copied].sort().at(-1);
     if (newestCopied !== undefined && this.driver.wasCompared(newestCopied)) await this.assertSafe('copy');
+    await this.assertRepairable();
   }
 
   /** Every job runs once before a stream can be deleted, because a proof of survival needs an earlier backup. */
@@ -355,14 +360,53 @@ export class TrueHistory {
     }
   }
 
+  /** Repairs on the defaults, and then by name for as long as the plan reports an open loss that it can repair. */
+  private async assertRepairable(): Promise<void> {
+    let plan = await this.repair();
+    for (const stream of new Set(this.losses.map((loss) => loss.stream))) await this.assertLatestBackup(stream, plan);
+    for (let round = 0; ; round += 1) {
+      const open = plan.flatMap(({ name, loss, actionIfNamed }) => (loss && actionIfNamed !== 'none' ? name : []));
+      if (open.length === 0) break;
+      if (round > this.sets.size) assert.fail(this.explain(`Not repairable: ${open.join()} stays lost.`));
+      plan = await this.repair(open);
+    }
+    for (const job of this.jobs) await this.driver.backUp(job);
+    const reopened = (await this.repair()).filter(({ loss, backup }) => loss && backup);
+    if (reopened.length > 0) assert.fail(this.explain(`Lost again after a backup: ${JSON.stringify(reopened)}`));
+  }
+
+  private async repair(streams?: string[]): Promise<StreamRepair[]> {
+    const before = await this.driver.listMessages();
+    const plan = await this.driver.repair(streams);
+    for (const { name, action, reason, backup } of plan) {
+      this.log.push(`repair ${name} (${reason}): ${action} ${backup?.directory}`);
+      this.count(`repair: ${action}`);
+    }
+    const after = new Set(await this.driver.listMessages());
+    const removed = before.filter((message) => !after.has(message));
+    if (removed.length > 0) assert.fail(this.explain(`The repair removed messages: ${removed.join()}`));
+    return plan;
+  }
+
+  /** Checks that no older loss, and no loss of another stream, has selected the backup of a wiped stream. */
+  private async assertLatestBackup(stream: string, plan: readonly StreamRepair[]): Promise<void> {
+    const { life, isHidden } = this.losses.findLast((loss) => loss.stream === stream)!;
+    const wanted = this.findLastBackup(stream, life, 'main');
+    const live = this.streams.get(stream);
+    if (wanted === undefined || isHidden || live?.life === life || !hasMessages(wanted.state)) return;
+    if (!(await this.driver.isIntact('main', wanted.set, stream))) return;
+    const { backup, action } = plan.find(({ name }) => name === stream) ?? {};
+    if (basename(backup?.directory ?? '') !== wanted.set || (live === undefined && action !== 'restore'))
+      assert.fail(this.explain(`The plan does not repair ${stream} from ${wanted.set}.`));
+  }
+
   /** Returns the restore points that the commands and candidates in the output of a failed restore lead to. */
   private async listOffers(location: LocationName, { output }: { output: string }) {
     const offers: { stream: string; set: string }[] = [];
-    const before = /--before (\S+)/.exec(output)?.[1];
     const exclude = [...output.matchAll(/--exclude (\S+)/g)].map(([, stream = '']) => stream);
     const printed = [output];
-    for (const options of [before === undefined ? [] : { before }, exclude.length === 0 ? [] : { exclude }].flat()) {
-      const outcome = await this.driver.planDefaultRestore(location, options);
+    if (exclude.length > 0) {
+      const outcome = await this.driver.planDefaultRestore(location, { exclude });
       for (const [stream, set] of outcome.sources) offers.push({ stream, set });
       printed.push(outcome.output);
     }

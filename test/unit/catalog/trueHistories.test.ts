@@ -30,7 +30,22 @@ function defineTests(firstSeed: number, lastSeed: number): void {
     this.timeout(0);
     await playSeeds(
       (history) => history.checkSafe(6),
-      ['purge', 'cut', 'damage', 'acceptance', 'rehearsal', 'restore', 'recovery', 'exit 0', 'exit 2', 'exit 3'],
+      [
+        'purge',
+        'cut',
+        'damage',
+        'acceptance',
+        'rehearsal',
+        'restore',
+        'recovery',
+        'exit 0',
+        'exit 2',
+        'exit 3',
+        'repair: restore',
+        'repair: replaceEmpty',
+        'repair: merge',
+        'repair: none',
+      ],
       true,
     );
   });

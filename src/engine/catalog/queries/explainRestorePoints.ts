@@ -3,6 +3,7 @@ import { basename, dirname } from 'node:path';
 import { formatSetFolderName } from '../../backupSet/layout/layout';
 import { createMissingParentError } from '../../backupSet/read/ancestorFinder';
 import { BackupError } from '../../errors';
+import type { NextStep } from '../../nextStep';
 import type { VerifiedBackup } from '../../results/recoveryResults';
 import { groupBy } from '../../util/groupBy';
 import { isStreamSelected, type StreamSelection } from '../../util/streamSelection';
@@ -15,15 +16,6 @@ import { isDeleted, listRegularPoints, type Reset, type StreamHistory } from '..
 import type { ContextBackups } from '../readLocation';
 import { isSalvaged, type DataRestorePoint } from '../restorePoint';
 
-/**
- * Another way to restore, which the caller can show as a command. `before` is a time (RFC 3339, UTC), and `replace`
- * limits the restore to streams that must be replaced although they have held messages.
- */
-export type RestoreAlternative =
-  | { stream: string; source: string }
-  | { before: string; replace?: string[] }
-  | { exclude: string[] };
-
 /** The reasons for a choice of restore points, and the other ways to restore. */
 export interface Explanation {
   /** Sentences about the choice, such as a stream that is left out because it was deleted. */
@@ -31,7 +23,7 @@ export interface Explanation {
   /** Sentences about backed-up messages that the restore leaves out, although the user may need them. */
   omissions: string[];
   /** The restores that bring back the messages from before the other open resets, or salvaged ones. */
-  alternatives: RestoreAlternative[];
+  alternatives: NextStep[];
 }
 
 /** Returns the sentence that explains why a stream is restored only if it is named, or not at all. */
@@ -68,12 +60,18 @@ export function offerSalvage(
     chosen ?? (onlyCopy && !isSalvaged(onlyCopy) ? onlyCopy : undefined),
   );
   if (point === undefined) return;
-  const { stream, set, sample } = point;
-  alternatives.push({ stream, source: set.directory });
+  const { stream, sample } = point;
+  alternatives.push(toMergeStep(point));
   if (point === onlyCopy) return;
   (chosen === undefined ? notes : omissions).push(
     `A salvaged set has newer messages of stream ${stream}, up to sequence ${sample.lastSeq}, and is not restored: ${describePoint(point)}.`,
   );
+}
+
+/** Returns the step that adds the messages of a restore point to its stream, or restores the stream if it is missing. */
+function toMergeStep({ stream, set: { directory: source } }: DataRestorePoint): NextStep {
+  const goal = `add the messages of ${stream} from ${basename(source)}`;
+  return { kind: 'restore', source, streams: [stream], existing: 'merge', isAlternative: true, goal };
 }
 
 /** Describes the restore points of a stream that has messages on both sides of an open reset. */
@@ -126,7 +124,7 @@ export function explainChoice(choice: Choice, { notes, omissions, alternatives }
         : `${opening} The last good backup before that is not restored: ${describePoint(last)}.`;
     const isIntended = before < Infinity && sample.messages > 0;
     (isIntended ? notes : omissions).push(text);
-    if (last !== undefined) alternatives.push({ stream, source: last.set.directory });
+    if (last !== undefined) alternatives.push(toMergeStep(last));
   }
   const safety = findNewerSafetyBackup(catalog, history, point);
   if (safety !== undefined)

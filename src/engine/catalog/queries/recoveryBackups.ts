@@ -21,6 +21,19 @@ export function restorableBackupOf(backup: VerifiedBackup | undefined): Verified
 }
 
 /**
+ * Returns the backup that replaces a stream whose servers are lost. That is the stream's latest loss, so an older one
+ * does not select the backup. There is no repair plan for such a stream in a simulation, or if no server responds.
+ */
+export function replacementBackupOf({
+  repair,
+  lastVerifiedBackup,
+}: Pick<StreamRecovery, 'repair' | 'lastVerifiedBackup'>): VerifiedBackup | undefined {
+  if (repair?.reason === 'unresponsive') return repair.backup;
+  const latest = lastVerifiedBackup?.reset?.latest;
+  return latest !== undefined && latest.lastSeq !== '0' ? latest : restorableBackupOf(lastVerifiedBackup);
+}
+
+/**
  * Returns the streams of a report whose loss of messages (reset) was neither repaired nor accepted, including streams
  * that no longer exist.
  */

@@ -1,4 +1,5 @@
 import { BackupError } from '../../errors';
+import { createRepairStep, type NextStep } from '../../nextStep';
 import type { VerifiedBackup } from '../../results/recoveryResults';
 import { isStreamSelected, selectStreams, type StreamSelection } from '../../util/streamSelection';
 import type { Catalog } from '../catalog';
@@ -11,18 +12,11 @@ import {
   noRestorePointError,
   offerSalvage,
   type Explanation,
-  type RestoreAlternative,
 } from './explainRestorePoints';
 import { listRegularPoints, selectReset, type StreamHistory } from '../judgement/streamHistory';
 import { selectLatestPoint } from '../judgement/streamReplay';
 import type { ContextBackups } from '../readLocation';
 import { toVerifiedBackup, type CatalogSet, type DataRestorePoint } from '../restorePoint';
-
-/** The latest loss among the open resets. It has no fields if no reset is open. */
-interface LatestLoss {
-  lossTime?: string;
-  usedSinceLoss?: string[];
-}
 
 interface DefaultRestoreRequest extends StreamSelection {
   /** Time before which the restore points must have been taken, in milliseconds since 1970. Default: any time. */
@@ -39,21 +33,11 @@ interface DefaultRestorePoints extends Explanation {
   unavailable: Map<string, BackupError>;
 }
 
-/** The error for a restore that would have to choose between the messages from before and after a reset. */
-export class AmbiguousRestoreError extends BackupError {
-  constructor(
-    message: string,
-    readonly alternatives: readonly RestoreAlternative[],
-  ) {
-    super('invalidOption', message, { option: 'source' });
-  }
-}
-
 /**
  * Selects a restore point for each selected stream, and lists everything that this choice leaves out. A deleted stream
  * is included only if it is named, and a safety backup or a salvaged set never is.
  *
- * @throws AmbiguousRestoreError if a stream has messages in restore points on both sides of an open reset.
+ * @throws BackupError `invalidOption` if a stream has messages in restore points on both sides of an open reset.
  */
 export function selectDefaultRestorePoints(
   location: Pick<ContextBackups, 'catalog' | 'unreadableSets'>,
@@ -62,7 +46,7 @@ export function selectDefaultRestorePoints(
   const { catalog } = location;
   const known = [...new Set([...catalog.histories.keys(), ...catalog.listFailedStreams()])].sort();
   const selected = selectStreams(known, request).sort();
-  if (request.before === undefined) assertUnambiguous(catalog, selected);
+  if (request.before === undefined) assertUnambiguous(catalog, selected, request);
   const result: DefaultRestorePoints = {
     points: new Map(),
     notes: [],
@@ -92,36 +76,6 @@ export function selectDefaultRestorePoints(
   return { ...result, gaps: describeIgnoredSets(location, request, result.points) };
 }
 
-/** Returns the time of the latest loss of these streams, and those of its streams that are in use again. */
-export function findLatestLoss(catalog: Catalog, streams: readonly string[]): LatestLoss {
-  const time = catalog.findLatestLossTime(streams);
-  if (time === undefined) return {};
-  const usedSinceLoss = streams.filter((stream) => {
-    const { resets = [], missingSince, baseline, latest } = catalog.histories.get(stream) ?? {};
-    const isUsed = missingSince === undefined && ((baseline ?? latest?.sample)?.serverLastSeq ?? '0') !== '0';
-    return isUsed && resets.some(({ seenAt, before }) => seenAt >= time && (before?.sample.messages ?? 0) > 0);
-  });
-  return { lossTime: new Date(time).toISOString(), ...(usedSinceLoss.length > 0 && { usedSinceLoss }) };
-}
-
-/** Returns the restores that together undo a loss. The first one deletes no message. */
-function listLossAlternatives({ lossTime: before, usedSinceLoss: replace }: LatestLoss): RestoreAlternative[] {
-  if (before === undefined) return [];
-  return replace === undefined ? [{ before }] : [{ before }, { before, replace }];
-}
-
-/**
- * Returns the restores that undo a loss on the server that was backed up. Omits the one that replaces only unused
- * streams if every lost stream has held a message, as after a purge.
- */
-export function listRepairAlternatives(
-  status: LatestLoss & { streams: readonly { name: string; hasOpenReset: boolean }[] },
-): RestoreAlternative[] {
-  const used = new Set(status.usedSinceLoss);
-  const hasUnusedStream = status.streams.some(({ name, hasOpenReset }) => hasOpenReset && !used.has(name));
-  return listLossAlternatives(status).filter((alternative) => hasUnusedStream || 'replace' in alternative);
-}
-
 /** Returns the sets from which a restore takes the streams as they were before a time, in milliseconds since 1970. */
 export function selectSetsBefore(catalog: Catalog, before: number): CatalogSet[] {
   return [...catalog.histories.values()].flatMap((history) => selectPoint(catalog, history, before)?.set ?? []);
@@ -133,7 +87,7 @@ function selectPoint(catalog: Catalog, history: StreamHistory, before = Infinity
   return selectLatestPoint(earlier.filter(({ isComplete }) => isComplete));
 }
 
-function assertUnambiguous(catalog: Catalog, streams: readonly string[]): void {
+function assertUnambiguous(catalog: Catalog, streams: readonly string[], selection: StreamSelection): void {
   const choices = new Map<string, string>();
   for (const stream of streams) {
     const history = catalog.histories.get(stream);
@@ -142,9 +96,12 @@ function assertUnambiguous(catalog: Catalog, streams: readonly string[]): void {
     choices.set(stream, describeCandidates(history.latest, reset, history.resets));
   }
   if (choices.size === 0) return;
-  const advice = 'Specify the backup to restore as the source, exclude the stream, or accept the loss.';
-  throw new AmbiguousRestoreError([...choices.values(), advice].join(' '), [
-    ...listLossAlternatives(findLatestLoss(catalog, streams)),
-    ...(choices.size < streams.length ? [{ exclude: [...choices.keys()] }] : []),
-  ]);
+  const advice =
+    'Repair the stream, specify the backup to restore as the source, exclude the stream, or accept the loss.';
+  const goal = 'restore only the other streams';
+  const others: NextStep = { kind: 'restore', exclude: [...choices.keys()], isAlternative: true, goal };
+  throw new BackupError('invalidOption', [...choices.values(), advice].join(' '), {
+    option: 'source',
+    steps: [createRepairStep(selection), ...(choices.size < streams.length ? [others] : [])],
+  });
 }

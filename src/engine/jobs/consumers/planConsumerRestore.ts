@@ -15,6 +15,7 @@ import { withApi } from '../delete/withApi';
 import { identifyServer } from '../run/knownServer';
 import type { OperationContext } from '../run/operationContext';
 import type { ConsumerRestorePlan, ConsumerRestoreRequest } from './consumerRestorePlan';
+import { findOtherPositions } from './findOtherPositions';
 import { LiveStream } from './liveStream';
 import { planMove } from './planMove';
 import { findOtherSavedConsumers, findUnmatched, readSavedConsumers, type SavedStream } from './readSavedConsumers';
@@ -98,10 +99,17 @@ export async function planConsumerRestore(
         `The stream no longer has its messages before sequence ${untilSeq}, some of which may be from after that time.`,
       );
     const consumers = [...planned.map(({ move }) => move), ...rejected].sort((a, b) => compareNames(a.name, b.name));
+    const otherPositions = await findOtherPositions(request, stream, { moves: consumers, chosen }, ctx.signal);
     return {
       context: request.settings.context,
       server: { ...identifyServer(api, [stream.info]), isUnlisted: true },
-      preview: { stream: liveName, ...(saved && { source: saved.source }), consumers, notes },
+      preview: {
+        stream: liveName,
+        ...(saved && { source: saved.source }),
+        consumers,
+        notes,
+        ...(otherPositions.length > 0 && { otherPositions }),
+      },
       targets: planned.flatMap(({ move, target }) => (move.action === 'refused' ? [] : target)),
       state: toLiveSample(stream.info),
     };

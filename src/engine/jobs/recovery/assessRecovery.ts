@@ -9,10 +9,12 @@ import type {
   RecoveryPicture,
   RecoveryReport,
   SavedStream,
+  StreamRepair,
   VerifiedBackup,
 } from '../../results/recoveryResults';
 import { throwIfAborted } from '../../util/async/abort';
 import { mapYielding } from '../../util/async/eventLoopYielder';
+import { planRepair } from '../repair/plan/planRepair';
 import { deploymentOf, identifyServer } from '../run/knownServer';
 import type { OperationContext } from '../run/operationContext';
 import { ServerWatch } from '../run/serverWatch';
@@ -105,7 +107,8 @@ async function assess(request: RecoveryRequest, signal: AbortSignal, awaitsMetaL
       isComplete: listing !== undefined && !listing.unsure,
     };
     const backups = catalog === undefined ? new Map<string, never>() : await judgeLiveAccount(catalog, live);
-    const backupOnlyStreams = live.isComplete ? findBackupOnlyStreams(live.streams, backups) : [];
+    const withRepair = createRepairLookup(catalog === undefined ? [] : await planRepair(catalog, live));
+    const backupOnlyStreams = live.isComplete ? findBackupOnlyStreams(live.streams, backups).map(withRepair) : [];
     const clusterState: RecoveryPicture = {
       context: settings.context,
       ...(own.length > 0 && request.systemSettings && { systemContext: request.systemSettings.context }),
@@ -135,10 +138,7 @@ async function assess(request: RecoveryRequest, signal: AbortSignal, awaitsMetaL
       differing,
       backups,
     };
-    const observedStreams = await mapYielding(
-      buildObservedStreams(found, servers, standaloneServer),
-      (stream) => stream,
-    );
+    const observedStreams = await mapYielding(buildObservedStreams(found, servers, standaloneServer), withRepair);
     const checked = await checkConsumers(api, observedStreams, listing?.streams ?? [], signal);
     clusterState.notKnown.push(...checked.notKnown);
     return { ...clusterState, streams: await assessStreams(checked.streams, clusterState) };
@@ -149,6 +149,12 @@ async function assess(request: RecoveryRequest, signal: AbortSignal, awaitsMetaL
       () => undefined,
     );
   }
+}
+
+/** Returns a function that adds its part of the repair plan to a stream. */
+function createRepairLookup(plan: readonly StreamRepair[]): <T extends { name: string }>(stream: T) => T {
+  const repairs = new Map(plan.map((repair) => [repair.name, repair]));
+  return (stream) => (repairs.has(stream.name) ? { ...stream, repair: repairs.get(stream.name) } : stream);
 }
 
 /** Returns whether every server that is known to run has reported its streams. */

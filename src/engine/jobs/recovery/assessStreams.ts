@@ -1,4 +1,4 @@
-import { restorableBackupOf } from '../../catalog/queries/recoveryBackups';
+import { replacementBackupOf } from '../../catalog/queries/recoveryBackups';
 import { createPlaceholderSubjectError } from '../../config/names/pausedSubject';
 import { serverRules } from '../../nats/api/serverRules';
 import type {
@@ -103,14 +103,12 @@ function classifyStream(
 /**
  * Returns the status for the leftover of a failed restore: replace it from a backup, or clean it up if there is none.
  */
-function assessRestoreLeftover({ name, lastVerifiedBackup }: SeenStream, left: LeftByRestore): StreamVerdict {
-  const backup = restorableBackupOf(lastVerifiedBackup);
+function assessRestoreLeftover(stream: SeenStream, left: LeftByRestore): StreamVerdict {
+  const { name, lastVerifiedBackup } = stream;
+  const backup = replacementBackupOf(stream);
   const cause = left.restore === undefined ? ' A failed restore can leave a stream in this state.' : '';
   const seen =
-    describeRestoreLeftover(name, left) +
-    cause +
-    describeDamage(lastVerifiedBackup) +
-    describeSalvage(name, lastVerifiedBackup);
+    describeRestoreLeftover(name, left) + cause + describeDamage(lastVerifiedBackup) + describeSalvage(stream);
   if (backup === undefined) {
     const command: RecoveryCommand = { id: 'cleanUpRestore', options: { streams: [name] } };
     const advice =
@@ -127,11 +125,12 @@ function assessRestoreLeftover({ name, lastVerifiedBackup }: SeenStream, left: L
  * this loss, because every replica is healthy.
  */
 function assessReset(stream: SeenStream, streamsByName: ReadonlyMap<string, SeenStream>): StreamVerdict | undefined {
-  const { name, lastVerifiedBackup: backup } = stream;
+  const { name, lastVerifiedBackup: backup, repair } = stream;
   if (backup?.reset === undefined) return undefined;
-  const why = describeReset(backup) + describeSalvage(name, backup) + describeMirrorAhead(stream, streamsByName);
-  if (backup.isDamaged) return { verdict: 'behindBackup', why };
-  const options = { source: backup.directory, streams: [name], existing: 'replace' as const, nextSequence: 'auto' };
+  const why = describeReset(backup, repair) + describeSalvage(stream) + describeMirrorAhead(stream, streamsByName);
+  if (repair?.backup === undefined || repair.actionIfNamed === 'none') return { verdict: 'behindBackup', why };
+  const existing = repair.actionIfNamed === 'merge' ? ('merge' as const) : ('replace-empty' as const);
+  const options = { source: repair.backup.directory, streams: [name], existing, nextSequence: 'auto' };
   return { verdict: 'behindBackup', why, command: { id: 'restoreStream', options } };
 }
 

@@ -1,7 +1,7 @@
-import { restorableBackupOf } from '../../catalog/queries/recoveryBackups';
+import { replacementBackupOf, restorableBackupOf } from '../../catalog/queries/recoveryBackups';
 import type { SeenStream, VerifiedBackup } from '../../results/recoveryResults';
 import { countOf } from '../../util/text/countOf';
-import { describeDamage, describeOtherResets } from './describeResetBackups';
+import { describeDamage, describeOpenLosses } from './describeResetBackups';
 import { describeSalvage } from './describeSalvage';
 import { hasRestartedBehindMirror } from './hasRestartedBehindMirror';
 import { formatServerNames, hasQuorum, isOffline, type StreamVerdict } from './peerStates';
@@ -11,9 +11,9 @@ type StreamsByName = ReadonlyMap<string, SeenStream>;
 /** Returns the status of a stream that has no reachable replica. */
 export function assessUnreachable(stream: SeenStream, streamsByName: StreamsByName): StreamVerdict {
   const { name, peers, lastVerifiedBackup, mirrorOf } = stream;
-  const backup = restorableBackupOf(lastVerifiedBackup);
+  const backup = replacementBackupOf(stream);
   const damageNote = lastVerifiedBackup?.isDamaged ? ` The stream lost data.${describeDamage(lastVerifiedBackup)}` : '';
-  const salvageNote = describeSalvage(name, lastVerifiedBackup);
+  const salvageNote = describeSalvage(stream);
   const offline = peers.filter(isOffline);
   const servers = offline.length === 0 ? 'its servers' : formatServerNames(offline);
   const startAdvice = `No replica can be reached. Start ${servers} if the data is intact`;
@@ -26,7 +26,7 @@ export function assessUnreachable(stream: SeenStream, streamsByName: StreamsByNa
     const restoreAdvice = `restore the backup from ${backup.takenAt} with ${countOf(backup.messages, 'message')}`;
     return {
       verdict: 'restoreFromBackup',
-      why: `${startAdvice}. Otherwise, ${restoreAdvice}.${describeBackupCaveat(backup)}${damageNote}${describeOtherResets(backup)}${salvageNote}${describeMirrorAhead(stream, streamsByName)}${partialCopyNote}`,
+      why: `${startAdvice}. Otherwise, ${restoreAdvice}.${describeBackupCaveat(backup)}${damageNote}${describeOpenLosses(lastVerifiedBackup, backup)}${salvageNote}${describeMirrorAhead(stream, streamsByName)}${partialCopyNote}`,
       command: { id: 'restoreStream', options: { source: backup.directory, streams: [name] } },
     };
   }
@@ -124,10 +124,8 @@ function compareWithBackup(mirror: SeenStream, backup: VerifiedBackup | undefine
   );
 }
 
-function describeBackupCaveat({ safety, reset, withoutConsumers }: VerifiedBackup): string {
+function describeBackupCaveat({ safety, withoutConsumers }: VerifiedBackup): string {
   if (safety === 'salvage') return '';
   if (safety !== undefined) return ' It is a safety backup, and the only copy of the stream.';
-  if (reset?.latest === undefined) return withoutConsumers ? ' That backup has no consumers.' : '';
-  const { takenAt, messages } = reset.latest;
-  return ` The stream lost data after that backup. The backup from ${takenAt} has ${countOf(messages, 'later message')}.`;
+  return withoutConsumers ? ' That backup has no consumers.' : '';
 }

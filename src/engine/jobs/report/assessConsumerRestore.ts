@@ -1,10 +1,15 @@
-import type { ConsumerMove, RestoreConsumersResult } from '../../results/consumerResults';
+import type { ConsumerMove, OtherPosition, RestoreConsumersResult } from '../../results/consumerResults';
 import { countOf } from '../../util/text/countOf';
-import { createAssessment, toFindings, type Assessment } from './assessment';
+import { createAssessment, toFindings, type Assessment, type Finding } from './assessment';
 import type { RunStatus } from './report';
 
 /** Assesses a restore of consumers, or its plan. The status is `ok` only if every selected consumer gets to its position. */
-export function assessConsumerRestore({ stream, consumers, notes }: RestoreConsumersResult): Assessment {
+export function assessConsumerRestore({
+  stream,
+  consumers,
+  notes,
+  otherPositions = [],
+}: RestoreConsumersResult): Assessment {
   const findings = [
     ...consumers.flatMap((move) => [
       ...toFindings('error', [move.error?.message], { stream }),
@@ -15,6 +20,7 @@ export function assessConsumerRestore({ stream, consumers, notes }: RestoreConsu
       ),
     ]),
     ...toFindings('note', notes),
+    ...otherPositions.map((position) => findOtherPosition(stream, position)),
   ];
   const done = consumers.filter(({ error }) => error === undefined);
   const isCanceled = consumers.some(({ error }) => error?.code === 'cancelled');
@@ -36,6 +42,21 @@ export function assessConsumerRestore({ stream, consumers, notes }: RestoreConsu
       ? `Nothing was changed, because no message of ${stream} would be delivered again or skipped.`
       : `Restored ${count} of stream ${stream}.${unchanged}`;
   return createAssessment(status, summary, findings);
+}
+
+function findOtherPosition(stream: string, position: OtherPosition): Finding {
+  const { name: consumer, nextSeq, source, needsStartSequence = false } = position;
+  const goal = `put consumer ${consumer} at sequence ${nextSeq}`;
+  return {
+    severity: 'warning',
+    stream,
+    text: describeOtherPosition(position),
+    steps: [{ kind: 'restoreConsumer', stream, consumer, source, needsStartSequence, goal }],
+  };
+}
+
+export function describeOtherPosition({ name, nextSeq, source }: OtherPosition): string {
+  return `Consumer ${name} is at sequence ${nextSeq} in another backup: ${source}`;
 }
 
 /** Returns the sentences that describe the change of one consumer in a plan, the first of which has its positions. */

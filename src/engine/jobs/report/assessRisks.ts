@@ -45,7 +45,7 @@ export function assessRisks(report: RecoveryReport, hasSystemContext = false): A
   const findings = [...report.streams, ...(report.onlyInBackups ?? [])].flatMap((stream): Finding[] => {
     const severity = riskOf(stream);
     if (severity === undefined) return [];
-    const why = 'verdict' in stream ? stream.why : describeReset(stream.lastVerifiedBackup);
+    const why = 'verdict' in stream ? stream.why : describeReset(stream.lastVerifiedBackup, stream.repair);
     const pause = 'verdict' in stream && stream.isPaused ? createPlaceholderSubjectError(stream.name) : undefined;
     return [{ severity, stream: stream.name, text: `${stream.name}: ${why}`, ...stepsFieldOf([pause]) }];
   });

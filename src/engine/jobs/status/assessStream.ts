@@ -3,6 +3,8 @@ import { formatSetFolderName } from '../../backupSet/layout/layout';
 import { formatScope } from '../../catalog/backupScope';
 import type { Catalog } from '../../catalog/catalog';
 import type { JobRecord } from '../../catalog/jobs/jobLog';
+import { findPointWithNewerMessages } from '../../catalog/judgement/findPointWithNewerMessages';
+import { describeServerChange } from '../../catalog/queries/describeServerChange';
 import type { RestorePoint } from '../../catalog/restorePoint';
 import type { Reset } from '../../catalog/judgement/streamHistory';
 import { countOf } from '../../util/text/countOf';
@@ -23,7 +25,13 @@ export function assessStream(
   jobWithLostSet?: JobRecord,
   archivedManifests: readonly string[] = [],
 ): StreamStatus {
-  const { points = [], resets = [], latest: latestWithData, missingSince } = catalog.histories.get(name) ?? {};
+  const {
+    points = [],
+    resets = [],
+    salvaged = [],
+    latest: latestWithData,
+    missingSince,
+  } = catalog.histories.get(name) ?? {};
   const regularPoints = points.filter(({ set }) => set.safety === undefined);
   const failedSet = catalog.findLastFailedSet(name);
   // A stream that is backed up without messages on purpose is evaluated by its configuration.
@@ -42,6 +50,8 @@ export function assessStream(
   const damaged = regularPoints.findLast((point) => isNewerThanLatest(point.time) && catalog.isDamaged(point));
   if (damaged !== undefined) findings.push(['damaged', describeDamage(catalog, damaged)]);
   for (const reset of resets) findings.push(['reset', describeReset(reset)]);
+  const newer = resets.length === 0 ? undefined : findPointWithNewerMessages(salvaged, resets.at(-1)?.before);
+  if (newer !== undefined) findings.push(['reset', `A salvaged set has newer messages: ${newer.set.directory}`]);
   // Only the job's record shows which streams a set with an archived manifest has.
   const savedAt = jobWithLostSet?.lastSet?.started;
   const hiddenSet =
@@ -86,10 +96,11 @@ function describeLostSet({ scope, lastSet }: JobRecord): string {
   return `The job "${job}" saved it at ${time}, but that set is missing or unreadable. Run the job again.`;
 }
 
-function describeReset({ reason, before }: Reset): string {
+function describeReset({ reason, before, after }: Reset): string {
   const backup =
     before === undefined
       ? 'It has no good backup from before the loss.'
       : `Its last good backup before the loss has ${countOf(before.sample.messages, 'message')}: ${before.set.directory}`;
-  return `It lost data: ${reason}. ${backup}`;
+  const serverChange = describeServerChange(before?.set, after?.set.verdict?.deployment);
+  return [`It lost data: ${reason}.`, serverChange, backup].filter(Boolean).join(' ');
 }

@@ -39,10 +39,10 @@ async function addDiskState(status: BackupStatus): Promise<BackupStatus> {
 
 async function reportWithOperations(
   status: BackupStatus,
-  { location, context }: StatusRequest,
+  request: StatusRequest,
 ): Promise<StatusOutcome> {
-  const warnings = [...(await findOperationWarnings(location, context)).values()].flat();
+  const warnings = [...(await findOperationWarnings(request.location, request.context)).values()].flat();
   const result = { ...status, notes: [...status.notes, ...warnings.map(({ text }) => text)] };
-  const report = reportStatus(result);
+  const report = reportStatus(result, request);
   return { ...report, ...stepsFieldOf([...warnings, report]), result };
 }

@@ -23,7 +23,6 @@ import {
   type StreamSelection,
 } from '../../util/streamSelection';
 import { readLastFailedRun, type FailedRun } from '../schedule/failedRuns';
-import { findLatestLoss } from '../../catalog/queries/selectDefaultRestorePoints';
 import { assessStream } from './assessStream';
 import type { BackupStatus, StreamStatus, HeldSet } from './backupStatus';
 import { findOpenJobs } from './findOpenJobs';
@@ -129,6 +128,21 @@ export async function assessLocation(
     ...(lastDrill && { lastDrill }),
     ...(lastPassedDrill && { lastPassedDrill }),
   };
+}
+
+/** Returns the time of the latest loss of these streams, and those of its streams that are in use again. */
+function findLatestLoss(
+  catalog: Catalog,
+  streams: readonly string[],
+): Pick<BackupStatus, 'lossTime' | 'usedSinceLoss'> {
+  const time = catalog.findLatestLossTime(streams);
+  if (time === undefined) return {};
+  const usedSinceLoss = streams.filter((stream) => {
+    const { resets = [], missingSince, baseline, latest } = catalog.histories.get(stream) ?? {};
+    const isUsed = missingSince === undefined && ((baseline ?? latest?.sample)?.serverLastSeq ?? '0') !== '0';
+    return isUsed && resets.some(({ seenAt, before }) => seenAt >= time && (before?.sample.messages ?? 0) > 0);
+  });
+  return { lossTime: new Date(time).toISOString(), ...(usedSinceLoss.length > 0 && { usedSinceLoss }) };
 }
 
 function findArchivedSets(catalog: Catalog, streams: readonly string[]): Pick<BackupStatus, 'archivedSets'> {

@@ -1,5 +1,7 @@
 import { basename } from 'node:path';
 import { describeThawing } from '../../catalog/setHealth';
+import { createRepairStep, type NextStep } from '../../nextStep';
+import type { StreamSelection } from '../../util/streamSelection';
 import { countOf } from '../../util/text/countOf';
 import { formatBytes } from '../../util/text/formatBytes';
 import { formatAge } from '../../util/text/formatDuration';
@@ -11,7 +13,7 @@ import type { BackupStatus, HeldSet, OpenFailure, StreamBackupState } from './ba
 const maxNamedSets = 10;
 
 /** Builds the report for a status check. A location without a backup of an existing stream is never `ok`. */
-export function reportStatus(status: BackupStatus): RunReport {
+export function reportStatus(status: BackupStatus, selection: StreamSelection = {}): RunReport {
   const { directory, streams, failedRuns, unreadableSets, notes, lastDrill, archivedSets = [] } = status;
   const archivedCount = unreadableSets.filter(({ isArchived }) => isArchived).length;
   const countIn = (state: StreamBackupState) => streams.filter((stream) => stream.state === state).length;
@@ -33,9 +35,6 @@ export function reportStatus(status: BackupStatus): RunReport {
     ...failedRuns.flatMap(describeFailure),
     ...(status.isDiskFull
       ? ['The disk is full, so backups fail and may not be recorded. Free some space, for example with prune.']
-      : []),
-    ...(streams.some(({ hasOpenReset }) => hasOpenReset)
-      ? ['Restore the lost messages, or accept the loss with status --accept-reset <stream>.']
       : []),
   ];
   const describeCount = (count: number, noun: string, condition: string) =>
@@ -65,7 +64,7 @@ export function reportStatus(status: BackupStatus): RunReport {
   const [worst] = findings;
   if (worst !== undefined) {
     const summary = `The backups need attention (${findings.map(([, text]) => text).join(', ')}): ${directory}`;
-    return { status: worst[0], details, summary };
+    return { status: worst[0], details, summary, steps: listLossSteps(status, selection) };
   }
   const oldest = current.reduce((time, { takenAt = '' }) => Math.min(time, Date.parse(takenAt)), Infinity);
   const withoutData = current.filter(({ messages }) => messages === undefined).length;
@@ -75,6 +74,12 @@ export function reportStatus(status: BackupStatus): RunReport {
     `at most ${formatAge(Date.now() - oldest)} old`,
   ];
   return { status: 'ok', details, summary: `The backups are good (${facts.join(', ')}): ${directory}` };
+}
+
+/** A status has no live state, so it leaves the choice of backups and actions to the repair. */
+function listLossSteps({ streams }: BackupStatus, selection: StreamSelection): NextStep[] {
+  const lost = streams.flatMap(({ name, hasOpenReset }) => (hasOpenReset ? name : []));
+  return lost.length === 0 ? [] : [createRepairStep(selection), { kind: 'acceptLoss', streams: lost }];
 }
 
 function describeHeldSets(sets: readonly HeldSet[]): string[] {

@@ -1,4 +1,4 @@
-import { restorableBackupOf } from '../../../catalog/queries/recoveryBackups';
+import { replacementBackupOf } from '../../../catalog/queries/recoveryBackups';
 import type { StreamRecovery } from '../../../results/recoveryResults';
 import { countOf } from '../../../util/text/countOf';
 import { describeMirrorAhead, findMirrorAhead } from '../assessUnreachable';
@@ -6,6 +6,7 @@ import { hasQuorum } from '../peerStates';
 import { buildShellCommand } from './buildShellCommand';
 import { formatNamesOrCount, singularOrPlural, type RunbookCommand, type RunbookState, type StepRule } from './step';
 import {
+  buildRepairCommands,
   namesOf,
   selectNamesByStatus,
   settleWhenHealthy,
@@ -30,7 +31,12 @@ export const replaceResetStreamsRule: StepRule = {
   getSettledState: settleWhenHealthy,
   describe: (names, runbookState) => {
     const found = lookUpStreams(names, runbookState.streams);
-    const restorable = namesOf(found.filter(({ lastVerifiedBackup }) => !lastVerifiedBackup?.isDamaged));
+    const restorable = namesOf(found.filter(({ repair }) => repair?.backup !== undefined));
+    const unmergeable = found.flatMap(({ name: stream, repair }) =>
+      repair?.backup !== undefined && repair.actionIfNamed === 'none'
+        ? { stream, source: repair.backup.directory }
+        : [],
+    );
     return {
       text:
         restorable.length === 0
@@ -38,12 +44,14 @@ export const replaceResetStreamsRule: StepRule = {
           : `Restore ${formatNamesOrCount(restorable)} from before the loss, or accept the loss.`,
       why:
         `${singularOrPlural(names, 'The stream is', 'The streams are')} available but no longer ${singularOrPlural(names, 'holds', 'hold')} the messages that were backed up. ` +
-        'A restore first takes a safety backup of any messages that were published since. Accept the loss if it was intended.' +
+        'A repair keeps any messages that were published since. Accept the loss if it was intended.' +
+        describeUnmergeable(unmergeable.map(({ stream }) => stream)) +
         describeResetCaveats(found) +
         describeSalvagedSets(found) +
         describeMirrorsAhead(names, runbookState),
       commands: [
-        ...buildRestoreCommands(restorable, runbookState),
+        ...buildRepairCommands(found),
+        ...(unmergeable.length === 0 ? [] : [{ id: 'restoreStream' as const, targets: unmergeable }]),
         ...buildPromotionCommands(names, runbookState),
         { id: 'acceptReset', targets: names.map((stream) => ({ stream })) },
       ],
@@ -51,6 +59,11 @@ export const replaceResetStreamsRule: StepRule = {
   },
   describeDone: (names) => `${formatNamesOrCount(names)} ${singularOrPlural(names, 'has', 'have')} no open data loss.`,
 };
+
+function describeUnmergeable(names: readonly string[]): string {
+  if (names.length === 0) return '';
+  return ` ${formatNamesOrCount(names)} cannot be merged. A replace moves the current messages to a safety backup.`;
+}
 
 /** Step that replaces the leftover of a failed restore from a backup, or deletes it if there is no backup. */
 export const redoRestoreRule: StepRule = {
@@ -215,17 +228,15 @@ function buildPromotionCommands(names: readonly string[], runbookState: RunbookS
 
 function buildRestoreCommands(names: readonly string[], { streams }: RunbookState): RunbookCommand[] {
   const targets: { stream: string; source: string }[] = [];
-  for (const { name: stream, lastVerifiedBackup } of lookUpStreams(names, streams)) {
-    const backup = restorableBackupOf(lastVerifiedBackup);
-    if (backup !== undefined) targets.push({ stream, source: backup.directory });
+  for (const each of lookUpStreams(names, streams)) {
+    const backup = replacementBackupOf(each);
+    if (backup !== undefined) targets.push({ stream: each.name, source: backup.directory });
   }
   return targets.length === 0 ? [] : [{ id: 'restoreStream', targets }];
 }
 
 function describeBackupContents(names: readonly string[], { streams }: RunbookState): string {
-  const backups = lookUpStreams(names, streams).flatMap(
-    ({ lastVerifiedBackup }) => restorableBackupOf(lastVerifiedBackup) ?? [],
-  );
+  const backups = lookUpStreams(names, streams).flatMap((each) => replacementBackupOf(each) ?? []);
   const messageCount = backups.reduce((sum, { messages }) => sum + messages, 0);
   return `Backed up ${countOf(messageCount, 'message')} ${describeBackupTimes(backups)}.`;
 }

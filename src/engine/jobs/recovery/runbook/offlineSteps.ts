@@ -1,4 +1,4 @@
-import { restorableBackupOf } from '../../../catalog/queries/recoveryBackups';
+import { replacementBackupOf } from '../../../catalog/queries/recoveryBackups';
 import type { RecoveryReport, VerifiedBackup } from '../../../results/recoveryResults';
 import {
   singularOrPlural,
@@ -26,7 +26,7 @@ export function buildOfflineSteps(offline: OfflineState): RunbookStep[] {
   const { context, last } = offline;
   const backups = new Map<string, VerifiedBackup>();
   for (const [name, each] of offline.backups) {
-    const backup = restorableBackupOf(each);
+    const backup = replacementBackupOf({ lastVerifiedBackup: each });
     if (backup !== undefined) backups.set(name, backup);
   }
   const backedUpStreams = [...backups.keys()].sort();

@@ -61,6 +61,8 @@ export interface RunbookCommand {
   targets: RunbookTarget[];
   /** True if the command prompts for another context instead of using the runbook's context. */
   elsewhere?: true;
+  /** True if `restoreStream` repairs its targets as the repair plan says. Otherwise it replaces those that exist. */
+  isRepair?: true;
 }
 
 /** User-visible content of a step. */

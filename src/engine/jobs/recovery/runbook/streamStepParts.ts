@@ -2,7 +2,7 @@ import { restorableBackupOf } from '../../../catalog/queries/recoveryBackups';
 import type { RecoveryVerdict, SeenStream, StreamRecovery, VerifiedBackup } from '../../../results/recoveryResults';
 import { countOf } from '../../../util/text/countOf';
 import { describeSalvage } from '../describeSalvage';
-import { formatNamesOrCount, singularOrPlural, type RunbookState, type StepRule } from './step';
+import { formatNamesOrCount, singularOrPlural, type RunbookCommand, type RunbookState, type StepRule } from './step';
 
 const maxSalvagedStreams = 5;
 
@@ -32,6 +32,20 @@ export function hasRestorableBackup(stream: StreamRecovery | undefined): boolean
   return restorableBackupOf(stream?.lastVerifiedBackup) !== undefined;
 }
 
+/** Returns one command for the streams that the repair plan covers by default, and one for those that must be named. */
+export function buildRepairCommands(streams: readonly Pick<SeenStream, 'repair'>[]): RunbookCommand[] {
+  const repairs = streams.flatMap(({ repair }) =>
+    repair === undefined || repair.actionIfNamed === 'none' ? [] : repair,
+  );
+  return [repairs.filter(({ action }) => action !== 'none'), repairs.filter(({ action }) => action === 'none')]
+    .filter((group) => group.length > 0)
+    .map((group) => ({
+      id: 'restoreStream',
+      isRepair: true,
+      targets: group.map(({ name: stream, backup }) => ({ stream, ...(backup && { source: backup.directory }) })),
+    }));
+}
+
 /** Returns the sentences about the streams that one restore cannot repair completely, each with a leading space. */
 export function describeResetCaveats(streams: readonly Pick<SeenStream, 'name' | 'lastVerifiedBackup'>[]): string {
   const select = (test: (backup: VerifiedBackup) => boolean) =>
@@ -45,13 +59,15 @@ export function describeResetCaveats(streams: readonly Pick<SeenStream, 'name' |
       : ` ${formatSubject(damaged)} only damaged or unverified backups from before the loss.`) +
     (repeated.length === 0
       ? ''
-      : ` ${formatSubject(repeated)} lost data several times. A restore brings back the messages from before only one loss.`)
+      : ` ${formatSubject(repeated)} lost data several times. A repair brings back the messages from before one loss at a time.`)
   );
 }
 
 /** Returns the sentences that offer the salvaged sets of the first few streams, each with a leading space. */
-export function describeSalvagedSets(streams: readonly Pick<SeenStream, 'name' | 'lastVerifiedBackup'>[]): string {
-  const texts = streams.map((each) => describeSalvage(each.name, each.lastVerifiedBackup)).filter(Boolean);
+export function describeSalvagedSets(
+  streams: readonly Pick<SeenStream, 'name' | 'lastVerifiedBackup' | 'repair'>[],
+): string {
+  const texts = streams.map(describeSalvage).filter(Boolean);
   const others = texts.length - maxSalvagedStreams;
   const more = others > 0 ? ` Salvaged sets also apply to ${countOf(others, 'other stream')}.` : '';
   return texts.slice(0, maxSalvagedStreams).join('') + more;

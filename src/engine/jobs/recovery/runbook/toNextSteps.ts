@@ -1,3 +1,4 @@
+import { findOpenResets } from '../../../catalog/queries/recoveryBackups';
 import type { NextStep } from '../../../nextStep';
 import type { RecoveryReport } from '../../../results/recoveryResults';
 import { groupBy } from '../../../util/groupBy';
@@ -7,7 +8,7 @@ import type { RunbookCommand } from './step';
 const maxSteps = 5;
 
 /** Returns the steps that perform a runbook's command on its own server. A command that only VS Code has returns none. */
-export function toNextSteps({ id, targets, elsewhere }: RunbookCommand, report: RecoveryReport): NextStep[] {
+export function toNextSteps({ id, targets, elsewhere, isRepair }: RunbookCommand, report: RecoveryReport): NextStep[] {
   if (elsewhere) return [];
   const namesOf = (group: RunbookCommand['targets']) => group.flatMap(({ stream }) => stream ?? []);
   const findStream = (name: string) => report.streams.find((each) => each.name === name);
@@ -15,7 +16,10 @@ export function toNextSteps({ id, targets, elsewhere }: RunbookCommand, report: 
   switch (id) {
     case 'backupStream':
       return [{ kind: 'backUp', ...(targets.length <= maxSteps && { streams: namesOf(targets) }) }];
+    case 'acceptReset':
+      return toAcceptance(namesOf(targets), report);
     case 'restoreStream':
+      if (isRepair) return [{ kind: 'repair', streams: namesOf(targets) }];
       return [...groupBy(targets, ({ source = '' }) => source)]
         .slice(0, maxSteps)
         .map(([source, group]) => ({ kind: 'restore', source, streams: namesOf(group), existing: 'replace' }));
@@ -43,4 +47,12 @@ export function toNextSteps({ id, targets, elsewhere }: RunbookCommand, report: 
     default:
       return [];
   }
+}
+
+/** Leaves out the losses that only the live state shows, because the tool accepts a loss without a server. */
+function toAcceptance(names: readonly string[], report: RecoveryReport): NextStep[] {
+  const streams = findOpenResets(report).flatMap(({ name, lastVerifiedBackup: { reset } }) =>
+    reset?.seenAt !== undefined && names.includes(name) ? name : [],
+  );
+  return streams.length === 0 ? [] : [{ kind: 'acceptLoss', streams }];
 }

@@ -39,6 +39,7 @@ export async function planRepair(
   const times = {
     now: catalog.input.now,
     latestLoss: catalog.findLatestLossTime(catalog.histories.keys()) ?? Infinity,
+    live: live?.time,
   };
   const named = new Set(selection.streams);
   const repairs = await mapYielding(catalog.histories, ([name, history]): StreamRepair[] => {
@@ -86,11 +87,11 @@ function findRecordedPresence({ missingSince, baseline, latest }: StreamHistory)
   return state?.serverLastSeq === '0' ? { kind: 'unused' } : { kind: 'used', messages: state?.messages ?? 0 };
 }
 
-/** @param times The current time and the time of the account's latest loss, in milliseconds since 1970. */
+/** @param times The current time, and those of the account's latest loss and of the live state, in milliseconds since 1970. */
 function findOpenLoss(
   { resets }: StreamHistory,
   presence: Presence,
-  times: { now: number; latestLoss: number },
+  times: { now: number; latestLoss: number; live: number | undefined },
 ): OpenLoss | undefined {
   const last = resets.at(-1);
   if (last === undefined) return undefined;
@@ -100,7 +101,13 @@ function findOpenLoss(
   const hasMessages = presence.kind === 'used' && presence.messages > 0;
   // Restoring a missing stream disturbs no client, so it takes more to leave one out.
   const isOld = presence.kind === 'missing' ? isEarlier && isAged : isEarlier || (isAged && hasMessages);
-  return { reason, seenAt: new Date(seenAt).toISOString(), isOld, count: resets.length };
+  return {
+    reason,
+    seenAt: new Date(seenAt).toISOString(),
+    isOld,
+    count: resets.length,
+    ...(seenAt === times.live && { isUnrecorded: true }),
+  };
 }
 
 /** Returns the reason why a stream is repaired only if the user names it, if there is one. */

@@ -1,5 +1,6 @@
 import { ManifestCache } from '../../../backupSet/manifest/manifestCache';
 import { sortOriginsFirst } from '../../../config/names/origins';
+import { groupBy } from '../../../util/groupBy';
 import type { OperationContext } from '../../run/operationContext';
 import type { OpenedBackup } from '../../run/source/openBackup';
 import { openBackup } from '../../run/source/openBackup';
@@ -7,9 +8,14 @@ import { mergeRestorePlans } from './mergeRestorePlans';
 import { planRestore } from './planRestore';
 import { discardRestorePlan, type RestorePlan, type RestoreRequest } from './restorePlan';
 
-interface MultiSourceRestoreRequest extends Omit<RestoreRequest, 'source' | 'streams' | 'before'> {
-  /** Absolute path of the backup of each stream, by stream name. */
-  sources: ReadonlyMap<string, string>;
+/** A stream, the absolute path of its backup, and the way to handle an existing stream of its name. */
+type StreamSource = { name: string } & Pick<RestoreRequest, 'source' | 'existing'>;
+
+/** Streams that one call of `planRestore` covers. */
+type Part = { source: OpenedBackup; streams: string[] } & Pick<RestoreRequest, 'existing'>;
+
+interface MultiSourceRestoreRequest extends Omit<RestoreRequest, 'source' | 'streams' | 'before' | 'existing'> {
+  sources: readonly StreamSource[];
   /** The manifests that the caller has read while it chose the backups. */
   manifests?: ManifestCache;
 }
@@ -41,24 +47,25 @@ export async function planRestoreFromSources(
   }
 }
 
-/** Returns runs of streams from the same backup, in the order in which to restore them. */
+/** Returns runs of streams with the same backup and handling, in the order in which to restore them. */
 async function splitIntoParts(
-  sources: ReadonlyMap<string, string>,
+  sources: readonly StreamSource[],
   manifests: ManifestCache,
   signal: AbortSignal,
-): Promise<{ source: OpenedBackup; streams: string[] }[]> {
+): Promise<Part[]> {
   const entries = [];
-  for (const path of new Set(sources.values())) {
+  for (const [path, group] of groupBy(sources, ({ source }) => source)) {
     const source = openBackup(path, manifests);
-    const names = [...sources].flatMap(([name, each]) => (each === path ? name : []));
+    const names = group.map(({ name }) => name);
     const configs = new Map((await source.inspect(names, signal)).streams.map(({ name, config }) => [name, config]));
-    for (const name of names) entries.push({ source, config: { ...configs.get(name), name } });
+    for (const [existing, streams] of groupBy(group, (each) => each.existing))
+      for (const { name } of streams) entries.push({ source, existing, config: { ...configs.get(name), name } });
   }
-  const parts: { source: OpenedBackup; streams: string[] }[] = [];
-  for (const { source, config } of sortOriginsFirst(entries, (entry) => entry.config)) {
+  const parts: Part[] = [];
+  for (const { source, existing, config } of sortOriginsFirst(entries, (entry) => entry.config)) {
     const last = parts.at(-1);
-    if (last?.source === source) last.streams.push(config.name);
-    else parts.push({ source, streams: [config.name] });
+    if (last?.source === source && last.existing === existing) last.streams.push(config.name);
+    else parts.push({ source, existing, streams: [config.name] });
   }
   return parts;
 }

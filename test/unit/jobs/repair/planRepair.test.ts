@@ -1,13 +1,15 @@
 import assert from 'node:assert/strict';
-import { acceptResets } from '../../../src/engine/catalog/acceptResets';
-import { readCatalog } from '../../../src/engine/catalog/catalogReader';
-import { findLostStreams, fingerprintLosses } from '../../../src/engine/catalog/queries/findLostStreams';
-import { findOtherBackups } from '../../../src/engine/catalog/queries/findOtherBackups';
-import { toLiveAccount } from '../../../src/engine/catalog/liveState';
-import { recordObservations } from '../../../src/engine/catalog/recordObservations';
-import { encodeLiveSample } from '../../../src/engine/catalog/streamSample';
-import { useTempDir } from '../../support/disk/tempDir';
-import { buildLiveInfo, dayMs, liveDeployment, writeSet, type FakeStream } from './catalogSets';
+import { acceptResets } from '../../../../src/engine/catalog/acceptResets';
+import { readCatalog } from '../../../../src/engine/catalog/catalogReader';
+import { fingerprintLosses } from '../../../../src/engine/catalog/queries/findLostStreams';
+import { toLiveAccount } from '../../../../src/engine/catalog/liveState';
+import { recordObservations } from '../../../../src/engine/catalog/recordObservations';
+import { encodeLiveSample } from '../../../../src/engine/catalog/streamSample';
+import { listRepairOffers } from '../../../../src/engine/jobs/repair/plan/listOffers';
+import { planRepair } from '../../../../src/engine/jobs/repair/plan/planRepair';
+import type { RepairOffer } from '../../../../src/engine/results/recoveryResults';
+import { useTempDir } from '../../../support/disk/tempDir';
+import { buildLiveInfo, dayMs, liveDeployment, writeSet, type FakeStream } from '../../catalog/catalogSets';
 
 const daysAgo = (days: number) => Math.round(Date.now() - days * dayMs);
 const full = { first: 1, last: 500 };
@@ -22,11 +24,65 @@ describe('the streams that have lost data', () => {
     return toLiveAccount({ streams: infos, missing, offline: [] }, { time: Date.now(), deployment: liveDeployment });
   };
   const listLost = async (streams?: Record<string, FakeStream>, missing?: string[]) => {
-    const lost = await findLostStreams(await read(), streams && (await toLive(streams, missing)));
-    return lost.map(
-      ({ name, isOld, lastVerifiedBackup }) => `${name} ${lastVerifiedBackup.messages}${isOld ? ' old' : ''}`,
+    const plan = await planRepair(await read(), streams && (await toLive(streams, missing)));
+    return plan.flatMap(({ name, loss, backup }) =>
+      loss ? `${name} ${backup?.messages}${loss.isOld ? ' old' : ''}` : [],
     );
   };
+  const listActions = async (streams: Record<string, FakeStream>, missing?: string[], named?: string[]) => {
+    const plan = await planRepair(await read(), await toLive(streams, missing), { streams: named });
+    return plan.map(({ name, action, reason, backup }) => `${name} ${reason}: ${action} ${backup?.messages}`);
+  };
+
+  it('get the action that their live state allows', async () => {
+    await writeSet(temp(), daysAgo(30), { A: full, B: full, C: full, D: full, E: full, F: full });
+    const purged = { first: 501, last: 500, messages: 0 };
+    assert.deepEqual(
+      await listActions({ B: empty, C: inUse, D: { ...inUse, config: { sealed: true } } }, ['E', 'F'], ['*']),
+      [
+        'A missing: restore 500',
+        'B unused: replaceEmpty 500',
+        'C used: merge 500',
+        'D unmergeable: none 500',
+        'E unresponsive: none 500',
+        'F unresponsive: none 500',
+      ],
+    );
+    assert.deepEqual(await listActions({ F: purged }, [], ['F']), ['F used: merge 500']);
+  });
+
+  it('are repaired after a deletion, an old loss or a partial loss only by their exact name', async () => {
+    await writeSet(temp(), daysAgo(30), { A: full, B: full, C: full });
+    await writeSet(temp(), daysAgo(2), { A: full, B: inUse, C: full });
+    const live = { B: inUse, C: { first: 200, last: 500 } };
+    assert.deepEqual(await listActions(live, [], ['*']), [
+      'A deleted: none 500',
+      'B oldLoss: none 500',
+      'C partialLoss: none 500',
+    ]);
+    assert.deepEqual(await listActions(live, [], ['A', 'B', 'C']), [
+      'A missing: restore 500',
+      'B used: merge 500',
+      'C used: merge 500',
+    ]);
+  });
+
+  it('get their last state if they vanish or stop responding during an older loss', async () => {
+    await writeSet(temp(), daysAgo(30), { A: full, B: full, C: full, D: full });
+    await writeSet(temp(), daysAgo(2), { A: inUse, B: inUse, C: { first: 501, last: 500, messages: 0 }, D: empty });
+    assert.deepEqual(await listActions({}, ['B']), [
+      'A missing: restore 3',
+      'B unresponsive: none 3',
+      'C missing: restore 0',
+      'D missing: restore 500',
+    ]);
+  });
+
+  it('do not count as missing if the listing is unreliable', async () => {
+    await writeSet(temp(), daysAgo(30), { A: full });
+    const [repair] = await planRepair(await read(), { ...(await toLive({})), isComplete: false }, { streams: ['A'] });
+    assert.equal(repair?.action, 'none');
+  });
 
   it('include missing, empty and refilled streams that only the live server shows', async () => {
     await writeSet(temp(), daysAgo(30), { EMPTY: full, MISSING: full, USED: full });
@@ -125,25 +181,25 @@ describe('the streams that have lost data', () => {
 
 describe('the other backups of a restored stream', () => {
   const temp = useTempDir();
-  const findOthers = async (set: string) => findOtherBackups(await readCatalog(temp(), 'test'), 'A', set);
+  const listOffers = async (set: string, kind: RepairOffer['kind']) =>
+    listRepairOffers(await readCatalog(temp(), 'test'), 'A', set).flatMap((each) =>
+      each.kind === kind ? each.backup.directory : [],
+    );
 
   it('include the backup from before a loss only if the restore does not repair it', async () => {
     const before = await writeSet(temp(), daysAgo(30), { A: full });
     const after = await writeSet(temp(), daysAgo(1), { A: inUse });
-    assert.deepEqual(
-      (await findOthers(after))?.beforeLosses.map(({ directory }) => directory),
-      [before],
-    );
-    assert.deepEqual((await findOthers(before))?.beforeLosses, []);
+    assert.deepEqual(await listOffers(after, 'otherLoss'), [before]);
+    assert.deepEqual(await listOffers(before, 'otherLoss'), []);
   });
 
   it('include a safety backup with newer messages, until a regular backup follows it', async () => {
     const oldest = await writeSet(temp(), daysAgo(4), { A: full });
     const last = await writeSet(temp(), daysAgo(3), { A: full });
     await writeSet(temp(), daysAgo(2.5), { A: full }, { safety: 'replace' });
-    assert.equal((await findOthers(last))?.safety, undefined);
+    assert.deepEqual(await listOffers(last, 'safety'), []);
     const safety = await writeSet(temp(), daysAgo(2), { A: { first: 1, last: 600 } }, { safety: 'replace' });
-    assert.equal((await findOthers(last))?.safety?.directory, safety);
-    assert.equal((await findOthers(oldest))?.safety, undefined);
+    assert.deepEqual(await listOffers(last, 'safety'), [safety]);
+    assert.deepEqual(await listOffers(oldest, 'safety'), []);
   });
 });

@@ -1,0 +1,45 @@
+import {
+  assessRepair,
+  CatalogReader,
+  parseNextSequenceOption,
+  repair,
+  type OperationContext,
+  type RepairProposal,
+} from '../../engine';
+import { countOf } from '../../engine/helpers';
+import { approvePlan } from '../approvePlan';
+import { readVersion } from '../installation';
+import { findSafetyLocation } from '../locations';
+import type { Outcome } from '../output';
+import type { Invocation } from '../readArguments';
+import { readOverrides } from '../readOverrides';
+import { resolveWritableSettings } from '../resolveConnection';
+import { readBackups } from './planSelectedStreams';
+import { assertCanSaveOriginals, listChangedStreams } from './runRestorePlan';
+
+export async function runRepair(invocation: Invocation, ctx: OperationContext): Promise<Outcome> {
+  const { flags, directory, streams, exclude, parallel } = invocation;
+  const safetyFolder = findSafetyLocation(invocation);
+  const reader = new CatalogReader();
+  const approve = async ({ lines, restorePlan, toConfirm }: RepairProposal) => {
+    await assertCanSaveOriginals(invocation, safetyFolder, restorePlan);
+    const question = `Repair ${countOf(listChangedStreams(restorePlan).length, 'stream')} in ${restorePlan.context}?`;
+    await approvePlan(invocation, { lines, question, destroyed: toConfirm }, ctx.signal);
+  };
+  const request = {
+    streams,
+    exclude,
+    parallel,
+    safetyFolder,
+    otherLocations: [directory],
+    overrides: await readOverrides(invocation),
+    nextSequence: parseNextSequenceOption(flags['next-sequence']),
+    settings: await resolveWritableSettings(invocation, ctx.signal),
+    toolVersion: readVersion(),
+    dryRun: flags['dry-run'],
+    readBackups: () => readBackups(invocation, { signal: ctx.signal }, reader),
+    approve,
+  };
+  const result = await repair(request, ctx);
+  return { ...assessRepair(request.settings.context, result), result };
+}

@@ -1,0 +1,37 @@
+import type { NextStep } from '../../../nextStep';
+import type { StreamRepair, VerifiedBackup } from '../../../results/recoveryResults';
+import { bucketOf } from '../../../util/bucketNames';
+
+/** Returns the ways to repair one stream, whether or not the plan does so by default. */
+export function listRepairSteps({ name, actionIfNamed, reason, backup }: StreamRepair): NextStep[] {
+  if (actionIfNamed !== 'none') return [{ kind: 'repair', streams: [name] }];
+  if (reason === 'unresponsive') return [{ kind: 'assess' }];
+  return backup === undefined || reason === 'intact' ? [] : listAlternativesToMerge(name, backup);
+}
+
+/** Returns the choices for a stream that cannot be merged. The first removes no message. */
+export function listAlternativesToMerge(stream: string, { directory }: VerifiedBackup): NextStep[] {
+  const restore = { kind: 'restore' as const, source: directory, streams: [stream] };
+  return [
+    {
+      ...restore,
+      renameTo: `${stream}_restored`,
+      needsSubjects: bucketOf(stream) === undefined,
+      goal: `restore a copy of ${stream} under a new name`,
+    },
+    { ...restore, existing: 'replace', goal: `replace ${stream}, which moves its current messages to a safety backup` },
+  ];
+}
+
+/** Returns a merge for each offered backup that has further messages. */
+export function listOfferSteps({ name, offers }: StreamRepair): NextStep[] {
+  return offers
+    .filter(({ kind }) => kind !== 'regular')
+    .map(({ backup: { directory, takenAt } }) => ({
+      kind: 'restore',
+      source: directory,
+      streams: [name],
+      existing: 'merge',
+      goal: `add the messages of ${name} from the set of ${takenAt}`,
+    }));
+}

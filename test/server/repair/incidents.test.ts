@@ -1,0 +1,77 @@
+import assert from 'node:assert/strict';
+import type { BackupStatus } from '../../../src/engine';
+import { useTempDir } from '../../support/disk/tempDir';
+import { incidents, type Incident } from '../../support/incidents/incidents';
+import { IncidentSite, type SiteOptions } from '../../support/incidents/incidentSite';
+import { natsServerVersions } from '../../support/servers/tools';
+import { useS3Server } from '../../support/storage/s3Server';
+
+describe('the printed commands, with backups in a folder,', () => {
+  const selected = incidents.filter(({ setup }) => !setup?.includes('s3'));
+  defineTests(selected, () => Promise.resolve({ location: 'my backups', env: {} }));
+});
+
+describe('the printed commands, with backups in S3,', () => {
+  const s3 = useS3Server();
+  const selected = incidents.filter(({ setup }) => setup?.includes('s3'));
+  defineTests(selected, async () => ({ location: await s3.newLocation(), env: s3.envWith({}) }));
+});
+
+function defineTests(
+  selected: readonly Incident[],
+  createLocation: () => Promise<Pick<SiteOptions, 'location' | 'env'>>,
+): void {
+  const folder = useTempDir();
+  for (const incident of selected) {
+    const { title, setup = [] } = incident;
+    it(`resolve ${title}`, async () => {
+      const site = await IncidentSite.start({
+        ...(await createLocation()),
+        folder: folder(),
+        version: natsServerVersions.at(setup.includes('oldest') ? 0 : -1) ?? '',
+        isEncrypted: setup.includes('encrypted'),
+        connection: setup.find((each) => each === 'flags' || each === 'otherUser') ?? 'context',
+      });
+      try {
+        await assertResolved(site, incident, await followAdvice(site, incident));
+      } finally {
+        await site.stop();
+      }
+    });
+  }
+}
+
+/** Plays an incident, and returns everything that the operator saw. */
+async function followAdvice(site: IncidentSite, incident: Incident): Promise<string> {
+  await site.create('ORDERS', 40);
+  await site.create('EVENTS', 30);
+  const arranged = await incident.arrange(site);
+  let printed = await site.run(arranged ? `${incident.start} '${arranged.source}'` : incident.start);
+  let transcript = printed.output;
+  for (const { matching = '', exits } of incident.paste) {
+    const commands = printed.output.match(/(?<=^ +)jetstream-backup .*$/gm);
+    const command = commands?.find((each) => each.includes(matching)) ?? assert.fail(`No command in:\n${transcript}`);
+    printed = await site.paste(command);
+    transcript += `$ ${command}\n${printed.output}`;
+    assert.equal(printed.exitCode, exits, transcript);
+  }
+  return transcript;
+}
+
+async function assertResolved(site: IncidentSite, incident: Incident, transcript: string): Promise<void> {
+  const { contents, pending, open = [], prints = [] } = incident;
+  const actual = await site.readContents();
+  assert.deepEqual(actual, { ORDERS: '1-40', EVENTS: '1-30', ...contents }, transcript + JSON.stringify(actual));
+  assert.deepEqual(await site.readContents('other'), {});
+  for (const pattern of prints) assert.match(transcript, pattern);
+  if (pending !== undefined) {
+    const consumer = await site.connect((jsm) => jsm.consumers.info('ORDERS', 'billing'));
+    assert.equal(consumer.num_pending + consumer.num_ack_pending, pending, transcript);
+  }
+  const backup = await site.run('backup');
+  assert.equal(backup.exitCode, 0, backup.output);
+  const { exitCode, out } = await site.run('status --json');
+  const { result, details } = JSON.parse(out) as { result: BackupStatus; details: string[] };
+  const lost = result.streams.flatMap(({ name, hasOpenReset }) => (hasOpenReset ? name : []));
+  assert.deepEqual([exitCode, lost], [open.length === 0 ? 0 : 7, open], transcript + details.join('\n'));
+}

@@ -1,0 +1,96 @@
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { assessRepair, readLocation, repair, type RepairRequest, type RepairResult } from '../../../src/engine';
+import { createContext, plainSettings } from '../../support/engine/engineRun';
+import { eventually } from '../../support/eventually';
+import { mainLocation, useToolSite, type ToolSite } from '../../support/history/toolSite';
+import { withClient } from '../../support/streams/sampleStreams';
+
+describe('a repair', () => {
+  let site: ToolSite;
+  useToolSite((started) => (site = started));
+  beforeEach(async () => {
+    await site.create('ORDERS', 40);
+    await site.create('EVENTS', 30);
+    await site.backUp();
+  });
+
+  function repairWith(approve: RepairRequest['approve']): Promise<RepairResult> {
+    const location = join(site.folder, mainLocation);
+    const settings = plainSettings(site.server.url, 'prod');
+    const readBackups = () => readLocation(location, 'prod', {});
+    return repair(
+      { settings, overrides: {}, parallel: 2, safetyFolder: location, toolVersion: 'test', readBackups, approve },
+      createContext(),
+    );
+  }
+
+  it('exits with 0 without asking if nothing is lost, even for a named stream', async () => {
+    assert.match(await site.run(0, 'repair'), /^Nothing was changed/m);
+    assert.match(await site.run(0, 'repair', '--stream', 'ORDERS'), /ORDERS is left out. It has no open data loss/);
+  });
+
+  it('reports a stream or a location without backups', async () => {
+    assert.match(await site.run(3, 'repair', '--stream', 'ODRERS'), /No backup has a stream that matches ODRERS/);
+    assert.match(await site.run(1, 'repair', '--name', 'other'), /has no backups of other/);
+  });
+
+  it('changes nothing in a dry run, or without the name of a merged stream', async () => {
+    await site.wipe();
+    await site.create('ORDERS', 3);
+    assert.match(
+      await site.run(0, 'repair', '--dry-run'),
+      /restore EVENTS[^]*merge ORDERS[^]*2 streams would be repaired/,
+    );
+    assert.match(await site.run(2, 'repair', '--yes'), /--confirm ORDERS/);
+    assert.deepEqual(await site.countMessages(), { ORDERS: 3 });
+  });
+
+  it('still finds an excluded stream lost after it has restored the others', async () => {
+    await site.wipe();
+    await site.run(0, 'repair', '--exclude', 'EV*', '--next-sequence', '1000', '--yes');
+    assert.deepEqual(await site.countMessages(), { ORDERS: 40 });
+    const { state } = await withClient(site.server.url, (_, jsm) => jsm.streams.info('ORDERS'));
+    assert.equal(state.last_seq, 999);
+    await site.run(0, 'repair', '--yes');
+    assert.deepEqual(await site.countMessages(), { ORDERS: 40, EVENTS: 30 });
+  });
+
+  it('refills a recreated mirror together with its origin', async () => {
+    const createMirror = () => site.create('MIRROR', 0, { mirror: { name: 'ORDERS' } });
+    const awaitMirror = () => eventually(async () => assert.equal((await site.countMessages())['MIRROR'], 40));
+    await createMirror();
+    await awaitMirror();
+    await site.backUp();
+    await site.wipe();
+    await site.create('ORDERS');
+    await createMirror();
+    await site.run(0, 'repair', '--yes', '--confirm', 'MIRROR');
+    await awaitMirror();
+  });
+
+  it('merges the streams that an application creates or uses after the plan', async () => {
+    await site.wipe();
+    await site.create('ORDERS');
+    const confirmations: string[][] = [];
+    const result = await repairWith(async ({ toConfirm }) => {
+      if (confirmations.push(toConfirm) > 1) return;
+      await site.publish('ORDERS', 2);
+      await site.create('EVENTS', 1);
+    });
+    assert.deepEqual(confirmations, [[], ['EVENTS', 'ORDERS']]);
+    assert.deepEqual(await site.countMessages(), { ORDERS: 42, EVENTS: 31 });
+    assert.equal(assessRepair('prod', result).status, 'ok');
+  });
+
+  it('reports its first changes if the second plan is declined', async () => {
+    await site.wipe();
+    await site.create('ORDERS');
+    const result = await repairWith(({ toConfirm }) =>
+      toConfirm.length === 0 ? site.publish('ORDERS', 2) : Promise.reject(new Error('Declined.')),
+    );
+    assert.deepEqual(await site.countMessages(), { ORDERS: 2, EVENTS: 30 });
+    const { status, steps } = assessRepair('prod', result);
+    assert.deepEqual([status, steps?.[0]], ['incomplete', { kind: 'repair', streams: ['ORDERS'] }]);
+  });
+});
