@@ -108,7 +108,12 @@ export async function runRestorePlan(
   return {
     ...report,
     details,
-    steps: collectSteps([...plan.streams.filter((stream) => !changed.includes(stream)), { steps: repairSteps }, report, { steps }]),
+    steps: collectSteps([
+      ...plan.streams.filter((stream) => !changed.includes(stream)),
+      { steps: repairSteps },
+      report,
+      { steps },
+    ]),
     result: { plan: summarizedPlan, ...result },
   };
 }

@@ -86,6 +86,8 @@ function toCommand(step: NextStep): StepCommand {
       return { id: 'removePeer', targets: [{ stream: step.stream, server: step.server }] };
     case 'salvage':
       return { id: 'salvageStore', targets: [{ source: step.source }] };
+    case 'assess':
+      return { id: 'assessRecovery', targets: [{}] };
     case 'saveConfiguration':
       return { id: 'backupConfiguration', targets: [{}] };
     case 'addBackupLocation':

@@ -7,6 +7,7 @@ import type { RepairResult } from '../../results/repairResults';
 import type { StreamRestoreResult } from '../../results/runResults';
 import { isStreamSelected, type StreamSelection } from '../../util/streamSelection';
 import { withApi } from '../delete/withApi';
+import { findOperationWarnings } from '../operations/record/operationWarnings';
 import type { ReplaceRequest } from '../replace/replaceStream';
 import {
   createNotRestoredResult,
@@ -72,19 +73,23 @@ export async function repair(request: RepairRequest, ctx: OperationContext): Pro
 }
 
 /** Reads the backups after the server, so that they have the record of every change that the server shows. */
-async function compareWithBackups(request: RepairRequest, { signal }: OperationContext): Promise<Comparison> {
+async function compareWithBackups(request: RepairRequest, { signal }: OperationContext): Promise<Comparison & Pick<RepairResult, 'unfinished'>> {
   const live = await withApi(request, signal, async (api) => {
     const reading = { time: Date.now(), deployment: deploymentOf(identifyServer(api, [])) };
     return await toLiveAccount(await api.listStreams(), reading);
   });
   const backups = await request.readBackups();
   const { catalog, doubts = [] } = backups;
-  const plan = await planRepair(catalog, live, request);
+  // The safety backup of an unfinished operation can have newer messages than any restore point.
+  const operations = [...(await findOperationWarnings(request.safetyFolder, request.settings.context))].filter(([name]) => isStreamSelected(name, request));
+  const { streams, exclude = [] } = request;
+  const busy = operations.flatMap(([name]) => (streams?.includes(name) ? [] : name));
+  const plan = await planRepair(catalog, live, { streams, exclude: [...exclude, ...busy] });
   const known = [...catalog.histories.keys()];
   const neverSaved = catalog
     .listFailedStreams()
     .filter((name) => !catalog.histories.has(name) && !live.streams.has(name) && isStreamSelected(name, request));
-  const unmatched = (request.streams ?? []).filter(
+  const unmatched = (streams ?? []).filter(
     (pattern) => !known.some((name) => isStreamSelected(name, { streams: [pattern] })),
   );
   const points = new Map(plan.flatMap(({ name, backup }) => (backup === undefined ? [] : [[name, backup]])));
@@ -94,7 +99,7 @@ async function compareWithBackups(request: RepairRequest, { signal }: OperationC
     ...neverSaved.map((name) => `Stream ${name} no longer exists, and every backup of it failed.`),
     ...unmatched.map((pattern) => `No backup has a stream that matches ${pattern}.`),
   ];
-  return { plan, gaps };
+  return { plan, gaps, unfinished: operations.flatMap(([, advice]) => advice) };
 }
 
 async function preview(comparison: Comparison, request: RepairRequest, ctx: OperationContext) {

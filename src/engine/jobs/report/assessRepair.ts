@@ -14,7 +14,7 @@ const maxListedStreams = 10;
 
 /** Assesses a repair or its dry run. The status is `ok` only if no selected stream still needs a repair. */
 export function assessRepair(context: string, result: RepairResult): Assessment {
-  const { plan, streams, remaining, gaps, preview } = result;
+  const { plan, streams, remaining, gaps, unfinished, preview } = result;
   const restored = streams.length === 0 ? undefined : assessRestore(context, result);
   const open = new Set(remaining.map(({ name }) => name));
   const others = plan.filter(({ name }) => !open.has(name));
@@ -22,13 +22,14 @@ export function assessRepair(context: string, result: RepairResult): Assessment 
   const fallbacks = plan.flatMap(findFallback);
   const findings = [
     ...(restored?.findings ?? []),
+    ...unfinished.map((advice): Finding => ({ severity: 'urgent', ...advice })),
     ...fallbacks,
     ...others.flatMap(findOffers),
     ...toFindings('note', describeLeftOut(leftOut)),
     ...remaining.map((repair) => findRemainingLoss(repair, result)),
     ...toFindings('error', gaps),
   ];
-  const isComplete = remaining.length + gaps.length + fallbacks.length === 0;
+  const isComplete = remaining.length + gaps.length + unfinished.length + fallbacks.length === 0;
   const status = statusOf(restored?.status ?? 'ok', isComplete);
   const conclusion =
     open.size > 0
@@ -45,7 +46,7 @@ export function assessRepair(context: string, result: RepairResult): Assessment 
   ];
   return {
     ...assessment,
-    ...(preview && { details: preview }),
+    ...(preview && { details: [...preview, ...unfinished.map(({ text }) => text)] }),
     steps: collectSteps([assessment, { steps: furtherSteps }]),
   };
 }

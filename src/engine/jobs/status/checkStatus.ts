@@ -37,10 +37,7 @@ async function addDiskState(status: BackupStatus): Promise<BackupStatus> {
   return isDiskFull ? { ...status, isDiskFull } : status;
 }
 
-async function reportWithOperations(
-  status: BackupStatus,
-  request: StatusRequest,
-): Promise<StatusOutcome> {
+async function reportWithOperations(status: BackupStatus, request: StatusRequest): Promise<StatusOutcome> {
   const warnings = [...(await findOperationWarnings(request.location, request.context)).values()].flat();
   const result = { ...status, notes: [...status.notes, ...warnings.map(({ text }) => text)] };
   const report = reportStatus(result, request);

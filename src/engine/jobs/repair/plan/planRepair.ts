@@ -84,7 +84,7 @@ function findLivePresence(stream: string, { streams, isComplete }: LiveAccount):
 function findRecordedPresence({ missingSince, baseline, latest }: StreamHistory): Presence {
   if (missingSince !== undefined) return { kind: 'missing' };
   const state = baseline ?? latest?.sample;
-  return state?.serverLastSeq === '0' ? { kind: 'unused' } : { kind: 'used', messages: state?.messages ?? 0 };
+  return state?.serverLastSeq === '0' ? { kind: 'unused' } : { kind: 'used', messages: latest?.sample.messages ?? 0 };
 }
 
 /** @param times The current time, and those of the account's latest loss and of the live state, in milliseconds since 1970. */
