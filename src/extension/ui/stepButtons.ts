@@ -17,6 +17,7 @@ interface StepCommand {
     | RunbookCommand['id']
     | 'addBackupLocation'
     | 'addPrivateKey'
+    | 'assessRecovery'
     | 'backupConfiguration'
     | 'compareBucket'
     | 'resolveOperation'
@@ -111,6 +112,8 @@ function formatTitle({ id, targets }: StepCommand): string {
       return t('Compare {0} with the Backup', streamsLabel);
     case 'resolveOperation':
       return t('Resolve Unfinished Operation…');
+    case 'assessRecovery':
+      return t('Assess Recovery…');
     case 'salvageStore':
       return t('Salvage Store Directory…');
     case 'backupConfiguration':

@@ -73,7 +73,10 @@ export async function repair(request: RepairRequest, ctx: OperationContext): Pro
 }
 
 /** Reads the backups after the server, so that they have the record of every change that the server shows. */
-async function compareWithBackups(request: RepairRequest, { signal }: OperationContext): Promise<Comparison & Pick<RepairResult, 'unfinished'>> {
+async function compareWithBackups(
+  request: RepairRequest,
+  { signal }: OperationContext,
+): Promise<Comparison & Pick<RepairResult, 'unfinished'>> {
   const live = await withApi(request, signal, async (api) => {
     const reading = { time: Date.now(), deployment: deploymentOf(identifyServer(api, [])) };
     return await toLiveAccount(await api.listStreams(), reading);
@@ -81,7 +84,9 @@ async function compareWithBackups(request: RepairRequest, { signal }: OperationC
   const backups = await request.readBackups();
   const { catalog, doubts = [] } = backups;
   // The safety backup of an unfinished operation can have newer messages than any restore point.
-  const operations = [...(await findOperationWarnings(request.safetyFolder, request.settings.context))].filter(([name]) => isStreamSelected(name, request));
+  const operations = [...(await findOperationWarnings(request.safetyFolder, request.settings.context))].filter(
+    ([name]) => isStreamSelected(name, request),
+  );
   const { streams, exclude = [] } = request;
   const busy = operations.flatMap(([name]) => (streams?.includes(name) ? [] : name));
   const plan = await planRepair(catalog, live, { streams, exclude: [...exclude, ...busy] });
