@@ -270,3 +270,4 @@ export { assessRepair } from './jobs/report/assessRepair';
 export type { RepairProposal, RepairRequest } from './jobs/repair/repair';
 export { describeOverwriteRisk } from './jobs/report/describeOverwriteRisk';
 export { planRepair } from './jobs/repair/plan/planRepair';
+export { describeMerge } from './jobs/merge/describeMerge';

@@ -213,8 +213,11 @@ export interface RestoreStreamOptions extends Cancellable, Writing {
    * `replace-empty` replaces a stream that has never held a message, without a safety backup, and fails if it changes
    * first. Any other existing stream fails with `streamNotEmpty`. Requires `confirm` only for a stream that cannot be
    * stopped from receiving messages, such as a mirror.
+   *
+   * `merge` brings back the messages or entries that the stream lacks, and keeps its own. The result's `merged` has the
+   * counts. A stream is deleted and restored as for `replace`, and requires `confirm`. A bucket stays in use.
    */
-  existing?: 'fail' | 'skip' | 'update' | 'replace' | 'replace-empty';
+  existing?: 'fail' | 'skip' | 'update' | 'replace' | 'replace-empty' | 'merge';
   /**
    * The sequence of each stream's first new message. `auto` continues after both the backup and the replaced stream, so
    * that connected clients miss no new message. A sequence as a string serves a lost stream, whose last sequence is

@@ -80,6 +80,7 @@ function describeResolution({
   restore,
   limitReset,
   deletesStream,
+  merges,
   warnings,
 }: ResolutionPlan): string[] {
   const shown = restore?.plan?.streams.flatMap((stream) => stream.warnings) ?? [];
@@ -88,7 +89,9 @@ function describeResolution({
     ...(original?.isPaused ? [`  give ${operation.stream} its own subjects again`] : []),
     ...(limitReset?.limits ?? []).map(({ field, planned }) => `  set ${field} of ${operation.stream} to ${planned}`),
     ...(restore?.plan === undefined ? [] : describeRestorePlan(restore.plan)),
-    ...(deletesStream && restore?.plan === undefined ? [`  delete the existing stream ${operation.stream}`] : []),
+    ...(deletesStream && restore?.plan === undefined && !merges
+      ? [`  delete the existing stream ${operation.stream}`]
+      : []),
     ...(restore !== undefined && restore.plan === undefined
       ? [`  restore ${operation.stream} from ${restore.request.source}`]
       : []),

@@ -19,7 +19,7 @@ import { runEntryRestore } from './restoreEntries';
 import { restoreFromMirror } from './restoreFromMirror';
 import { runRestorePlan } from './runRestorePlan';
 
-const existingModes = ['fail', 'skip', 'update', 'replace', 'replace-empty'] as const;
+const existingModes = ['fail', 'skip', 'update', 'replace', 'replace-empty', 'merge'] as const;
 
 export async function runRestore(invocation: Invocation, ctx: OperationContext): Promise<Outcome> {
   const { flags, parallel } = invocation;
@@ -62,6 +62,6 @@ export async function runRestore(invocation: Invocation, ctx: OperationContext):
 
 function readExistingMode({ flags: { existing = 'fail' } }: Invocation): RestoreRequest['existing'] {
   const mode = existingModes.find((each) => each === existing);
-  if (mode === undefined) throw usageError('--existing must be fail, skip, update, replace or replace-empty.');
+  if (mode === undefined) throw usageError('--existing must be fail, skip, update, replace, replace-empty or merge.');
   return mode;
 }

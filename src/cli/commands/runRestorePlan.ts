@@ -159,12 +159,14 @@ function summarizePlannedStream({
   skipWarning,
   error,
   upload,
+  merge,
 }: PlannedStream): object {
   return {
     name: renamedFrom ?? name,
     restoredAs: name,
     action,
-    source: upload?.source.folder,
+    source: (merge ?? upload)?.source.folder,
+    merged: merge?.report,
     expected,
     filtered,
     consumersInUse,

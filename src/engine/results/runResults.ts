@@ -267,6 +267,8 @@ export interface StreamRestoreResult {
    * `nextSteps` has the changes. Absent if there are none.
    */
   changedConsumers?: string[];
+  /** The effect of a merge. Also present for a skipped stream that had nothing to merge. */
+  merged?: MergeReport;
   /** Statistics of the restored stream. Absent unless the stream was read back. */
   actual?: StreamFigures;
   /** Outcome of the comparison. `equal` if the only differences are those in `explained`. */
@@ -294,6 +296,29 @@ export interface StreamRestoreResult {
   /** The actions among `nextSteps` that a command performs. */
   steps?: NextStep[];
   error?: PlainError;
+}
+
+/** The effect of merging a backup into an existing stream or bucket. */
+export interface MergeReport {
+  /** The unit of `returned`, `omitted` and `behindMarkers`. */
+  unit: 'message' | 'key' | 'object';
+  /** Number of the backup's messages or entries that the merge brings back. */
+  returned: number;
+  /** Number of messages that the stream had before the merge. */
+  kept: number;
+  /**
+   * Numbers of the backup's messages or entries that the stream still lacks: those that the filter excludes, those that a
+   * newer one replaces, and those that the backup's own limits or retention would have removed by now.
+   */
+  omitted: { filtered: number; superseded: number; expired: number };
+  /** Number of a bucket's superseded entries that have a delete or purge marker. */
+  behindMarkers?: number;
+  /** Present if live messages had reused the backup's sequences: their number, and the amount that is added to each. */
+  renumbered?: { messages: number; by: number };
+  /** Present if the returning messages follow the live ones: the new sequence of the first. */
+  appendedAt?: string;
+  /** Number of deliveries that consumers are known to repeat. */
+  redelivered: number;
 }
 
 export interface RestoreResult {

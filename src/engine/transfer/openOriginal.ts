@@ -21,6 +21,8 @@ export interface OriginalArchive {
   summary: ArchiveSummary;
   consumers: ArchivedConsumer[];
   reusableBlocks: ReusableBlock[];
+  /** Time of the newest message in nanoseconds since the Unix epoch (rounded), or 0 if there is none. */
+  newestTimestamp: number;
   /**
    * Starts a pass over the live messages.
    *
@@ -95,6 +97,7 @@ export async function openOriginal(
   return {
     summary,
     consumers: observer.consumers,
+    newestTimestamp: index.sections.reduce((newest, section) => Math.max(newest, section.newestTimestamp), 0),
     reusableBlocks: findReusableBlocks(index, archive).map(withProgress),
     async *readMessages(passCount, { firstSeq, lastSeq } = { firstSeq: 0n, lastSeq: highestSequence }) {
       const sections = index.sections.filter((section) => section.lastSeq >= firstSeq && section.firstSeq <= lastSeq);

@@ -1,18 +1,19 @@
 import type { Bucket } from '../model';
 import { JetStreamApi } from '../nats/api/jetstreamApi';
 import { connectServer } from '../nats/connection/connect';
-import type { BucketArchive, BucketServer, BucketTask } from './threads/bucketTasks';
-import type { TransferResult, VerifyTask } from './threads/transferTasks';
 import { ArchivedBucket } from './buckets/archivedBucket';
 import type { BucketSource } from './buckets/bucketSource';
 import { compareBucket } from './buckets/compareBucket';
 import { listEntries } from './buckets/listEntries';
 import { listRevisions, readEntry } from './buckets/readEntry';
+import { planBucketMerge } from './buckets/restore/planBucketMerge';
 import { planEntries } from './buckets/restore/planEntries';
 import { restoreEntries } from './buckets/restore/restoreEntries';
 import { WritableBucket } from './buckets/restore/writableBucket';
 import { ServerBucket } from './buckets/serverBucket';
 import type { TaskContext } from './buckets/taskContext';
+import type { BucketArchive, BucketServer, BucketTask } from './threads/bucketTasks';
+import type { TransferResult, VerifyTask } from './threads/transferTasks';
 
 type Task = BucketTask<VerifyTask>;
 
@@ -32,6 +33,12 @@ export async function runBucketTask(task: Task, context: TaskContext): Promise<T
     const backup = await openBackup(bucket, task.from, context);
     return await withServer(task, task.server, context, async (server) =>
       compareBucket(backup, await server.withStoredSubjects(), task, context),
+    );
+  }
+  if (task.kind === 'planBucketMerge') {
+    const backup = await openBackup(bucket, task.from, context);
+    return await withServer(task, task.server, context, async (server) =>
+      planBucketMerge(backup, await WritableBucket.open(server, task.server.force), task, context),
     );
   }
   const backup = task.from && (await openBackup(bucket, task.from, context));

@@ -5,17 +5,18 @@ import { runDrillTask } from './drill/runDrillTask';
 import { MessageReader } from './messageReader';
 import { runBucketTask } from './runBucketTask';
 import { runKeyTask } from './runKeyTask';
-import { transferRewrite } from './transferRewrite';
 import { appendTail } from './tail/appendTail';
 import { omitReaders } from './tail/omitReaders';
 import type { TransferConnectionPool } from './threads/transferConnectionPool';
+import type { TransferResult, TransferTask } from './threads/transferTasks';
+import type { WriteOutput } from './threads/workerPool';
 import { transferCopy } from './transferCopy';
 import { transferExport } from './transferExport';
 import { transferExtract } from './transferExtract';
 import { transferHash } from './transferHash';
 import { transferMerge } from './transferMerge';
-import type { TransferResult, TransferTask } from './threads/transferTasks';
-import type { WriteOutput } from './threads/workerPool';
+import { transferRewrite } from './transferRewrite';
+import { transferStreamMerge } from './transferStreamMerge';
 
 type OccasionalTask = Exclude<TransferTask, { kind: 'backup' | 'readStream' | 'verify' | 'restore' }>;
 
@@ -40,6 +41,8 @@ export async function runOccasionalTask(
       return await omitReaders(task, signal);
     case 'merge':
       return await transferMerge(task, emit, signal, workerFile);
+    case 'mergeStream':
+      return await transferStreamMerge(task, emit, signal, workerFile);
     case 'salvage':
       return await (await import('./transferSalvage.js')).transferSalvage(task, emit, signal, workerFile);
     case 'rewrite':
@@ -65,6 +68,7 @@ export async function runOccasionalTask(
     case 'listRevisions':
     case 'compareBucket':
     case 'planEntries':
+    case 'planBucketMerge':
     case 'restoreEntries':
       return await runBucketTask(task, context);
     case 'drill':

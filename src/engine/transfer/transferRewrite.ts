@@ -70,7 +70,7 @@ export async function transferRewrite(
 }
 
 /** Returns whether the original is encrypted or encryption is configured. Invalid recipients must not block a restore. */
-async function shouldEncryptCopy({ archivePath }: RewriteTask): Promise<boolean> {
+export async function shouldEncryptCopy({ archivePath }: { archivePath: string }): Promise<boolean> {
   if ((await readCompressionFormat(archivePath)) === 'age') return true;
   return await requestKeys('recipients').then(
     (recipients) => recipients.length > 0,
@@ -89,7 +89,10 @@ function chooseConfig({ stream, config, sent }: RewriteTask, summary: ArchiveSum
  * server 2.9 does not save the sequences of messages without consumer interest. If no state has the time, uses that of
  * the last remaining message.
  */
-async function findLastMessage({ state, changes }: RewriteTask, original: OriginalArchive): Promise<LastMessage> {
+export async function findLastMessage(
+  { state, changes }: Pick<RewriteTask, 'state' | 'changes'>,
+  original: OriginalArchive,
+): Promise<LastMessage> {
   const { lastSeq, declared = state ?? {} } = original.summary;
   const announcedSeq = bigintOf(declared['last_seq']);
   const time = textOf(declared['last_ts']);

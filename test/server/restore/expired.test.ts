@@ -107,7 +107,10 @@ eachServerTiered('a stream whose messages have all expired', (server, version) =
     const restore = ['restore', set, '--server', url(), '--yes'];
     const { details, summary } = await tool.runWithJson(0, ...restore);
     assert.match(summary, /\(0 messages\).* matches the backup, without the 3 messages that had expired\.$/);
-    assert.match(details.join('\n'), /LEADER: 3 messages had expired.*\n.*--config.*"max_age": 0.*--existing replace/);
+    assert.match(
+      details.join('\n'),
+      /LEADER: 3 messages had expired.*\nNow restart.*\n.*--config.*"max_age": 0.*--existing replace/,
+    );
     writeFileSync(tool.folder('keep.json'), '{"max_age": 0}');
     await tool.run(0, ...restore, '--config', 'keep.json', '--existing', 'replace', '--confirm', 'LEADER');
     assert.equal((await readInfo('LEADER')).state.messages, 3);

@@ -1,3 +1,5 @@
+import type { StreamConfig } from '../../model';
+
 const ttlHeaderPrefix = Buffer.from('\r\nNats-TTL:');
 const secondsPerUnit: Readonly<Record<string, number>> = {
   ns: 1e-9,
@@ -42,4 +44,11 @@ export function parseTtlSeconds(ttl: string): number | undefined {
     0,
   );
   return !ttl.startsWith('-') && totalSeconds >= 1 ? Math.floor(totalSeconds) : undefined;
+}
+
+/** Returns the age in nanoseconds at which a stream removes a message with the given `Nats-TTL` header, or `Infinity`. */
+export function lifetimeOf(config: StreamConfig, ttl = ''): number {
+  const ttlSeconds = config['allow_msg_ttl'] === true ? (parseTtlSeconds(ttl) ?? 0) : 0;
+  if (ttlSeconds === Infinity) return Infinity;
+  return Math.min(ttlSeconds * 1e9 || Infinity, Number(config.max_age ?? 0) || Infinity);
 }

@@ -1,4 +1,6 @@
+import type { StreamConfig } from '../../model';
 import { splitIntoHalves, uint64FromHalves } from '../bytes/uint64';
+import { storedSizeOf } from '../v1/messageBlock';
 
 /** The parts of a message, for {@link MessageRecord.from}. */
 export type MessageFields = Pick<MessageRecord, 'seq' | 'nanoseconds'> &
@@ -74,4 +76,20 @@ export class MessageRecord {
     const { seq, nanoseconds, subject, headers, body } = this;
     return MessageRecord.from({ seq, nanoseconds, subject, headers, body, ...changes });
   }
+}
+
+/** Returns a message's sequence without creating a bigint. It is exact up to `Number.MAX_SAFE_INTEGER`. */
+export function sequenceOf({ seqHigh, seqLow }: MessageRecord): number {
+  return seqHigh * 0x1_0000_0000 + seqLow;
+}
+
+/** Returns a message's time in nanoseconds since the Unix epoch. It is rounded, which can make close times equal. */
+export function timestampOf({ timeHigh, timeLow }: MessageRecord): number {
+  return (timeHigh | 0) * 0x1_0000_0000 + timeLow;
+}
+
+/** Returns the number of bytes that a message adds to the size of a stream. */
+export function countedSizeOf(message: MessageRecord, storage: StreamConfig['storage']): number {
+  const { subjectSize, headersSize, bodySize } = message;
+  return storage === 'memory' ? 16 + subjectSize + headersSize + bodySize : storedSizeOf(message);
 }

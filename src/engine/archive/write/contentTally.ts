@@ -1,13 +1,12 @@
 import { BackupError } from '../../errors';
-import type { JsonObject, StreamConfig, SequencePair } from '../../model';
+import type { JsonObject, SequencePair, StreamConfig } from '../../model';
 import { formatNanosecondTime } from '../../util/serverTime';
 import type { ArchivedConsumer, ConsumerState, PendingMessage } from '../bytes/consumerState';
 import { SequenceSet } from '../bytes/sequenceSet';
 import { SubjectCounts } from '../bytes/subjectCounts';
 import { splitIntoHalves } from '../bytes/uint64';
-import type { MessageRecord } from '../messages/messageRecord';
+import { countedSizeOf, type MessageRecord } from '../messages/messageRecord';
 import type { SequenceBounds } from '../messages/messageSource';
-import { storedSizeOf } from '../v1/messageBlock';
 import type { LastMessage, StreamContent } from './streamContent';
 
 /** Go's zero time, which a server reports for a message that does not exist. */
@@ -39,10 +38,9 @@ export class ContentTally {
     this.first ??= { seq: first.seq, nanoseconds: first.nanoseconds };
     this.highestSeq = batch.at(-1)!.seq;
     this.count += batch.length;
-    const isMemory = this.storage === 'memory';
     for (const message of batch) {
-      const { bytes, subjectAt, subjectSize, headersSize, bodySize, seqHigh, seqLow } = message;
-      this.bytes += isMemory ? 16 + subjectSize + headersSize + bodySize : storedSizeOf(message);
+      const { bytes, subjectAt, subjectSize, seqHigh, seqLow } = message;
+      this.bytes += countedSizeOf(message, this.storage);
       this.subjects.add(bytes, subjectAt, subjectAt + subjectSize);
       this.sequences?.add(seqHigh, seqLow);
     }

@@ -12,7 +12,7 @@ import { withDeleteLock } from './deleteStreamIfUnchanged';
 import { DamagedStreamError, IncompleteBackupError, MustNotWaitError } from './deletionErrors';
 import { IntakePause } from './intake/intakePause';
 import { buildCopiedMessageWarnings, canBlockPublishers } from './intake/intakeWarnings';
-import { storesAdvisories, storesApiTraffic } from './intake/ownAdvisories';
+import { hasOnlyOwnAdvisories, storesAdvisories, storesApiTraffic } from './intake/ownAdvisories';
 import { isSameStream, readFingerprint, type StreamFingerprint } from './intake/streamFingerprint';
 import { watchForCreators } from './intake/watchForCreators';
 import { assertRollbackPossible } from './rollback';
@@ -32,15 +32,17 @@ export interface SavedStream {
   rollback: PlannedStream | undefined;
   /** Whether publishers are already being rejected. A step that would wait must then throw {@link MustNotWaitError}. */
   isPaused: boolean;
+  /** Whether the stream has changed since, so that another safety backup follows. */
+  isOutdated: boolean;
 }
 
 interface DeletionHooks {
   /** The backup that is restored afterward, if it is known before the safety backup. */
-  replacement?: Replacement;
+  replacement?: Replacement | undefined;
   /** Returns the backup that is restored afterward. Runs after each safety backup, and throws to prevent the deletion. */
   planReplacement?: (saved: SavedStream) => Promise<Replacement>;
   /** If present, a damaged stream is saved as an unverified copy, and deleted if this returns true for the copy's folder. */
-  acceptDamage?: (copy: string) => Promise<boolean>;
+  acceptDamage?: ((copy: string) => Promise<boolean>) | undefined;
 }
 
 /**
@@ -110,7 +112,7 @@ class DeletionAttempts {
     const { deletion } = this;
     const saved = await deletion.step('backUp', () => this.save(before.info, false));
     if (saved === undefined) return false;
-    const pause = new IntakePause(before.info.config);
+    const pause = this.createPause(before.info, false);
     return await deletion.step('delete', () =>
       deletion.runRecorded(before.info, pause, saved.replacement, () => deletion.deleteIfUnchanged(before, pause)),
     );
@@ -118,14 +120,20 @@ class DeletionAttempts {
 
   async pauseFirst(info: StreamInfo): Promise<boolean> {
     const { deletion } = this;
-    const pause = new IntakePause(info.config, { coversBackup: true });
+    const pause = this.createPause(info, true);
     const { request, stream, kind, ctx } = deletion;
     const save = () => this.pauseAndSave(info, pause);
     const saveAndWatch = () => withApi(request, ctx.signal, (api) => watchForCreators(api, stream, save));
     return await deletion.runRecorded(info, pause, this.hooks.replacement, async () => {
-      const paused = await deletion.step('backUp', kind === 'replace' ? saveAndWatch : save);
+      const paused = await deletion.step('backUp', kind === 'delete' ? save : saveAndWatch);
       return paused !== undefined && (await deletion.step('delete', () => deletion.deleteIfUnchanged(paused, pause)));
     });
+  }
+
+  private createPause({ config }: StreamInfo, coversBackup: boolean): IntakePause {
+    const refuse = (risks: string) =>
+      mergeRefusedError(config.name, 'it cannot be paused', `${risks} Restore the backup under a new name.`);
+    return new IntakePause(config, { coversBackup, ...(this.deletion.kind === 'merge' && { refuse }) });
   }
 
   /** Returns the state that the safety backup has, or undefined if the stream has changed. */
@@ -144,26 +152,43 @@ class DeletionAttempts {
     return paused;
   }
 
-  /** Saves the stream and plans its replacement. Returns undefined if the backup may have failed because of publishers. */
+  /** Saves the stream and plans its replacement. Returns undefined if publishers have outdated the backup, or may have made it fail. */
   private async save(
     info: StreamInfo,
     isPaused: boolean,
   ): Promise<{ replacement: Replacement | undefined } | undefined> {
     const { request, stream, kind, report, ctx } = this.deletion;
     const configBeforePause = isPaused ? info.config : undefined;
+    const reason = kind === 'delete' ? kind : 'replace';
     let folder: string;
     let rollback: PlannedStream | undefined;
     try {
-      folder = report.savedIn = await createSafetyBackup({ ...request, configBeforePause }, stream, kind, ctx);
+      folder = report.savedIn = await createSafetyBackup({ ...request, configBeforePause }, stream, reason, ctx);
       rollback = await assertRollbackPossible(request, folder, stream, ctx);
     } catch (thrown) {
       if (thrown instanceof IncompleteBackupError && !isPaused && (await this.mayPauseHelp(info))) return undefined;
       if (!(thrown instanceof DamagedStreamError)) throw thrown;
       folder = await this.saveDamagedStream(thrown, configBeforePause);
     }
-    return {
-      replacement: await this.hooks.planReplacement?.({ folder, lastSeq: info.state.lastSeq, rollback, isPaused }),
-    };
+    const { planReplacement } = this.hooks;
+    const isOutdated = planReplacement !== undefined && !isPaused && (await this.hasNewMessages(info));
+    const replacement = await planReplacement?.({
+      folder,
+      lastSeq: info.state.lastSeq,
+      rollback,
+      isPaused,
+      isOutdated,
+    });
+    return isOutdated ? undefined : { replacement };
+  }
+
+  /** Returns false if that is unknown, because the deletion checks again and handles the errors. */
+  private async hasNewMessages(before: StreamInfo): Promise<boolean> {
+    const { request, stream, ctx } = this.deletion;
+    return await withApi(request, ctx.signal, async (api) => {
+      const { lastSeq } = (await api.streamInfo(stream)).state;
+      return lastSeq > before.state.lastSeq && !(await hasOnlyOwnAdvisories(api, before, lastSeq));
+    }).catch(() => false);
   }
 
   /** Returns whether the stream has received messages since `before`, and can be paused. */

@@ -39,7 +39,7 @@ export class SafeDeletion {
   constructor(
     readonly request: SafetyBackupRequest & { server: KnownServer },
     readonly stream: string,
-    readonly kind: 'replace' | 'delete',
+    readonly kind: 'replace' | 'merge' | 'delete',
     readonly ctx: OperationContext,
   ) {}
 
@@ -51,7 +51,7 @@ export class SafeDeletion {
    */
   async deleteEmptyStream(planned: StreamFingerprint, replacement: Replacement, isConfirmed: boolean): Promise<void> {
     const { request, stream, ctx } = this;
-    const pause = new IntakePause(planned.info.config, { isRequired: !isConfirmed });
+    const pause = new IntakePause(planned.info.config, isConfirmed ? {} : { refuse: unconfirmedRiskError });
     await this.step('delete', async () => {
       if (await this.runRecorded(planned.info, pause, replacement, () => this.deleteIfUnchanged(planned, pause)))
         return;
@@ -211,6 +211,11 @@ export class SafeDeletion {
       throw new BackupError(code, text.join(' '), { cause: thrown });
     }
   }
+}
+
+function unconfirmedRiskError(risks: string): BackupError {
+  const advice = `To accept that, specify its name in the option ${optionName('confirm')}.`;
+  return new BackupError('confirmationRequired', `${risks} ${advice}`, { option: 'confirm' });
 }
 
 function emptyStreamChangedError(planned: StreamInfo, current: StreamInfo): BackupError {

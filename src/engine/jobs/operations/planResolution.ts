@@ -1,12 +1,17 @@
 import {
-  hasPlaceholderSubject as hasPausedSubject,
   createPlaceholderSubjectError,
+  hasPlaceholderSubject as hasPausedSubject,
 } from '../../config/names/pausedSubject';
 import { BackupError } from '../../errors';
 import type { StreamConfig } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
-import type { WorkerPool } from '../../transfer/threads/workerPool';
-import { withWorkers } from '../../transfer/threads/workerPool';
+import { withWorkers, type WorkerPool } from '../../transfer/threads/workerPool';
+import { joinNames } from '../../util/text/joinNames';
+import type { SafetyBackupRequest } from '../delete/createSafetyBackup';
+import { findStreamWithLeader } from '../delete/intake/intakePause';
+import { planIntakeWarnings } from '../delete/intake/intakeWarnings';
+import { buildRollbackRequest } from '../delete/rollback';
+import { withApi } from '../delete/withApi';
 import { chooseStreams } from '../restore/plan/chooseStreams';
 import { planRestore } from '../restore/plan/planRestore';
 import type { RestorePlan, RestoreRequest } from '../restore/plan/restorePlan';
@@ -14,18 +19,14 @@ import { verifySources } from '../restore/plan/verifySources';
 import { parseMessageFilter } from '../restore/rewrite/messageFilter';
 import type { NextSequence } from '../restore/rewrite/nextSequence';
 import { assertSameServer, identifyServer, omitStreamFromIdentity, type KnownServer } from '../run/knownServer';
-import { findStreamWithLeader } from '../delete/intake/intakePause';
-import { planIntakeWarnings } from '../delete/intake/intakeWarnings';
 import { withoutMessages, type OperationContext } from '../run/operationContext';
 import { openBackup } from '../run/source/openBackup';
-import { listPausedStreams, readInterruptedOperation, type UnfinishedOperation } from './record/findOperations';
-import type { SafetyBackupRequest } from '../delete/createSafetyBackup';
-import { describeLeftover } from './uploadLeftover';
-import { buildRollbackRequest } from '../delete/rollback';
-import { withApi } from '../delete/withApi';
-import { resolutionsOf, type Resolution } from './record/resolutionsOf';
-import { planLimitReset, type LimitReset } from './limitReset';
 import { readDeletedLastSequence, warnOfDeletedSequences } from './deletedSequences';
+import { planLimitReset, type LimitReset } from './limitReset';
+import { listSafetyMerges, type MergeResolution } from './mergeResolution';
+import { listPausedStreams, readInterruptedOperation, type UnfinishedOperation } from './record/findOperations';
+import { resolutionsOf, type Resolution } from './record/resolutionsOf';
+import { describeLeftover } from './uploadLeftover';
 
 export interface ResolutionRequest extends Omit<SafetyBackupRequest, 'server'>, Pick<RestoreRequest, 'nextSequence'> {
   /** Absolute path of the operation's folder. */
@@ -43,6 +44,7 @@ export interface ResolutionPlan {
   original?: { server: KnownServer; isPaused: boolean };
   /** The restore to run, if any. `plan` is undefined if a leftover of the interrupted upload must be deleted first. */
   restore?: { request: RestoreRequest; plan?: RestorePlan };
+  merges?: MergeResolution;
   /** The only step for an interrupted restore, with either resolution. */
   limitReset?: LimitReset;
   /** True if the resolution deletes the existing stream, which requires confirmation. */
@@ -72,6 +74,10 @@ export async function planResolution(request: ResolutionRequest, ctx: OperationC
   const warnings = found?.warnings ?? [];
   const recorded = buildResolutionRestoreRequest(request, operation);
   if (recorded === undefined) return { operation, ...originalField, deletesStream: found !== undefined, warnings };
+  if (operation.kind === 'merge') {
+    const planned = await planMergeResolution(request, operation, recorded, found === undefined, ctx);
+    return { operation, ...originalField, ...planned, warnings: [...planned.warnings, ...warnings] };
+  }
   const deleted = found === undefined ? await readDeletedLastSequence(operation) : { lastSeq: 0n, warnings: [] };
   const restore = { ...recorded, deletedLastSeq: deleted.lastSeq };
   const leftover = operation.isDeleted ? await describeLeftover(request, operation.stream, ctx) : undefined;
@@ -96,8 +102,30 @@ export async function planResolution(request: ResolutionRequest, ctx: OperationC
   };
 }
 
+/** @param recorded The restore that would resolve a replace in the same way. */
+async function planMergeResolution(
+  request: ResolutionRequest,
+  operation: UnfinishedOperation,
+  recorded: RestoreRequest,
+  isOriginalDeleted: boolean,
+  ctx: OperationContext,
+): Promise<Pick<ResolutionPlan, 'merges' | 'deletesStream' | 'warnings'>> {
+  const { stream } = operation;
+  const isFinish = request.resolution === 'finish';
+  const requests = isOriginalDeleted ? listSafetyMerges(request, operation) : [];
+  if (isFinish) requests.push({ ...recorded, existing: 'merge' });
+  for (const each of requests) await assertSourceReadable(each, ctx);
+  const leftover = isOriginalDeleted ? await describeLeftover(request, stream, ctx) : undefined;
+  const warnings = [
+    ...(leftover === undefined ? [] : [leftover]),
+    `Stream ${stream} keeps any messages that it has now, and gets the missing ones from ${joinNames(requests.map(({ source }) => source))}. ` +
+      'Newer messages may be renumbered, and consumers may receive messages again.',
+  ];
+  return { merges: { requests, hasLeftover: leftover !== undefined }, deletesStream: true, warnings };
+}
+
 /**
- * Verifies the backup of a restore that can be planned only after a leftover is deleted, so that nothing is deleted if
+ * Verifies the backup of a restore that can be planned only after an earlier step, so that nothing is deleted if
  * the backup is damaged or its private key is missing.
  */
 async function assertSourceReadable(request: RestoreRequest, ctx: OperationContext): Promise<void> {

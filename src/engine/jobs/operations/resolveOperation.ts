@@ -1,10 +1,16 @@
 import { basename } from 'node:path';
 import { BackupError } from '../../errors';
 import type { RemoveResult, RestoreResult } from '../../results/runResults';
-import { planRestore } from '../restore/plan/planRestore';
-import { omitStreamFromIdentity } from '../run/knownServer';
 import { restoreOriginalSubjects } from '../delete/intake/intakePause';
+import { removeFromStreams } from '../delete/removeFromStreams';
+import { withApi } from '../delete/withApi';
+import { planRestore } from '../restore/plan/planRestore';
+import { restore } from '../restore/restore';
+import { omitStreamFromIdentity } from '../run/knownServer';
 import type { OperationContext } from '../run/operationContext';
+import { warnOfDeletedSequences } from './deletedSequences';
+import { applyLimitReset } from './limitReset';
+import { runMerges } from './mergeResolution';
 import type { ResolutionPlan, ResolutionRequest } from './planResolution';
 import {
   closeOperation,
@@ -12,12 +18,7 @@ import {
   readInterruptedOperation,
   type UnfinishedOperation,
 } from './record/findOperations';
-import { removeFromStreams } from '../delete/removeFromStreams';
-import { restore } from '../restore/restore';
 import { deleteLeftover } from './uploadLeftover';
-import { withApi } from '../delete/withApi';
-import { applyLimitReset } from './limitReset';
-import { warnOfDeletedSequences } from './deletedSequences';
 
 export interface ResolutionResult {
   /**
@@ -52,7 +53,10 @@ export async function resolveOperation(
   }
   const resolves = { id: basename(folder), hasOriginal: plan.original !== undefined };
   const target = { ...request, resolves, ...(plan.original && { server: plan.original.server }) };
-  if (plan.original !== undefined || plan.restore?.plan?.streams[0]?.replaces !== undefined) {
+  const removeLeftover = () =>
+    deleteLeftover({ ...request, server: omitStreamFromIdentity(server, stream) }, stream, ctx);
+  if (plan.merges?.hasLeftover === true) await removeLeftover();
+  if (plan.original || plan.merges || plan.restore?.plan?.streams[0]?.replaces) {
     for (const { config, pausedSubject } of listPausedStreams(operation))
       await withApi(target, ctx.signal, (api) => restoreOriginalSubjects(api, config, pausedSubject));
   }
@@ -62,11 +66,17 @@ export async function resolveOperation(
     await withApi(request, ctx.signal, (api) =>
       applyLimitReset(api, plan.operation, request.confirmed.includes(stream)),
     );
+  } else if (plan.merges !== undefined) {
+    // Limits that the interrupted upload had relaxed would otherwise become a part of the merged stream.
+    if (operation.limits !== undefined)
+      await withApi(request, ctx.signal, (api) => applyLimitReset(api, operation, false));
+    const merged = await runMerges({ ...request, resolves }, plan.merges.requests, ctx);
+    result = { isResolved: merged.streams.every(({ error }) => error === undefined), restore: merged };
   } else if (plan.restore !== undefined) {
     const replaceRequest = { ...request, ...plan.restore.request, settings: request.settings, resolves };
     let restorePlan = plan.restore.plan;
     if (restorePlan === undefined) {
-      await deleteLeftover({ ...request, server: omitStreamFromIdentity(server, stream) }, stream, ctx);
+      await removeLeftover();
       // The user confirmed the deletion of the leftover only, not of a stream that has taken its name since.
       restorePlan = await planRestore({ ...plan.restore.request, existing: 'fail' }, ctx);
     }
@@ -80,7 +90,7 @@ export async function resolveOperation(
   }
   if (!result.isResolved) return result;
   await closeOperation(operation);
-  warnings.push(...describeAttempts(operation));
+  if (plan.merges === undefined) warnings.push(...describeAttempts(operation));
   return { ...result, ...(warnings.length > 0 && { warnings }) };
 }
 

@@ -3,7 +3,7 @@ import { BackupError } from '../../errors';
 import type { MessageFilter, StreamConfig } from '../../model';
 import { createSafetyBackup, type SafetyBackupRequest } from '../delete/createSafetyBackup';
 import { withApi } from '../delete/withApi';
-import type { ReplaceRequest } from '../replace/replaceStream';
+import { DeclinedReplacementError, type ReplaceRequest } from '../replace/replaceStream';
 import { planRestore } from '../restore/plan/planRestore';
 import { discardRestorePlan, type PlannedStream, type RestorePlan } from '../restore/plan/restorePlan';
 import { autoNextSequence } from '../restore/rewrite/nextSequence';
@@ -31,14 +31,10 @@ export interface PointInTimePlan {
 
 /** The replace that rolls a stream back, planned from one backup of it. */
 export interface PlannedCut {
-  request: ReplaceRequest;
   plan: RestorePlan;
   planned: PlannedStream;
   summary: PointInTimePlan;
 }
-
-/** The stream exists and is unchanged, but the cut would drop no messages, or more than the user confirmed. */
-export class DeclinedCutError extends BackupError {}
 
 /**
  * Plans rolling a stream back to a point in time. Changes nothing on the server. Reads the stream into a temporary
@@ -106,7 +102,9 @@ export async function planCut(
     if (firstDroppedSeq === undefined) {
       const point = 'seq' in until ? `sequence ${until.seq}` : until.time;
       const text = `There is nothing to roll back: stream ${stream} has no message after ${point}.`;
-      throw new DeclinedCutError('invalidOption', `${text} Choose an earlier sequence or time.`, { option: 'until' });
+      throw new DeclinedReplacementError('invalidOption', `${text} Choose an earlier sequence or time.`, {
+        option: 'until',
+      });
     }
     const warnings = [
       ...describeDeletionGuards(upload.config),
@@ -116,7 +114,6 @@ export async function planCut(
     ].flat();
     const isGrowing = upload.rewritten?.changes.lastSeq !== undefined;
     return {
-      request,
       plan,
       planned,
       summary: { server: plan.server, ...filtered, firstDroppedSeq, isGrowing, warnings },

@@ -1,75 +1,133 @@
-import { BackupError, toPlainError, type PlainError } from '../../errors';
-import { type Emit } from '../../progress';
+import { createChangeObservations } from '../../catalog/recordObservations';
+import { BackupError, toBackupError, toPlainError, type PlainError } from '../../errors';
+import type { Emit } from '../../progress';
 import type { ReplacedStream, StreamRestoreResult } from '../../results/runResults';
-import { isInsideFolder } from '../../util/isInsideFolder';
 import { optionName } from '../../util/userTerms';
+import { backUpAndDelete, discardSafetyBackup, type SavedStream } from '../delete/backUpAndDelete';
+import { recordStreamChanges, type SafetyBackupRequest } from '../delete/createSafetyBackup';
+import { withoutStreamIdentity } from '../delete/deleteStreamIfUnchanged';
+import { SafeDeletion } from '../delete/safeDeletion';
+import { withApi } from '../delete/withApi';
 import { probePlacement } from '../restore/plan/probePlacement';
-import { uploadStreams } from '../restore/upload/uploadStreams';
 import {
   createNotRestoredResult,
+  createRejectedStream,
   needsConfirmation,
   type PlannedStream,
   type RestorePlan,
   type RestoreRequest,
 } from '../restore/plan/restorePlan';
-import { ServerMismatchError } from '../run/knownServer';
-import { withoutStreamIdentity } from '../delete/deleteStreamIfUnchanged';
-import type { Replacement } from '../operations/record/operationRecord';
-import { backUpAndDelete, type SavedStream } from '../delete/backUpAndDelete';
 import { findReusedSequences } from '../restore/rewrite/nextSequence';
-import { SafeDeletion } from '../delete/safeDeletion';
-import { recordStreamChanges, type SafetyBackupRequest } from '../delete/createSafetyBackup';
-import { withApi } from '../delete/withApi';
-import type { StreamObservation } from '../../catalog/judgement/records';
-import { createChangeObservations } from '../../catalog/recordObservations';
-import { encodeArchiveSample } from '../../catalog/streamSample';
+import { uploadStreams } from '../restore/upload/uploadStreams';
+import { ServerMismatchError, type KnownServer } from '../run/knownServer';
 import type { OperationContext } from '../run/operationContext';
+import { buildReplacement } from './buildReplacement';
 import { continueSequences } from './continueSequences';
 import { createStabilityCheck } from './createStabilityCheck';
-import { rollBackReplacement } from './rollBackReplacement';
 import { ReplacementSpace } from './replacementSpace';
+import { buildMergeObservations, buildRestoreObservations, sampleOfUpload } from './restoreObservations';
+import { rollBackReplacement } from './rollBackReplacement';
 
 export type ReplaceRequest = RestoreRequest & Omit<SafetyBackupRequest, 'server'>;
 
-/**
- * Replaces one stream: backs it up unless it is empty or lost, deletes it, restores it from the plan, and rolls it back
- * if that fails.
- */
+/** The archive that takes the place of a stream. */
+interface PlannedArchive {
+  plan: RestorePlan;
+  planned: PlannedStream;
+}
+
+/** The part in which a replace, a rollback and a merge differ. */
+interface ArchiveSource {
+  stream: string;
+  kind: 'replace' | 'merge';
+  /** The archive that the user has reviewed. Undefined if it exists only after the safety backup. */
+  reviewed?: PlannedArchive;
+  /** Returns the archive for the stream as it was saved. Throws to prevent the deletion. */
+  update(saved: SavedStream): Promise<PlannedArchive>;
+  /** See `backUpAndDelete`. */
+  acceptDamage?: (copy: string) => Promise<boolean>;
+}
+
+/** The stream exists and is unchanged, and its safety backup shows that it should not be replaced after all. */
+export class DeclinedReplacementError extends BackupError {}
+
+/** Replaces a stream with its backup. */
 export async function replaceStream(
   request: ReplaceRequest,
   plan: RestorePlan,
   planned: PlannedStream,
   ctx: OperationContext,
 ): Promise<StreamRestoreResult> {
-  const { name } = planned;
-  const target = { ...request, server: plan.server };
-  const replacement = buildReplacement(plan, planned);
-  const awaitStableCluster = createStabilityCheck(target, ctx);
-  const space = new ReplacementSpace(target, name, ctx);
   let continued = planned;
-  const planReplacement = async ({ lastSeq, rollback, isPaused }: SavedStream) => {
-    continued = await continueSequences(plan, continued, lastSeq, ctx);
-    // A server can crash during the safety backup too.
-    await awaitStableCluster(continued, isPaused);
-    await space.checkSafetyBackup(continued, rollback);
-    return buildReplacement(plan, continued);
+  const source: ArchiveSource = {
+    stream: planned.name,
+    kind: 'replace',
+    reviewed: { plan, planned },
+    update: async ({ lastSeq }) => ({
+      plan,
+      planned: (continued = await continueSequences(plan, continued, lastSeq, ctx)),
+    }),
+    acceptDamage: (copy) => isDamageAccepted(request, planned.name, copy),
   };
-  const acceptDamage = (copy: string) => isDamageAccepted(request, name, copy);
-  const deletion = new SafeDeletion(target, name, 'replace', ctx);
-  try {
-    const isConfirmed = request.cleanUp.includes(name);
-    if (needsConfirmation(planned) && !isConfirmed) throw notConfirmedError(name);
-    await awaitStableCluster(planned);
+  return await replaceWithArchive({ ...request, server: plan.server }, source, ctx);
+}
+
+/**
+ * Backs a stream up unless it is empty or lost, deletes it, uploads an archive in its place, and rolls the stream back if
+ * that fails.
+ */
+export async function replaceWithArchive(
+  target: Omit<ReplaceRequest, 'source'> & { server: KnownServer },
+  source: ArchiveSource,
+  ctx: OperationContext,
+): Promise<StreamRestoreResult> {
+  const { stream, kind, reviewed, acceptDamage } = source;
+  const deletion = new SafeDeletion(target, stream, kind, ctx);
+  const awaitStableCluster = createStabilityCheck(target, ctx);
+  const space = new ReplacementSpace(target, stream, ctx);
+  const checkPlacement = async (planned: PlannedStream) => {
     if (planned.needsPlacementProbe === true) await withApi(target, ctx.signal, (api) => probePlacement(api, planned));
-    await space.checkEstimate(planned);
-    if (planned.unanswered === true) await deletion.deleteWithoutBackup(planned, replacement);
-    else if (planned.emptyOriginal === undefined)
-      await backUpAndDelete(deletion, { replacement, planReplacement, acceptDamage });
-    else await deletion.deleteEmptyStream(planned.emptyOriginal.fingerprint, replacement, isConfirmed);
+  };
+  let archive = reviewed;
+  const planReplacement = async (saved: SavedStream) => {
+    // An outdated safety backup only serves as a test, so an archive for it would never be uploaded.
+    if (archive === undefined || !saved.isOutdated) archive = await source.update(saved);
+    // A server can crash during the safety backup too.
+    await awaitStableCluster(archive.planned, saved.isPaused);
+    if (reviewed === undefined) await checkPlacement(archive.planned);
+    await space.checkSafetyBackup(archive.planned, saved.rollback);
+    return buildReplacement(archive);
+  };
+  try {
+    const isConfirmed = target.cleanUp.includes(stream);
+    if (reviewed !== undefined) {
+      if (needsConfirmation(reviewed.planned) && !isConfirmed) throw notConfirmedError(stream, kind);
+      await awaitStableCluster(reviewed.planned);
+      await checkPlacement(reviewed.planned);
+    }
+    await space.checkEstimate(reviewed?.planned);
+    if (reviewed?.planned.unanswered) await deletion.deleteWithoutBackup(reviewed.planned, buildReplacement(reviewed));
+    else if (reviewed?.planned.emptyOriginal)
+      await deletion.deleteEmptyStream(
+        reviewed.planned.emptyOriginal.fingerprint,
+        buildReplacement(reviewed),
+        isConfirmed,
+      );
+    else
+      await backUpAndDelete(deletion, {
+        replacement: reviewed && buildReplacement(reviewed),
+        planReplacement,
+        acceptDamage,
+      });
   } catch (thrown) {
+    // After any other failure, the server may have lost the stream, so its backup is kept.
+    if (thrown instanceof DeclinedReplacementError) await discardSafetyBackup(deletion);
+    const planned = reviewed?.planned ?? createRejectedStream(stream, toBackupError(thrown));
     return reportFailedDeletion(deletion, planned, thrown, ctx.emit);
   }
-  return await restoreDeletedStream(request, plan, continued, deletion, ctx);
+  if (archive === undefined) throw new BackupError('internal', `Stream ${stream} was deleted without a plan.`);
+  const plan = { ...archive.plan, server: target.server };
+  return await restoreDeletedStream({ ...target, source: plan.source }, plan, archive.planned, deletion, ctx);
 }
 
 async function isDamageAccepted(request: ReplaceRequest, stream: string, copy: string): Promise<boolean> {
@@ -77,7 +135,7 @@ async function isDamageAccepted(request: ReplaceRequest, stream: string, copy: s
 }
 
 /** Logs why a stream was not deleted for its replacement, and returns its result. */
-export function reportFailedDeletion(
+function reportFailedDeletion(
   deletion: SafeDeletion,
   planned: PlannedStream,
   thrown: unknown,
@@ -101,7 +159,7 @@ function buildReplacedReport({ steps, report }: SafeDeletion, now: ReplacedStrea
 }
 
 /** Restores the replacement of a deleted stream, and rolls the deletion back if that fails. */
-export async function restoreDeletedStream(
+async function restoreDeletedStream(
   request: ReplaceRequest,
   plan: RestorePlan,
   planned: PlannedStream,
@@ -123,14 +181,22 @@ export async function restoreDeletedStream(
   // A stream that the server accepted is kept even if it differs from the backup. The result reports the differences.
   if (result.outcome === 'restored' || result.actual !== undefined) {
     await deletion.end();
-    await recordStreamChanges(request, plan, [
-      ...deletionObservations,
-      ...buildRestoreObservations([planned], [result], time),
-    ]);
+    const { merge, upload } = planned;
+    const isIntact = result.outcome === 'restored';
+    const observations =
+      merge && upload
+        ? buildMergeObservations(merge, {
+            before: deletion.original ?? merge.live,
+            after: sampleOfUpload(upload),
+            time,
+            isIntact,
+          })
+        : [...deletionObservations, ...buildRestoreObservations([planned], [result], time)];
+    await recordStreamChanges(request, plan, observations);
     const ends = { restored: BigInt(planned.expected.lastSeq), live: deletion.original?.state.lastSeq ?? 0n };
     const reusedSequences = planned.upload && findReusedSequences(planned.upload.config, ends);
     const replaced = { ...buildReplacedReport(deletion, 'replaced'), ...(reusedSequences && { reusedSequences }) };
-    return { ...result, consumersInUse, replaced };
+    return { ...result, consumersInUse, replaced, ...(merge && { merged: merge.report }) };
   }
   const {
     now,
@@ -146,30 +212,6 @@ export async function restoreDeletedStream(
     ...(steps && { steps }),
     // A lost or damaged stream has no safety backup, so its only copy is the backup that was to be restored.
     replaced: { ...(now === 'onlyInBackup' && { savedIn: plan.source }), ...buildReplacedReport(deletion, now) },
-  };
-}
-
-/**
- * Returns the details needed to plan the restore of this stream again. A plan can combine streams from several sources.
- */
-export function buildReplacement({ source, backups }: RestorePlan, planned: PlannedStream): Replacement {
-  const { name, renamedFrom = name, upload, nextSequence } = planned;
-  if (upload === undefined) return { source, stream: renamedFrom, overrides: {} };
-  const clearedFields = Object.fromEntries(Object.keys(upload.source.config).map((field) => [field, null]));
-  const { archivePath, folder } = upload.source;
-  const { filter: { until, subjects } = {}, rename } = upload.rewritten?.changes ?? {};
-  return {
-    // The record must outlive the temporary copy of a packed backup.
-    source:
-      backups.find((backup) => backup.contains(archivePath))?.packedFile ??
-      (isInsideFolder(source, archivePath) ? source : folder),
-    stream: renamedFrom,
-    overrides: { config: { ...clearedFields, ...upload.config } },
-    inactive: planned.outputs === 'inactive',
-    ...(rename && { renameBuckets: true }),
-    ...(until && { until: 'seq' in until ? String(until.seq) : until.time }),
-    ...(subjects && { subjects }),
-    ...(nextSequence && { nextSequence: String(upload.summary.lastSeq + 1n) }),
   };
 }
 
@@ -191,37 +233,11 @@ function changedAfterDeleteError({ difference }: ServerMismatchError): BackupErr
   return new BackupError('changedMeanwhile', text);
 }
 
-/**
- * Returns the state of each restored stream, which the catalog uses to resolve a reset and to detect a new one before
- * the next backup.
- */
-export function buildRestoreObservations(
-  streams: readonly PlannedStream[],
-  results: readonly StreamRestoreResult[],
-  time: number,
-): StreamObservation[] {
-  const restoredNames = new Set(
-    results.filter(({ outcome }) => outcome === 'restored').map(({ restoredAs }) => restoredAs),
-  );
-  return streams.flatMap(({ name: stream, upload }) => {
-    if (upload === undefined || !restoredNames.has(stream)) return [];
-    return [
-      {
-        stream,
-        time,
-        sample: encodeArchiveSample(upload.config, upload.source.state, upload.summary),
-        isConfirmed: false,
-        isRestored: true,
-      },
-    ];
-  });
-}
-
 function outcomeOf({ code }: PlainError): 'cancelled' | 'failed' {
   return code === 'cancelled' ? 'cancelled' : 'failed';
 }
 
-export function notConfirmedError(stream: string): BackupError {
-  const text = `Replacing stream ${stream} deletes it first. To confirm, specify its name in the option ${optionName('confirm')}.`;
+export function notConfirmedError(stream: string, kind: ArchiveSource['kind'] = 'replace'): BackupError {
+  const text = `${kind === 'merge' ? 'Merging' : 'Replacing'} stream ${stream} deletes it first. To confirm, specify its name in the option ${optionName('confirm')}.`;
   return new BackupError('confirmationRequired', text, { option: 'confirm' });
 }

@@ -3,23 +3,26 @@ import { collectSteps, stepsFieldOf, type NextStep } from '../../nextStep';
 import type { Difference, ReplacedStream, RestoreResult, StreamRestoreResult } from '../../results/runResults';
 import { countOf } from '../../util/text/countOf';
 import { formatBytes } from '../../util/text/formatBytes';
+import { groupDigits } from '../../util/text/groupDigits';
+import { describeMerge, describeMergeOmissions, describeRenumbering } from '../merge/describeMerge';
 import { keepExpiredAdvice } from '../restore/checks/limitRemovals';
+import { uploadsOf, type PlannedStream, type RestorePlan } from '../restore/plan/restorePlan';
 import { describeMessageFilter } from '../restore/rewrite/messageFilter';
 import { describeReusedSequences } from '../restore/rewrite/nextSequence';
-import { uploadsOf, type PlannedStream, type RestorePlan } from '../restore/plan/restorePlan';
 import { describeLeftBehind } from '../restore/upload/cleanUpFailedRestore';
 import { clientRestartReminder, describeClientRestart } from '../run/clientRestart';
 import { describeKnownServer } from '../run/knownServer';
+import { describePlannedChanges } from './assessConfiguration';
 import { createAssessment, toFindings, type Assessment, type Finding } from './assessment';
 import type { RunStatus } from './report';
-import { describePlannedChanges } from './assessConfiguration';
 
 /** Returns the lines of a restore plan: one for each stream, followed by its warnings. */
 export function describeRestorePlan({ context, server, streams, caution, configuration }: RestorePlan): string[] {
   const describeStream = (planned: PlannedStream) => {
     const changes = configuration?.items.flatMap(({ change }) => (change.stream === planned.name ? change : []));
     if (planned.action === 'update' && changes !== undefined) return describePlannedChanges(changes);
-    const warnings = planned.action === 'skip' || planned.action === 'refused' ? planned.unfinished : planned.warnings;
+    const isLeftOut = planned.action === 'refused' || (planned.action === 'skip' && planned.merge === undefined);
+    const warnings = isLeftOut ? planned.unfinished : planned.warnings;
     const notes = [...(warnings ?? []), ...(planned.skipWarning === undefined ? [] : [planned.skipWarning])];
     return [describePlannedStream(planned), ...notes.map((note) => `    ${note}`)];
   };
@@ -39,10 +42,15 @@ function describePlannedStream({
   expected,
   filtered,
   upload,
+  merge,
   error,
 }: PlannedStream): string {
   const label = renamedFrom === undefined ? name : `${renamedFrom} as ${name}`;
   if (action === 'refused') return `  cannot restore ${label}: ${error?.message ?? ''}`;
+  const takenAt = (merge ?? upload)?.source.manifestEntry?.takenAt?.replace(/\.\d+Z$/, 'Z');
+  const origin = takenAt === undefined ? '' : `, backed up at ${takenAt}`;
+  if (merge !== undefined)
+    return `  ${action} ${label}${origin}: ${action === 'skip' ? 'nothing would return' : describeMerge(merge.report)}`;
   if (action === 'skip' || action === 'update') return `  ${action} ${label}: it already exists`;
   const contents = `${countOf(expected.messages, 'message')}, ${formatBytes(expected.bytes)}, ${countOf(expected.consumers, 'consumer')}, ${countOf(upload?.config.num_replicas || 1, 'replica')}`;
   const filter = upload?.rewritten?.changes.filter;
@@ -50,8 +58,7 @@ function describePlannedStream({
     filtered === undefined || filter === undefined
       ? ''
       : `; keeps ${countOf(filtered.kept, 'message')} (${describeMessageFilter(filter)}) and drops ${countOf(filtered.dropped, 'message')}`;
-  const takenAt = upload?.source.manifestEntry?.takenAt?.replace(/\.\d+Z$/, 'Z');
-  return `  ${action} ${label}: ${contents}${takenAt === undefined ? '' : `, backed up at ${takenAt}`}${dropped}`;
+  return `  ${action} ${label}: ${contents}${origin}${dropped}`;
 }
 
 /** Returns the steps that the warnings and the errors of a plan advise. */
@@ -97,7 +104,10 @@ export function assessRestore(
   const withOutcome = (outcome: StreamRestoreResult['outcome']) => streams.filter((each) => each.outcome === outcome);
   const restored = withOutcome('restored');
   const failed = withOutcome('failed');
-  const messages = restored.reduce((sum, { actual, expected }) => sum + (actual ?? expected).messages, 0);
+  const messages = restored.reduce(
+    (sum, { actual, expected, merged }) => sum + (merged?.returned ?? (actual ?? expected).messages),
+    0,
+  );
   const otherCounts = (['updated', 'skipped', 'failed', 'cancelled'] as const).flatMap((outcome) => {
     const { length } = withOutcome(outcome);
     return length === 0 ? [] : `${length} ${outcome === 'cancelled' ? 'canceled' : outcome}`;
@@ -144,7 +154,8 @@ export function assessRestore(
   const exception =
     (omissions.length === 0 ? '' : `, without ${omissions.join(' and ')}`) +
     (changedCount === 0 ? '' : `, except for the configuration of ${countOf(changedCount, 'consumer')}`);
-  const summary = restored.length === 0 ? totals : `${totals} The restored state matches the backup${exception}.`;
+  const reference = restored.some(({ merged }) => merged) ? 'the planned merge' : 'the backup';
+  const summary = restored.length === 0 ? totals : `${totals} The restored state matches ${reference}${exception}.`;
   return { ...createAssessment(status, summary, findings), conclusion: undefined };
 }
 
@@ -196,6 +207,7 @@ function findStreamProblems(result: StreamRestoreResult, formatPath: (path: stri
       ...describeExpiredMessages(result),
       ...(outcome === 'skipped' ? (result.warnings ?? []) : []),
     ]),
+    ...findMergeEffects(result),
     ...toFindings('error', [notCompared]),
     ...(replaced === undefined ? [] : [findOriginal(stream, replaced, formatPath)]),
     ...toFindings('warning', [replaced?.reusedSequences && describeReusedSequences(stream, replaced.reusedSequences)]),
@@ -203,6 +215,20 @@ function findStreamProblems(result: StreamRestoreResult, formatPath: (path: stri
     ...toFindings('urgent', result.nextSteps, stepsFieldOf([result])),
   ];
   return findings.map((finding) => ({ ...finding, stream }));
+}
+
+function findMergeEffects({ restoredAs: stream, outcome, merged }: StreamRestoreResult): Finding[] {
+  if (merged === undefined) return [];
+  if (outcome === 'skipped')
+    return toFindings('note', [`${stream} is unchanged, because the backup has nothing to bring back.`]);
+  const { unit, returned, kept, omitted } = merged;
+  const remainder = unit === 'message' ? `, which kept its own ${groupDigits(kept)}` : '';
+  const withName = (texts: string[]) => texts.map((text) => `${stream}: ${text}`);
+  return [
+    ...toFindings('note', [`Merged ${countOf(returned, unit)} into ${stream}${remainder}.`]),
+    ...toFindings('warning', withName(describeRenumbering(merged))),
+    ...toFindings(omitted.filtered > 0 ? 'warning' : 'note', withName(describeMergeOmissions(merged))),
+  ];
 }
 
 /** Returns the sentences that state how many messages of a restored stream had expired, and how to keep them. */

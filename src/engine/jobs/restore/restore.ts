@@ -2,12 +2,14 @@ import { BackupError } from '../../errors';
 import type { RestoreResult, StreamRestoreResult } from '../../results/runResults';
 import { pathExists } from '../../storage/storedFiles';
 import { recordStreamChanges } from '../delete/createSafetyBackup';
-import { buildRestoreObservations, replaceStream, type ReplaceRequest } from '../replace/replaceStream';
+import { replaceStream, type ReplaceRequest } from '../replace/replaceStream';
+import { buildRestoreObservations } from '../replace/restoreObservations';
 import { omitStreamFromIdentity } from '../run/knownServer';
 import type { OperationContext } from '../run/operationContext';
 import type { LocalArchives } from '../run/source/fetchArchives';
 import type { OpenedBackup } from '../run/source/openBackup';
 import { uploadsOf, type PlannedStream, type RestorePlan } from './plan/restorePlan';
+import { runMerge } from './runMerge';
 import { uploadStreams } from './upload/uploadStreams';
 
 /**
@@ -50,7 +52,7 @@ async function executePlan(request: ReplaceRequest, plan: RestorePlan, ctx: Oper
   // Follow the plan's order, so that origins exist before the streams that mirror or source them.
   for (const batch of splitIntoBatches(plan.streams)) {
     const [first] = batch;
-    if (first?.action !== 'replace') {
+    if (first === undefined || !runsAlone(first)) {
       // Take the time before the restore. These streams do not exist yet, so every backup of the restored streams will
       // be newer.
       const time = Date.now();
@@ -59,22 +61,30 @@ async function executePlan(request: ReplaceRequest, plan: RestorePlan, ctx: Oper
       streams.push(...results);
       continue;
     }
-    const result = await replaceStream(request, { ...plan, server }, first, ctx);
+    const current = { ...plan, server };
+    const result = await (first.merge
+      ? runMerge(request, current, first, first.merge, ctx)
+      : replaceStream(request, current, first, ctx));
     streams.push(result);
-    if (result.replaced?.now !== 'asItWas') server = omitStreamFromIdentity(server, first.name);
+    if (result.replaced !== undefined && result.replaced.now !== 'asItWas')
+      server = omitStreamFromIdentity(server, first.name);
   }
   return { streams, seconds: (performance.now() - startTime) / 1000 };
 }
 
+function runsAlone({ action, merge }: PlannedStream): boolean {
+  return action === 'replace' || (merge !== undefined && action !== 'refused');
+}
+
 /**
- * Splits the streams into batches, in order. Each replacement is a separate batch, and consecutive other streams share
+ * Splits the streams into batches, in order. Each replacement or merge is a separate batch, and consecutive other streams share
  * one.
  */
 function splitIntoBatches(streams: readonly PlannedStream[]): PlannedStream[][] {
   const batches: PlannedStream[][] = [];
   for (const planned of streams) {
     const last = batches.at(-1);
-    if (planned.action === 'replace' || last === undefined || last[0]?.action === 'replace') batches.push([planned]);
+    if (last?.[0] === undefined || runsAlone(last[0]) || runsAlone(planned)) batches.push([planned]);
     else last.push(planned);
   }
   return batches;

@@ -1,4 +1,4 @@
-import type { Bucket, ConnectionSettings } from '../../model';
+import type { Bucket, ConnectionSettings, MessageFilter, StreamConfig } from '../../model';
 import type {
   BucketComparison,
   BucketEntry,
@@ -8,6 +8,7 @@ import type {
   EntrySelector,
   PlannedEntry,
 } from '../../results/bucketResults';
+import type { MergeReport } from '../../results/runResults';
 
 /** The server that has a live bucket. */
 export interface BucketServer {
@@ -37,6 +38,14 @@ type BucketOperation<Verification> =
     }
   | { kind: 'listRevisions'; from: BucketServer | BucketArchive<Verification>; name: string }
   | { kind: 'compareBucket'; from: BucketArchive<Verification>; server: BucketServer; filter?: string; limit: number }
+  | {
+      kind: 'planBucketMerge';
+      from: BucketArchive<Verification>;
+      server: BucketServer;
+      /** The bucket's configuration in the backup. */
+      config: StreamConfig;
+      filter: MessageFilter;
+    }
   | {
       kind: 'planEntries';
       /** Default: the earlier revisions that the server still has. */
@@ -69,5 +78,6 @@ export interface BucketResultsByKind {
   listRevisions: BucketEntry[];
   compareBucket: BucketComparison;
   planEntries: { entries: PlannedEntry[]; warnings: string[] };
+  planBucketMerge: BucketResultsByKind['planEntries'] & { report: MergeReport };
   restoreEntries: Pick<EntryRestoreResult, 'entries' | 'savedIn'>;
 }

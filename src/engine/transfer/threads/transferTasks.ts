@@ -1,4 +1,10 @@
+import type { ArchiveAdjustments } from '../../archive/adaptArchiveForServer';
+import type { FileKey } from '../../archive/age/ageHeader';
+import type { StreamChanges } from '../../archive/v1/tarRewriter';
 import type { ManifestFileEntry } from '../../backupSet/manifest/manifest';
+import type { FileIdentity } from '../../disk/archiveFile';
+import type { Encryption } from '../../encryption/fileKeys';
+import type { PlainError } from '../../errors';
 import type {
   ArchiveFormat,
   ArchiveSummary,
@@ -7,22 +13,17 @@ import type {
   StreamConfig,
   StreamState,
 } from '../../model';
-import type { ArchiveAdjustments } from '../../archive/adaptArchiveForServer';
-import type { FileKey } from '../../archive/age/ageHeader';
-import type { StreamChanges } from '../../archive/v1/tarRewriter';
-import type { FileIdentity } from '../../disk/archiveFile';
-import type { Encryption } from '../../encryption/fileKeys';
-import type { PlainError } from '../../errors';
-import type { MessagePage, MessageQuery } from '../../results/messageResults';
-import type { StoreOwner } from '../../serverStore/findStore';
 import type { RestoreStep } from '../../nats/stream/restoreStream';
 import type { SnapshotRequest } from '../../nats/stream/snapshot';
+import type { MessagePage, MessageQuery } from '../../results/messageResults';
+import type { StoreOwner } from '../../serverStore/findStore';
 import type { BucketResultsByKind, BucketTask } from './bucketTasks';
 import type { DrillTask, DrillTaskResult } from './drillTask';
 import type { MergeTask, MergeTaskResult, ReadStreamTask, ReadStreamTaskResult } from './incrementTasks';
 import type { KeyResultsByKind, KeyTask } from './keyTasks';
 import type { RewriteTask, RewriteTaskResult } from './rewriteTask';
 import type { SalvageTask, SalvageTaskResult } from './salvageTask';
+import type { StreamMergeTask, StreamMergeTaskResult } from './streamMergeTask';
 
 /** A task that writes one stream's snapshot to a folder. */
 export interface BackupTask extends SnapshotRequest {
@@ -283,6 +284,7 @@ export type TransferTask =
   | OmitReadersTask
   | ReadStreamTask
   | MergeTask
+  | StreamMergeTask
   | SalvageTask
   | VerifyTask
   | RestoreTask
@@ -303,6 +305,7 @@ interface ResultsByKind extends BucketResultsByKind, KeyResultsByKind {
   extract: undefined;
   hash: HashTaskResult;
   merge: MergeTaskResult;
+  mergeStream: StreamMergeTaskResult;
   messages: MessagesTaskResult;
   readStream: ReadStreamTaskResult;
   restore: RestoreTaskResult;

@@ -307,6 +307,8 @@ const taskDescriptions = {
   omitReaders: 'backup of stream',
   readStream: 'backup of stream',
   merge: 'merge of the increments of stream',
+  mergeStream: 'merge of stream',
+  planBucketMerge: 'merge of stream',
   salvage: 'salvage of stream',
   unverifiedSnapshot: 'unverified copy of stream',
   verify: 'verification of stream',

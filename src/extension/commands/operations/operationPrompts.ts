@@ -130,6 +130,7 @@ function buildResolutionChoice({ kind }: UnfinishedOperation, resolution: Resolu
     return { label: t('Roll Back…'), detail: t('Return the stream to its state before the operation.') };
   }
   if (kind === 'restore') return { label: t('Finish…'), detail: t('Set back the limits that the restore changed.') };
+  if (kind === 'merge') return { label: t('Finish…'), detail: t('Merge the backup into the stream.') };
   const detail = kind === 'replace' ? t('Replace the stream with the backup.') : t('Delete the stream.');
   return { label: t('Finish…'), detail };
 }
@@ -150,7 +151,9 @@ function buildResolutionDialog(plan: ResolutionPlan, resolution: Resolution) {
   return { question, detail: [describeResolutionPlan(plan), ...warnings].map(escapeInvisible).join('\n\n'), button };
 }
 
-function describeResolutionPlan({ original, restore, limitReset, deletesStream }: ResolutionPlan): string {
+function describeResolutionPlan({ original, restore, limitReset, merges, deletesStream }: ResolutionPlan): string {
+  if (merges !== undefined)
+    return t('The stream will be backed up again, and recreated with the messages of all parts.');
   if (limitReset !== undefined) {
     const values = limitReset.limits.map(({ field, planned }) => `${field} ${planned}`).join(', ');
     return values === ''

@@ -86,7 +86,14 @@ export function readRenameTo(value: unknown): RestoreRequest['renameTo'] {
 
 function readExistingOption(raw: RawOptions): ContextRequest<RestoreRequest>['existing'] {
   const value = readOptionalString(raw, 'existing') ?? 'fail';
-  if (value === 'fail' || value === 'skip' || value === 'update' || value === 'replace' || value === 'replace-empty')
+  if (
+    value === 'fail' ||
+    value === 'skip' ||
+    value === 'update' ||
+    value === 'replace' ||
+    value === 'replace-empty' ||
+    value === 'merge'
+  )
     return value;
   throw invalidOptionError('existing', t('must be "fail", "skip", "update", "replace" or "replace-empty"'));
 }

@@ -6,7 +6,6 @@ import type { StreamConfig, StreamInfo } from '../../../model';
 import { serverCodes } from '../../../nats/api/apiRequest';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { poll } from '../../../util/async/retry';
-import { optionName } from '../../../util/userTerms';
 import { findAssignedStream } from '../../run/findAssignedStream';
 import { leaderlessStreamError } from '../../run/streamAvailability';
 import { acceptsPublishes, buildCopiedMessageWarnings, describeSubjectSwapRejection } from './intakeWarnings';
@@ -23,8 +22,8 @@ const maxSettleDelays = 20;
 const markerField = 'subject_delete_marker_ttl';
 
 interface PauseOptions {
-  /** Whether the operation must fail if the stream can still receive messages. Default: false. */
-  isRequired?: boolean;
+  /** Returns the error to throw if the stream can still receive messages. Default: the pause only has warnings. */
+  refuse?: (warnings: string) => BackupError;
   /** Whether the pause lasts for a whole safety backup, so that it must also stop the server's markers. Default: false. */
   coversBackup?: boolean;
 }
@@ -74,17 +73,15 @@ export class IntakePause {
    * Replaces the stream's subjects with the placeholder subject, and waits for the queued messages. If the server
    * rejects the update, adds a warning instead. Does nothing if the pause has already started.
    *
-   * @throws BackupError if the server is unavailable or does not reply; `confirmationRequired` if the pause is required
-   * and the stream can still receive messages
+   * @throws BackupError if the server is unavailable or does not reply; the error from `refuse`
    */
   async start(api: JetStreamApi): Promise<void> {
     if (this.startTime !== undefined) return;
     this.startTime = performance.now();
     if (acceptsPublishes(this.original)) await this.swapSubjects(api);
     if (this.state === 'paused') await this.awaitQueuedMessages(api);
-    if (this.options.isRequired !== true || this.warnings.length === 0) return;
-    const advice = `To accept that, specify its name in the option ${optionName('confirm')}.`;
-    throw new BackupError('confirmationRequired', [...this.warnings, advice].join(' '), { option: 'confirm' });
+    const { refuse } = this.options;
+    if (refuse !== undefined && this.warnings.length > 0) throw refuse(this.warnings.join(' '));
   }
 
   private async awaitQueuedMessages(api: JetStreamApi): Promise<void> {

@@ -80,7 +80,7 @@ export async function findInterruptedUploads(location: string, context: string):
 }
 
 function isUploadOf({ kind, isDeleted, context, stream }: OperationRecord, other: OperationRecord): boolean {
-  if (kind !== 'replace' || !isDeleted) return false;
+  if ((kind !== 'replace' && kind !== 'merge') || !isDeleted) return false;
   return other.kind === 'restore' && other.context === context && other.stream === stream;
 }
 

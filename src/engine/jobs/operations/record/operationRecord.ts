@@ -14,7 +14,7 @@ import { isTemporaryValue, type TemporaryValue } from '../../../config/fields/te
 /** Everything that is needed to finish or roll back an operation on one stream. Contains no secrets. */
 export interface OperationRecord {
   /** A `restore` is an upload with temporary limits. It can be a part of a replace, which has its own record. */
-  kind: 'replace' | 'delete' | 'restore';
+  kind: 'replace' | 'merge' | 'delete' | 'restore';
   context: string;
   stream: string;
   /** Start time in RFC 3339 format, UTC. */
@@ -134,6 +134,7 @@ function isOperationRecord(json: JsonObject): boolean {
     (kind === 'delete' && isOriginalValid && replacement === undefined) ||
     (kind === 'replace' && isReplacementValid && (original === undefined || isOriginalValid)) ||
     (kind === 'replace' && isOriginalValid && original['savedIn'] === undefined && replacement === undefined) ||
+    (kind === 'merge' && isOriginalValid && isReplacementValid) ||
     (kind === 'restore' && areLimitsValid && original === undefined && replacement === undefined);
   return (
     json['format'] === recordFormatVersion &&

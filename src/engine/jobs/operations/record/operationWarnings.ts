@@ -5,7 +5,7 @@ import { traitsOf } from '../../../storage/traits';
 import { resolutionsOf } from './resolutionsOf';
 import { findInterruptedUploads, findOperations, type UnfinishedOperation } from './findOperations';
 
-const operationNouns = { replace: 'replacement', delete: 'deletion', restore: 'restore' };
+const operationNouns = { replace: 'replacement', merge: 'merge', delete: 'deletion', restore: 'restore' };
 
 /**
  * Returns the warnings about the unfinished operations of a context, by stream name. Never throws.
@@ -77,7 +77,7 @@ export function describeOperation(operation: UnfinishedOperation): string {
     return `${opening} The stream may reject publishers. It was not deleted, unless it was empty or you accepted it as damaged.`;
   const state = !isDeleted
     ? 'The stream may be missing or reject publishers.'
-    : kind === 'replace'
+    : kind !== 'delete'
       ? 'The stream may be missing or incomplete.'
       : 'The stream was deleted.';
   const backup =

@@ -24,7 +24,7 @@ export function planRestoreOverMissingStream(
   if (reason !== undefined) return reject(keptOfflineError(name, reason));
   const found = unreachable.get(name);
   // A stream without a leader may hold messages.
-  if (found === undefined || existing === 'replace-empty') return reject(nameTakenError(name));
+  if (found === undefined || existing !== 'replace') return reject(nameTakenError(name));
   if (planned.action !== 'restore' || upload === undefined) return { ...planned, exists: true };
   if (found.kind !== 'peersOffline' && !assumeLost.includes(name)) return reject(notKnownLostError(name, found));
   const [placementWarning] = checkPlacement(upload.config, server);

@@ -1,46 +1,51 @@
-import { BackupError, toBackupError } from '../../../errors';
 import type { SourceStream } from '../../../backupSet/read/source';
-import type { StreamInfo } from '../../../model';
-import { AccountStreams } from '../../../config/verdict/server/accountStreams';
 import { originStreamNamesOf, sortOriginsFirst } from '../../../config/names/origins';
-import { connectServer } from '../../../nats/connection/connect';
+import { AccountStreams } from '../../../config/verdict/server/accountStreams';
+import { BackupError, toBackupError } from '../../../errors';
+import type { StreamInfo } from '../../../model';
 import { assertOwnAccount } from '../../../nats/api/importedApi';
 import { JetStreamApi, maxConcurrentApiRequests } from '../../../nats/api/jetstreamApi';
 import { stepsFieldOf } from '../../../nextStep';
-import { inParallel } from '../../../util/async/inParallel';
-import { mapYielding, EventLoopYielder } from '../../../util/async/eventLoopYielder';
 import { toStreamState } from '../../../nats/api/replies';
+import { connectServer } from '../../../nats/connection/connect';
+import { withWorkers, type WorkerPool } from '../../../transfer/threads/workerPool';
+import { EventLoopYielder, mapYielding } from '../../../util/async/eventLoopYielder';
+import { inParallel } from '../../../util/async/inParallel';
+import { assertFieldSpelling } from '../../configuration/plan/overrides';
 import {
-  validateAllOnServer,
   canValidateOnServer,
+  validateAllOnServer,
   type ServerValidations,
 } from '../../configuration/plan/validateOnServer';
-import { assertFieldSpelling } from '../../configuration/plan/overrides';
+import { planMerges, prepareMergedUpload } from '../../merge/planMerges';
 import { findOperationWarnings } from '../../operations/record/operationWarnings';
+import { describeSkippedEmptyStream, isUnusedStream } from '../../run/emptyStreams';
+import { identifyServer } from '../../run/knownServer';
 import type { OperationContext } from '../../run/operationContext';
-import type { OpenedBackup } from '../../run/source/openBackup';
-import { openBackup } from '../../run/source/openBackup';
+import { openBackup, type OpenedBackup } from '../../run/source/openBackup';
+import { assignedStreamsOf } from '../../run/streamAvailability';
+import { statisticsOfArchive } from '../../verify/archiveStatistics';
 import { checkAgainstServer } from '../checks/checkAgainstServer';
 import { checkMaxAge } from '../checks/checkMaxAge';
 import { replicasByPlacement } from '../checks/checkPlacement';
-import { computeStoredBytes, addStoredBytes } from '../checks/storedBytes';
+import { addStoredBytes, computeStoredBytes } from '../checks/storedBytes';
 import type { StoredBytes, TargetServer } from '../checks/targetServer';
+import { planRollbackSpace, planServerSpace } from '../space/planSpace';
 import { addOmittedConsumers } from './addOmittedConsumers';
+import { chooseStreams } from './chooseStreams';
 import { describeConsumerStarts } from './effects/consumerRecreation';
 import { addDependentWarnings } from './effects/dependents';
-import { isFilledByRun, streamNotEmptyError } from './emptyReplacement';
-import { describeSkippedEmptyStream, isUnusedStream } from '../../run/emptyStreams';
+import { describeFilterEffects } from './effects/filterWarnings';
 import { buildInterestRetentionWarnings } from './effects/interest';
+import { isFilledByRun, streamNotEmptyError } from './emptyReplacement';
+import { findArchiveChanges } from './findArchiveChanges';
+import { planRestoreOverMissingStream } from './lostStreams';
 import { resolveNewNames } from './newNames';
-import { subtractStreamUsage, planReplacement, partitionReplacedStreams } from './replacement';
+import { prepareUpload, type PreparedStream, type PreparedUpload } from './prepareUpload';
+import { probeReplacements } from './probeReplacements';
 import { raiseToOriginLimits } from './raiseToOriginLimits';
 import { readTarget } from './readTarget';
-import { planServerOwnedObjects } from './serverOwnedObjects';
-import { planRestoreOverMissingStream } from './lostStreams';
-import { describeFilterEffects } from './effects/filterWarnings';
-import { findArchiveChanges } from './findArchiveChanges';
-import { prepareUpload, type PreparedStream, type PreparedUpload } from './prepareUpload';
-import { chooseStreams } from './chooseStreams';
+import { partitionReplacedStreams, planReplacement, subtractStreamUsage } from './replacement';
 import {
   createRejectedStream,
   toSizedStream,
@@ -50,14 +55,9 @@ import {
   type RestorePlan,
   type RestoreRequest,
 } from './restorePlan';
-import { verifySources, type FindChanges } from './verifySources';
-import { withWorkers, type WorkerPool } from '../../../transfer/threads/workerPool';
-import { identifyServer } from '../../run/knownServer';
+import { planServerOwnedObjects } from './serverOwnedObjects';
 import { planUpdates } from './updateExisting';
-import { statisticsOfArchive } from '../../verify/archiveStatistics';
-import { assignedStreamsOf } from '../../run/streamAvailability';
-import { probeReplacements } from './probeReplacements';
-import { planRollbackSpace, planServerSpace } from '../space/planSpace';
+import { verifySources, type FindChanges } from './verifySources';
 
 /** A restore request whose source may be open already. */
 export type PlanRequest = Omit<RestoreRequest, 'source'> & { source: string | OpenedBackup };
@@ -99,6 +99,11 @@ const filledByRunWarning =
 
 function assertCompatibleOptions(request: RestoreRequest): void {
   assertFieldSpelling('config', request.overrides.config);
+  if (request.existing === 'merge' && request.renameTo !== undefined) {
+    const text =
+      'A merge adds messages to the stream of the same name, so it cannot rename it. Choose either a merge or a new name.';
+    throw new BackupError('invalidOption', text, { option: 'existing' });
+  }
   if (request.filter !== undefined && request.existing === 'update') {
     const text =
       'A restore that updates the configuration of existing streams sends no messages, so it cannot filter them.';
@@ -121,19 +126,26 @@ async function createPlan(
   try {
     const api = await JetStreamApi.open(connection);
     const isEmptyOnly = request.existing === 'replace-empty';
-    const toReplace = new Set(request.existing === 'replace' || isEmptyOnly ? chosen.map(restoredNameOf) : []);
+    const isMerge = request.existing === 'merge';
+    const toReplace = new Set(
+      request.existing === 'replace' || isEmptyOnly || isMerge ? chosen.map(restoredNameOf) : [],
+    );
     const origins = chosen.flatMap(({ config }) => (config === undefined ? [] : originStreamNamesOf(config)));
     const found = await readTarget(api, { restored: chosen.map(restoredNameOf), origins }, toReplace, ctx.signal);
     const { account, listing } = found;
     await api.detectLeaderVersions(listing.streams);
     if (isEmptyOnly) for (const live of listing.streams) if (!isUnusedStream(live)) toReplace.delete(live.config.name);
+    const planning = { request, backup, pool, api, plannedAt: Date.now() };
+    const merges = await planMerges(isMerge ? chosen : [], listing.streams, planning, ctx);
+    for (const { name } of merges.finished) toReplace.delete(name);
     const { going, staying } = partitionReplacedStreams(toReplace, listing.streams);
     const replaced = new Map(going.map((live) => [live.config.name, live]));
     const listed = new Set(staying.map(({ config }) => config.name));
     const updates = request.existing === 'update' ? chosen.filter(({ name }) => listed.has(name)) : [];
     const update = updates.length === 0 ? undefined : await planUpdates(request, updates, ctx);
-    const toVerify = chosen.filter((source) => !updates.includes(source));
-    if (toVerify.some((source) => !listed.has(restoredNameOf(source)))) await assertOwnAccount(connection);
+    const toVerify = chosen.filter((source) => !updates.includes(source) && !merges.names.has(source.name));
+    if (merges.archives.length > 0 || toVerify.some((source) => !listed.has(restoredNameOf(source))))
+      await assertOwnAccount(connection);
     // A stream that exists and stays is skipped or rejected, so a copy of its archive would not be used.
     const findChanges: FindChanges = (source, summary) => {
       const name = restoredNameOf(source);
@@ -159,7 +171,10 @@ async function createPlan(
     };
     const isOwnBackup = context === request.settings.context;
     const preparedStreams = raiseToOriginLimits(
-      await mapYielding(verified, (each) => prepareUpload(each, names, request, server, isOwnBackup)),
+      [
+        ...merges.archives.map((each) => prepareMergedUpload(each, server)),
+        ...(await mapYielding(verified, (each) => prepareUpload(each, names, request, server, isOwnBackup))),
+      ],
       server,
     );
     const validations =
@@ -191,7 +206,10 @@ async function createPlan(
       server: { ...identifyServer(api, listing.streams), ...(found.isUnlisted && { isUnlisted: true }) },
       source: request.source,
       backups: [backup],
-      streams: await withOperationWarnings([...streams, ...(update?.planned ?? []), ...absent], request),
+      streams: await withOperationWarnings(
+        [...merges.finished, ...streams, ...(update?.planned ?? []), ...absent],
+        request,
+      ),
       ...(api.requiresExclusiveRestore && uploadsOf(streams).length > 0 ? { caution: standaloneRestoreWarning } : {}),
       ...(update === undefined ? {} : { configuration: update.configuration }),
     };

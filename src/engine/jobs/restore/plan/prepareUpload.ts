@@ -16,7 +16,7 @@ import type { SourceVerification } from './verifySources';
 /** A stream and the upload that is prepared for it. */
 export interface PreparedUpload extends Pick<
   PlannedStream,
-  'outputs' | 'filtered' | 'nextSequence' | 'consumersInUse'
+  'outputs' | 'filtered' | 'nextSequence' | 'consumersInUse' | 'merge'
 > {
   name: string;
   renamedFrom?: string;

@@ -24,7 +24,7 @@ export async function probeReplacements(
   // A rollback restores the consumers that the server has now.
   const shouldProbeConsumers = askServer !== false && isRollback !== true && api.rules.supportsConsumerActions;
   return await inParallel(streams, maxConcurrentApiRequests, async (planned) => {
-    if (planned.action !== 'replace') return planned;
+    if (planned.action !== 'replace' && planned.action !== 'merge') return planned;
     const live = existing.get(planned.name);
     let error = await probePermissions(api, planned.name);
     if (shouldProbeConsumers && live !== undefined) error ??= await probeConsumerLimits(api, planned, live.config);

@@ -59,14 +59,15 @@ export async function planReplacement(
   planned: PlannedStream,
   live: StreamInfo,
   listed: readonly StreamInfo[],
-  { askServer, safetyFolder, isRollback, nextSequence }: RestoreRequest,
+  { askServer, safetyFolder, isRollback, liveBackup, nextSequence }: RestoreRequest,
   isEmpty: boolean,
 ): Promise<PlannedStream> {
   const { upload } = planned;
   if (planned.action !== 'restore' || upload === undefined) return { ...planned, exists: true };
-  // Plans that check or cut a safety backup, or resolve an interrupted operation, need no check for a placeholder
+  // Plans that check, cut or merge a safety backup, or resolve an interrupted operation, need no check for a placeholder
   // subject and no warnings about blocked publishers. Their callers handle both.
-  const isInternal = (askServer === false || isRollback === true) && safetyFolder === undefined;
+  const isInternal =
+    (askServer === false || isRollback === true || liveBackup !== undefined) && safetyFolder === undefined;
   if (!isInternal && hasPlaceholderSubject(live.config))
     return rejectPlannedStream(planned, createPlaceholderSubjectError(live.config.name));
   const isPlacementVerified = !api.clustered || fitsExistingPlacement(live, upload.config);
@@ -82,6 +83,8 @@ export async function planReplacement(
     ...(isPlacementVerified ? {} : { needsPlacementProbe: true }),
     ...((live.cluster?.replicas.length ?? 0) > 0 && { isReplicated: true }),
   };
+  if (planned.merge !== undefined)
+    return { ...replacement, action: 'merge', warnings: [...planned.warnings, ...publisherWarnings] };
   if (isEmpty) {
     const empty = await planEmptyReplacement(api, live, consumers, upload);
     return { ...replacement, ...empty, warnings: [...empty.warnings, ...publisherWarnings, ...planned.warnings] };

@@ -1,31 +1,33 @@
 import type { DownloadedArchive } from '../../../backupSet/location/bucket/downloadArchive';
-import type { FileIdentity } from '../../../disk/archiveFile';
 import type { SourceStream } from '../../../backupSet/read/source';
+import type { FileIdentity } from '../../../disk/archiveFile';
 import { BackupError, toPlainError, type PlainError } from '../../../errors';
 import type {
   ArchiveSummary,
-  ConsumerConfig,
   ConnectionSettings,
+  ConsumerConfig,
   JsonObject,
   LaterEnd,
   MessageFilter,
   StreamConfig,
+  StreamInfo,
   StreamState,
 } from '../../../model';
+import { toStreamState } from '../../../nats/api/replies';
 import type { NextStep } from '../../../nextStep';
-import type { StreamFingerprint } from '../../delete/intake/streamFingerprint';
-import type { StreamFigures, StreamRestoreResult } from '../../../results/runResults';
-import type { ConfigurationPlan } from '../../configuration/plan/plan';
+import type { PlannedEntry } from '../../../results/bucketResults';
+import type { MergeReport, StreamFigures, StreamRestoreResult } from '../../../results/runResults';
 import type { RestoreOverrides } from '../../configuration/plan/overrides';
+import type { ConfigurationPlan } from '../../configuration/plan/plan';
+import type { StreamFingerprint } from '../../delete/intake/streamFingerprint';
 import type { KnownServer } from '../../run/knownServer';
 import type { OpenedBackup } from '../../run/source/openBackup';
 import { emptyStatistics } from '../../verify/archiveStatistics';
-import type { NextSequence } from '../rewrite/nextSequence';
-import { type RewrittenArchive } from '../rewrite/rewriteArchive';
-import type { LossEvidence } from './streamAvailability';
 import type { UploadVariant } from '../checks/listUploadVariants';
 import type { SizedStream } from '../checks/storedBytes';
-import { toStreamState } from '../../../nats/api/replies';
+import type { NextSequence } from '../rewrite/nextSequence';
+import type { RewrittenArchive } from '../rewrite/rewriteArchive';
+import type { LossEvidence } from './streamAvailability';
 
 export interface RestoreRequest {
   settings: ConnectionSettings;
@@ -41,9 +43,10 @@ export interface RestoreRequest {
   /**
    * How to handle an existing stream. `update` applies the backup's configuration and sends no messages. `replace`
    * backs up the stream, deletes it and restores the backup; use `restore` to run such a plan. `replace-empty`
-   * replaces only a stream that has never held a message, without a safety backup, and rejects any other.
+   * replaces only a stream that has never held a message, without a safety backup, and rejects any other. `merge` adds the
+   * messages or entries of the backup that the stream lacks, and keeps all others.
    */
-  existing: 'fail' | 'skip' | 'update' | 'replace' | 'replace-empty';
+  existing: 'fail' | 'skip' | 'update' | 'replace' | 'replace-empty' | 'merge';
   overrides: RestoreOverrides;
   /** New name of the only restored stream, or new names keyed by the names in the backup. */
   renameTo?: string | Record<string, string>;
@@ -92,6 +95,8 @@ export interface RestoreRequest {
    * may fail, because the stream would otherwise be missing. Default: false.
    */
   followsDeletion?: boolean;
+  /** Absolute path of a current backup of the only stream to merge. Default: the plan takes a temporary one. */
+  liveBackup?: string;
   /** Whether the plan only tests a safety backup and never runs, so that it needs no permission to restore. Default: false. */
   isTrial?: boolean;
   /** Whether the server validates configurations before they are sent. Default: true. */
@@ -115,7 +120,7 @@ export interface PlannedStream {
   name: string;
   /** Name of the stream in the backup, if it differs from `name`. */
   renamedFrom?: string;
-  action: 'restore' | 'replace' | 'update' | 'skip' | 'refused';
+  action: 'restore' | 'replace' | 'merge' | 'update' | 'skip' | 'refused';
   /** Whether the server has a stream of this name. */
   exists: boolean;
   /** Set if the existing stream has no leader, so that replacing it deletes it without a safety backup. */
@@ -132,6 +137,8 @@ export interface PlannedStream {
   replaces?: ReplacementEffect;
   /** Present if the existing stream has never held a message, and is replaced without a safety backup. */
   emptyOriginal?: EmptyOriginal;
+  /** Present if `action` is `merge`, or if it is `skip` because a merge would change nothing. */
+  merge?: PlannedMerge;
   /** The option that the stream was planned with. One run can combine plans that have different options. */
   nextSequence?: NextSequence;
   /** See `StreamRestoreResult.consumersInUse`. */
@@ -168,7 +175,22 @@ export interface PlannedStream {
   upload?: PlannedUpload;
 }
 
-interface ReplacementEffect {
+export interface PlannedMerge {
+  report: MergeReport;
+  /** The existing stream when the plan was created. */
+  live: StreamInfo;
+  /** Time at which `live` was read, in milliseconds since the Unix epoch. */
+  plannedAt: number;
+  /** The stream in the backup, and its state for the catalog. */
+  source: ReadableSource;
+  sample: JsonObject;
+  /** The inputs with which the run plans the merge again, because the stream changes in the meantime. */
+  options: Pick<RestoreRequest, 'overrides' | 'filter' | 'nextSequence'> & { source: OpenedBackup };
+  /** The entries to write. Present for a bucket, which has no upload and is not deleted. */
+  entries?: PlannedEntry[];
+}
+
+export interface ReplacementEffect {
   state: StreamState;
   /** Upper bound for the number of existing messages that the restored stream does not have. */
   lostMessages: number;
@@ -189,7 +211,8 @@ export interface EmptyOriginal {
 }
 
 /** Returns whether a stream is replaced only if the user confirms its name. */
-export function needsConfirmation({ action, emptyOriginal }: PlannedStream): boolean {
+export function needsConfirmation({ action, emptyOriginal, merge }: PlannedStream): boolean {
+  if (action === 'merge') return merge?.entries === undefined;
   return action === 'replace' && (emptyOriginal?.needsConfirmation ?? true);
 }
 
@@ -325,10 +348,10 @@ export function createNotRestoredResult(planned: PlannedStream): StreamRestoreRe
   };
 }
 
-/** Returns the uploads of the streams that a plan restores or replaces. */
+/** Returns the uploads of the streams that a plan restores, replaces or merges. */
 export function uploadsOf(planned: readonly PlannedStream[]): PlannedUpload[] {
   return planned.flatMap(({ action, upload }) =>
-    (action === 'restore' || action === 'replace') && upload !== undefined ? [upload] : [],
+    (action === 'restore' || action === 'replace' || action === 'merge') && upload !== undefined ? [upload] : [],
   );
 }
 

@@ -1,10 +1,10 @@
 import { originStreamNamesOf } from '../../../config/names/origins';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { readUserAccount } from '../../../nats/cluster/contextAccount';
-import type { ListedAccount } from './listAfterElections';
 import { describeMqttRestore } from './effects/mqttWarnings';
-import type { PlannedStream, PlannedUpload } from './restorePlan';
 import { findSourcingConsumers, planSourcingConsumers, type StreamLocation } from './effects/sourcingConsumers';
+import type { ListedAccount } from './listAfterElections';
+import { uploadsOf, type PlannedStream } from './restorePlan';
 
 /**
  * Adds the consequences for the streams and consumers that the server manages itself: MQTT streams and sourcing
@@ -18,7 +18,7 @@ export async function planServerOwnedObjects(
   before: readonly PlannedStream[],
   { account, listing }: ListedAccount,
 ): Promise<PlannedStream[]> {
-  const uploads = [...before, ...planned].flatMap((stream) => uploadOf(stream) ?? []);
+  const uploads = uploadsOf([...before, ...planned]);
   const restored = new Set(uploads.map(({ config }) => config.name));
   const existing = new Set(listing.streams.map(({ config }) => config.name));
   const readers = [...uploads, ...listing.streams.filter(({ config }) => !restored.has(config.name))]
@@ -27,7 +27,7 @@ export async function planServerOwnedObjects(
   const needsLocation = uploads.some((upload) => findSourcingConsumers(upload).length > 0);
   const location = needsLocation ? await readLocation(api, account.domain) : undefined;
   return planned.map((stream) => {
-    const upload = uploadOf(stream);
+    const [upload] = uploadsOf([stream]);
     if (upload === undefined) return stream;
     const sourcing = location && planSourcingConsumers(upload, location, readers);
     const { staleConsumers = [], warnings = [] } = sourcing ?? {};
@@ -39,10 +39,6 @@ export async function planServerOwnedObjects(
       ...(staleConsumers.length > 0 && { staleConsumers }),
     };
   });
-}
-
-function uploadOf({ action, upload }: PlannedStream): PlannedUpload | undefined {
-  return action === 'restore' || action === 'replace' ? upload : undefined;
 }
 
 /** Reads the target's account and domain. Behind a leaf node, the user's account can have another name than the stream's. */

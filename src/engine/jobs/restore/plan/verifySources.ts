@@ -130,7 +130,7 @@ function findMergeVerification(copy: DownloadedArchive | undefined, sent: Stream
  *
  * @throws BackupError `archiveMismatch`, `notABackup`
  */
-function checkSource(source: SourceStream, summary: ArchiveSummary): ReadableSource {
+export function checkSource(source: SourceStream, summary: ArchiveSummary): ReadableSource {
   checkAgainstFileName(source, summary);
   checkAgainstDeclaredState(source.name, source.state ?? {}, summary);
   return toReadableSource(source, summary);

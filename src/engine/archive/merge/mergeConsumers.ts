@@ -1,0 +1,115 @@
+import { filterSubjectsOf } from '../../config/fields/consumerSettings';
+import { isUsersDurableConsumer } from '../../config/names/serverOwned';
+import { subjectsOverlap } from '../../config/names/subjects';
+import { BackupError } from '../../errors';
+import type { SequencePair, StreamConfig } from '../../model';
+import { minBigint } from '../../util/bigintBounds';
+import { countOf } from '../../util/text/countOf';
+import { joinNames } from '../../util/text/joinNames';
+import { MessageRecord, sequenceOf } from '../messages/messageRecord';
+import {
+  createAcknowledgmentTest,
+  createConsumerFilter,
+  MergedConsumer,
+  type ConsumerEffect,
+  type InputConsumer,
+} from './mergedConsumer';
+import { mergeRefusedError } from './mergeInput';
+import { MergeLayout } from './mergeLayout';
+
+/** The consumers of a merged stream. */
+export interface MergedConsumers {
+  consumers: InputConsumer[];
+  effects: ConsumerEffect[];
+  /** Names of the durable consumers that only the backup has, by whether they are among `consumers`. */
+  backupOnly: Record<'restored' | 'absent', string[]>;
+}
+
+/**
+ * Keeps the live consumers, and gives each a state with which it skips no returning message.
+ *
+ * @param isRecreated Whether the stream was recreated. Otherwise a missing consumer may have been deleted on purpose.
+ * @throws BackupError `notSupported` if an interest stream would discard a returning message.
+ */
+export async function mergeConsumers(
+  layout: MergeLayout,
+  { name: stream, retention }: StreamConfig,
+  inputs: Record<'backup' | 'live', readonly InputConsumer[]>,
+  isRecreated: boolean,
+): Promise<MergedConsumers> {
+  const { returning, shifts } = layout;
+  const saved = new Map(inputs.backup.map((each) => [each.name, each]));
+  const merged = inputs.live.map((each) => new MergedConsumer(each, saved.get(each.name), layout));
+  for (const { name } of inputs.live) saved.delete(name);
+  const missing = [...saved.values()].filter(({ config }) => isUsersDurableConsumer(config));
+  const canReturn = (consumer: InputConsumer) =>
+    isRecreated &&
+    returning.count > 0 &&
+    shifts.returning === 0 &&
+    (retention !== 'workqueue' || !inputs.live.some((other) => haveCommonSubjects(consumer, other)));
+  const restored = missing.filter(canReturn);
+  const isNeededByRestored = createInterestTest(restored);
+  let unneededCount = 0;
+  if (merged.length > 0 || retention === 'interest') {
+    const last = merged.reduce((max, { position }) => Math.max(max, position), returning.last + shifts.returning);
+    for await (const pairs of layout.readPairs(returning.first + shifts.returning, last)) {
+      for (const [message, live] of pairs) {
+        if (live) for (const consumer of merged) consumer.addPassed(live);
+        if (message === undefined) continue;
+        let isNeeded = retention !== 'interest' || isNeededByRestored(message);
+        for (const consumer of merged) isNeeded = consumer.addReturning(message) || isNeeded;
+        if (!isNeeded) unneededCount++;
+      }
+    }
+  }
+  const absent = missing.filter((each) => !canReturn(each)).map(({ name }) => name);
+  if (unneededCount > 0) throw noInterestError(stream, unneededCount, absent);
+  const finished = merged.map((each) => each.finish());
+  return {
+    consumers: [
+      ...finished.map(({ consumer }) => consumer),
+      ...restored.map((each) => endAt(each, layout.backup.lastSeq)),
+    ],
+    effects: finished.map(({ effect }) => effect),
+    backupOnly: { restored: restored.map(({ name }) => name), absent },
+  };
+}
+
+/**
+ * Returns a function that tests whether an interest stream had finished with a message of its backup. A snapshot saves
+ * the consumers last, so it can contain messages that all of them have acknowledged.
+ */
+export function createFinishedTest(consumers: readonly InputConsumer[]): (message: MessageRecord) => boolean {
+  const filters = consumers.map(createConsumerFilter);
+  const isNeeded = createInterestTest(consumers);
+  return (message) => filters.some((matches) => matches(message)) && !isNeeded(message);
+}
+
+function createInterestTest(consumers: readonly InputConsumer[]): (message: MessageRecord) => boolean {
+  const tests = consumers.map((each) => ({
+    matches: createConsumerFilter(each),
+    isDone: createAcknowledgmentTest(each),
+  }));
+  return (message) => tests.some(({ matches, isDone }) => matches(message) && !isDone(sequenceOf(message)));
+}
+
+/** Returns whether a work queue would reject one of two consumers. */
+function haveCommonSubjects(one: InputConsumer, other: InputConsumer): boolean {
+  const first = filterSubjectsOf(one.config);
+  const second = filterSubjectsOf(other.config);
+  return first.length === 0 || second.length === 0 || first.some((a) => second.some((b) => subjectsOverlap(a, b)));
+}
+
+/** Keeps a saved consumer that had passed the end of its archive from skipping the newer messages. */
+function endAt(consumer: InputConsumer, lastSeq: number): InputConsumer {
+  const { state } = consumer;
+  const clamp = (pair: SequencePair) => ({ ...pair, stream: minBigint(pair.stream, BigInt(lastSeq)) });
+  return { ...consumer, state: { ...state, delivered: clamp(state.delivered), ackFloor: clamp(state.ackFloor) } };
+}
+
+function noInterestError(stream: string, count: number, absent: readonly string[]): BackupError {
+  const reason = `it keeps only messages that a consumer needs, and would discard ${countOf(count, 'returning message')}`;
+  const advice =
+    absent.length === 0 ? 'Create a consumer for them first.' : `Restore these consumers first: ${joinNames(absent)}.`;
+  return mergeRefusedError(stream, reason, advice);
+}

@@ -1,0 +1,74 @@
+import { encodeLiveSample } from '../../catalog/streamSample';
+import { BackupError, fromPlainError } from '../../errors';
+import { assertWritable } from '../../nats/connection/readOnly';
+import type { StreamRestoreResult } from '../../results/runResults';
+import { bucketOf } from '../../util/bucketNames';
+import type { SavedStream } from '../delete/backUpAndDelete';
+import { recordStreamChanges } from '../delete/createSafetyBackup';
+import { DeclinedReplacementError, replaceWithArchive, type ReplaceRequest } from '../replace/replaceStream';
+import { buildMergeObservations } from '../replace/restoreObservations';
+import type { OperationContext } from '../run/operationContext';
+import { mergeBucket } from './mergeBucket';
+import { planRestore } from './plan/planRestore';
+import {
+  createNotRestoredResult,
+  discardRestorePlan,
+  type PlannedMerge,
+  type PlannedStream,
+  type RestorePlan,
+} from './plan/restorePlan';
+
+/** Runs the planned merge of one stream or bucket. Call it while the plan's backups are in use. */
+export async function runMerge(
+  request: ReplaceRequest,
+  plan: RestorePlan,
+  planned: PlannedStream,
+  merge: PlannedMerge,
+  ctx: OperationContext,
+): Promise<StreamRestoreResult> {
+  assertWritable(request.settings);
+  if (planned.upload !== undefined) return await mergeStream(request, plan, planned, merge, ctx);
+  const bucket = bucketOf(planned.name);
+  if (planned.action === 'merge' && bucket !== undefined)
+    return await mergeBucket(request, plan, { ...planned, merge }, bucket, ctx);
+  // A loss of messages that have all expired or been superseded needs no repair.
+  const unchanged = { before: merge.live, after: encodeLiveSample(merge.live), time: merge.plannedAt, isIntact: true };
+  await recordStreamChanges(request, plan, buildMergeObservations(merge, unchanged));
+  return {
+    ...createNotRestoredResult(planned),
+    merged: merge.report,
+    ...(planned.warnings.length > 0 && { warnings: planned.warnings }),
+  };
+}
+
+/** Replaces a stream with a merge of its safety backup, which has the messages that arrived after the plan too. */
+async function mergeStream(
+  request: ReplaceRequest,
+  plan: RestorePlan,
+  planned: PlannedStream,
+  { options }: PlannedMerge,
+  ctx: OperationContext,
+): Promise<StreamRestoreResult> {
+  const { settings, parallel } = request;
+  const stream = planned.name;
+  let latest = planned;
+  const update = async ({ folder }: SavedStream) => {
+    await discardRestorePlan({ streams: [latest] });
+    // The server has validated the configuration for the reviewed plan.
+    const again = { ...options, settings, parallel, streams: [stream], cleanUp: [], askServer: false };
+    const current = await planRestore({ ...again, existing: 'merge', liveBackup: folder }, ctx);
+    latest = current.streams[0]!;
+    if (latest.error !== undefined) throw fromPlainError(latest.error);
+    if (latest.action === 'merge') return { plan: current, planned: latest };
+    if (!latest.exists)
+      throw new BackupError('streamNotFound', `Stream ${stream} was deleted after its safety backup.`);
+    throw new DeclinedReplacementError(
+      'changedMeanwhile',
+      `The backup no longer has any message that would return to stream ${stream}.`,
+    );
+  };
+  const source = { stream, kind: 'merge' as const, reviewed: { plan, planned }, update };
+  return await replaceWithArchive({ ...request, server: plan.server }, source, ctx).finally(() =>
+    discardRestorePlan({ streams: [latest] }),
+  );
+}

@@ -1,0 +1,51 @@
+import type { MergedConsumers } from '../../archive/merge/mergeConsumers';
+import type {
+  ArchiveSummary,
+  ConsumerSnapshot,
+  JsonObject,
+  MessageFilter,
+  SequenceRange,
+  StreamConfig,
+} from '../../model';
+import type { MergeReport } from '../../results/runResults';
+import type { RewriteTask, RewriteTaskResult } from './rewriteTask';
+
+/** An archive to merge, and the facts that its backup set records about it. */
+export interface MergedArchive extends Pick<RewriteTask, 'archivePath' | 'stream' | 'anyStream' | 'sha256'> {
+  config: StreamConfig | undefined;
+  state: JsonObject | undefined;
+  omittedConsumers: readonly ConsumerSnapshot[];
+  consumersAhead: readonly string[];
+}
+
+/** A task that verifies a backup and a snapshot of the live stream, and writes and verifies an archive with the messages of both. */
+export interface StreamMergeTask {
+  kind: 'mergeStream';
+  stream: string;
+  backup: MergedArchive;
+  live: MergedArchive;
+  /** Creation time of the live stream. From 2.15 on, sourcing streams copy everything again if it changes. */
+  created: string;
+  /** The configuration of the result. */
+  sent: StreamConfig;
+  /** The backup's messages that may return. */
+  filter: MessageFilter;
+  /** The lowest sequence for the first renumbered message, or else for the next new one. */
+  nextSeq: number;
+  /** The user's name for the option that changes the configuration, for error messages. */
+  configOption: string;
+  /** Absolute path of the result, which must not exist yet. A partial file is not removed after a failure. */
+  path: string;
+}
+
+export interface StreamMergeTaskResult extends Pick<MergedConsumers, 'effects' | 'backupOnly'> {
+  /** Contents of the backup's archive. */
+  original: ArchiveSummary;
+  report: MergeReport;
+  /** The first ranges of the returning messages, by their sequences in the backup. */
+  ranges: SequenceRange[];
+  /** The new positions of the consumers that the snapshots omitted, and that the result therefore lacks too. */
+  omittedConsumers: ConsumerSnapshot[];
+  /** Undefined if no message returns. */
+  written: Pick<RewriteTaskResult, 'copy' | 'state'> | undefined;
+}
