@@ -1,3 +1,4 @@
+import { mergeRefusedError } from '../../archive/merge/mergeInput';
 import { removeSet } from '../../backupSet/write/removeSet';
 import { createPlaceholderSubjectError, hasPlaceholderSubject } from '../../config/names/pausedSubject';
 import { BackupError } from '../../errors';

@@ -147,7 +147,7 @@ function buildResolutionDialog(plan: ResolutionPlan, resolution: Resolution) {
     ? t('Roll back the operation on stream {0} in {1}?', stream, context)
     : t('Finish the operation on stream {0} in {1}?', stream, context);
   const deleteButton = restore === undefined ? t('Delete') : t('Delete and Replace');
-  const button = deletesStream ? deleteButton : isRollback ? t('Roll Back') : t('Finish');
+  const button = deletesStream && plan.merges === undefined ? deleteButton : isRollback ? t('Roll Back') : t('Finish');
   return { question, detail: [describeResolutionPlan(plan), ...warnings].map(escapeInvisible).join('\n\n'), button };
 }
 

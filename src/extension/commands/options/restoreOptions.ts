@@ -95,7 +95,7 @@ function readExistingOption(raw: RawOptions): ContextRequest<RestoreRequest>['ex
     value === 'merge'
   )
     return value;
-  throw invalidOptionError('existing', t('must be "fail", "skip", "update", "replace" or "replace-empty"'));
+  throw invalidOptionError('existing', t('must be "fail", "skip", "update", "replace", "replace-empty" or "merge"'));
 }
 
 /** Reads the options that override a stream's configuration: placement and any other fields. */
