@@ -4,6 +4,7 @@ import { AckPolicy, type NatsConnection, type StreamConfig } from 'nats';
 import { readPayloads } from '../engine/replaceRun';
 import { eventually } from '../eventually';
 import { connectTestClient } from '../servers/testClient';
+import { withClient } from '../streams/sampleStreams';
 import { Ledger } from './ledger';
 
 const writeIntervalMs = 20;
@@ -25,7 +26,10 @@ export class TestApplication {
   private readonly readers: { stop(): void }[] = [];
   private state: 'running' | 'finishing' | 'closed' = 'running';
 
-  private constructor(private readonly nc: NatsConnection) {}
+  private constructor(
+    private readonly url: string,
+    private readonly nc: NatsConnection,
+  ) {}
 
   /** Creates the streams, runs `test` while the application uses them, and closes the application. */
   static async run(
@@ -34,11 +38,13 @@ export class TestApplication {
     test: (app: TestApplication) => Promise<void>,
   ): Promise<void> {
     const app = new TestApplication(
+      url,
       await connectTestClient({ servers: url, maxReconnectAttempts: -1, reconnectTimeWait: 100 }),
     );
     try {
-      await app.startOrders(orders);
-      await app.startBucket(orders.num_replicas ?? 1);
+      await app.createStreams(orders);
+      await app.startOrders();
+      await app.startBucket();
       await app.work(10);
       await test(app);
     } finally {
@@ -81,12 +87,18 @@ export class TestApplication {
     }
   }
 
-  private async startOrders(config: Partial<StreamConfig>): Promise<void> {
+  /** Creates the streams and the worker's consumer, as an application does when it finds them missing. */
+  async createStreams(orders: Partial<StreamConfig>): Promise<void> {
+    await withClient(this.url, async (nc, jsm) => {
+      await jsm.streams.add({ name: 'ORDERS', subjects: ['orders'], ...orders });
+      await jsm.consumers.add('ORDERS', { durable_name: 'worker', ack_policy: AckPolicy.Explicit, ack_wait: 2e9 });
+      await nc.jetstream().views.kv('STATE', { history: revisionsPerKey, replicas: orders.num_replicas ?? 1 });
+    });
+  }
+
+  private async startOrders(): Promise<void> {
     const ledger = this.ledgers.ORDERS;
     const js = this.nc.jetstream({ timeout: 5000 });
-    const jsm = await this.nc.jetstreamManager();
-    await jsm.streams.add({ name: 'ORDERS', subjects: ['orders'], ...config });
-    await jsm.consumers.add('ORDERS', { durable_name: 'worker', ack_policy: AckPolicy.Explicit, ack_wait: 2e9 });
     for (const name of ['worker', undefined]) {
       const record = ledger.addReader(name ?? 'ordered');
       const consumer = await js.consumers.get('ORDERS', name);
@@ -103,9 +115,9 @@ export class TestApplication {
     this.writers.push(this.keepWriting(ledger, 'order', publish));
   }
 
-  private async startBucket(replicas: number): Promise<void> {
+  private async startBucket(): Promise<void> {
     const ledger = this.ledgers.KV_STATE;
-    const kv = await this.nc.jetstream({ timeout: 5000 }).views.kv('STATE', { history: revisionsPerKey, replicas });
+    const kv = await this.nc.jetstream({ timeout: 5000 }).views.kv('STATE');
     const record = ledger.addReader('watcher');
     const watcher = await kv.watch();
     this.readers.push(watcher);

@@ -3,6 +3,8 @@ import type { RestoreResult } from '../../../../src/engine';
 import { findOperations } from '../../../../src/engine/jobs/operations/record/findOperations';
 import { TestApplication } from '../../../support/application/testApplication';
 import { readSafetyBackups, useApplicationTool } from '../../../support/application/useApplicationTool';
+import { readPayloads } from '../../../support/engine/replaceRun';
+import { numbered } from '../../../support/engine/useMergeSite';
 import { withNatsServer } from '../../../support/servers/natsServer';
 import { startRelay } from '../../../support/servers/network/relay';
 import { withClient } from '../../../support/streams/sampleStreams';
@@ -25,10 +27,10 @@ const steps = {
 const limits = { max_bytes: 16 * 1024 * 1024, max_msgs: 100_000 };
 const server = { version: '2.14.9', maxFileStore: limits.max_bytes + 1024 };
 
-describe('a replace of a stream in use that is killed', () => {
+describe('a replace or merge of a stream in use that is killed', () => {
   const tool = useApplicationTool();
 
-  async function killReplace(url: string, step: RegExp, test: (relayUrl: string) => Promise<void>) {
+  async function killRestore(url: string, existing: string, step: RegExp, test: (relayUrl: string) => Promise<void>) {
     let state: 'started' | 'paused' | 'killed' = 'started';
     const hold = (bytes: Buffer) => {
       if (state === 'started' && pause.test(bytes.toString())) state = 'paused';
@@ -38,7 +40,7 @@ describe('a replace of a stream in use that is killed', () => {
       return new Promise(() => undefined);
     };
     const relay = await startRelay({ target: new URL(url).host, hold });
-    const args = ['--stream', 'ORDERS', '--existing', 'replace', '--next-sequence', 'auto'];
+    const args = ['--stream', 'ORDERS', '--existing', existing, '--next-sequence', 'auto'];
     const run = tool.start(...tool.restoreArguments(relay.url, ...args));
     try {
       const { out, log } = await run.ended;
@@ -50,21 +52,25 @@ describe('a replace of a stream in use that is killed', () => {
     }
   }
 
+  async function assertResolved(url: string) {
+    const { config } = await withClient(url, (_, jsm) => jsm.streams.info('ORDERS'));
+    assert.deepEqual(config, { ...config, ...limits, subjects: ['orders'] });
+    assert.deepEqual(await findOperations(tool.folder('sets')), { operations: [], problems: [] });
+  }
+
   for (const [name, step] of Object.entries(steps)) {
     for (const resolution of ['roll-back', 'finish']) {
       it(`${name} gets its subjects and limits back with --resolve ${resolution}`, () =>
         withNatsServer(server, ({ url }) =>
           TestApplication.run(url, limits, async (app) => {
             await tool.backUp(url);
-            await killReplace(url, step, async (relayUrl) => {
+            await killRestore(url, 'replace', step, async (relayUrl) => {
               const { operations } = await findOperations(tool.folder('sets'));
               const { result } = await tool.runWithJson<{ operations: { restore?: RestoreResult }[] }>(
                 0,
                 ...tool.restoreArguments(relayUrl, '--resolve', resolution),
               );
-              const { config } = await withClient(url, (_, jsm) => jsm.streams.info('ORDERS'));
-              assert.deepEqual(config, { ...config, ...limits, subjects: ['orders'] });
-              assert.deepEqual(await findOperations(tool.folder('sets')), { operations: [], problems: [] });
+              await assertResolved(url);
               await app.work(10);
               const streams = result.operations.flatMap(({ restore }) => restore?.streams ?? []);
               const recorded =
@@ -73,6 +79,39 @@ describe('a replace of a stream in use that is killed', () => {
             });
           }),
         ));
+
+      it(`${name} loses neither part of a merge with --resolve ${resolution}`, () =>
+        withNatsServer(server, ({ url }) =>
+          TestApplication.run(url, limits, async (app) => {
+            await tool.backUp(url);
+            await withClient(url, (_, jsm) => jsm.streams.purge('ORDERS', { seq: 9 }));
+            await killRestore(url, 'merge', step, async (relayUrl) => {
+              await tool.run(0, ...tool.restoreArguments(relayUrl, '--resolve', resolution));
+              await assertResolved(url);
+              await app.work(10);
+              await app.assertComplete(resolution === 'finish' ? [] : numbered('order ', 8));
+            });
+          }),
+        ));
     }
   }
+
+  it('finishes a merge with the messages of a stream that the application has created since', () =>
+    withNatsServer(server, ({ url }) =>
+      TestApplication.run(url, limits, async (app) => {
+        await tool.backUp(url);
+        await withClient(url, (_, jsm) => jsm.streams.purge('ORDERS', { seq: 9 }));
+        await killRestore(url, 'merge', steps['directly after the deletion'], async (relayUrl) => {
+          await app.createStreams(limits);
+          await app.ledgers.ORDERS.awaitWrites(10);
+          await tool.run(0, ...tool.restoreArguments(relayUrl, '--resolve', 'finish'));
+          await assertResolved(url);
+          await app.finish();
+          assert.deepEqual(
+            await readPayloads(url, 'ORDERS'),
+            numbered('order ', app.ledgers.ORDERS.acknowledged.length),
+          );
+        });
+      }),
+    ));
 });

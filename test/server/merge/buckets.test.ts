@@ -1,0 +1,62 @@
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { useMergeSite } from '../../support/engine/useMergeSite';
+import { eachServerTiered } from '../../support/servers/eachServer';
+
+eachServerTiered('a merged bucket', (server) => {
+  const site = useMergeSite(() => server().url);
+
+  it('gets its missing keys back for its watchers, while newer values and markers win @quick', async () => {
+    const kv = await site.js().views.kv('CONFIG');
+    const keys = ['lost', 'changed', 'deleted', 'raced'];
+    for (const key of keys) await kv.put(key, 'old');
+    const backup = await site.backUp('KV_CONFIG');
+    await site.jsm().streams.purge('KV_CONFIG');
+    await kv.put('changed', 'new');
+    await kv.delete('deleted');
+    const watcher = (await kv.watch({ key: 'lost' }))[Symbol.asyncIterator]();
+    const planned = await site.plan(backup, { cleanUp: [] });
+    assert.deepEqual([planned.merge?.report.returned, planned.merge?.report.behindMarkers], [2, 1]);
+    await kv.put('raced', 'new');
+    const { outcome, merged, replaced, error } = await planned.run();
+    assert.deepEqual([outcome, merged?.returned, replaced], ['restored', 1, undefined], error?.message);
+    const values = await Promise.all(keys.map(async (key) => (await kv.get(key))?.string()));
+    assert.deepEqual(values, ['old', 'new', '', 'new']);
+    assert.equal((await watcher.next()).done, false);
+    await site.assertNothingToMerge(backup);
+  });
+
+  it('gets only the keys that a filter selects', async () => {
+    const kv = await site.js().views.kv('CONFIG');
+    for (const key of ['a.1', 'b.1', 'a.2']) await kv.put(key, 'old');
+    const backup = await site.backUp('KV_CONFIG');
+    await site.jsm().streams.purge('KV_CONFIG');
+    const { returned, omitted } = await site.merge(backup, {
+      filter: { subjects: ['$KV.CONFIG.a.>'], until: { seq: 2n } },
+    });
+    assert.deepEqual([returned, omitted.filtered, (await kv.get('a.1'))?.string()], [1, 2, 'old']);
+  });
+
+  it('gets back both a missing object and one that has lost a chunk', async () => {
+    const store = await site.js().views.os('FILES');
+    const content = randomBytes(200_000);
+    for (const name of ['missing', 'broken', 'intact']) await store.putBlob({ name }, content);
+    const backup = await site.backUp('OBJ_FILES');
+    // Each object has two chunks, followed by its metadata.
+    await site.jsm().streams.purge('OBJ_FILES', { seq: 5 });
+    assert.equal((await site.merge(backup)).returned, 2);
+    for (const name of ['missing', 'broken']) assert.ok(content.equals((await store.getBlob(name))!));
+  });
+
+  it('is a failure that names a key which cannot return', async () => {
+    const kv = await site.js().views.kv('CONFIG');
+    await kv.put('large', 'x'.repeat(2000));
+    await kv.put('small', 'x');
+    const backup = await site.backUp('KV_CONFIG');
+    await site.jsm().streams.purge('KV_CONFIG');
+    await site.jsm().streams.update('KV_CONFIG', { max_msg_size: 1000 });
+    const { outcome, merged, error } = await (await site.plan(backup)).run();
+    assert.deepEqual([outcome, merged?.returned], ['failed', 1]);
+    assert.match(error?.message ?? '', /still lacks 1 key of its backup: "large"/);
+  });
+});
