@@ -13,9 +13,11 @@ import {
   dataFolder,
   isConfigurationFileName,
   isIncrementFileName,
+  isPartialFolderName,
   isSetFolderName,
   isSystemFolderName,
   manifestName,
+  streamNameOfStandaloneArchive,
   withoutDecryptedCopies,
 } from './layout';
 import { joinPath } from '../../storage/address';
@@ -80,13 +82,26 @@ export async function listFolder(path: string, signal?: AbortSignal): Promise<Fo
 export function classifyEntries(path: string, entries: FolderEntries): FolderListing {
   const { files, folders, linkedFolders } = entries;
   for (const names of [files, folders, linkedFolders]) names.sort();
-  return {
+  const listing = {
     ...entries,
     path,
     hasManifest: files.includes(manifestName),
     hasBackupJson: files.includes(backupJsonName),
     archives: withoutDecryptedCopies(archiveFileNames.filter((name) => files.includes(name))),
   };
+  return listing.hasManifest && hasForeignLayout(listing) ? { ...listing, hasManifest: false } : listing;
+}
+
+/**
+ * Returns whether a folder has archives or subfolders, but neither the name nor any subfolder of a set. Its
+ * `manifest.json` then belongs to another program, and must not count as a damaged manifest.
+ */
+function hasForeignLayout(listing: FolderListing): boolean {
+  const name = basename(listing.path);
+  const folders = [...listing.folders, ...listing.linkedFolders].filter((folder) => !isSystemFolderName(folder));
+  const hasSetFolder = folders.some((folder) => [dataFolder, configFolder].includes(folder.toLowerCase()));
+  if (hasSetFolder || isSetFolderName(name) || isPartialFolderName(name)) return false;
+  return folders.length > 0 || isStreamFolder(listing) || listing.files.some(streamNameOfStandaloneArchive);
 }
 
 /**

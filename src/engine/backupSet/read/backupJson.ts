@@ -19,7 +19,7 @@ import { storageOf } from '../../storage/storageOf';
 import { encodeStoredSequences } from './storedSequences';
 
 /** Maximum size of a `backup.json`. The state can list millions of deleted sequences. */
-const maxBackupJsonBytes = 64 * 1024 * 1024;
+export const maxBackupJsonBytes = 64 * 1024 * 1024;
 
 const stateFieldTypes = {
   messages: 'count',

@@ -18,6 +18,7 @@ import {
 import { describeMisnamedFile, isStreamFolder, listFolder, type FolderListing } from '../layout/listFolder';
 import { readCompressionFormat, readLeadingBytes } from '../../disk/compressionFormat';
 import { toPackedFileError, type UnpackedCopy } from '../../disk/packed/unpackedCopy';
+import { holdsStream } from './holdsStream';
 import { findUnpackedBackup } from './packedBackup';
 import { readAccountFolder } from './readAccountFolder';
 import { readListedStreams, readSet, type InspectOptions } from './readSet';
@@ -67,8 +68,8 @@ async function inspectFolder(listing: FolderListing, options?: InspectOptions): 
   const { path } = listing;
   const set = listing.hasManifest ? await readSet(path, options) : undefined;
   if (set !== undefined) return set;
-  if (countFlatFolderArchives(listing) > 0) return await readFlatFolder(listing);
-  if (isStreamFolder(listing)) return await inspectStreamFolder(path, options?.manifests);
+  if (countFlatFolderArchives(listing) > 0) return await inspectFlatFolder(listing);
+  if (await holdsStream(listing)) return await inspectStreamFolder(path, options?.manifests);
   const parentListing = basename(path) === dataFolder ? await listFolder(parentOf(path)) : undefined;
   const enclosingSet = parentListing?.hasManifest === true ? await readSet(parentListing.path, options) : undefined;
   if (enclosingSet !== undefined) return enclosingSet;
@@ -79,9 +80,20 @@ async function inspectFolder(listing: FolderListing, options?: InspectOptions): 
   if (streams.some(isStream)) {
     return { kind: 'accountFolder', path, streams };
   }
+  // Without any stream below it, report what is wrong with the folder's own `backup.json`.
+  if (isStreamFolder(listing)) return await inspectStreamFolder(path, options?.manifests);
   const mayBeStore = traitsOf(path).isOnDisk && !listing.folders.some(isSetFolderName);
   if (mayBeStore && (await hasStoredStream(path))) throw new StoreDirectoryError(path);
   throw new BackupError('notABackup', `${path} does not contain a stream backup: ${describeContents(listing)}`);
+}
+
+/** Reads a flat folder. A file that is named like an archive must not hide the stream folders of an account backup. */
+async function inspectFlatFolder(listing: FolderListing): Promise<BackupSource> {
+  const flat = await readFlatFolder(listing);
+  if (flat.streams.some(({ config }) => config !== undefined)) return flat;
+  const inFolders = (await readAccountFolder(listing.path)).filter(({ config }) => config !== undefined);
+  const others = flat.streams.filter(({ name }) => !inFolders.some((stream) => stream.name === name));
+  return { ...flat, streams: [...inFolders, ...others] };
 }
 
 /** Inspects the backup in an unpacked copy. Problems name the packed file instead of the temporary folder. */

@@ -1,5 +1,5 @@
 import { stat } from 'node:fs/promises';
-import { basename, posix, relative, sep } from 'node:path';
+import { basename, join, posix, relative, sep } from 'node:path';
 import { detectCompressionFormat, readLeadingBytes } from '../../disk/compressionFormat';
 import { readTarEntries, tarBlockBytes } from '../../disk/packed/readTarEntries';
 import { createUnpackedCopy, type UnpackedCopy } from '../../disk/packed/unpackedCopy';
@@ -10,22 +10,27 @@ import { isInsideFolder } from '../../util/isInsideFolder';
 import {
   archiveFileNames,
   backupJsonName,
+  configFolder,
+  dataFolder,
   isConfigurationFileName,
   isPartialFolderName,
+  isSetFolderName,
   isSystemFolderName,
   manifestName,
   streamNameOfStandaloneArchive,
 } from '../layout/layout';
 import {
-  isStreamFolder,
   isSystemFolder,
+  listConfigurationFileNames,
   listFolder,
   listSubfolders,
   resemblesSet,
   type FolderListing,
 } from '../layout/listFolder';
 import { assertDownloadSpace, downloadArchive, withAddress } from '../location/bucket/downloadArchive';
-import { countFlatFolderArchives } from './flatFolder';
+import { readManifest } from '../manifest/manifestFile';
+import { countFlatFolderArchives, listStandaloneArchives } from './flatFolder';
+import { holdsStream } from './holdsStream';
 import { StoreDirectoryError } from './storeDirectory';
 
 /** Paths of the files in a server's snapshot of a stream, which is a tar file too. */
@@ -52,28 +57,38 @@ export async function isPackedBackup(path: string, signal?: AbortSignal): Promis
     return false;
   let hasFolder = false;
   let hasRootMetadata = false;
+  let hasErrorFile = false;
+  let hasStore = false;
   try {
     for await (const entry of readTarEntries(path, signal)) {
       const name = posix.basename(entry.path);
       hasFolder ||= entry.type === 'folder';
       if (entry.type !== 'file' || name.startsWith('.')) continue;
       if (hasRootMetadata && !hasFolder && entry.path !== 'meta.sum') return false;
-      if (backupFileNames.has(name) || isConfigurationFileName(name) || streamNameOfStandaloneArchive(name))
-        return true;
+      if (isBackupFileName(name)) return true;
       const isAtRoot = snapshotPathPattern.test(entry.path);
-      // Servers write no folder entries, so these are the files of a stream's folder.
-      if (isAtRoot ? hasFolder : storePathPattern.test(entry.path)) throw new StoreDirectoryError(path);
-      if (isAtRoot && /^meta\./.test(entry.path)) hasRootMetadata = true;
+      // A backup script can write a file of this name too.
+      if (isAtRoot && name.startsWith('error')) hasErrorFile = true;
+      // Servers write no folder entries, so these are the files of a stream's folder. A backup may still follow.
+      else if (isAtRoot ? hasFolder : storePathPattern.test(entry.path)) hasStore = true;
+      else if (isAtRoot && /^meta\./.test(entry.path)) hasRootMetadata = true;
       else if (isAtRoot) return false;
     }
   } catch (error) {
     // Either reader reports the damage. Servers write no folder entries.
-    if (['archiveDamaged', 'archiveTruncated'].includes(toBackupError(error).code)) return hasFolder;
-    throw error;
+    if (!['archiveDamaged', 'archiveTruncated'].includes(toBackupError(error).code)) throw error;
+    if (!hasStore) return hasFolder;
   }
-  if (hasRootMetadata) return false;
+  if (hasStore) throw new StoreDirectoryError(path);
+  if (hasRootMetadata || (hasErrorFile && !hasFolder)) return false;
   const text = `${path} is a tar file that does not contain a backup. Choose a backup set or a stream's folder.`;
   throw new BackupError('notABackup', text);
+}
+
+function isBackupFileName(name: string): boolean {
+  return (
+    backupFileNames.has(name) || isConfigurationFileName(name) || streamNameOfStandaloneArchive(name) !== undefined
+  );
 }
 
 function isNamedAsPackedBackup(name: string): boolean {
@@ -131,7 +146,7 @@ export async function findUnpackedBackup(copy: UnpackedCopy): Promise<string> {
 /** Throws if the backup has a symbolic link or special file, which can stand for a whole stream. */
 function assertFullyUnpacked({ file, folder, skipped }: UnpackedCopy, backup: string): void {
   const entry = skipped.find(
-    ({ path }) => isInsideFolder(backup, path) && !relative(backup, path).split(sep).some(isSystemFolderName),
+    ({ path }) => isInsideFolder(backup, path) && mayBePartOfBackup(relative(backup, path).split(sep)),
   );
   if (entry === undefined) return;
   const text =
@@ -140,10 +155,31 @@ function assertFullyUnpacked({ file, folder, skipped }: UnpackedCopy, backup: st
   throw new BackupError('notABackup', text);
 }
 
+/** @param names The path of an entry, starting from the backup's folder. */
+function mayBePartOfBackup(names: readonly string[]): boolean {
+  const [first = ''] = names;
+  if (names.some(isSystemFolderName)) return false;
+  if (first === dataFolder || first === configFolder || isBackupFileName(names.at(-1) ?? '')) return true;
+  // The name of a stream has no dot.
+  return names.length === 1 && !first.includes('.');
+}
+
+/** Returns whether a folder is a set, even a damaged one. Its `data` folder would pass for a complete account backup. */
+async function isSet(listing: FolderListing): Promise<boolean> {
+  const { path, folders, hasManifest } = listing;
+  if (isSetFolderName(basename(path)) || isPartialFolderName(basename(path))) return true;
+  if (resemblesSet(listing) && (await listConfigurationFileNames(join(path, configFolder))).length > 0) return true;
+  if (!hasManifest) return false;
+  return await readManifest(path).then(
+    () => true,
+    (error: unknown) =>
+      toBackupError(error).code !== 'notABackup' && (folders.includes(dataFolder) || folders.includes(configFolder)),
+  );
+}
+
 async function findBackupFolders(listing: FolderListing): Promise<string[]> {
-  // The `data` folder of a set without a manifest would pass for a complete account backup.
-  if (resemblesSet(listing) || isPartialFolderName(basename(listing.path))) return [listing.path];
-  if (listing.hasManifest || isStreamFolder(listing) || countFlatFolderArchives(listing) > 0) return [listing.path];
+  if ((await isSet(listing)) || (await holdsStream(listing)) || listStandaloneArchives(listing).length > 0)
+    return [listing.path];
   const children: FolderListing[] = [];
   for (const child of await listSubfolders(listing.path, listing.folders)) {
     if ('problem' in child) throw child.problem;
@@ -152,6 +188,11 @@ async function findBackupFolders(listing: FolderListing): Promise<string[]> {
   const found: string[] = [];
   for (const child of children) found.push(...(await findBackupFolders(child)));
   // Stream folders without any other backup next to them are an account backup.
-  const streamFolders = children.filter((child) => isStreamFolder(child) && countFlatFolderArchives(child) === 0);
-  return streamFolders.length > 0 && streamFolders.length === found.length ? [listing.path] : found;
+  const streamFolders: FolderListing[] = [];
+  for (const child of children) if (await holdsStream(child)) streamFolders.push(child);
+  // Among several, a file such as `stream_info.json` does not make a stream's folder a flat one.
+  const isFlat = (child: FolderListing) =>
+    (found.length === 1 ? countFlatFolderArchives(child) : listStandaloneArchives(child).length) > 0;
+  const isAccount = streamFolders.length > 0 && streamFolders.length === found.length && !streamFolders.some(isFlat);
+  return isAccount ? [listing.path] : found;
 }

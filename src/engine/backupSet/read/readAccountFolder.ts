@@ -3,7 +3,8 @@ import { BackupError } from '../../errors';
 import { inParallel } from '../../util/async/inParallel';
 import { mapYielding } from '../../util/async/eventLoopYielder';
 import { streamNameOfStandaloneArchive } from '../layout/layout';
-import { isEmptyFolder, isStreamFolder, isSystemFolder, listSubfolders, listFolder } from '../layout/listFolder';
+import { isEmptyFolder, isSystemFolder, listSubfolders, listFolder } from '../layout/listFolder';
+import { holdsStream } from './holdsStream';
 import { readStreamFolder } from './readStreamFolder';
 import type { SourceStream } from './source';
 import { joinPath } from '../../storage/address';
@@ -25,10 +26,13 @@ export async function readAccountFolder(
   const { folders, linkedFolders } = await listFolder(path);
   const all = [...folders, ...linkedFolders].sort();
   const names = (await mapYielding(all, (name) => (shouldInclude(joinPath(path, name)) ? [name] : []))).flat();
-  const streamListings = (await listSubfolders(path, names)).filter(
-    (listing) =>
-      !isSystemFolder(listing) && ('problem' in listing || isStreamFolder(listing) || isEmptyFolder(listing)),
+  const listings = await listSubfolders(path, names);
+  const isStream = await inParallel(
+    listings,
+    maxConcurrentFolders,
+    async (listing) => 'problem' in listing || isEmptyFolder(listing) || (await holdsStream(listing)),
   );
+  const streamListings = listings.filter((listing, index) => isStream[index] && !isSystemFolder(listing));
   const read = (listing: { path: string }) => readStreamFolder(listing.path, basename(listing.path), backupRoot);
   return markDuplicateStreams(await inParallel(streamListings, maxConcurrentFolders, read));
 }
