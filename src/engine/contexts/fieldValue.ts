@@ -55,7 +55,8 @@ export function classifyFieldValue(field: string, value: string, environment: Ex
 /** Parses the user in the `nsc` field, with or without the `nsc://` prefix. */
 export function parseNscUser(value: string): SecretSource {
   const user = value.replace(/^nsc:\/\//i, '');
-  if (/^[^/]+\/[^/]+\/[^/]+$/.test(user) && !containsKey(user)) return { kind: 'nsc', user };
+  // A query can name the folders of nsc, as in `?store=/srv/nsc`.
+  if (/^[^/]+\/[^/]+\/[^/]+$/.test(user.replace(/\?\w+=.*/, '')) && !containsKey(user)) return { kind: 'nsc', user };
   return { kind: 'unusable', why: 'it does not have the format operator/account/user' };
 }
 

@@ -19,6 +19,8 @@ interface ResolveOptions {
   allowPrograms?: boolean;
   /** Whether a secret or a certificate may come from a pipe, which can be read only once. */
   allowPipes?: boolean;
+  /** Whether a path may be relative to the working directory, as in the NATS CLI. */
+  allowRelativePaths?: boolean;
   /** Environment variables. Default: `process.env`. */
   env?: NodeJS.ProcessEnv;
   /** Folder that `~` expands to. Default: the user's home folder. */
@@ -35,28 +37,42 @@ interface ResolveOptions {
  */
 export async function resolveContext(
   context: string,
-  file: ContextFile,
+  saved: ContextFile,
   options: ResolveOptions = {},
 ): Promise<ConnectionSettings> {
   throwIfAborted(options.signal, `Reading context "${context}"`);
   const secretOptions: SecretOptions = { ...options, env: options.env ?? process.env };
+  const file = omitUnusedFields(saved);
   rejectUnsupported(context, file);
-  const problem = findMisplacedKeyProblem(file) ?? findTlsProblem(file) ?? findSubjectFieldProblem(file);
+  const problem = findMisplacedKeyProblem(saved) ?? findTlsProblem(file) ?? findSubjectFieldProblem(file);
   if (problem !== undefined) throw invalidContextError(context, problem);
   const nsc = await lookUpNsc(context, file, secretOptions);
   const addresses = parseServerAddresses(file.url || (nsc?.service ?? []).join(','), context);
   const socksProxy = file.socks_proxy ? parseSocksProxy(file.socks_proxy, context) : undefined;
   const fileCredentials = await readCredentials(context, { ...file, ...nscCredsOverride(file, nsc) }, secretOptions);
   const tls = await readTls(context, file, addresses, secretOptions);
-  const credentials = withUrlCredentials(context, fileCredentials, addresses);
+  const usable = selectAddressesWithSameCredentials(addresses);
+  const credentials = withUrlCredentials(fileCredentials, usable);
   return {
     context,
-    ...listServers(addresses),
+    ...listServers(usable),
     ...(socksProxy === undefined ? {} : { socksProxy }),
     credentials,
     ...(tls === undefined ? {} : { tls }),
     ...(file.inbox_prefix ? { inboxPrefix: file.inbox_prefix } : {}),
     apiPrefix: apiPrefixOf(file),
+  };
+}
+
+/**
+ * Clears the fields that the NATS CLI saves but ignores: a certificate without its key or the reverse.
+ * No operation uses the event prefix.
+ */
+function omitUnusedFields(file: ContextFile): ContextFile {
+  return {
+    ...file,
+    ...(!(file.cert && file.key) && { cert: '', key: '' }),
+    jetstream_event_prefix: '',
   };
 }
 
@@ -135,15 +151,18 @@ function parseCredentials(context: string, field: CredentialField, text: string)
 }
 
 /**
- * Applies credentials embedded in the URL. As in the official clients, they replace all other credentials except a JWT.
- * Those clients apply them per address, but here all addresses share one set. Differing credentials are therefore
- * rejected, so that no server receives another server's secret.
+ * Returns the addresses that have the first credentials in the URL. The official clients apply credentials per address,
+ * but here all addresses share one set, and no server may receive another server's secret.
  */
-function withUrlCredentials(context: string, fileCredentials: Credentials, addresses: ServerAddress[]): Credentials {
-  const urlCredentials = addresses.map(({ user, password, token }) => JSON.stringify([user, password, token]));
-  if (new Set(urlCredentials).size > 1) {
-    throw invalidContextError(context, '"url" must have the same credentials in all of its addresses or in none');
-  }
+function selectAddressesWithSameCredentials(addresses: ServerAddress[]): ServerAddress[] {
+  const first = addresses.find(({ user, token }) => (user ?? token) !== undefined);
+  return addresses.filter(
+    ({ user, password, token }) => user === first?.user && password === first?.password && token === first?.token,
+  );
+}
+
+/** Applies credentials embedded in the URL. As in the official clients, they replace all others except a JWT. */
+function withUrlCredentials(fileCredentials: Credentials, addresses: ServerAddress[]): Credentials {
   const { user, password, token } = addresses[0] ?? {};
   const jwt =
     fileCredentials.jwt === undefined

@@ -14,6 +14,7 @@ import { runNsc, runOp, type ProgramOptions } from './secretProgram';
 /** Options for resolving secrets, including whether programs may be run. */
 export interface SecretOptions extends ProgramOptions, ExpansionEnvironment, Pick<PipeOptions, 'allowPipes'> {
   env: NodeJS.ProcessEnv;
+  allowRelativePaths?: boolean;
 }
 
 /** Maximum size in bytes of a credentials, key or certificate file. */
@@ -72,7 +73,8 @@ export async function readTextFile(value: string, fieldRef: ContextFieldRef, opt
   if (path === '') throw unusableFieldError(fieldRef, 'its path is empty');
   if (/^~($|[/\\])/.test(path))
     throw unusableFieldError(fieldRef, 'its path starts with ~, but this user has no home folder and HOME is not set');
-  if (!isAbsolute(path)) throw unusableFieldError(fieldRef, 'it is not an absolute file path');
+  if (!isAbsolute(path) && options.allowRelativePaths !== true)
+    throw unusableFieldError(fieldRef, 'it is not an absolute file path');
   const fileError = (reason: string) => unusableFieldError(fieldRef, `the referenced file ${reason}`);
   try {
     // Key and certificate files can have comments in any encoding. A password or token is the entire file.
@@ -84,7 +86,10 @@ export async function readTextFile(value: string, fieldRef: ContextFieldRef, opt
     // Use only the error code, because the system's message quotes the path.
     const code = error instanceof Error && 'code' in error ? String(error.code) : 'unknown cause';
     if (code !== 'ENOENT') throw fileError(`cannot be read (${code})`);
-    throw fileError(`does not exist${hasUnsetVariable(value, options) ? '; a variable in its path is not set' : ''}`);
+    const place = isAbsolute(path) ? '' : ' in the working directory, to which its path is relative';
+    throw fileError(
+      `does not exist${place}${hasUnsetVariable(value, options) ? '; a variable in its path is not set' : ''}`,
+    );
   }
 }
 

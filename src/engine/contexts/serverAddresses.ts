@@ -86,7 +86,15 @@ function splitAddresses(url: string): string[] {
 function parseAddressList(parts: string[]): (ServerAddress | string)[] {
   const firstScheme = parts[0]?.split('://')[0]?.toLowerCase() ?? '';
   const defaultScheme = isWebSocketScheme(firstScheme) && parts[0]?.includes('://') ? firstScheme : 'nats';
-  return parts.map((part) => parseAddress(part, serverPorts, defaultScheme));
+  return parts.map((part) => parseAddress(normalizeAddress(part), serverPorts, defaultScheme));
+}
+
+/**
+ * Rewrites two forms that the NATS CLI accepts: `tcp://`, and a port without a host. The NATS CLI connects without TLS for
+ * any unknown scheme, but the others are rejected here, because they can be a mistyped `tls://`.
+ */
+function normalizeAddress(text: string): string {
+  return text.replace(/^tcp:\/\//i, 'nats://').replace(/(?<=^|^\w+:\/\/|@)(?=:\d+$)/, '127.0.0.1');
 }
 
 /**

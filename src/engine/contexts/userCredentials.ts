@@ -10,7 +10,7 @@ const seedPattern = /^S[AOUNCX][A-Z2-7]{56}$/;
 
 /** Parses a credentials file. Returns undefined if the text is not one. */
 export function parseUserCredentials(text: string): UserCredentials | undefined {
-  const [jwt, seed] = extractBlocks(text);
+  const [jwt, seed = parseSeed(text)] = extractBlocks(text);
   if (jwt === undefined || seed === undefined || !looksLikeJwt(jwt) || !seedPattern.test(seed)) return undefined;
   return { jwt, seed };
 }

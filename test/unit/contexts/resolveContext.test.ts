@@ -141,16 +141,8 @@ describe('resolveContext', () => {
     ['domain and prefix', 'invalidContext', /together/, () => ({ jetstream_domain: 'a', jetstream_api_prefix: 'b' })],
     ['a domain with two tokens', 'invalidContext', /"jetstream_domain"/, () => ({ jetstream_domain: 'a.b' })],
     ['a prefix with a wildcard', 'invalidContext', /"jetstream_api_prefix"/, () => ({ jetstream_api_prefix: 'a.>' })],
-    [
-      'an event prefix that is not a subject',
-      'invalidContext',
-      /"jetstream_event_prefix"/,
-      () => ({ jetstream_event_prefix: 'a\r\nPUB b' }),
-    ],
     ['an inbox with a trailing dot', 'invalidContext', /"inbox_prefix"/, () => ({ inbox_prefix: 'a.' })],
     ['an inbox with a wildcard', 'invalidContext', /"inbox_prefix"/, () => ({ inbox_prefix: 'a.*' })],
-    ['a certificate without a key', 'invalidContext', /"cert" requires "key"/, () => ({ cert: '/c' })],
-    ['a key without a certificate', 'invalidContext', /"key" requires "cert"/, () => ({ key: '/c' })],
     ['a certificate at op://', 'invalidContext', /"ca" must be the path/, () => ({ ca: 'op://v/i/f' })],
     [
       'a CA that is not a PEM file',
@@ -173,18 +165,6 @@ describe('resolveContext', () => {
     ['an invalid NKEY', 'invalidContext', /NKEY seed/, () => ({ nkey: writeTempFile('a', 'geheim') })],
     ['an invalid JWT', 'invalidContext', /not a JWT/, () => ({ user_jwt: 'geheim' })],
     ['an invalid seed', 'invalidContext', /not an NKEY seed/, () => ({ user_jwt: jwt, user_seed: 'geheim' })],
-    [
-      'URLs with different credentials',
-      'invalidContext',
-      /must have the same credentials/,
-      () => ({ url: 'nats://u:geheim@a,nats://u:q@b' }),
-    ],
-    [
-      'URLs of which only one has a user',
-      'invalidContext',
-      /in all of its addresses or in none/,
-      () => ({ url: 'nats://u:geheim@a,nats://b' }),
-    ],
   ];
   for (const [title, code, message, file] of rejectedCases) {
     it(`rejects ${title} without exposing a secret`, async () => {
@@ -197,6 +177,11 @@ describe('resolveContext', () => {
       });
     });
   }
+
+  it('never uses the credentials of one address for another', async () => {
+    const { servers, credentials } = await resolve({ url: 'nats://a,nats://u:p@b,nats://u:q@c,nats://u:p@d' });
+    assert.deepEqual([servers, credentials], [['b:4222', 'd:4222'], { user: 'u', password: 'p' }]);
+  });
 
   it('does not run nsc if the context already has a URL and credentials', async () => {
     const file = { nsc: 'nsc://o/a/u', url: 'nats://a', user: 'anna', password: 'x' };
@@ -227,6 +212,8 @@ describe('checkContextFile', () => {
     [{ password: 'geheim' }, /"password" requires "user"/],
     [{ url: 'ftp://a' }, /scheme other than nats/],
     [{ jetstream_domain: 'a', jetstream_api_prefix: 'b' }, /together/],
+    [{ jetstream_event_prefix: 'a\r\nPUB b' }, /"jetstream_event_prefix"/],
+    [{ key: '/c' }, /"key" requires "cert"/],
     [{ cert: '/c' }, /"cert" requires "key"/],
   ];
   for (const [file, message] of invalidFiles) {
