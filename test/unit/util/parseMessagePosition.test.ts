@@ -21,6 +21,21 @@ describe('parsing a message position', () => {
     assert.deepEqual(parseMessagePosition('2026-12-23 10:05:07.123456789'), { time });
   });
 
+  const copiedTimes = {
+    '2026/12/23 10:05:07': utc(2026, 11, 23, 10, 5, 7),
+    '[41] 2026/12/23 10:05:07.123456 [INF] Server is ready': utc(2026, 11, 23, 10, 5, 7).replace('Z', '.123456Z'),
+    '2026-12-23 10:05:07.5 +0000 UTC': '2026-12-23T10:05:07.5+00:00',
+    '2026-12-23 10:05:07 +0100 CET': '2026-12-23T10:05:07+01:00',
+    '2026-12-23T10:05:07-0330': '2026-12-23T10:05:07-03:30',
+    '2026-12-23 9:05 UTC': '2026-12-23T09:05:00Z',
+    '2026-12-23T10-05-07Z': '2026-12-23T10:05:07Z',
+    '0:30 +02': '2026-12-24T00:30:00+02:00',
+    '2h ago': '2026-12-23T21:00:00Z',
+    '1 day 30 minutes ago': '2026-12-22T22:30:00Z',
+  };
+  for (const [text, time] of Object.entries(copiedTimes))
+    it(`reads "${text}"`, () => assert.deepEqual(parseMessagePosition(text, new Date('2026-12-23T23:00Z')), { time }));
+
   it('rejects invalid or ambiguous input', () => {
     for (const text of [
       '',
@@ -28,6 +43,13 @@ describe('parsing a message position', () => {
       '1,200',
       '-5',
       '25:00',
+      '2h',
+      '6M ago',
+      '2 months ago',
+      '9999999999d ago',
+      'UTC',
+      '2026-12-23 10:00 CST',
+      '12/23/2026',
       '10:05.5',
       '2026-02-30',
       '2026-12-23 10:00+99:99',

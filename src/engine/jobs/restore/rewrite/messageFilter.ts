@@ -1,6 +1,7 @@
 import { BackupError } from '../../../errors';
 import type { MessageFilter } from '../../../model';
 import { parseMessagePosition } from '../../../util/parseMessagePosition';
+import { toUtcTime } from '../../../util/parseUserTime';
 import { isSubjectFilter } from '../../../util/subjectFilter';
 import { optionName } from '../../../util/userTerms';
 
@@ -23,7 +24,7 @@ export function parseMessageFilter(
   if (until === undefined && subjects === undefined) return undefined;
   const position = until === undefined ? undefined : parseMessagePosition(until.trim());
   if (until !== undefined && position === undefined) {
-    const expected = 'a sequence, or a time such as 2026-03-01T10:00:00Z or "2026-03-01 10:00" (local time)';
+    const expected = 'a sequence, or a time such as 2026-03-01T10:00:00Z, "2026-03-01 10:00" (local time) or "2h ago"';
     throw invalidOptionError(names.until, `must be ${expected}, not ${JSON.stringify(until)}`);
   }
   if (subjects !== undefined && (subjects.length === 0 || subjects.length > maxFilterSubjects))
@@ -44,7 +45,7 @@ function invalidOptionError(option: string, problem: string): BackupError {
 /** Returns the conditions of a filter as a phrase, such as "up to sequence 10 on orders.eu.>". */
 export function describeMessageFilter({ until, subjects }: MessageFilter): string {
   return [
-    ...(until === undefined ? [] : ['seq' in until ? `up to sequence ${until.seq}` : `up to ${until.time}`]),
+    ...(until === undefined ? [] : ['seq' in until ? `up to sequence ${until.seq}` : `up to ${toUtcTime(until.time)}`]),
     ...(subjects === undefined ? [] : [`on ${subjects.join(', ')}`]),
   ].join(' ');
 }

@@ -124,9 +124,14 @@ function readSubjectList(text: string, field: FieldName, errors: FieldErrors): s
   return subjects;
 }
 
-function readFilter({ typed }: ReviewRow, errors: FieldErrors): MessageFilter | undefined {
+/** The time at which each row's end point was typed. If `2h ago` kept moving, every plan would be outdated at once. */
+const untilEntries = new WeakMap<ReviewRow, { text: string; typedAt: Date }>();
+
+function readFilter(row: ReviewRow, errors: FieldErrors): MessageFilter | undefined {
+  const { typed } = row;
   const text = typed.until?.trim() ?? '';
-  const until = parseMessagePosition(text);
+  if (untilEntries.get(row)?.text !== text) untilEntries.set(row, { text, typedAt: new Date() });
+  const until = parseMessagePosition(text, untilEntries.get(row)?.typedAt);
   if (text !== '' && until === undefined)
     errors.until = t('Enter a sequence number, or a time such as 2026-11-23 10:00:00.');
   const subjects = readSubjectList(typed.filter ?? '', 'filter', errors);
