@@ -5,9 +5,10 @@ import { build } from 'esbuild';
 import { formatText } from '../tools/formatText.mjs';
 
 /**
- * @typedef {{ type: string, short?: string, value?: string, help: string }} Flag
+ * @typedef {{ type: string, short?: string, value?: string, multiple?: true, help: string }} Flag
+ * @typedef {{ flag: string, description: string, acceptsSource: boolean, ownFlags?: string[], flags: string[] }} Mode
  * @typedef {{ arguments: string[], description: string, connects?: true, isLocal?: true, flags: string[],
- *   flagHelp?: Record<string, string> }} CommandSpec
+ *   flagHelp?: Record<string, string>, modes?: Mode[] }} CommandSpec
  * @typedef {{ commandTable: Record<string, CommandSpec> }
  *   & Record<'flags' | 'commonFlags' | 'connectionFlags' | 'storageFlags', Record<string, Flag>>} CommandLine
  * @typedef {{ default: unknown, scope?: string, minimum?: number, maximum?: number, description?: string,
@@ -83,9 +84,9 @@ function renderFlags({ commandTable, flags, commonFlags, connectionFlags, storag
     renderTable(
       ['Flag', 'Meaning'],
       names.map((name) => {
-        const { short, value, help = '' } = flags[name] ?? {};
+        const { short, value, multiple, help = '' } = flags[name] ?? {};
         const syntax = `${short === undefined ? '' : `-${short}, `}--${name}${value === undefined ? '' : ` <${value}>`}`;
-        return [`\`${syntax}\``, toMarkdown(flagHelp[name] ?? help)];
+        return [`\`${syntax}\``, toMarkdown(flagHelp[name] ?? help) + (multiple ? '; may be repeated' : '')];
       }),
     );
   const commands = Object.entries(commandTable).flatMap(([name, spec]) => {
@@ -101,6 +102,7 @@ function renderFlags({ commandTable, flags, commonFlags, connectionFlags, storag
       toMarkdown(spec.description),
       renderFlagTable([...ownFlags], spec.flagHelp),
       `It also accepts the ${new Intl.ListFormat('en-GB').format(groups)} flags.`,
+      ...(spec.modes ?? []).flatMap((mode) => renderMode(name, mode)),
     ];
   });
   const groups = { Common: commonFlags, Connection: connectionFlags, 'Object storage': storageFlags };
@@ -109,6 +111,16 @@ function renderFlags({ commandTable, flags, commonFlags, connectionFlags, storag
     renderFlagTable(Object.keys(group)),
   ]);
   return [...commands, ...shared].join('\n\n');
+}
+
+/**
+ * @param {string} command
+ * @param {Mode} mode
+ */
+function renderMode(command, { flag, description, acceptsSource, ownFlags = [], flags }) {
+  const accepted = [...(acceptsSource ? ['a source'] : []), ...[...ownFlags, ...flags].map((name) => `--${name}`)];
+  const text = `${description} Besides the shared flags, it accepts only ${new Intl.ListFormat('en-GB').format(accepted)}.`;
+  return [`### ${command} --${flag}`, toMarkdown(text)];
 }
 
 /** @returns {Promise<CommandLine>} */

@@ -1,6 +1,7 @@
-import { asOfTimeOf, parseAddress, parseMessagePosition, withAsOf } from '../engine/helpers';
+import { asOfTimeOf, parseAddress, parseUserTime, withAsOf } from '../engine/helpers';
 import type { Invocation } from './readArguments';
 import { usageError } from './usageError';
+
 /**
  * Directs the source and `--directory` to the object versions that `--as-of` selects. The target of a copy stays current.
  *
@@ -22,14 +23,15 @@ export function applyAsOf(invocation: Invocation): Invocation {
 }
 
 /**
- * Parses the value of a flag that specifies a time. Also accepts the form in addresses and set names, `2026-03-01T10-00-00Z`.
+ * Parses the value of a flag that specifies a time.
  *
  * @returns Milliseconds since 1970, or undefined without a value.
  * @throws BackupError `invalidOption`
  */
 export function readTime(flag: string, text: string | undefined): number | undefined {
   if (text === undefined) return undefined;
-  const position = parseMessagePosition(text.trim().replace(/T(\d\d)-(\d\d)-([\d.]+Z)$/, 'T$1:$2:$3'));
-  if (position !== undefined && 'time' in position) return Date.parse(position.time);
-  throw usageError(`--${flag} must be a time such as 2026-03-01T10:00:00Z or "2026-03-01 10:00" (local time).`);
+  const time = parseUserTime(text);
+  if (time !== undefined) return Date.parse(time);
+  const examples = '2026-03-01T10:00:00Z, "2026-03-01 10:00" (local time) or "2h ago"';
+  throw usageError(`--${flag} must be a time such as ${examples}, not "${text}".`);
 }

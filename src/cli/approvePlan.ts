@@ -1,7 +1,7 @@
 import { createInterface } from 'node:readline/promises';
 import { BackupError } from '../engine';
 import { countOf } from '../engine/helpers';
-import { printLines, toTerminalText } from './output';
+import { clearProgress, printPlan, toTerminalText } from './output';
 import type { Invocation } from './readArguments';
 
 /** A plan that changes a server or deletes backups. */
@@ -22,8 +22,8 @@ export async function approvePlan(invocation: Invocation, plan: PlanToApprove, s
   const { yes = false, confirm = [], json = false } = invocation.flags;
   // With `--json`, standard output holds only the result. A prompt must follow the plan even if the result is piped.
   const isInteractive = !yes && process.stdin.isTTY && process.stderr.isTTY;
-  if (isInteractive || !json) printLines(isInteractive ? process.stderr : process.stdout, plan.lines);
-  else if (!invocation.quiet) printLines(process.stderr, plan.lines);
+  if (isInteractive || !json) printPlan(isInteractive ? process.stderr : process.stdout, plan.lines);
+  else if (!invocation.quiet) printPlan(process.stderr, plan.lines);
   const unconfirmed = (plan.destroyed ?? []).filter((name) => !confirm.includes(name));
   if (isInteractive) return await promptForApproval(plan.question, unconfirmed, signal);
   const missing = [...(yes ? [] : ['--yes']), ...unconfirmed.map((name) => `--confirm ${name}`)];
@@ -43,6 +43,7 @@ export async function confirmOnTerminal(question: string, signal: AbortSignal): 
 }
 
 async function promptForApproval(question: string, streams: readonly string[], signal: AbortSignal): Promise<void> {
+  clearProgress();
   const terminal = createInterface({ input: process.stdin, output: process.stderr });
   // Ctrl-C and Ctrl-D close the interface without an answer.
   const closed = new Promise<undefined>((resolve) => terminal.once('close', () => resolve(undefined)));

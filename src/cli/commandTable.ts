@@ -1,4 +1,4 @@
-import type { FlagName } from './flags';
+import { commonFlags, connectionFlags, storageFlags, type FlagName } from './flags';
 
 /** Another operation of a command, which a flag selects. */
 export interface CommandMode {
@@ -111,7 +111,9 @@ export const commandTable = {
       'check',
       ...recipients,
       'metrics-file',
+      'dry-run',
     ],
+    flagHelp: { 'dry-run': 'List the streams to save, and write nothing' },
     examples: [
       'backup --context prod --directory /mnt/backups',
       'backup --context prod --directory /mnt/backups --incremental',
@@ -215,7 +217,7 @@ export const commandTable = {
   },
   prune: {
     arguments: [],
-    summary: 'Delete the backup sets that a retention rule does not need',
+    summary: 'Delete the sets that a retention rule does not need',
     description:
       "Applies the rule to each stream, and deletes the sets that no stream needs. A stream's last good backup is always kept.",
     flags: [
@@ -316,4 +318,11 @@ export type CommandName = keyof typeof commandTable;
 
 export function isCommand(word: string): word is CommandName {
   return Object.hasOwn(commandTable, word);
+}
+
+/** Returns every flag that a command accepts. */
+export function listAcceptedFlags(command: CommandName): FlagName[] {
+  const spec: CommandSpec = commandTable[command];
+  const shared = { ...commonFlags, ...(spec.connects && connectionFlags), ...(!spec.isLocal && storageFlags) };
+  return [...spec.flags, ...(Object.keys(shared) as FlagName[])];
 }

@@ -56,9 +56,7 @@ export function mergeConnectionFields(
     const fields = group.map(([, , field]) => field);
     const isInContext =
       fields.some((field) => merged[field]) || (group === fieldGroups.credentials && Boolean(merged.nsc));
-    // A password or seed alone completes the user of the next source. Other flags replace the whole group.
-    const replacesGroup = Object.keys(fromFlags).some((field) => field !== 'password' && field !== 'user_seed');
-    if (replacesGroup) for (const field of fields) delete merged[field];
+    if (Object.keys(fromFlags).some(replacesGroup)) for (const field of fields) delete merged[field];
     else if (!isInContext) Object.assign(merged, fromVariables);
     Object.assign(merged, fromFlags);
     for (const field of ['password', 'user_seed'] as const)
@@ -67,7 +65,35 @@ export function mergeConnectionFields(
   // As in the NATS CLI, a user name without a password is a token.
   if (merged.user && !merged.password && merged.user !== context?.user)
     Object.assign(merged, { token: merged.user, user: '' });
+  // The NATS CLI uses these values to turn off the proxy of a context.
+  if (/^(none|NONE|-)$/.test(merged.socks_proxy ?? '')) delete merged.socks_proxy;
+  if (!merged.cert !== !merged.key && (merged.cert !== context?.cert || merged.key !== context?.key))
+    throw usageError('A client certificate needs both --tlscert or NATS_CERT, and --tlskey or NATS_KEY.');
   return { ...merged, ...readApiFields(flags) };
+}
+
+/**
+ * Returns the names of the variables with credentials that a context overrides. The NATS CLI prefers the variables, so it
+ * may connect to another account. A variable that a flag overrides is not included.
+ *
+ * @param merged The result of {@link mergeConnectionFields}.
+ */
+export function findIgnoredCredentials(flags: FlagValues, merged: ContextFile, env: NodeJS.ProcessEnv): string[] {
+  const specified = { ...flags, ...readSecretFileFlags(flags) };
+  return [fieldGroups.credentials, fieldGroups.certificate].flatMap((group) => {
+    if (group.some(([flag, , field]) => specified[flag] !== undefined && replacesGroup(field))) return [];
+    return group.flatMap(([flag, variable, field]) => {
+      const value = readFields([[field, env[variable]]])[field];
+      const used = merged[field] || (field === 'user' ? merged.token : undefined);
+      const forms = [value, env[variable], `env://${variable}`, `$${variable}`, `\${${variable}}`];
+      return value === undefined || specified[flag] !== undefined || forms.includes(used) ? [] : variable;
+    });
+  });
+}
+
+/** Returns whether a flag replaces its whole group. A password or seed alone completes the user of the next source. */
+function replacesGroup(field: string): boolean {
+  return field !== 'password' && field !== 'user_seed';
 }
 
 /** Rewords an error about the fields of a context for settings that came from flags and variables. */

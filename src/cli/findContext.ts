@@ -18,7 +18,10 @@ export interface ContextReference {
  *
  * @throws BackupError `invalidOption`, `fileAccess`
  */
-export async function findContext({ context, flags }: Invocation): Promise<ContextReference | undefined> {
+export async function findContext({
+  context,
+  flags,
+}: Pick<Invocation, 'context' | 'flags'>): Promise<ContextReference | undefined> {
   if (flags['no-context']) return undefined;
   if (context !== undefined) return parseContextReference(context, '--context');
   if (process.env['NATS_CONTEXT']) return parseContextReference(process.env['NATS_CONTEXT'], 'NATS_CONTEXT');

@@ -5,12 +5,15 @@ export interface Flag {
   short?: string;
   /** Placeholder for the value in the help. */
   value?: string;
+  /** The values that a shell offers. */
+  choices?: readonly string[];
   help: string;
 }
 
 const toggle = (help: string) => ({ type: 'boolean', help }) as const;
 const text = (value: string, help: string) => ({ type: 'string', value, help }) as const;
-const list = (value: string, help: string) => ({ ...text(value, `${help}; may be repeated`), multiple: true }) as const;
+const list = (value: string, help: string) => ({ ...text(value, help), multiple: true }) as const;
+const choice = (value: string, choices: readonly string[], help: string) => ({ ...text(value, help), choices });
 
 /** Flags that describe a connection. Their names and variables are those of the NATS CLI, except for the files. */
 export const connectionFlags = {
@@ -42,23 +45,30 @@ export const storageFlags = {
   's3-path-style': toggle("Put the bucket in the URL's path (default with an endpoint)"),
   'no-s3-path-style': toggle("Put the bucket in the URL's host name"),
   's3-instance-metadata': toggle('Allow credentials from the instance metadata service'),
-  's3-sse': text('kind', "Server-side encryption of new objects: AES256 or aws:kms (default: the bucket's)"),
+  's3-sse': choice(
+    'kind',
+    ['AES256', 'aws:kms'],
+    "Server-side encryption of new objects: AES256 or aws:kms (default: the bucket's)",
+  ),
   's3-sse-kms-key-id': text('key', 'ID, ARN or alias of the KMS key; implies --s3-sse aws:kms'),
+} satisfies Record<string, Flag>;
+
+/** Flags that control what is printed. */
+export const outputFlags = {
+  json: toggle('Print the result as one JSON object'),
+  quiet: { ...toggle('Print only the plan, the result and its warnings'), short: 'q' },
+  verbose: { ...toggle('Print the full log on a terminal too'), short: 'v' },
+  'no-progress': toggle('Print the full log, but no progress'),
 } satisfies Record<string, Flag>;
 
 /** Flags that every command accepts. */
 export const commonFlags = {
-  context: text(
-    'name',
-    'NATS CLI context, or a .json context file (default: $NATS_CONTEXT, then the selected context)',
-  ),
+  context: text('name', 'NATS CLI context, or a .json context file'),
   'no-context': toggle('Use no context, only flags and variables'),
-  directory: text('path', 'Backup location: a folder or s3://bucket/prefix (default: jetstream-backups)'),
-  name: text('name', "Name of the backups' folder in the location (default: the context's name)"),
+  directory: text('path', 'Backup location: a folder or s3://bucket/prefix'),
+  name: text('name', 'Subfolder of the location (default: the context)'),
   'allow-programs': toggle('Allow a context or an AWS profile to run a program for its credentials'),
-  json: toggle('Print the result as one JSON object'),
-  quiet: toggle('Print no log messages or progress'),
-  'no-progress': toggle('Print no progress'),
+  ...outputFlags,
   help: { ...toggle('Print this help'), short: 'h' },
 } satisfies Record<string, Flag>;
 
@@ -69,48 +79,58 @@ export const flags = {
   version: toggle('Print the version'),
   stream: list('pattern', 'Only this stream; * matches any text'),
   exclude: list('pattern', 'Omit this stream; * matches any text'),
-  consumer: list('pattern', 'Restore only the position of this consumer, on the live stream'),
+  consumer: list('pattern', 'Restore consumer positions on the live stream'),
   key: list('pattern', 'Restore keys or objects into the live bucket'),
   'start-sequence': toggle('Give a consumer that cannot be reset a start sequence, which changes its configuration'),
   'no-data': toggle('Back up the configuration only'),
   'no-consumers': toggle('Omit consumers'),
-  parallel: text('1-8', 'Large streams to process concurrently (default: 2)'),
+  parallel: text('1-8', 'Concurrent large streams (default: 2)'),
   'window-size': text('bytes', 'Unacknowledged bytes per snapshot, such as 256KiB (default: automatic)'),
   check: toggle('Take a full backup, so that every stored message is checked'),
   incremental: toggle('Save only the changes since the last backup with this flag, if possible'),
-  'expect-resets': list('pattern', 'Accept the resets of these streams, which are routinely purged or recreated'),
+  'expect-resets': list(
+    'name',
+    'Accept the resets of this stream, which is routinely purged or recreated; * matches any text',
+  ),
   'memory-streams': toggle('Read memory streams through a temporary consumer on servers before 2.15'),
   full: toggle('Write a standalone, unencrypted set that the NATS CLI can restore'),
   recipient: list('key', 'Encrypt new archives to this age public key'),
-  'recipients-file': list('file', 'Encrypt new archives to the public keys in this file'),
-  identity: list('file', 'File or pipe with an age private key that decrypts archives'),
+  'recipients-file': list('file', 'Encrypt new archives to the keys in this file'),
+  identity: list('file', 'Decrypt with the age key in this file or pipe'),
   'metrics-file': text('file', 'Write Prometheus metrics to this file'),
   'dry-run': toggle('Print the plan and change nothing'),
   yes: { ...toggle('Do not prompt; required without a terminal'), short: 'y' },
-  confirm: list('stream', 'Allow the deletion of messages of this stream'),
-  existing: text('mode', 'For an existing stream: fail (default), skip, update, merge, replace or replace-empty'),
-  'next-sequence': text('n', 'Give new messages sequences from n, or with auto, after all that were used'),
-  'accept-damaged': list('stream', 'Replace this stream even if its safety backup is damaged'),
-  'assume-lost': list('stream', 'Replace this unresponsive stream without a safety backup'),
-  'as-of': text('time', 'Read a versioned bucket as it was at this time, and write nothing to it'),
-  before: text('time', "Use each stream's last good restore point before this time"),
-  'from-mirror': text('mirror', "Replace this mirror's lost origin with a copy of the mirror"),
-  resolve: text('action', 'Resolve interrupted replaces and deletions: finish or roll-back'),
+  confirm: list('name', 'Allow the deletion of messages of this stream'),
+  existing: choice(
+    'mode',
+    ['fail', 'skip', 'update', 'merge', 'replace', 'replace-empty'],
+    'fail (default), skip, update its configuration, merge the backup into it, replace it, or replace-empty if it has never held a message',
+  ),
+  'next-sequence': text('n', 'Next sequence to assign; auto reuses none'),
+  'accept-damaged': list('name', 'Replace it even if its safety backup is damaged'),
+  'assume-lost': list('name', 'Replace it without a backup if it is unresponsive'),
+  'as-of': text('time', 'Read a versioned bucket as it was at this time'),
+  before: text('time', 'Use the last good backups before this time'),
+  'from-mirror': text('mirror', 'Replace a lost stream with a copy of this mirror'),
+  resolve: choice('action', ['finish', 'roll-back'], 'Resolve interrupted work: finish or roll-back'),
   'rename-to': text('name', 'Restore one stream under this name'),
-  until: text('point', 'Restore messages up to this sequence or time, inclusive'),
-  subject: list('subject', 'Restore only messages on this subject; * and > are wildcards'),
-  'keep-outputs': toggle('Keep push consumers, republish and schedules of a renamed copy active'),
+  until: text('point', 'Last sequence or time to restore, such as "2h ago"'),
+  subject: list('subject', 'Only this subject; * and > are wildcards'),
+  'keep-outputs': toggle('Keep push, republish and schedules on in a copy'),
   replicas: text('1-5', 'Number of replicas'),
   cluster: text('name', 'Cluster in which to place the streams'),
   tag: list('tag', 'Placement tag'),
-  config: text('file', 'JSON file with stream configuration fields to change; null removes one'),
-  'safety-directory': text('path', 'Local folder for safety backups (default: --directory)'),
+  config: text('file', 'JSON with fields to change; null removes one'),
+  'safety-directory': text('path', 'Folder for safety backups (default: --directory)'),
   'update-streams': toggle('Also update existing streams and consumers'),
   'keep-last': text('count', 'Keep the latest restore points of each stream'),
   'keep-daily': text('days', 'Keep one restore point for each of this many days'),
   'keep-weekly': text('weeks', 'Keep one restore point for each of this many weeks'),
   'keep-monthly': text('months', 'Keep one restore point for each of this many months'),
-  'keep-deleted': text('age', 'Keep the last backup of a deleted stream this long (default: forever)'),
+  'keep-deleted': text(
+    'age',
+    'Keep the last backup of a deleted stream this long, such as 180d; m is minutes (default: forever)',
+  ),
   rehash: toggle('Hash all newer backups that are kept; in object storage, this downloads them'),
   'max-age': text('duration', "Maximum age of each stream's latest backup, such as 26h or 7d"),
   'accept-reset': list('stream', 'Accept the loss of messages in this stream'),

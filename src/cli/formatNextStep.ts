@@ -334,10 +334,18 @@ function formatLocationFlags({ backups }: Command, { invocation, context, locati
 
 /** Returns the quoted flags that lead to the same server and account, with placeholders for secrets. */
 function formatConnection({ invocation: { flags }, context }: Scope): string[] {
+  const shown = hideSecrets(flags);
+  const words = [...formatFlag('context', context), ...repeatFlags(shown, ['no-context', ...namesOf(connectionFlags)])];
+  const isServerKnown = context !== undefined || flags.server !== undefined;
+  return [...words.map(quote), ...(isServerKnown ? [] : ['<CONNECTION OPTIONS>'])];
+}
+
+/** Replaces the secrets among the flags with placeholders. */
+export function hideSecrets(flags: Invocation['flags']): Partial<Record<FlagName, FlagValue>> {
   const hide = (value: string | undefined, placeholder: string) => value && placeholder;
   const hideUserInfo = (url: string | undefined, placeholder: string) => (url?.includes('@') ? placeholder : url);
   const hasPassword = Boolean(flags.password ?? flags['password-file'] ?? process.env['NATS_PASSWORD']);
-  const shown = {
+  return {
     ...flags,
     server: hideUserInfo(flags.server, '<SERVER URL>'),
     'socks-proxy': hideUserInfo(flags['socks-proxy'], '<PROXY URL>'),
@@ -348,9 +356,6 @@ function formatConnection({ invocation: { flags }, context }: Scope): string[] {
     jwt: hide(flags.jwt, '<JWT>'),
     seed: hide(flags.seed, '<SEED>'),
   };
-  const words = [...formatFlag('context', context), ...repeatFlags(shown, ['no-context', ...namesOf(connectionFlags)])];
-  const isServerKnown = context !== undefined || flags.server !== undefined;
-  return [...words.map(quote), ...(isServerKnown ? [] : ['<CONNECTION OPTIONS>'])];
 }
 
 type FlagValue = string | boolean | readonly string[] | undefined;
@@ -360,7 +365,7 @@ function namesOf<Name extends FlagName>(group: Record<Name, unknown>): Name[] {
 }
 
 /** Repeats flags. No other command can read the path that a shell gave to `<(…)`, so it becomes a placeholder. */
-function repeatFlags(values: Partial<Record<FlagName, FlagValue>>, names: readonly FlagName[]): string[] {
+export function repeatFlags(values: Partial<Record<FlagName, FlagValue>>, names: readonly FlagName[]): string[] {
   return names.flatMap((name) => {
     const placeholder = name === 'identity' ? '<KEY FILE>' : '<FILE>';
     return formatFlag(name, values[name]).map((word) => ((descriptorOf(word) ?? 0) > 0 ? placeholder : word));

@@ -1,20 +1,20 @@
 /** Entry point of `dist/cli.js`. Loads the engine only if a command runs, so that the help starts quickly. */
-import { findRequestedText, formatOverview } from './help';
 import { prepareProcess } from './startup/prepareProcess';
+import { findRequestedText, formatCompletionHelp, formatOverview } from './usage/help';
 
 const okExitCode = 0;
 const failedExitCode = 1;
 const invalidExitCode = 2;
 
 async function main(args: string[]): Promise<number> {
-  if (args.length === 0) {
-    process.stderr.write(formatOverview());
-    return invalidExitCode;
-  }
   const text = findRequestedText(args);
   if (text !== undefined) {
     process.stdout.write(text);
     return okExitCode;
+  }
+  if (args.length === 0 || args[0] === 'completion') {
+    process.stderr.write(args.length === 0 ? formatOverview() : formatCompletionHelp());
+    return invalidExitCode;
   }
   if (isNodeTooOld()) {
     process.stderr.write(`Node.js ${process.versions.node} is too old. Install Node.js 20.18 or later.\n`);

@@ -2,6 +2,7 @@ import { exitCodes, type Emit, type PlainError, type RunReport } from '../engine
 import { escapeInvisible, redact, stringifyRedacted } from '../engine/helpers';
 import { ProgressDisplay } from './progressDisplay';
 import type { Invocation } from './readArguments';
+import { wrapText } from './wrapText';
 
 /** A report together with the result or error that it describes. */
 export type Outcome = RunReport &
@@ -20,17 +21,28 @@ const levelColors: Partial<Record<LogLevel, number>> = { warning: 33, error: 31 
 const progress = new ProgressDisplay(process.stderr);
 /** Warnings and errors that the log has shown. */
 const loggedProblems = new Set<string>();
+/** Warnings that qualify what the command saves, restores or deletes. Both the plan and the result show them. */
+const resultWarnings = new Set<string>();
+/** Sentences about how the command line was understood. The plan shows them, or else the result. */
+const planNotes: string[] = [];
+let hasPrintedPlan = false;
+
+/** Width below which wrapping would not make a terminal easier to read. */
+const minWrapColumns = 40;
 
 /** Prints a result to standard output. An error goes to standard error, unless JSON output is requested. */
 export function printOutcome(outcome: Outcome, asJson: boolean): void {
   progress.clear();
-  if (outcome.isPrinted) return;
+  const warnings = [...resultWarnings];
+  const unlogged = warnings.filter((text) => !loggedProblems.has(text)).map(formatWarning);
+  if (outcome.isPrinted) return printLines(process.stderr, unlogged);
   if (asJson) {
     const { status, details, summary, result, error, nextSteps, steps } = outcome;
     const json = stringifyRedacted({
       exitCode: exitCodes[status],
       status,
-      details,
+      details: [...details, ...planNotes, ...warnings],
+      warnings: warnings.length === 0 ? undefined : warnings,
       summary,
       result,
       error,
@@ -44,33 +56,69 @@ export function printOutcome(outcome: Outcome, asJson: boolean): void {
   if (outcome.error !== undefined) {
     const { code } = outcome.error;
     const codeNote = code === 'invalidOption' || code === 'cancelled' ? '' : ` [${code}]`;
-    printLines(process.stderr, [...outcome.details, outcome.summary + codeNote, ...(outcome.nextSteps ?? [])]);
+    printLines(process.stderr, [
+      ...outcome.details,
+      ...(hasPrintedPlan ? [] : unlogged),
+      outcome.summary + codeNote,
+      ...(outcome.nextSteps ?? []),
+    ]);
     return;
   }
   // On a terminal, the log and the result appear together.
   const isLogVisible = process.stdout.isTTY && process.stderr.isTTY;
   const details = outcome.details.filter((line) => !isLogVisible || !loggedProblems.has(line));
-  printLines(process.stdout, [...details, outcome.summary, ...(outcome.nextSteps ?? [])]);
+  const remarks = [...(hasPrintedPlan ? [] : planNotes), ...warnings.map(formatWarning)];
+  printLines(process.stdout, [...details, ...remarks, outcome.summary, ...(outcome.nextSteps ?? [])]);
+}
+
+/** Prints a plan, followed by the notes and warnings so far, so that they are next to the prompt. */
+export function printPlan(output: NodeJS.WriteStream, lines: readonly string[]): void {
+  hasPrintedPlan = true;
+  printLines(output, [...lines, ...planNotes, ...[...resultWarnings].map(formatWarning)]);
+}
+
+export function addPlanNote(text: string): void {
+  planNotes.push(text);
+}
+
+/** Adds a warning to the full log, the plan and the result, where `--quiet` does not hide it. Keeps the exit code. */
+export function warnOfResult(invocation: Invocation, text: string): void {
+  if (resultWarnings.has(text)) return;
+  resultWarnings.add(text);
+  if (!isLogBrief(invocation) || !process.stdout.isTTY) printLog(invocation, 'warning', text);
+}
+
+function formatWarning(text: string): string {
+  return `Warning: ${text}`;
+}
+
+function isLogBrief({ flags }: Invocation): boolean {
+  return progress.hasBar && !flags.verbose && !flags['no-progress'];
 }
 
 /** Creates a listener that prints the messages and progress of a run to standard error. */
 export function createEventLogger(invocation: Invocation): Emit {
   const showsProgress = !invocation.quiet && invocation.flags['no-progress'] !== true;
   return (event) => {
-    if (event.kind === 'message') printLog(invocation, event.level, event.text);
     if (event.kind === 'progress' && showsProgress) progress.show(event.progress);
+    if (event.kind !== 'message') return;
+    const text = isLogBrief(invocation) ? (event.brief ?? event.text) : event.text;
+    if (event.affectsResult) warnOfResult(invocation, text);
+    else if (text !== '') printLog(invocation, event.level, text);
   };
 }
 
 /** Prints a message to standard error, unless `--quiet` is set. */
-export function printLog({ quiet }: Invocation, level: LogLevel, text: string): void {
-  if (quiet) return;
+export function printLog(invocation: Invocation, level: LogLevel, text: string): void {
+  if (invocation.quiet) return;
   if (level !== 'info') loggedProblems.add(text);
   const color = levelColors[level];
   const hasColor = process.stderr.isTTY && !process.env['NO_COLOR'] && process.env['TERM'] !== 'dumb';
   const label = hasColor && color !== undefined ? `\u001b[${color}m${level}\u001b[0m` : level;
-  progress.clear();
-  process.stderr.write(`${label}: ${toTerminalText(text)}\n`);
+  const line = `${level}: ${toTerminalText(text)}`;
+  if (!isLogBrief(invocation)) progress.printAbove(line.replace(level, label));
+  else if (level === 'info') progress.printAbove(fitLine(process.stderr, toTerminalText(text)));
+  else progress.printAbove(fitLine(process.stderr, line).replace(level, label));
 }
 
 export function clearProgress(): void {
@@ -79,7 +127,16 @@ export function clearProgress(): void {
 
 export function printLines(output: NodeJS.WriteStream, lines: readonly string[]): void {
   progress.clear();
-  output.write(lines.map((line) => `${toTerminalText(line)}\n`).join(''));
+  output.write(lines.map((line) => `${fitLine(output, toTerminalText(line))}\n`).join(''));
+}
+
+/** Wraps prose between words on a terminal. Rows of tables stay on one line, and so do commands, which users copy. */
+function fitLine({ isTTY, columns }: NodeJS.WriteStream, line: string): string {
+  const isProse = !/\S {2,}\S|\b(jetstream-backup|nats) [a-z]/.test(line);
+  if (!isTTY || columns < minWrapColumns || line.length <= columns || !isProse) return line;
+  const [indent = ''] = /^ {0,8}/.exec(line) ?? [];
+  const hanging = indent && `${indent}  `;
+  return indent + wrapText(line, columns - hanging.length).join(`\n${hanging}`);
 }
 
 /**

@@ -3,42 +3,67 @@ import { countOf, formatBytes } from '../engine/helpers';
 
 /** Minimum interval between progress lines outside a terminal. It is long because a CI log keeps every line. */
 const logIntervalMs = 5000;
-const barWidth = 20;
+const barWidth = 12;
 const eraseLine = '\r\u001b[K';
 
 type Output = Pick<NodeJS.WriteStream, 'isTTY' | 'columns'> & { write: (text: string) => unknown };
 
 /** Shows progress as a bar that is redrawn on a terminal, and as an occasional line elsewhere. It contains no names. */
 export class ProgressDisplay {
-  private isBarVisible = false;
+  /** The visible bar, or an empty string. */
+  private bar = '';
   private lastLineAt = performance.now();
 
   constructor(private readonly output: Output) {}
 
+  get hasBar(): boolean {
+    return this.output.isTTY && process.env['TERM'] !== 'dumb';
+  }
+
   show(progress: RunProgress): void {
-    if (this.output.isTTY && process.env['TERM'] !== 'dumb') {
+    if (this.hasBar) {
       // A line that wraps could not be erased.
-      this.output.write(eraseLine + formatBar(progress).slice(0, (this.output.columns || 80) - 1));
-      this.isBarVisible = true;
+      this.bar = formatBar(progress, (this.output.columns || 80) - 1);
+      this.output.write(eraseLine + this.bar);
     } else if (performance.now() - this.lastLineAt >= logIntervalMs) {
       this.lastLineAt = performance.now();
       this.output.write(`progress: ${describeProgress(progress)}\n`);
     }
   }
 
+  /** Prints a line, and keeps the bar below it. */
+  printAbove(line: string): void {
+    this.output.write(`${this.bar && eraseLine}${line}\n${this.bar}`);
+  }
+
   /** Removes the bar, so that other text can be printed. */
   clear(): void {
-    if (this.isBarVisible) this.output.write(eraseLine);
-    this.isBarVisible = false;
+    if (this.bar !== '') this.output.write(eraseLine);
+    this.bar = '';
   }
 }
 
-function formatBar(progress: RunProgress): string {
-  const { phase, bytes, total, streamsDone, streamsTotal, bytesPerSecond } = progress;
+/** Formats the bar with as many figures as fit, the most useful first. */
+function formatBar(progress: RunProgress, width: number): string {
+  const { phase, bytes, total, streamsDone, streamsTotal, bytesPerSecond, secondsLeft = 0 } = progress;
   const fraction = Math.min(1, total > 0 ? bytes / total : streamsDone / Math.max(1, streamsTotal));
   const bar = '#'.repeat(Math.floor(fraction * barWidth)).padEnd(barWidth, '-');
-  const speed = bytesPerSecond > 0 ? `, ${formatBytes(Math.round(bytesPerSecond))}/s` : '';
-  return `${phase} [${bar}] ${describeProgress(progress)}${speed}`;
+  const figures = [
+    secondsLeft > 0 && `${formatClock(secondsLeft)} left`,
+    `${streamsDone}/${streamsTotal} streams`,
+    total > 0 && formatBytes(bytes),
+    bytesPerSecond > 0 && `${formatBytes(Math.round(bytesPerSecond))}/s`,
+  ];
+  let line = `${phase} [${bar}] ${String(Math.floor(fraction * 100)).padStart(3)}%`;
+  for (const figure of figures) if (figure && line.length + 2 + figure.length <= width) line += `  ${figure}`;
+  return line.slice(0, width);
+}
+
+/** Formats seconds as `1:05` or `2:01:05`. */
+function formatClock(seconds: number): string {
+  const total = Math.ceil(seconds);
+  const parts = [Math.floor(total / 3600), Math.floor(total / 60) % 60, total % 60].slice(total < 3600 ? 1 : 0);
+  return parts.map((part, index) => String(part).padStart(index === 0 ? 1 : 2, '0')).join(':');
 }
 
 function describeProgress({ streamsDone, streamsTotal, bytes, total }: RunProgress): string {

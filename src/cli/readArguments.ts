@@ -9,8 +9,8 @@ import {
   resolveUserPath,
   type PathBase,
 } from '../engine/helpers';
-import { commandTable, isCommand, type CommandName, type CommandSpec } from './commandTable';
-import { commonFlags, connectionFlags, flags, storageFlags, type Flag, type FlagValues } from './flags';
+import { commandTable, isCommand, listAcceptedFlags, type CommandName, type CommandSpec } from './commandTable';
+import { flags, type Flag, type FlagValues } from './flags';
 import { readInteger, usageError } from './usageError';
 
 export const defaultDirectory = 'jetstream-backups';
@@ -64,6 +64,7 @@ export function readArguments(args: string[]): Invocation {
     );
   }
   if (values.context !== undefined && values['no-context']) throw usageError('Use either --context or --no-context.');
+  if (values.quiet && values.verbose) throw usageError('Use either --quiet or --verbose.');
   const nameProblem = values.name === undefined ? undefined : findContextNameProblem(values.name);
   if (nameProblem !== undefined) throw usageError(`--name ${nameProblem}.`);
   const [source, target] = paths;
@@ -91,9 +92,7 @@ export function readArguments(args: string[]): Invocation {
 }
 
 function checkFlags(command: CommandName, specified: readonly { name: string; value: string | undefined }[]): void {
-  const spec: CommandSpec = commandTable[command];
-  const groups = { ...commonFlags, ...(spec.connects && connectionFlags), ...(!spec.isLocal && storageFlags) };
-  const accepted = [...Object.keys(groups), ...spec.flags];
+  const accepted: readonly string[] = listAcceptedFlags(command);
   const definitions: Record<string, Flag> = flags;
   const seen = new Set<string>();
   for (const { name, value } of specified) {

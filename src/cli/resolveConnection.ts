@@ -10,9 +10,11 @@ import {
   type ConnectionSettings,
   type ContextFile,
 } from '../engine';
-import { describeFlagProblem, mergeConnectionFields } from './connectionFields';
+import { joinNames } from '../engine/helpers';
+import { commandTable, type CommandSpec } from './commandTable';
+import { describeFlagProblem, findIgnoredCredentials, mergeConnectionFields } from './connectionFields';
 import { findContext, parseContextReference, readContext, type ContextReference } from './findContext';
-import { printLog } from './output';
+import { printLog, warnOfResult } from './output';
 import type { Invocation } from './readArguments';
 import { usageError } from './usageError';
 
@@ -65,7 +67,7 @@ export async function resolveReadOnlySettings(
   const reference = await findContext(invocation);
   const context = reference?.name;
   const ignoredUrl = describeIgnoredUrl(invocation, context);
-  if (ignoredUrl !== undefined) printLog(invocation, 'warning', `${ignoredUrl} To use it, pass --no-context.`);
+  if (ignoredUrl !== undefined) warnOfResult(invocation, `${ignoredUrl} To use it, pass --no-context.`);
   const file = await readConnectionFields(invocation, reference);
   const name = invocation.flags.name ?? context ?? defaultName ?? (await resolveBackupName(invocation));
   return {
@@ -137,8 +139,30 @@ async function readConnectionFields(
   const file = reference && (await readContext(reference));
   const fields = mergeConnectionFields(flags, file, process.env);
   const warning = findMissingUrlWarning(fields, context ?? '');
-  if (warning !== undefined) printLog(invocation, 'warning', warning);
+  if (warning !== undefined) warnOfResult(invocation, warning);
+  if (reference !== undefined) reportIgnoredCredentials(invocation, reference, fields);
+  // In restic, this flag has the password that encrypts the backups.
+  if (flags['password-file'] !== undefined && !fields.user)
+    warnOfResult(
+      invocation,
+      '--password-file is ignored, because no NATS user is set. To encrypt backups, use --recipient.',
+    );
   return fields;
+}
+
+/** @throws BackupError `invalidOption` if the command does not accept any doubt about the account. */
+function reportIgnoredCredentials(invocation: Invocation, { name, path }: ContextReference, fields: ContextFile): void {
+  const { command, flags } = invocation;
+  const ignored = findIgnoredCredentials(flags, fields, process.env);
+  if (ignored.length === 0) return;
+  const problem =
+    `${joinNames(ignored)} ${ignored.length === 1 ? 'is' : 'are'} ignored, because context "${name}" takes precedence. ` +
+    'The NATS CLI prefers variables, so it may use another account.';
+  const advice = `To use the variables, pass --no-context${process.env['NATS_URL'] ? '' : ' and --server'}.`;
+  const { rejectsIgnoredCredentials }: CommandSpec = commandTable[command];
+  if (rejectsIgnoredCredentials && flags.context === undefined)
+    throw new BackupError('invalidOption', `${problem} ${advice} To use the context, pass --context ${path ?? name}.`);
+  warnOfResult(invocation, `${problem} ${advice}`);
 }
 
 async function resolveFields(
@@ -149,7 +173,7 @@ async function resolveFields(
 ): Promise<ConnectionSettings> {
   registerContextSecrets(name, file);
   try {
-    return await resolveContext(name, file, { allowPrograms, allowPipes: true, signal });
+    return await resolveContext(name, file, { allowPrograms, allowPipes: true, allowRelativePaths: true, signal });
   } catch (error) {
     if (!isBackupError(error)) throw error;
     if (!isContext && error.code === 'invalidContext') throw usageError(describeFlagProblem(error.message));

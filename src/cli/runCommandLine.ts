@@ -25,12 +25,14 @@ import { runStatus } from './commands/status';
 import { runVerify } from './commands/verify';
 import { createKeyring } from './createKeyring';
 import { withCommandLines } from './formatNextStep';
-import { createEventLogger, printLog, printOutcome, type Outcome } from './output';
+import { createEventLogger, printOutcome, type Outcome } from './output';
 import { readArguments, type Invocation } from './readArguments';
 import { needsRelaunch } from './startup/needsRelaunch';
 import { relaunch } from './startup/relaunch';
 import { resolveSetName } from './resolveSetName';
 import { createStorageAccess } from './storageAccess';
+import { interpretFlags } from './usage/interpretFlags';
+import { suggestCorrection } from './usage/suggestCorrection';
 import type { CommandName } from './commandTable';
 
 /** Runs a command to completion. Throws a BackupError if the command cannot start. */
@@ -58,11 +60,11 @@ const runners: Record<CommandName, CommandRunner> = {
 export async function runCommandLine(args: string[], threads: WorkerThreads): Promise<number> {
   let outcome: Outcome;
   try {
-    const invocation = readArguments(args);
+    const parsed = readArguments(args);
     const signal = createTerminationSignal();
     if (needsRelaunch()) return await relaunch(signal);
+    const invocation = interpretFlags(parsed);
     const { command } = invocation;
-    if (invocation.directoryWarning !== undefined) printLog(invocation, 'warning', invocation.directoryWarning);
     configureStorage(createStorageAccess(invocation));
     const keyring = createKeyring(invocation, threads, signal);
     const ctx = { signal, emit: createEventLogger(invocation), threads, keyring };
@@ -72,7 +74,8 @@ export async function runCommandLine(args: string[], threads: WorkerThreads): Pr
     const result = await runOperation(ctx, (each) => runners[command](resolved, each)).catch(toErrorOutcome);
     outcome = await withCommandLines(resolved, result, signal);
   } catch (error) {
-    outcome = toErrorOutcome(error);
+    const nextSteps = await suggestCorrection(args);
+    outcome = { ...toErrorOutcome(error), ...(nextSteps.length > 0 && { nextSteps }) };
   }
   // Check the raw arguments, so that `--json` also applies if they could not be parsed.
   printOutcome(outcome, args.includes('--json'));

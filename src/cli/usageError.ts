@@ -12,7 +12,8 @@ export function usageError(problem: string): BackupError {
  */
 export function readInteger(flag: string, text: string, min: number, max: number): number {
   const value = /^\d+$/.test(text) ? Number(text) : NaN;
-  if (!(value >= min && value <= max)) throw usageError(`--${flag} must be a number from ${min} to ${max}.`);
+  if (!(value >= min && value <= max))
+    throw usageError(`--${flag} must be a number from ${min} to ${max}, not "${text}".`);
   return value;
 }
 
@@ -24,5 +25,5 @@ export function readInteger(flag: string, text: string, min: number, max: number
 export function readDuration(flag: string, text: string): number {
   const milliseconds = Number(parseDuration(text)) / 1_000_000;
   if (milliseconds > 0) return milliseconds;
-  throw usageError(`--${flag} must be a duration with a unit, such as 90m, 26h or 7d.`);
+  throw usageError(`--${flag} must be a duration with a unit, such as 90m, 26h or 7d, not "${text}".`);
 }

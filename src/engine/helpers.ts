@@ -35,7 +35,7 @@ export { escapeMarkdown } from './util/text/escapeMarkdown';
 export { mapYielding, EventLoopYielder } from './util/async/eventLoopYielder';
 export { areStreamPatterns, checkStreamNames } from './util/existingName';
 export { formatBytes } from './util/text/formatBytes';
-export { formatDuration } from './util/text/formatDuration';
+export { formatDuration, spellDuration } from './util/text/formatDuration';
 export { groupBy } from './util/groupBy';
 export { groupDigits } from './util/text/groupDigits';
 export { inParallel } from './util/async/inParallel';
@@ -48,6 +48,7 @@ export { JsoncSyntaxError, parseJsonc } from './util/json/jsonc';
 export { parseJson, stringifyJson } from './util/json/losslessJson';
 export { stringifyRedacted } from './util/json/stringifyRedacted';
 export { RepeatedNameError } from './util/json/repeatedName';
+export { parseUserTime, toUtcTime } from './util/parseUserTime';
 export { isPlainVersion } from './util/serverVersion';
 export { isSubjectFilter } from './util/subjectFilter';
 export {

@@ -208,6 +208,7 @@ export { autoNextSequence, parseNextSequence, parseNextSequenceOption } from './
 export { describeClientRestart } from './jobs/run/clientRestart';
 export { runOperation, type OperationContext } from './jobs/run/operationContext';
 export { deploymentOf, describeKnownServer, identifyServer } from './jobs/run/knownServer';
+export { reportUnmatchedSelection } from './jobs/run/reportUnmatchedSelection';
 export { computeNextBackup, minRetryDelayMs, type BackupSchedule } from './jobs/schedule/nextBackup';
 export { ScheduledBackup, type ScheduledReport } from './jobs/schedule/scheduledBackup';
 export { canHaveTimeOfDay, isTimeOfDay } from './jobs/schedule/timeOfDay';

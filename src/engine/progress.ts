@@ -95,9 +95,16 @@ export interface RunProgress {
   active: string[];
 }
 
+export interface LogMessage {
+  level: 'info' | 'warning' | 'error';
+  text: string;
+  /** Text to show instead next to a progress bar. Empty if the message belongs only in a full log. */
+  brief?: string;
+  /** True if the message qualifies what was saved or restored, so that it must be shown even if the log is not. */
+  affectsResult?: true;
+}
+
 /** A log message or the progress of an operation. */
-export type RunEvent =
-  | { kind: 'message'; level: 'info' | 'warning' | 'error'; text: string }
-  | { kind: 'progress'; progress: RunProgress };
+export type RunEvent = ({ kind: 'message' } & LogMessage) | { kind: 'progress'; progress: RunProgress };
 
 export type Emit = (event: RunEvent) => void;

@@ -33,7 +33,7 @@ export async function runApply(invocation: Invocation, ctx: OperationContext): P
   const overrides = await readOverrides(invocation);
   const settings = await resolveWritableSettings(invocation, ctx.signal, invocation.source && unnamedServer);
   const source = invocation.source ?? findDefaultConfigurationSource(invocation, await resolveBackupName(invocation));
-  const streams = await expandStreamSelection(invocation, { source, target: settings }, ctx.signal);
+  const streams = await expandStreamSelection(invocation, { source, target: settings }, ctx);
   const updateStreams = flags['update-streams'] === true;
   const request = {
     settings,

@@ -1,6 +1,6 @@
-import { parseSize, runBackupJob, type OperationContext } from '../../engine';
+import { parseSize, previewBackup, runBackupJob, type OperationContext } from '../../engine';
 import { readVersion } from '../installation';
-import { printLog, type Outcome } from '../output';
+import { warnOfResult, type Outcome } from '../output';
 import { resolveLocalPath, type Invocation } from '../readArguments';
 import { resolveBackupName, resolveReadOnlySettings } from '../resolveConnection';
 import { usageError } from '../usageError';
@@ -17,7 +17,7 @@ export async function runBackup(invocation: Invocation, ctx: OperationContext): 
       `--${incremental ? 'incremental' : 'memory-streams'} saves messages, so it cannot be combined with --no-data.`,
     );
   if (!data && flags.check === true)
-    printLog(invocation, 'warning', '--check has no effect with --no-data, which reads no messages.');
+    warnOfResult(invocation, '--check has no effect with --no-data, which reads no messages.');
   const resolveSettings = async () => {
     // Read the key files here, so that an unreadable one is recorded as a failed run.
     await ctx.keyring.recipients();
@@ -44,6 +44,7 @@ export async function runBackup(invocation: Invocation, ctx: OperationContext): 
     keepPartial: true,
     toolVersion: readVersion(),
   };
+  if (flags['dry-run']) return await previewBackup({ ...request, settings: await resolveSettings() }, ctx);
   return await runBackupJob(request, ctx);
 }
 

@@ -8,7 +8,7 @@ import { resolveReadOnlySettings, unnamedServer } from '../resolveConnection';
 export async function runExport(invocation: Invocation, ctx: OperationContext): Promise<Outcome> {
   const settings = await resolveReadOnlySettings(invocation, ctx.signal, invocation.source && unnamedServer);
   const directory = invocation.source ?? findDefaultConfigurationFolder(invocation, settings.context);
-  const streams = await expandStreamSelection(invocation, { settings }, ctx.signal);
+  const streams = await expandStreamSelection(invocation, { settings }, ctx);
   const request = { settings, directory, ...(streams && { streams }), defaultStream: onlyNamedStreamOf(invocation) };
   const result = await backupConfiguration(request, ctx);
   return { ...assessExport(result), result };

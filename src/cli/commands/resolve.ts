@@ -1,5 +1,6 @@
 import {
   assessResolution,
+  describeKnownServer,
   describeOperation,
   describeRestorePlan,
   findOperations,
@@ -39,7 +40,7 @@ export async function runResolve(invocation: Invocation, ctx: OperationContext):
   for (const { folder } of operations) {
     plans.push(await planResolution({ ...request, folder, resolution, nextSequence }, ctx));
   }
-  const lines = plans.flatMap(describeResolution);
+  const lines = plans.flatMap((plan) => describeResolution(plan, settings.servers));
   const countText = countOf(plans.length, 'operation');
   if (invocation.flags['dry-run']) {
     const summary = `Dry run: ${countText} would be resolved. Nothing was changed.`;
@@ -74,18 +75,16 @@ function readResolution({ flags }: Invocation): Resolution {
   throw usageError('--resolve must be finish or roll-back.');
 }
 
-function describeResolution({
-  operation,
-  original,
-  restore,
-  limitReset,
-  deletesStream,
-  merges,
-  warnings,
-}: ResolutionPlan): string[] {
+function describeResolution(
+  { operation, original, restore, limitReset, deletesStream, merges, warnings }: ResolutionPlan,
+  addresses: string[],
+): string[] {
+  // The server and the account must be those of the record, but their address may have changed.
+  const server = { ...operation.server, addresses, isUnlisted: true as const };
   const shown = restore?.plan?.streams.flatMap((stream) => stream.warnings) ?? [];
   return [
     describeOperation(operation),
+    ...(restore?.plan === undefined ? [`Plan for ${operation.context} (${describeKnownServer(server)}):`] : []),
     ...(original?.isPaused ? [`  give ${operation.stream} its own subjects again`] : []),
     ...(limitReset?.limits ?? []).map(({ field, planned }) => `  set ${field} of ${operation.stream} to ${planned}`),
     ...(restore?.plan === undefined ? [] : describeRestorePlan(restore.plan)),

@@ -22,6 +22,7 @@ export const backupConfiguration = lazy(loadReading, 'backupConfiguration');
 export const compareBackups = lazy(loadReading, 'compareBackups');
 export const compareConfiguration = lazy(loadReading, 'compareConfiguration');
 export const planServerRemoval = lazy(loadReading, 'planServerRemoval');
+export const previewBackup = lazy(loadReading, 'previewBackup');
 export const runBackupJob = lazy(loadReading, 'runBackupJob');
 export const verifyBackup = lazy(loadReading, 'verifyBackup');
 

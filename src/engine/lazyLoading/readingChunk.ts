@@ -6,5 +6,6 @@ export { compareBackups } from '../jobs/configuration/compare/compareBackups';
 export { compareConfiguration } from '../jobs/configuration/compare/compareLive';
 export { planServerRemoval } from '../jobs/peers/planServerRemoval';
 export { assessRecovery } from '../jobs/recovery/assessRecovery';
+export { previewBackup } from '../jobs/backup/job/previewBackup';
 export { runBackupJob } from '../jobs/backup/job/runBackupJob';
 export { verifyBackup } from '../jobs/verify/verify';

@@ -96,7 +96,7 @@ eachServerTiered(
       await deleteStream(server().url, 'ORDERS');
       const { plan, result } = await restoreAsMinimal(directory);
       assert.match(plan.streams[0]?.warnings.join() ?? '', /limits were not checked.*other streams were not checked/);
-      assert.equal(describeKnownServer(plan.server), 'a standalone server as user minimal');
+      assert.match(describeKnownServer(plan.server), /^a standalone server at 127\.0\.0\.1:\d+ as user minimal$/);
       const [restored] = result.streams;
       assert.deepEqual([restored?.outcome, restored?.compared], ['restored', 'notCompared'], restored?.error?.message);
       assert.match(restored?.notComparedBecause ?? '', /Only its messages were checked/);

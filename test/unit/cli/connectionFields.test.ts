@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { resolve } from 'node:path';
-import { mergeConnectionFields } from '../../../src/cli/connectionFields';
+import { findIgnoredCredentials, mergeConnectionFields } from '../../../src/cli/connectionFields';
 
 describe('mergeConnectionFields', () => {
   const context = { url: 'nats://u:p@context', user: 'joe', password: 'secret', cert: '/c', key: '/k', ca: '/ca' };
@@ -53,4 +53,27 @@ describe('mergeConnectionFields', () => {
     const flags = { password: 'a', 'password-file': 'b' };
     assert.throws(() => mergeConnectionFields(flags, context, {}), { code: 'invalidOption' });
   });
+});
+
+describe('findIgnoredCredentials', () => {
+  const joe = { url: 'context', user: 'joe', password: 'secret' };
+  const ann = { NATS_USER: 'ann', NATS_PASSWORD: 'x' };
+  const find = (...[flags, context, env]: Parameters<typeof mergeConnectionFields>) =>
+    findIgnoredCredentials(flags, mergeConnectionFields(flags, context, env), env);
+
+  it('names the variables that a context overrides', () => {
+    assert.deepEqual(find({}, joe, ann), ['NATS_USER', 'NATS_PASSWORD']);
+    assert.deepEqual(find({}, { creds: '/a' }, { NATS_CREDS: '/b' }), ['NATS_CREDS']);
+    assert.deepEqual(find({}, { cert: '/a', key: '/k' }, { NATS_CERT: '/b' }), ['NATS_CERT']);
+    assert.deepEqual(find({}, { url: 'context' }, { NATS_URL: 'other', NATS_TOKEN: 't' }), ['NATS_TOKEN']);
+  });
+
+  it('omits the variables whose value is used', () => {
+    assert.deepEqual(find({}, joe, { NATS_USER: 'joe', NATS_PASSWORD: 'secret' }), []);
+    assert.deepEqual(find({}, { ...joe, password: 'env://NATS_PASSWORD' }, { NATS_PASSWORD: 'x' }), []);
+    assert.deepEqual(find({}, { url: 'context' }, { NATS_USER: 'token' }), []);
+    assert.deepEqual(find({ server: 'flag' }, joe, ann), []);
+  });
+
+  it('omits the variables that a flag overrides', () => assert.deepEqual(find({ creds: '/c' }, joe, ann), []));
 });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdirSync, readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { basename, join, resolve } from 'node:path';
-import { formatOverview } from '../../../src/cli/help';
+import { formatOverview } from '../../../src/cli/usage/help';
 import { readArguments } from '../../../src/cli/readArguments';
 import { exitCodes } from '../../../src/engine';
 import { useTempDir } from '../../support/disk/tempDir';

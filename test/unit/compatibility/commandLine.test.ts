@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { resolve } from 'node:path';
-import { findRequestedText } from '../../../src/cli/help';
+import { findRequestedText } from '../../../src/cli/usage/help';
 import { readArguments } from '../../../src/cli/readArguments';
 import { exitCodes } from '../../../src/engine';
 

@@ -59,7 +59,11 @@ function openReview(
         return { ...base, action: exists ? 'replace' : 'restore', ...adjust?.(name, request) };
       });
       for (const each of planned) undiscarded.add(each);
-      return { source: from.source, streams: planned, server: { created: new Map() } } as unknown as RestorePlan;
+      return {
+        source: from.source,
+        streams: planned,
+        server: { addresses: [], created: new Map() },
+      } as unknown as RestorePlan;
     },
     discard: ({ streams: discarded }) => Promise.resolve(discarded.forEach((each) => undiscarded.delete(each))),
     readTarget: () => Promise.resolve(readTarget()),

@@ -4,6 +4,7 @@ import { hasPlaceholderSubject, createPlaceholderSubjectError } from '../../conf
 import { canonicalStreamConfig } from '../../config/text/canonicalJson';
 import type { ArchiveSummary, StreamInfo } from '../../model';
 import type { ComparedArchive, StreamBackupResult } from '../../results/runResults';
+import { countOf } from '../../util/text/countOf';
 import { formatBytes } from '../../util/text/formatBytes';
 import { buildNotRestorableField } from '../run/notRestorable';
 import type { ServerWatch } from '../run/serverWatch';
@@ -97,7 +98,8 @@ export async function acceptSnapshot(
     ]),
   };
   logSnapshotResult(context, result, snapshot.seconds);
-  for (const text of describeLaggingConsumers(name, summary, backup.consumers ?? [])) context.log('warning', text);
+  for (const text of describeLaggingConsumers(name, summary, backup.consumers ?? []))
+    context.log('warning', text, { affectsResult: true });
   return {
     ...backup,
     result,
@@ -144,7 +146,8 @@ function logSnapshotResult({ log }: AcceptSnapshotContext, result: StreamBackupR
     `Received ${formatBytes(archiveBytes)} of compressed data in ${chunks} ${chunks === 1 ? 'chunk' : 'chunks'} ` +
     `for stream "${name}" in ${seconds.toFixed(1)} s, ${formatBytes(uncompressedBytes)} uncompressed; ` +
     `snapshot taken at ${takenAt}`;
-  log('info', receivedMessage);
+  const brief = `Saved ${name}: ${countOf(result.messages, 'message')}, ${formatBytes(result.bytes)}`;
+  log('info', receivedMessage, { brief });
   for (const text of [describeComparison(result), result.notRestorable, result.notChecked])
     if (text !== undefined) log('warning', text);
   if (result.error !== undefined) log('error', result.error.message);

@@ -110,7 +110,7 @@ async function connectAndBackUp(
     pool?.connect(request.settings);
     const api = await JetStreamApi.open(server.connection);
     const selected = await (request.selection
-      ? selectMatchingStreams(api, request.selection)
+      ? selectMatchingStreams(api, request.selection, ctx.emit)
       : selectStreams(api, request.streams));
     const { streams, unsure } = selected;
     if (unsure) ctx.emit({ kind: 'message', level: 'warning', text: mayLackStreams });
@@ -232,7 +232,7 @@ function reportSnapshotTimes(backups: StreamBackup[], emit: Emit): void {
   const text =
     `This backup is not from a single point in time: its ${times.length} streams were saved ${when}. ` +
     'The manifest records the time for each stream.';
-  emit({ kind: 'message', level: 'info', text });
+  emit({ kind: 'message', level: 'info', text, brief: '' });
 }
 
 /**

@@ -119,7 +119,12 @@ export class BackupScheduler {
       this.takeFullBackup(backup, typeof plan === 'object'),
     );
     if (increment === undefined || full.result.outcome !== 'backedUp') return full;
-    this.run.emit({ kind: 'message', level: 'info', text: `Full backup of ${full.result.name}: ${increment}` });
+    this.run.emit({
+      kind: 'message',
+      level: 'info',
+      text: `Full backup of ${full.result.name}: ${increment}`,
+      brief: '',
+    });
     return { ...full, result: { ...full.result, fullBecause: increment } };
   }
 

@@ -6,6 +6,7 @@ import type { ConnectionSettings, StreamConfig, StreamInfo, StreamState } from '
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { describeMessageRisk, maxMessageBytesOf, safeMessageBytes } from '../../nats/api/leafNodeLimits';
 import { isBackupConsumerName } from '../../nats/connection/readOnly';
+import type { LogMessage } from '../../progress';
 import type {
   BackupTaskResult,
   SnapshotRewriteResult,
@@ -47,7 +48,7 @@ export interface TailContext {
    * many requests on the server.
    */
   tailReadSemaphore: Semaphore;
-  log: (level: 'info' | 'warning' | 'error', text: string) => void;
+  log: (level: LogMessage['level'], text: string, options?: Pick<LogMessage, 'brief' | 'affectsResult'>) => void;
   signal: AbortSignal;
 }
 
@@ -96,7 +97,7 @@ export async function removeReadersFromSnapshot(
     const text =
       `The backup of stream ${task.stream} includes the temporary consumer of another backup, which expires after ` +
       `a restore. It could not be removed: ${error.message}`;
-    context.log('warning', text);
+    context.log('warning', text, { affectsResult: true });
   }
   return rewritten;
 }

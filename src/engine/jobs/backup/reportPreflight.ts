@@ -18,7 +18,12 @@ export async function reportPreflight(
   { backupFolder, parallel }: BackupRequest,
   emit: Emit,
 ): Promise<void> {
-  emit({ kind: 'message', level: 'info', text: `nats-server ${api.rules.version}: ${api.rules.snapshotRestrictions}` });
+  emit({
+    kind: 'message',
+    level: 'info',
+    text: `nats-server ${api.rules.version}: ${api.rules.snapshotRestrictions}`,
+    brief: '',
+  });
   const sizes = streams.map(({ state }) => state.bytes).sort((a, b) => b - a);
   const { isOnDisk } = traitsOf(backupFolder);
   // For object storage, only the archives in progress are on disk.

@@ -63,7 +63,7 @@ export class SnapshotTaker {
       signal,
       recordsSequences: request.incremental === true,
       tailReadSemaphore: new Semaphore(maxConcurrentTailReads),
-      log: (level, text) => emit({ kind: 'message', level, text }),
+      log: (level, text, options) => emit({ kind: 'message', level, text, ...options }),
     };
   }
 

@@ -122,11 +122,7 @@ export async function backupConfiguration(
     result.written = [...written];
     result.unchanged = result.unchanged.filter((name) => !written.has(name));
     await handleOrphanedFiles(request, api, { streams: names, consumers }, replaced, result, ctx.signal);
-    if (replaced.path !== undefined) {
-      result.replaced = replaced.path;
-      const text = `Previous versions of the overwritten or removed files are saved in ${replaced.path}`;
-      ctx.emit({ kind: 'message', level: 'info', text });
-    }
+    if (replaced.path !== undefined) result.replaced = replaced.path;
   } finally {
     await watch.close();
   }

@@ -1,14 +1,15 @@
 import { createHash } from 'node:crypto';
 import type { Deployment } from '../../catalog/judgement/deployment';
 import { BackupError, isBackupError } from '../../errors';
-import type { Credentials, StreamInfo } from '../../model';
+import type { ConnectionSettings, Credentials, StreamInfo } from '../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jetstreamApi';
 import { orDenial } from '../../nats/api/orDenial';
 import { inParallel } from '../../util/async/inParallel';
 import { listRoutes } from '../../nats/connection/listRoutes';
-import { accountOfJwt } from '../../nats/connection/userJwt';
+import { accountOfJwt, userOfJwt } from '../../nats/connection/userJwt';
 import { assignedStreamsOf } from './streamAvailability';
 import { countOf } from '../../util/text/countOf';
+import { joinFirstNames } from '../../util/text/joinNames';
 
 const accountPrefix = 'account ';
 
@@ -33,6 +34,8 @@ export interface KnownServer {
    * does not change with a new password or JWT.
    */
   account?: string;
+  /** Phrase for credentials that `account` does not fully describe, such as `with a token`. It is never compared. */
+  login?: string;
   /** Creation time of each stream, as formatted by the server. */
   created: ReadonlyMap<string, string>;
   /**
@@ -68,6 +71,7 @@ export class ServerMismatchError extends BackupError {
 export function identifyServer({ connection }: JetStreamApi, streams: readonly StreamInfo[]): KnownServer {
   const { settings, info } = connection;
   const account = describeAccount(settings.credentials);
+  const login = describeLogin(settings, account);
   return {
     addresses: listRoutes(settings),
     apiPrefix: settings.apiPrefix,
@@ -75,6 +79,7 @@ export function identifyServer({ connection }: JetStreamApi, streams: readonly S
     serverName: info.serverName,
     ...(info.clusterName === undefined ? {} : { clusterName: info.clusterName }),
     ...(account === undefined ? {} : { account }),
+    ...(login === undefined ? {} : { login }),
     created: new Map(streams.map(({ config, created }) => [config.name, created])),
   };
 }
@@ -86,13 +91,14 @@ export function deploymentOf(server: KnownServer): Deployment {
   return { addresses, apiPrefix, name: clusterName ?? serverName, serverId, ...(isAccountKnown && { account }) };
 }
 
-/** Describes the target of a plan, for example `cluster east as user app, which has 12 streams`. */
+/** Describes the target of a plan, for example `cluster east at n1:4222 as user app, which has 12 streams`. */
 export function describeKnownServer(server: KnownServer): string {
   const count = server.created.size;
   const streams = count === 0 ? 'no streams' : countOf(count, 'stream');
-  const accountSuffix = server.account === undefined ? '' : ` as ${server.account}`;
+  const address = server.addresses.length > 0 && `at ${joinFirstNames(server.addresses, 3)}`;
+  const login = server.login ?? (server.account && `as ${server.account}`);
   const streamsSuffix = server.isUnlisted === true ? '' : `, which has ${streams}`;
-  return `${describeCluster(server)}${accountSuffix}${streamsSuffix}`;
+  return [describeCluster(server), address, login].filter(Boolean).join(' ') + streamsSuffix;
 }
 
 /**
@@ -177,6 +183,13 @@ function findStreamDifference(planned: KnownServer, current: KnownServer): strin
 
 function describeCluster({ clusterName }: KnownServer): string {
   return clusterName === undefined ? 'a standalone server' : `cluster ${clusterName}`;
+}
+
+function describeLogin({ credentials, tls }: ConnectionSettings, account: string | undefined): string | undefined {
+  const user = credentials.jwt && userOfJwt(credentials.jwt);
+  if (account !== undefined) return user && `as user ${user} of ${account}`;
+  if (credentials.token !== undefined) return 'with a token';
+  return tls?.cert && 'with a client certificate';
 }
 
 function describeAccount({ user, jwt, seed }: Credentials): string | undefined {

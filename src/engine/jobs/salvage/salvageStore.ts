@@ -54,11 +54,7 @@ async function salvageFolder(
   const startedAt = new Date();
   const { signal } = ctx;
   const given = await readGivenConfigurations(request, signal);
-  const {
-    accounts,
-    selected,
-    problems: unsearched,
-  } = await selectStoredStreams(root, request, [...given.keys()], signal);
+  const { accounts, selected, problems: unsearched } = await selectStoredStreams(root, request, [...given.keys()], ctx);
   const problems = [...knownProblems, ...unsearched];
   const unconfigured = selected.flatMap(({ stream, hasConfiguration }) => (hasConfiguration ? [] : stream));
   const substitutes = await findSubstitutes(unconfigured, given, request, signal);

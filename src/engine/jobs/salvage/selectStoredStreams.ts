@@ -13,6 +13,8 @@ import { isStreamSelected } from '../../util/streamSelection';
 import { decodeTextLeniently } from '../../util/text/decodeText';
 import { joinNames } from '../../util/text/joinNames';
 import { optionName } from '../../util/userTerms';
+import type { OperationContext } from '../run/operationContext';
+import { reportUnmatchedSelection } from '../run/reportUnmatchedSelection';
 import type { SalvageRequest } from './salvageRequest';
 
 const maxKeyBytes = 64 * 1024;
@@ -42,7 +44,7 @@ export async function selectStoredStreams(
   root: string,
   request: SalvageRequest,
   configuredNames: readonly string[],
-  signal: AbortSignal,
+  { signal, emit }: OperationContext,
 ): Promise<StoredStreams> {
   const { streams: found, problems } = await findStoredStreams(root, signal);
   await assertSingleStoppedStore(found, request, root, problems);
@@ -72,6 +74,11 @@ export async function selectStoredStreams(
   }
   const selected = all.filter(({ stream }) => isStreamSelected(stream, request));
   assertSelection(selected, all, request);
+  reportUnmatchedSelection(
+    request,
+    all.map(({ stream }) => stream),
+    emit,
+  );
   return { accounts, selected, problems };
 }
 

@@ -114,7 +114,7 @@ class ArchivesVerifier {
       // The worker reports a missing key only after it has compared the file with the SHA-256 in the manifest.
       if (error.code === 'keyRequired' && !this.hasKeys && stream.manifestEntry !== undefined) {
         const text = `Stream ${stream.name} was not decrypted. Its archive has the size and SHA-256 that the manifest lists.`;
-        this.ctx.emit({ kind: 'message', level: 'info', text });
+        this.ctx.emit({ kind: 'message', level: 'info', text, brief: `Checked the hash of ${stream.name}` });
         return { ...base, ...statisticsOfManifestEntry(stream.manifestEntry), notDecrypted: true, problems: inherited };
       }
       const problems = [...inherited, toVerifyProblem(this.source.path, stream.problemPath ?? archiveLocation, error)];
@@ -158,7 +158,8 @@ class ArchivesVerifier {
     const { messages, bytes, firstSeq, lastSeq, consumers } = summary;
     const statistics = `${countOf(messages, 'message')}, ${formatBytes(bytes)}, sequences ${firstSeq} to ${lastSeq}`;
     const text = `Stream ${name} is intact: ${statistics}, ${countOf(consumers.length, 'consumer')}`;
-    this.ctx.emit({ kind: 'message', level: 'info', text });
+    const brief = `Verified ${name}: ${countOf(messages, 'message')}, ${formatBytes(bytes)}`;
+    this.ctx.emit({ kind: 'message', level: 'info', text, brief });
     const { notRestorable } = buildNotRestorableField(name, summary);
     if (notRestorable !== undefined) this.ctx.emit({ kind: 'message', level: 'warning', text: notRestorable });
     const announced = state?.['messages'];

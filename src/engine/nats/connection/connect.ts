@@ -46,7 +46,8 @@ const maxPingsOut = 2;
  * or a prefix that is not a valid subject, `cancelled`
  */
 export async function connectServer(settings: ConnectionSettings, options: ConnectOptions): Promise<ServerConnection> {
-  const operation = `Connecting to context "${settings.context}"`;
+  // Every step of an operation opens a connection, so this is often the first place to notice a cancellation.
+  const operation = 'The operation';
   throwIfAborted(options.signal, operation);
   // Validate the prefixes before creating the client, which uses the inbox prefix in its own subscriptions.
   parseSubjectPrefixes(settings);

@@ -19,6 +19,12 @@ export function accountOfJwt(jwt: string): string | undefined {
   return typeof account === 'string' ? account : undefined;
 }
 
+/** Returns the name in a user JWT, or undefined if it has none or cannot be parsed. */
+export function userOfJwt(jwt: string): string | undefined {
+  const { name } = parseClaims(jwt);
+  return typeof name === 'string' && name !== '' ? name : undefined;
+}
+
 function parseClaims(jwt: string): JsonObject {
   try {
     const claims = parseJson(Buffer.from(jwt.split('.')[1] ?? '', 'base64url').toString('utf8'));

@@ -40,7 +40,7 @@ export class TransferConnectionPool {
     const entry = this.findOrDial(settings);
     entry.users += 1;
     try {
-      return await body(await raceWithAbort(entry.opening, signal, `Connecting to context "${settings.context}"`));
+      return await body(await raceWithAbort(entry.opening, signal, 'The transfer'));
     } catch (error) {
       this.entries.delete(entry);
       throw error;

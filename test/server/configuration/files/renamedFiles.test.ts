@@ -184,7 +184,9 @@ eachServer('renamed and moved configuration files', (server) => {
   it('are reported as invalid if a pattern selects their stream, which is not on the server', async () => {
     writeFileSync(pathOf('planned.json'), '{ "name": "JOBS_2", "subjects": ["x"], "max_age": "7d" }');
     const sources = { settings: settings(), source: temp('config') };
-    const { details } = await checkDrift(await expandStreamSelection({ streams: ['JOBS*'] }, sources, neverAborted));
+    const { details } = await checkDrift(
+      await expandStreamSelection({ streams: ['JOBS*'] }, sources, { signal: neverAborted, emit: () => undefined }),
+    );
     assert.match(details.join(), /planned\.json/);
   });
 });

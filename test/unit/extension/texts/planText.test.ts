@@ -18,6 +18,7 @@ function createPlanPage(changes: PlannedChange[], overrides: Partial<PlanPage> =
     context: 'prod',
     serverVersion: '2.15.2',
     server: {
+      addresses: ['n1:4222'],
       clusterName: 'east',
       account: 'user app',
       created: new Map([['ORDERS', '2026-01-01T00:00:00Z']]),
@@ -43,7 +44,7 @@ describe('renderPlan', () => {
       change('ORDERS', { action: 'update', changes: [maxAgeChange] }),
     ]);
     assert.deepEqual(renderLines(shown), [
-      'Plan for context prod: cluster east as user app, which has 1 stream (nats-server 2.15.2)',
+      'Plan for context prod: cluster east at n1:4222 as user app, which has 1 stream (nats-server 2.15.2)',
       'From config',
       '',
       '1 to update, 1 rejected. Nothing has been sent.',

@@ -132,7 +132,7 @@ function acceptArchive(
   };
   const content = parent === undefined ? countOf(messages, 'message') : countOf(summary.messages, 'new message');
   const text = `Saved ${content} of stream "${name}" in ${formatBytes(archiveBytes)}; state at ${takenAt}`;
-  emit({ kind: 'message', level: 'info', text });
+  emit({ kind: 'message', level: 'info', text, brief: `Saved ${name}: ${content}` });
   for (const warning of [result.notRestorable, describeRolledBackConsumers(result), result.error?.message])
     if (warning !== undefined) emit({ kind: 'message', level: 'warning', text: warning });
   return {

@@ -9,7 +9,7 @@ import { redact } from '../../../redact';
 import type { BackupResult, StreamBackupResult } from '../../../results/runResults';
 import { assertNotAsOf, joinPath } from '../../../storage/address';
 import { raceWithAbort } from '../../../util/async/abort';
-import { describeUnmatchedPatterns, hasPatternsOrExclusions } from '../../../util/streamSelection';
+import { hasPatternsOrExclusions } from '../../../util/streamSelection';
 import { settledWithin } from '../../../util/async/withTimeout';
 import { backup } from '../backup';
 import type { BackupRequest } from '../common/backupRequest';
@@ -113,8 +113,6 @@ async function backUpScope(
   const report = { ...assessBackup(result), result };
   if (needsListing && result.streams.length === 0)
     return { ...report, summary: 'No stream matches --stream and --exclude. No backup was created.' };
-  const names = result.streams.map(({ name }) => name);
-  for (const text of describeUnmatchedPatterns(selection, names)) ctx.emit({ kind: 'message', level: 'warning', text });
   return report;
 }
 

@@ -4,6 +4,8 @@ import type { ConnectionSettings } from '../../../model';
 import { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { hasPatternsOrExclusions, selectStreams, type StreamSelection } from '../../../util/streamSelection';
 import { connectForRun } from '../../run/connectForRun';
+import type { OperationContext } from '../../run/operationContext';
+import { reportUnmatchedSelection } from '../../run/reportUnmatchedSelection';
 import { createStreamHints } from './createStreamHints';
 
 interface StreamOrigins {
@@ -23,7 +25,7 @@ interface StreamOrigins {
 export async function expandStreamSelection(
   selection: StreamSelection,
   { settings, source, target = settings }: StreamOrigins,
-  signal: AbortSignal,
+  { signal, emit }: Pick<OperationContext, 'signal' | 'emit'>,
 ): Promise<string[] | undefined> {
   if (!hasPatternsOrExclusions(selection)) return selection.streams && [...selection.streams];
   const inSource = source === undefined ? [] : await readSourceStreamNames(source, target, signal);
@@ -31,6 +33,7 @@ export async function expandStreamSelection(
   const streams = selectStreams([...inSource, ...onServer], selection);
   if (streams.length === 0)
     throw new BackupError('streamNotFound', 'No stream matches the selected names and patterns.');
+  reportUnmatchedSelection(selection, [...inSource, ...onServer], emit);
   return streams;
 }
 

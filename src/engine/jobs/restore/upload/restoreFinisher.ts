@@ -68,7 +68,7 @@ export class RestoreFinisher {
       await recreating;
       // The other notes are logged with the next steps of the result.
       for (const { text, steps } of notes)
-        if (steps === undefined) this.ctx.emit({ kind: 'message', level: 'warning', text });
+        if (steps === undefined) this.ctx.emit({ kind: 'message', level: 'warning', text, affectsResult: true });
       const expired = await withRetries(`Reading stream ${name}`, () =>
         awaitExpiry(this.api, upload, Date.now() + reply.clockAhead),
       );

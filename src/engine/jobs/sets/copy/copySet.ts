@@ -128,7 +128,7 @@ async function copy(
   await clearEarlierFailures(directory);
   reportProgress(ctx, meter.end(name));
   const text = `Copied ${source} to ${directory} and verified every file (${countOf(files.length, 'file')}, ${formatBytes(bytes)})`;
-  ctx.emit({ kind: 'message', level: 'info', text });
+  ctx.emit({ kind: 'message', level: 'info', text, brief: '' });
   return buildResult();
 }
 
