@@ -42,7 +42,8 @@ export async function resolveContext(
 ): Promise<ConnectionSettings> {
   throwIfAborted(options.signal, `Reading context "${context}"`);
   const secretOptions: SecretOptions = { ...options, env: options.env ?? process.env };
-  const file = omitUnusedFields(saved);
+  // The NATS CLI saves a certificate without its key, or the reverse, and then ignores it.
+  const file = saved.cert && saved.key ? saved : { ...saved, cert: '', key: '' };
   rejectUnsupported(context, file);
   const problem = findMisplacedKeyProblem(saved) ?? findTlsProblem(file) ?? findSubjectFieldProblem(file);
   if (problem !== undefined) throw invalidContextError(context, problem);
@@ -61,18 +62,6 @@ export async function resolveContext(
     ...(tls === undefined ? {} : { tls }),
     ...(file.inbox_prefix ? { inboxPrefix: file.inbox_prefix } : {}),
     apiPrefix: apiPrefixOf(file),
-  };
-}
-
-/**
- * Clears the fields that the NATS CLI saves but ignores: a certificate without its key or the reverse.
- * No operation uses the event prefix.
- */
-function omitUnusedFields(file: ContextFile): ContextFile {
-  return {
-    ...file,
-    ...(!(file.cert && file.key) && { cert: '', key: '' }),
-    jetstream_event_prefix: '',
   };
 }
 

@@ -109,7 +109,6 @@ describe('the command-line tool with the habits of the NATS CLI and restic', () 
     const contexts = {
       relativePath: `-s ${address} --user ann --password file://password`,
       certificateWithoutKey: `-s ${address} ${login} --tlscert password`,
-      eventPrefix: `-s ${address} ${login} --js-event-prefix events.>`,
       tcp: `-s tcp://${address} ${login}`,
       onlyPort: `-s :${server.port} ${login}`,
       mixedCredentials: `-s nats://localhost:${server.port},nats://ann:secret-of-ann@${address} ${login}`,

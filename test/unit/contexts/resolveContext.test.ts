@@ -141,6 +141,12 @@ describe('resolveContext', () => {
     ['domain and prefix', 'invalidContext', /together/, () => ({ jetstream_domain: 'a', jetstream_api_prefix: 'b' })],
     ['a domain with two tokens', 'invalidContext', /"jetstream_domain"/, () => ({ jetstream_domain: 'a.b' })],
     ['a prefix with a wildcard', 'invalidContext', /"jetstream_api_prefix"/, () => ({ jetstream_api_prefix: 'a.>' })],
+    [
+      'an event prefix that is not a subject',
+      'invalidContext',
+      /"jetstream_event_prefix"/,
+      () => ({ jetstream_event_prefix: 'a\r\nPUB b' }),
+    ],
     ['an inbox with a trailing dot', 'invalidContext', /"inbox_prefix"/, () => ({ inbox_prefix: 'a.' })],
     ['an inbox with a wildcard', 'invalidContext', /"inbox_prefix"/, () => ({ inbox_prefix: 'a.*' })],
     ['a certificate at op://', 'invalidContext', /"ca" must be the path/, () => ({ ca: 'op://v/i/f' })],
@@ -212,7 +218,6 @@ describe('checkContextFile', () => {
     [{ password: 'geheim' }, /"password" requires "user"/],
     [{ url: 'ftp://a' }, /scheme other than nats/],
     [{ jetstream_domain: 'a', jetstream_api_prefix: 'b' }, /together/],
-    [{ jetstream_event_prefix: 'a\r\nPUB b' }, /"jetstream_event_prefix"/],
     [{ key: '/c' }, /"key" requires "cert"/],
     [{ cert: '/c' }, /"cert" requires "key"/],
   ];
