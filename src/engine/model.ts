@@ -151,12 +151,31 @@ export interface StoredSequences {
    * message.
    */
   checkpoints: Checkpoint[];
+  /** Present for a bucket, except in the sets of release fb52ec9 and earlier. */
+  entries?: BucketEntries;
+}
+
+/** A fingerprint of the name of a key or object, and the sequence of its latest revision. */
+export type SampledEntry = [fingerprint: number, seq: number];
+
+/** The keys or objects of a bucket that are not deleted. */
+export interface BucketEntries {
+  /** Their number. It is an estimate for a large bucket and for an increment. */
+  count: number;
+  /** Every entry whose fingerprint is below `limit`, sorted by fingerprint. */
+  sample: SampledEntry[];
+  /** Absent if the sample has all entries. */
+  limit?: number;
+  /** Largest size that the sample has had since the last full backup. */
+  peakSize: number;
 }
 
 /** Contents of an intact, verified archive. */
 export interface ArchiveSummary {
   /** The sequences of the messages. Present only if requested, and if there are not too many gaps. */
   sequences?: StoredSequences;
+  /** Present if the archive was verified under the name of a bucket. For an increment, they include the earlier entries. */
+  entries?: BucketEntries;
   format: ArchiveFormat;
   /** Stream name from `meta.inf`. V1 only: a V2 archive does not contain it. */
   stream?: string;

@@ -5,6 +5,7 @@ import type { Manifest, ManifestStream } from '../backupSet/manifest/manifest';
 import { listChainPoints } from '../backupSet/read/ancestorFinder';
 import { readBackupJson } from '../backupSet/read/backupJson';
 import type { JsonObject } from '../model';
+import type { SalvageFindings } from '../results/salvageResults';
 import { joinPath } from '../storage/address';
 import { inParallel } from '../util/async/inParallel';
 import { mapYielding } from '../util/async/eventLoopYielder';
@@ -67,11 +68,23 @@ export async function readCatalogSet(directory: string, manifest: Manifest): Pro
       consumers: options['consumers'] === false ? undefined : entry.consumers + entry.missingConsumers.length,
       isComplete: !isPartial(entry) && entry.notRestorable === undefined,
       wasVerified: folder === undefined || (entry.verified && isListed),
+      ...(entry.salvage && buildLostSequencesField(entry.salvage)),
       ...(reference && { reference }),
       ...(increment && { parent: increment.parent }),
     };
   });
   return set;
+}
+
+function buildLostSequencesField({
+  lostSequences,
+  unexplainedSequences = [],
+  damagedFiles,
+}: SalvageFindings): Pick<RestorePoint, 'lostSequences'> {
+  const ranges = [...lostSequences, ...unexplainedSequences];
+  // An index holds neither messages nor consumers.
+  if (ranges.length === 0 && damagedFiles.every(({ file }) => /(index\.db|\.idx)$/.test(file))) return {};
+  return { lostSequences: ranges.map(({ first, last }) => [Number(first), Number(last)]) };
 }
 
 async function readSample(directory: string, { sample, folder = '' }: ManifestStream): Promise<JsonObject> {

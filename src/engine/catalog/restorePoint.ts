@@ -1,5 +1,6 @@
 import type { ParentReference } from '../backupSet/manifest/manifest';
 import type { PlainError } from '../errors';
+import type { SequenceRange } from '../model';
 import type { MessageRange, SafetyReason, VerifiedBackup } from '../results/recoveryResults';
 import { numberOf } from '../nats/api/replies';
 import type { BackupScope } from './backupScope';
@@ -60,6 +61,8 @@ export interface RestorePoint {
    * unchanged.
    */
   isComplete: boolean;
+  /** Present if a salvage has lost anything. It is empty if the salvage knows no sequence of a lost message. */
+  lostSequences?: SequenceRange[];
   /** Whether the archive was verified while it was written. */
   wasVerified: boolean;
   /** The value with which an increment refers to this restore point. Absent if none can continue it. */

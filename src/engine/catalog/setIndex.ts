@@ -18,7 +18,7 @@ import { type CatalogSet, type RestorePoint } from './restorePoint';
 
 const fileName = 'index.gz';
 /** The first line. Increment the number if the form of an entry changes. */
-const heading = Buffer.from('jetstream-backup index 2\n');
+const heading = Buffer.from('jetstream-backup index 3\n');
 const maxFileBytes = 64 * 1024 * 1024;
 const maxContentBytes = 256 * 1024 * 1024;
 

@@ -1,5 +1,5 @@
-import type { ArchiveSummary, JsonObject, JsonValue, StreamInfo } from '../model';
-import { numberOf, textOf } from '../nats/api/replies';
+import type { ArchiveSummary, BucketEntries, ConsumerInfo, JsonObject, JsonValue, StreamInfo } from '../model';
+import { listOf, numberOf, objectOf, textOf } from '../nats/api/replies';
 import type { HeldMessages, MessageRange } from '../results/recoveryResults';
 import { maxBigint } from '../util/bigintBounds';
 
@@ -16,8 +16,27 @@ export interface StreamSample extends MessageRange {
   subjects: number;
   /** Number of messages that have no time to live of their own. 0 if it is unknown. */
   withoutTtl: number;
-  /** Stream configuration fields listed in {@link configFields}. */
+  /** The stored form, which includes the configuration fields listed in {@link configFields}. */
   config: JsonObject;
+}
+
+/** The keys or objects of a bucket that are not deleted. See {@link BucketEntries}. */
+export interface RecordedEntries {
+  count: number;
+  fingerprints: number[];
+  /** Infinity if there is a fingerprint for every entry. */
+  limit: number;
+}
+
+/** The progress of a consumer of a work queue or an interest stream. */
+export interface RecordedConsumer {
+  /** Number of deliveries, including repeated ones. */
+  deliveries: number;
+  ackPending: number;
+  /** Stream sequence of its ack floor. */
+  ackFloor: number;
+  /** Creation time in milliseconds since 1970. 0 if it is unknown. */
+  created: number;
 }
 
 const stateFields = ['messages', 'bytes', 'first_seq', 'first_ts', 'last_seq', 'last_ts', 'num_subjects'];
@@ -41,21 +60,103 @@ export function encodeSample(config: JsonObject, state: JsonObject): JsonObject 
   const pick = (from: JsonObject, fields: readonly string[]) =>
     fields.flatMap((field) => (from[field] && from[field] !== -1 ? [[field, from[field]] as const] : []));
   const fields = Object.fromEntries([...pick(state, stateFields), ...pick(config, configFields)]);
-  return config['mirror'] ? { ...fields, is_mirror: true } : fields;
+  return {
+    ...fields,
+    ...(config['discard'] === 'new' && { discard: 'new' }),
+    ...(config['mirror'] ? { is_mirror: true } : {}),
+  };
 }
 
 /**
  * Encodes the state of an archived stream for storage. Also records the archive's last sequence if it is later than the
  * one that the server announced.
+ *
+ * @param listed The consumers as the server listed them, which shows their creation times.
  */
-export function encodeArchiveSample(config: JsonObject, state: JsonObject, archive: ArchiveSummary): JsonObject {
-  const { messages, lastSeq, expiring = 0 } = archive;
+export function encodeArchiveSample(
+  config: JsonObject,
+  state: JsonObject,
+  archive: Pick<ArchiveSummary, 'messages' | 'lastSeq' | 'expiring' | 'entries' | 'consumers'>,
+  listed: readonly Pick<ConsumerInfo, 'name' | 'created'>[] = [],
+): JsonObject {
+  const { messages, lastSeq, expiring = 0, entries, consumers } = archive;
   const hasLaterMessages = lastSeq > sequenceOf(state['last_seq']);
   return {
     ...encodeSample(config, state),
     ...(hasLaterMessages && { archive_last_seq: lastSeq }),
     ...(config['allow_msg_ttl'] === true && { without_ttl: Math.max(0, messages - expiring) }),
+    ...(entries && { entries: encodeEntries(entries) }),
+    ...(!hasLimitsRetention({ config }) && { consumers: encodeConsumers(consumers, listed) }),
   };
+}
+
+function encodeEntries({ count, sample, limit }: BucketEntries): JsonObject {
+  const fingerprints = Buffer.alloc(2 * sample.length);
+  for (const [at, [fingerprint]] of sample.entries()) fingerprints.writeUint16BE(fingerprint, 2 * at);
+  return { count, fingerprints: fingerprints.toString('base64'), ...(limit !== undefined && { limit }) };
+}
+
+/** Returns the entries of a bucket, or undefined if the state has no count. Only the verification of an archive counts them. */
+export function decodeEntries({ config }: StreamSample): RecordedEntries | undefined {
+  const { count, fingerprints, limit } = objectOf(config['entries']);
+  if (typeof count !== 'number') return undefined;
+  const bytes = Buffer.from(textOf(fingerprints), 'base64');
+  return {
+    count,
+    fingerprints: Array.from({ length: bytes.length >>> 1 }, (_, at) => bytes.readUint16BE(2 * at)),
+    limit: typeof limit === 'number' ? limit : Infinity,
+  };
+}
+
+/** Encodes each consumer as one string, because a manifest can have only a limited number of values. */
+function encodeConsumers(
+  consumers: ArchiveSummary['consumers'],
+  listed: readonly Pick<ConsumerInfo, 'name' | 'created'>[],
+): string[] {
+  const creationTimes = new Map(listed.map(({ name, created }) => [name, Date.parse(created)]));
+  return consumers.map(({ name, position: { delivered, ackPending, ackFloor } }) =>
+    [delivered.consumer, ackPending, ackFloor.stream, creationTimes.get(name) ?? 0, name].join(' '),
+  );
+}
+
+/** Returns the consumers of a work queue or an interest stream by name, or undefined if the state does not record them. */
+export function decodeConsumers({ config }: StreamSample): Map<string, RecordedConsumer> | undefined {
+  if (config['consumers'] === undefined) return undefined;
+  return new Map(
+    listOf(config['consumers']).map((text) => {
+      const fields = textOf(text).split(' ');
+      const [deliveries = 0, ackPending = 0, ackFloor = 0, created = 0] = fields.map((field) => Number(field) || 0);
+      return [fields.slice(4).join(' '), { deliveries, ackPending, ackFloor, created }];
+    }),
+  );
+}
+
+export function hasLimitsRetention({ config }: Pick<StreamSample, 'config'>): boolean {
+  return (textOf(config['retention']) || 'limits') === 'limits';
+}
+
+export function overwritesMessages({ config }: StreamSample): boolean {
+  return config['allow_rollup_hdrs'] === true || numberOf(config['max_msgs_per_subject']) > 0;
+}
+
+/** Returns the number of sequences from the first one of `newer` to the last one of `older`. */
+export function countSharedSequences(older: MessageRange, newer: MessageRange): number {
+  return newer.messages === 0 ? 0 : Math.max(0, Number(BigInt(older.lastSeq) - BigInt(newer.firstSeq) + 1n));
+}
+
+/** Returns the number of sequences that a stream has assigned between two states. */
+export function countNewSequences(older: MessageRange, newer: MessageRange): number {
+  return Math.max(0, Number(BigInt(newer.lastSeq) - BigInt(older.lastSeq)));
+}
+
+/** Returns the number of sequences by which the start of a stream has advanced between two states. */
+export function countTrimmedSequences(older: MessageRange, newer: MessageRange): number {
+  return Math.max(0, Number(BigInt(newer.firstSeq) - BigInt(older.firstSeq)));
+}
+
+/** Returns the number of sequences without a message, from the first message on. */
+export function countGaps(range: MessageRange): number {
+  return Math.max(0, countSharedSequences(range, range) - range.messages);
 }
 
 /**
@@ -67,7 +168,7 @@ export function encodeArchiveSample(config: JsonObject, state: JsonObject, archi
 export function encodeIncrementSample(
   config: JsonObject,
   state: JsonObject,
-  { messages, expiring = 0 }: ArchiveSummary,
+  { messages, expiring = 0, entries }: ArchiveSummary,
   previous: JsonObject = {},
 ): JsonObject {
   const olderCount = numberOf(state['messages']) - messages;
@@ -77,6 +178,7 @@ export function encodeIncrementSample(
     ...(config['allow_msg_ttl'] === true && {
       without_ttl: Math.min(olderCount, olderWithoutTtl) + messages - expiring,
     }),
+    ...(entries && { entries: encodeEntries(entries) }),
   };
 }
 

@@ -17,6 +17,8 @@ export interface DamagedStoreFile {
 export interface SalvageFindings {
   /** Without a current index, a range can include messages that had been deleted. */
   lostSequences: LostRange[];
+  /** Sequences of absent blocks, whose messages are lost unless a client had deleted them. Absent if there are none. */
+  unexplainedSequences?: LostRange[];
   /** At most 100 files. */
   damagedFiles: DamagedStoreFile[];
   mayHaveDeletedMessages: boolean;
@@ -37,6 +39,8 @@ export interface SalvagedStream extends SalvageFindings {
   firstSeq: string;
   lastSeq: string;
   consumers: number;
+  /** Present if a backup in the location has lost messages. `reason` is a clause that gives their number. */
+  earlierBackup?: { directory: string; reason: string };
   error?: PlainError;
 }
 
@@ -50,5 +54,7 @@ export interface SalvageResult {
   streams: SalvagedStream[];
   /** Sentences about parts of the source that could not be searched for streams. */
   problems: string[];
+  /** Present if the source is the store of one server of a cluster. */
+  isClusterMember?: true;
   seconds: number;
 }

@@ -88,7 +88,7 @@ describe('commands on the rows of the Backups view', () => {
     await prompts.type(/^Enter the number of most recent, daily, weekly and monthly backups to keep/, 'last 1');
     const [removed] = await prompts.readQuickPickItems(/^The selected backups will be deleted \(1 of 2 backups\)/);
     assert.match(removed?.label ?? '', /^2026-01-0/);
-    assert.equal(removed?.detail, 'Newer verified backups replace everything in it.');
+    assert.equal(removed?.detail, 'The rule does not keep it, and its streams have newer backups.');
     prompts.escape();
     await command;
     assert.ok(sets.every((each) => existsSync(each)));

@@ -88,7 +88,7 @@ describe('the backup set commands', () => {
       planned.sets.map(({ directory, action, why }) => [directory, action, why]),
       [
         [third, 'keep', 'The newest verified backup of ORDERS.'],
-        [second, 'remove', 'Newer verified backups replace everything in it.'],
+        [second, 'remove', 'The rule does not keep it, and its streams have newer backups.'],
         [first, 'keep', 'The newest verified backup of EVENTS.'],
       ],
     );

@@ -1,8 +1,11 @@
 import type { RetentionRule } from '../../../src/engine/catalog/retention/retentionSlots';
 import type { StreamRepair } from '../../../src/engine/results/recoveryResults';
 
-/** `log` and `outbox` have limits retention, `queue` is a work queue, and `ttl` is a bucket whose keys expire overnight. */
-export type StreamKind = 'log' | 'outbox' | 'queue' | 'ttl';
+/**
+ * `log` and `outbox` have limits retention. `queue` is a work queue and `interest` an interest stream, each with a consumer.
+ * `bucket` has one revision of each key, and `ttl` is a bucket whose keys expire overnight.
+ */
+export type StreamKind = 'log' | 'outbox' | 'queue' | 'interest' | 'bucket' | 'ttl';
 
 /** A change that an application or a fault makes, without the product. */
 export type ServerChange =
@@ -15,6 +18,15 @@ export type ServerChange =
   | { kind: 'delete'; stream: string }
   /** The server restarts with an empty disk. */
   | { kind: 'wipe' };
+
+/** A change of a stream's keys, configuration or consumer. */
+export type ContentChange =
+  | { kind: 'putKeys' | 'deleteKeys'; stream: string; keys: string[] }
+  /** Removes the delete markers of a bucket. */
+  | { kind: 'compact'; stream: string }
+  | { kind: 'limit'; stream: string; maxMessages: number }
+  /** The consumer of an interest stream is deleted with its backlog, and the application creates it again. */
+  | { kind: 'recreateConsumer'; stream: string };
 
 export interface BackupJob {
   streams?: string[];
@@ -47,6 +59,7 @@ export interface HistoryDriver {
   readonly failsEmptyJobs: boolean;
   startDay(): Promise<void>;
   change(change: ServerChange): Promise<void>;
+  changeContent(change: ContentChange): Promise<void>;
   /** Returns the new set, or undefined if the job selected no stream. */
   backUp(job: BackupJob): Promise<string | undefined>;
   /** Returns whether the backup that wrote a set compared it with the earlier ones. */

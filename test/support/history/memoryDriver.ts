@@ -1,4 +1,5 @@
 import { basename } from 'node:path';
+import { EntryTally } from '../../../src/engine/archive/bytes/entryTally';
 import { formatSetFolderName } from '../../../src/engine/backupSet/layout/layout';
 import { toAcceptance } from '../../../src/engine/catalog/acceptResets';
 import { Catalog } from '../../../src/engine/catalog/catalog';
@@ -7,9 +8,10 @@ import { deferJudgement, judgeRun } from '../../../src/engine/catalog/judgement/
 import type { Sighting } from '../../../src/engine/catalog/judgement/streamReplay';
 import type { CatalogSet, RestorePoint } from '../../../src/engine/catalog/restorePoint';
 import { applyRetention } from '../../../src/engine/catalog/retention/applyRetention';
+import { isLogNeeded } from '../../../src/engine/catalog/retention/isLogNeeded';
 import type { RetentionRule } from '../../../src/engine/catalog/retention/retentionSlots';
 import { selectDefaultRestorePoints } from '../../../src/engine/catalog/queries/selectDefaultRestorePoints';
-import { decodeSample, encodeSample } from '../../../src/engine/catalog/streamSample';
+import { decodeSample, encodeArchiveSample, encodeSample } from '../../../src/engine/catalog/streamSample';
 import { isBackupError } from '../../../src/engine/errors';
 import { planRepair } from '../../../src/engine/jobs/repair/plan/planRepair';
 import { exitCodes } from '../../../src/engine/jobs/report/report';
@@ -24,6 +26,7 @@ import { appendRange } from '../../../src/engine/util/sequenceRanges';
 import { isStreamSelected } from '../../../src/engine/util/streamSelection';
 import type {
   BackupJob,
+  ContentChange,
   HistoryDriver,
   LocationName,
   RestoreOptions,
@@ -38,13 +41,17 @@ const configs: Record<StreamKind, JsonObject> = {
   log: { retention: 'limits' },
   outbox: { retention: 'limits' },
   queue: { retention: 'workqueue' },
+  interest: { retention: 'interest' },
+  bucket: { retention: 'limits', max_msgs_per_subject: 1, allow_rollup_hdrs: true },
   ttl: { retention: 'limits', max_age: 3600e9, max_msgs_per_subject: 1, allow_rollup_hdrs: true },
 };
 
 interface MemoryStream {
   config: JsonObject;
   created: number;
-  messages: readonly { seq: number; time: number }[];
+  messages: readonly { seq: number; time: number; key?: string; isMarker?: boolean }[];
+  /** The consumer's progress. Default: it is as old as the stream, and has received nothing. */
+  consumer?: { created: number; deliveries: number; ackFloor: number };
   lastSeq: number;
   lastTime: number;
 }
@@ -82,6 +89,8 @@ export class MemoryDriver implements HistoryDriver {
   private serverStarts = 0;
   private readonly streams = new Map<string, MemoryStream>();
   private readonly uncomparedSets = new Set<string>();
+  /** The time at which a prune first saw each entry of a log. It stands in for the time of the entry's file. */
+  private readonly logTimes = new Map<object, number>();
   private readonly archives = new Map<string, MemoryStream>();
   private readonly locations = { main: new MemoryLocation(), copy: new MemoryLocation() };
 
@@ -109,8 +118,11 @@ export class MemoryDriver implements HistoryDriver {
       });
     else {
       const stream = this.streams.get(change.stream)!;
-      if (change.kind === 'empty') stream.messages = [];
-      else if (change.kind === 'cut')
+      if (change.kind === 'empty') {
+        const { created = stream.created, deliveries = 0 } = stream.consumer ?? {};
+        stream.consumer = { created, deliveries: deliveries + stream.messages.length, ackFloor: stream.lastSeq };
+        stream.messages = [];
+      } else if (change.kind === 'cut')
         stream.messages = stream.messages.filter(({ seq }) => seq < change.first || seq > change.last);
       else {
         const added = Array.from({ length: change.count }, (_, index) => ({
@@ -118,11 +130,31 @@ export class MemoryDriver implements HistoryDriver {
           time: time + index,
         }));
         Object.assign(stream, {
-          messages: [...stream.messages, ...added],
+          messages: [...stream.messages, ...added].slice(-Number(stream.config['max_msgs'] ?? Infinity)),
           lastSeq: stream.lastSeq + change.count,
           lastTime: added.at(-1)!.time,
         });
       }
+    }
+    return Promise.resolve();
+  }
+
+  changeContent(change: ContentChange): Promise<void> {
+    const time = this.tick();
+    const stream = this.streams.get(change.stream)!;
+    if (change.kind === 'compact') stream.messages = stream.messages.filter(({ isMarker }) => isMarker !== true);
+    else if (change.kind === 'limit') {
+      stream.config = { ...stream.config, max_msgs: change.maxMessages };
+      stream.messages = stream.messages.slice(-change.maxMessages);
+    } else if (change.kind === 'recreateConsumer') {
+      stream.consumer = { created: time, deliveries: 0, ackFloor: stream.lastSeq };
+      stream.messages = [];
+    } else if (change.keys.length > 0) {
+      const keys = new Set(change.keys);
+      const isMarker = change.kind === 'deleteKeys';
+      const added = [...keys].map((key) => ({ seq: (stream.lastSeq += 1), time, key, isMarker }));
+      stream.messages = [...stream.messages.filter(({ key = '' }) => !keys.has(key)), ...added];
+      stream.lastTime = time;
     }
     return Promise.resolve();
   }
@@ -142,7 +174,7 @@ export class MemoryDriver implements HistoryDriver {
     const sightings = [...this.streams]
       .filter(([name]) => !failed.includes(name))
       .map(([name, stream]) => {
-        const sample = decodeSample({ ...encodeState(stream), created: formatTime(stream.created) });
+        const sample = decodeSample({ ...encodeArchive(stream), created: formatTime(stream.created) });
         return [name, { time: started, sample, ranges: listRanges(stream) }] as const;
       });
     const selected = sightings.filter(([name]) => isStreamSelected(name, selection));
@@ -242,8 +274,24 @@ export class MemoryDriver implements HistoryDriver {
     const { decisions } = await applyRetention(catalog, rule);
     const kept = [...decisions].flatMap(([set, { isKept }]) => (isKept ? set : []));
     this.locations[name].sets = [...new Set([...kept, ...catalog.chains.findNeededSets(kept).keys()])];
-    if (catalog.listDeletedStreams().length === 0) return;
-    this.locations[name].log.findings.push(...listForgottenDeletions(catalog, await this.readCatalog(name)));
+    const after = await this.readCatalog(name);
+    const { observations, acceptances, findings } = this.locations[name].log;
+    const isNeeded = (entry: object, log: Partial<HistoryLog>) => {
+      if (!this.logTimes.has(entry)) this.logTimes.set(entry, this.now);
+      return isLogNeeded(
+        after,
+        `/${name}`,
+        { observations: [], acceptances: [], findings: [], ...log },
+        this.logTimes.get(entry)!,
+      );
+    };
+    this.locations[name].log = {
+      observations: observations.filter((each) => isNeeded(each, { observations: [each] })),
+      acceptances: acceptances.filter((each) => isNeeded(each, { acceptances: [each] })),
+      findings: [...findings, ...listForgottenDeletions(catalog, after)].filter((each) =>
+        isNeeded(each, { findings: [each] }),
+      ),
+    };
   }
 
   async acceptReset(stream: string): Promise<boolean> {
@@ -259,7 +307,7 @@ export class MemoryDriver implements HistoryDriver {
     this.locations.main.log.observations.push({
       stream,
       time,
-      sample: encodeState(archive),
+      sample: encodeArchive(archive),
       isConfirmed,
       isRestored: true,
       target: this.identify(target),
@@ -407,11 +455,34 @@ function encodeState({ config, messages, lastSeq, lastTime }: MemoryStream): Jso
   const [first] = messages;
   return encodeSample(config, {
     messages: messages.length,
+    bytes: 100 * messages.length,
     first_seq: first?.seq ?? (lastSeq === 0 ? 0 : lastSeq + 1),
     first_ts: first && formatTime(first.time),
     last_seq: lastSeq,
     last_ts: lastSeq === 0 ? undefined : formatTime(lastTime),
   });
+}
+
+/** Encodes a state with the entries and consumers that only the verification of an archive shows. */
+function encodeArchive(stream: MemoryStream): JsonObject {
+  const { config, messages, lastSeq } = stream;
+  const tally = config === configs.bucket ? new EntryTally('kv') : undefined;
+  for (const { seq, key, isMarker } of messages) {
+    if (key === undefined) continue;
+    const bytes = Buffer.from(isMarker === true ? `${key}NATS/1.0\r\nKV-Operation: DEL\r\n\r\n` : key);
+    tally?.add(seq, bytes, 0, key.length, bytes.length, bytes.length);
+  }
+  const { created = stream.created, deliveries = 0, ackFloor = 0 } = stream.consumer ?? {};
+  const floor = { consumer: BigInt(deliveries), stream: BigInt(ackFloor) };
+  const position = { delivered: floor, ackFloor: floor, ackPending: 0, redelivered: 0 };
+  const consumers = [{ name: 'worker', config: {}, position, created: formatTime(created) }];
+  const archive = {
+    messages: messages.length,
+    lastSeq: BigInt(lastSeq),
+    consumers,
+    ...(tally && { entries: tally.summarize() }),
+  };
+  return encodeArchiveSample(config, encodeState(stream), archive, consumers);
 }
 
 function listRanges({ messages }: MemoryStream): SequenceRange[] {

@@ -9,6 +9,7 @@ import type { NatsServer } from '../servers/natsServer';
 import { deleteStream, withClient } from '../streams/sampleStreams';
 import type {
   BackupJob,
+  ContentChange,
   HistoryDriver,
   LocationName,
   RestoreOptions,
@@ -20,10 +21,11 @@ import { mainLocation, type ToolSite } from './toolSite';
 
 const locations: Record<LocationName, string> = { main: mainLocation, copy: 'offsite' };
 
-const configs: Record<StreamKind, Partial<StreamConfig>> = {
+const configs: Record<Exclude<StreamKind, 'bucket'>, Partial<StreamConfig>> = {
   log: {},
   outbox: {},
   queue: { retention: RetentionPolicy.Workqueue },
+  interest: { retention: RetentionPolicy.Interest },
   // A purge stands in for the expiry. The catalog cannot distinguish them, because it allows for a minute of clock skew.
   ttl: { max_age: nanos(60_000), max_msgs_per_subject: 1000, allow_rollup_hdrs: true },
 };
@@ -51,6 +53,8 @@ export class ToolDriver implements HistoryDriver {
   private readonly manifests = new Map<string, StoredSet>();
   /** The damaged restore points of the main location, each as its set and stream. */
   private readonly damaged = new Set<string>();
+  /** The streams that have a consumer. */
+  private readonly queues = new Set<string>();
 
   constructor(
     private readonly site: ToolSite,
@@ -64,15 +68,27 @@ export class ToolDriver implements HistoryDriver {
   async change(change: ServerChange): Promise<void> {
     const { site } = this;
     if (change.kind === 'wipe') await site.wipe();
-    else if (change.kind === 'create') await site.create(change.stream, 0, configs[change.streamKind]);
+    else if (change.kind === 'create') await this.create(change.stream, change.streamKind);
     else if (change.kind === 'publish') await site.publish(change.stream, change.count);
-    else if (change.kind === 'empty') await site.purge(change.stream);
+    else if (change.kind === 'empty')
+      await (this.queues.has(change.stream) ? site.drain(change.stream) : site.purge(change.stream));
     else if (change.kind === 'delete') await site.delete(change.stream);
     else
       await withClient(site.server.url, async (_, jsm) => {
         for (let sequence = change.first; sequence <= change.last; sequence += 1)
           await jsm.streams.deleteMessage(change.stream, sequence, false);
       });
+  }
+
+  async changeContent(change: ContentChange): Promise<void> {
+    const { site } = this;
+    const { stream } = change;
+    if (change.kind === 'compact') await site.compact(stream);
+    else if (change.kind === 'limit') await site.update(stream, { max_msgs: change.maxMessages });
+    else if (change.kind === 'recreateConsumer') {
+      await site.deleteConsumer(stream);
+      await site.addConsumer(stream);
+    } else await site.changeKeys(stream, change.kind === 'putKeys' ? 'put' : 'delete', change.keys);
   }
 
   async backUp({ streams, exclude, expectResets, incremental }: BackupJob): Promise<string | undefined> {
@@ -187,6 +203,14 @@ export class ToolDriver implements HistoryDriver {
 
   listSets(location: LocationName): Promise<string[]> {
     return Promise.resolve(this.site.listSets(locations[location]).map((set) => basename(set)));
+  }
+
+  private async create(stream: string, kind: StreamKind): Promise<void> {
+    if (kind === 'bucket') return await this.site.changeKeys(stream, 'put', []);
+    await this.site.create(stream, 0, configs[kind]);
+    if (configs[kind].retention === undefined) return;
+    await this.site.addConsumer(stream);
+    this.queues.add(stream);
   }
 
   private findParent(set: string, stream: string): string | undefined {

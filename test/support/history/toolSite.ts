@@ -14,9 +14,10 @@ import {
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import type { StreamConfig } from 'nats';
+import { AckPolicy, type StreamConfig } from 'nats';
 import type { BackupResult } from '../../../src/engine';
 import { compileCacheEnv, toolFile } from '../engine/useTool';
+import { eventually } from '../eventually';
 import { startNatsServer, type NatsServer } from '../servers/natsServer';
 import { firstBlockOf } from '../servers/streamFolderOf';
 import { natsServerVersions } from '../servers/tools';
@@ -109,6 +110,63 @@ export class ToolSite {
 
   async delete(stream: string): Promise<void> {
     await deleteStream(this.server.url, stream);
+  }
+
+  async update(stream: string, config: Partial<StreamConfig>): Promise<void> {
+    await withClient(this.server.url, (_, jsm) => jsm.streams.update(stream, config));
+  }
+
+  /** Changes keys of the bucket that a stream holds, and creates the bucket if it is missing. */
+  async changeKeys(
+    stream: string,
+    operation: 'put' | 'delete' | 'purge',
+    keys: readonly string[],
+    history = 1,
+  ): Promise<void> {
+    await withClient(this.server.url, async (connection) => {
+      const bucket = await connection.jetstream({ timeout: 60_000 }).views.kv(stream.slice('KV_'.length), { history });
+      await Promise.all(
+        keys.map(async (key) => await (operation === 'put' ? bucket.put(key, body) : bucket[operation](key))),
+      );
+    });
+  }
+
+  /** Removes the markers of a bucket as `nats kv compact` does, which would keep them for their first 30 minutes. */
+  async compact(stream: string): Promise<void> {
+    await withClient(this.server.url, async (_, jsm) => {
+      const { subjects = {} } = (await jsm.streams.info(stream, { subjects_filter: '>' })).state;
+      for (const filter of Object.keys(subjects)) {
+        const { header } = await jsm.streams.getMessage(stream, { last_by_subj: filter });
+        if (header.has('KV-Operation')) await jsm.streams.purge(stream, { filter });
+      }
+    });
+  }
+
+  async addConsumer(stream: string): Promise<void> {
+    await withClient(this.server.url, (_, jsm) =>
+      jsm.consumers.add(stream, { durable_name: 'worker', ack_policy: AckPolicy.Explicit }),
+    );
+  }
+
+  /** Deletes the consumer of an interest stream, and waits until the server has removed its backlog. */
+  async deleteConsumer(stream: string): Promise<void> {
+    await withClient(this.server.url, (_, jsm) => jsm.consumers.delete(stream, 'worker'));
+    await this.waitUntilEmpty(stream);
+  }
+
+  /** Lets the consumer of a work queue or an interest stream acknowledge every message. */
+  async drain(stream: string): Promise<void> {
+    await withClient(this.server.url, async (connection, jsm) => {
+      const { messages } = (await jsm.streams.info(stream)).state;
+      if (messages === 0) return;
+      const consumer = await connection.jetstream().consumers.get(stream, 'worker');
+      for await (const message of await consumer.fetch({ max_messages: messages })) await message.ackAck();
+    });
+    await this.waitUntilEmpty(stream);
+  }
+
+  async waitUntilEmpty(stream: string): Promise<void> {
+    await eventually(async () => assert.equal((await this.countMessages())[stream], 0));
   }
 
   /** Returns the number of messages in each stream of a server. */

@@ -139,7 +139,7 @@ describe('retention', () => {
         'The newest verified backup of A and B.',
         'The last backup of OLD before a deletion.',
         'The last good backup of A before a data loss that is still open.',
-        'Newer verified backups replace everything in it.',
+        'The rule does not keep it, and its streams have newer backups.',
         'A safety backup that is the only copy of GONE.',
       ],
     );

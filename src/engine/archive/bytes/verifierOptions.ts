@@ -1,4 +1,5 @@
 import type { StreamConfig } from '../../model';
+import type { EarlierEntries } from './entryTally';
 import type { MessageObserver } from './messageObserver';
 
 export interface VerifierOptions {
@@ -12,6 +13,8 @@ export interface VerifierOptions {
    * set, the summary includes the distribution of the messages in `spread`.
    */
   sent?: Partial<StreamConfig>;
+  /** Present if the archive is an increment of a bucket. */
+  earlierEntries?: EarlierEntries | undefined;
   observer?: MessageObserver | undefined;
   /** Whether the summary includes `sequences`. Replaces `observer`. Default: false. */
   recordsSequences?: boolean | undefined;

@@ -1,4 +1,5 @@
 import { archiveDamagedError } from '../bytes/archiveErrors';
+import type { EntryTally } from '../bytes/entryTally';
 import { ItemReader } from '../bytes/itemReader';
 import { limits } from '../bytes/limits';
 import type { BlockIndex } from './blockIndex';
@@ -56,6 +57,8 @@ export interface RecordTally {
    * stream.
    */
   sources?: SourceTally;
+  /** The keys or objects. Collected only for a bucket. */
+  entries?: EntryTally | undefined;
   /** Observer that is notified of each live record. */
   observer?: MessageObserver | undefined;
 }
@@ -172,7 +175,8 @@ export class MessageBlockScanner {
     const { wasm, tally } = this;
     const { memory, results } = wasm;
     wasm.beginHash(this.key);
-    const flags = wasm.call.record(wasm.addressOf(bytes, start, start + size));
+    const address = wasm.addressOf(bytes, start, start + size);
+    const flags = wasm.call.record(address);
     const low = results[0]!;
     const high = results[1]!;
     if (flags < 0) throw this.createRecordError(flags, uint64FromHalves(high & ~(erasedBit | tombstoneBit), low));
@@ -184,10 +188,12 @@ export class MessageBlockScanner {
       this.trackTime(timeHigh, timeLow);
       if ((flags & messageFlags.hasTtl) !== 0) tally.expiring++;
       if ((flags & messageFlags.hasOddForm) !== 0) tally.oddMessages++;
-      const { spread, sources, observer } = tally;
+      const { spread, sources, entries, observer } = tally;
       observer?.message(this.offset, size, high, low, timeHigh * 0x1_0000_0000 + timeLow);
       observer?.subject(memory, results[4]!, results[5]!);
       if (lengthField >= hasHeadersBit) sources?.add(high * 0x1_0000_0000 + low, memory, results[6]!, results[7]!);
+      const body = results[7]! || results[5]!;
+      entries?.add(high * 0x1_0000_0000 + low, memory, results[4]!, results[5]!, body, address + size - hashSize);
       spread?.parts.add(high, low, size, timeHigh * 0x1_0000_0000 + timeLow);
       spread?.subjects?.add(memory, results[4]!, results[5]!);
     }

@@ -2,6 +2,7 @@ import type { ConsumerSnapshot, JsonObject, StreamConfig } from '../../model';
 import { hasMessageId } from '../../util/hasMessageId';
 import { describeInvalidName } from '../../util/existingName';
 import { archiveDamagedError, archiveTruncatedError } from '../bytes/archiveErrors';
+import type { EntryTally } from '../bytes/entryTally';
 import { ItemReader } from '../bytes/itemReader';
 import { highestSequence, limits, requireWithinLimit } from '../bytes/limits';
 import type { MessageObserver } from '../bytes/messageObserver';
@@ -96,6 +97,7 @@ export class NatsArchiveReader {
   constructor(
     restoreConfig?: Partial<StreamConfig>,
     private readonly observer?: MessageObserver,
+    private readonly entries?: EntryTally,
   ) {
     this.spread = restoreConfig === undefined ? undefined : new SpreadTally(restoreConfig);
     this.sources = restoreConfig?.sources === undefined ? undefined : new SourceTally();
@@ -239,6 +241,10 @@ export class NatsArchiveReader {
     }
     // Request more input before counting anything, because the entry will be parsed again.
     if ((flags & messageFlags.isSeen) === 0) return -(headersOffset + (shouldInspectHeaders ? headersSize : 0));
+    const bodyOffset = headersOffset + headersSize;
+    const entrySize = bodyOffset + payloadSize;
+    const entries = headersSize <= maxHeaderBytes ? this.entries : undefined;
+    if (entries?.needsBody(payloadSize) === true && end - start < entrySize) return -entrySize;
     if (isSequenceZero)
       throw archiveDamagedError(`an entry after ${this.describeProgress()} is neither a message nor the end marker`);
     const size = recordOverhead + nameSize + headersSize + payloadSize + (headersSize > 0 ? 4 : 0);
@@ -272,11 +278,13 @@ export class NatsArchiveReader {
     ) {
       this.lastMessageIdTime = Math.max(this.lastMessageIdTime, time);
     }
-    observer?.message(this.position, headersOffset + headersSize + payloadSize, high, low, time, size);
+    observer?.message(this.position, entrySize, high, low, time, size);
     observer?.subject(bytes, start + headSize, start + headersOffset);
     spread?.parts.add(high, low, size, time);
     if (nameSize > 0) spread?.subjects?.add(bytes, start + headSize, start + headersOffset);
-    return headersOffset + headersSize + payloadSize;
+    const seq = high * highHalfMultiplier + low;
+    entries?.add(seq, bytes, start + headSize, start + headersOffset, start + bodyOffset, start + entrySize);
+    return entrySize;
   }
 
   private trackGap(high: number, low: number): void {

@@ -127,10 +127,13 @@ function parseManifestStream(stream: JsonMember): ManifestStream {
 }
 
 function parseSalvageFindings(findings: JsonMember): SalvageFindings {
+  const parseRange = (range: JsonMember) => ({
+    first: String(range.get('first').sequence()),
+    last: String(range.get('last').sequence()),
+  });
   return {
-    lostSequences: findings
-      .get('lostSequences')
-      .list((range) => ({ first: String(range.get('first').sequence()), last: String(range.get('last').sequence()) })),
+    lostSequences: findings.get('lostSequences').list(parseRange),
+    ...optionalProperty('unexplainedSequences', findings.find('unexplainedSequences')?.list(parseRange)),
     damagedFiles: findings
       .get('damagedFiles')
       .list((each) => ({ file: each.get('file').text(), problem: each.get('problem').text() })),

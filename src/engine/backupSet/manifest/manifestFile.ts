@@ -45,6 +45,7 @@ function serializeManifestStream(stream: ManifestStream): JsonObject {
       salvage: {
         ...salvage,
         lostSequences: salvage.lostSequences.map((range) => ({ ...range })),
+        unexplainedSequences: salvage.unexplainedSequences?.map((range) => ({ ...range })),
         damagedFiles: salvage.damagedFiles.map((file) => ({ ...file })),
       },
     }),

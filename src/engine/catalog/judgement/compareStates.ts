@@ -1,11 +1,22 @@
 /** Comparisons of two states of one stream. */
 import type { SequenceRange } from '../../model';
-import { numberOf, textOf } from '../../nats/api/replies';
+import { numberOf } from '../../nats/api/replies';
 import type { MessageRange } from '../../results/recoveryResults';
 import { clockSkewMs } from '../../util/serverTime';
 import { countOf } from '../../util/text/countOf';
 import { clipRanges, countSequences } from '../../util/sequenceRanges';
-import { isKnownTime, type StreamSample } from '../streamSample';
+import {
+  countGaps,
+  countNewSequences,
+  countSharedSequences,
+  countTrimmedSequences,
+  decodeEntries,
+  hasLimitsRetention,
+  isKnownTime,
+  overwritesMessages,
+  type StreamSample,
+} from '../streamSample';
+import { compareEntries, isBucket } from './compareEntries';
 
 /** Minimum share of unexplained losses for a reset, for a reset if they are not the oldest messages, and for a warning. */
 const minLostShare = { reset: 0.9, resetWithoutTrim: 0.5, warning: 0.1 } as const;
@@ -36,8 +47,15 @@ export function findLoss(stream: string, older: StreamSample, state: TimedState)
   if (rewind !== undefined) return { kind: 'reset', reason: rewind };
   // Consumers empty work queues and interest streams, and a crash can bring their acknowledged messages back.
   if (older.messages === 0 || !hasLimitsRetention(newer)) return undefined;
-  if (newer.messages > 0 && BigInt(newer.firstSeq) < BigInt(older.firstSeq))
-    return { kind: 'reset', reason: `its first sequence moved back from ${older.firstSeq} to ${newer.firstSeq}` };
+  const loss = findRemoval(stream, older, state);
+  if (newer.messages === 0 || BigInt(newer.firstSeq) >= BigInt(older.firstSeq)) return loss;
+  const reason = `its first sequence moved back from ${older.firstSeq} to ${newer.firstSeq}`;
+  // After a crash, a server revives the old revisions behind a purge marker. Clients still read the marker.
+  return isBucket(stream, newer) ? (loss ?? { kind: 'partialLoss', reason }) : { kind: 'reset', reason };
+}
+
+function findRemoval(stream: string, older: StreamSample, state: TimedState): Loss | undefined {
+  const newer = state.sample;
   const gaps = countEarlierGaps(older, state);
   const survivors = Math.min(older.messages, countSharedSequences(older, newer) - gaps);
   const kind = classifyLoss(stream, older, state, survivors, Math.max(0, gaps - countGaps(older)));
@@ -52,12 +70,14 @@ export function describeSurvivors(older: MessageRange, survivors: number): strin
 /** Returns whether {@link findLoss} needs the stream's sequences, because new messages could hide a loss. */
 export function needsSequences(older: StreamSample, newer: StreamSample): boolean {
   const newGaps = countGaps(newer) - countGaps(older);
+  // Earlier gaps leave open how many messages were among the sequences that the stream has lost from its start.
+  const uncertainTrim = Math.min(countGaps(older), countTrimmedSequences(older, newer));
   const canHideLoss = countSharedSequences(older, newer) > 0 && BigInt(newer.lastSeq) > BigInt(older.lastSeq);
   return (
     canHideLoss &&
     hasLimitsRetention(newer) &&
     !overwritesMessages(newer) &&
-    newGaps >= Math.max(1, older.messages * minLostShare.warning)
+    Math.max(newGaps, uncertainTrim) >= Math.max(1, older.messages * minLostShare.warning)
   );
 }
 
@@ -125,13 +145,22 @@ export function hasRegainedMessages(
   );
 }
 
+/** Returns whether a restored stream ends with the last message of a backup. It may have skipped later sequences. */
+export function endsLike(backedUp: StreamSample, restored: StreamSample): boolean {
+  if (backedUp.lastTime !== restored.lastTime) return false;
+  const skipped = BigInt(restored.lastSeq) - BigInt(backedUp.lastSeq);
+  return skipped === 0n || (skipped > 0n && backedUp.lastTime !== undefined);
+}
+
+/** Returns whether a restored state is that of a backup. A filtered restore ends like it too, but has fewer messages. */
+export function isRestoreOf(backedUp: StreamSample, restored: StreamSample): boolean {
+  const announced = numberOf(backedUp.config['messages']) || backedUp.messages;
+  return endsLike(backedUp, restored) && restored.messages >= Math.min(announced, backedUp.messages);
+}
+
 /** Returns whether the first message of `newer` was published before `older` was recorded. */
 export function hasMessageOf(older: MessageRange, { firstTime }: MessageRange): boolean {
   return isKnownTime(firstTime) && older.lastTime !== undefined && !isLater(firstTime, older.lastTime);
-}
-
-export function hasLimitsRetention({ config }: StreamSample): boolean {
-  return (textOf(config['retention']) || 'limits') === 'limits';
 }
 
 /** Returns whether a stream is so close to `max_msgs` or `max_bytes` that it may have discarded its oldest messages. */
@@ -158,11 +187,6 @@ export function wereMessagesOverwritten(stream: string, older: StreamSample, new
   return older[countField] - newer[countField] < older[countField] * minLostShare.reset;
 }
 
-/** Returns the number of sequences from the first one of `newer` to the last one of `older`. */
-export function countSharedSequences(older: MessageRange, newer: MessageRange): number {
-  return newer.messages === 0 ? 0 : Math.max(0, Number(BigInt(older.lastSeq) - BigInt(newer.firstSeq) + 1n));
-}
-
 /** @param lostInMiddle Number of lost messages that are newer than a surviving one. No limit of age or size explains them. */
 function classifyLoss(
   stream: string,
@@ -177,32 +201,50 @@ function classifyLoss(
   const total = newer.config['allow_msg_ttl'] === true ? older.withoutTtl : older.messages;
   const lost = Math.min(total - survivors, isTrimExplained ? lostInMiddle : Infinity);
   if (lost <= 0) return undefined;
-  if (lost >= total * minLostShare.reset) return 'reset';
+  if (lost >= total * minLostShare.reset)
+    return isBucket(stream, newer) ? classifyBucketLoss(stream, older, newer) : 'reset';
   if (overwritesMessages(newer)) return undefined;
   if (Math.min(lost, lostInMiddle) >= total * minLostShare.resetWithoutTrim) return 'reset';
   return lost >= total * minLostShare.warning ? 'partialLoss' : undefined;
+}
+
+/** Classifies the loss of nearly all messages of a bucket by its entries, because a compaction removes only markers. */
+function classifyBucketLoss(stream: string, older: StreamSample, newer: StreamSample): Loss['kind'] | undefined {
+  const entries = decodeEntries(older);
+  if (entries === undefined) return 'reset';
+  const { total, survivors } = compareEntries(stream, older, newer);
+  // An estimate can miss a few entries among very many markers.
+  if (total === 0) return entries.limit === Infinity ? undefined : 'partialLoss';
+  // A few of the sampled survivors can be new entries with the same fingerprint.
+  const isPurged = countSharedSequences(older, newer) === 0 && 2 * survivors < total;
+  if (isPurged || total - survivors >= total * minLostShare.reset) return 'reset';
+  return 2 * survivors < total ? 'partialLoss' : undefined;
 }
 
 /** Returns the number of sequences that the newer state lacks, from its first one to the last one of `older`. */
 function countEarlierGaps(older: StreamSample, { sample: newer, ranges }: TimedState): number {
   const shared = countSharedSequences(older, newer);
   const atLeast = Math.max(0, shared - newer.messages);
-  if (ranges === undefined) return atLeast;
+  const unlisted = Math.max(atLeast, countLastingGap(older, newer));
+  if (ranges === undefined) return unlisted;
   // A stream without earlier gaps is not one from which applications delete, so its new messages are presumably complete.
   if (ranges === 'unavailable')
-    return countGaps(older) > 0 || !needsSequences(older, newer) ? atLeast : Math.min(shared - 1, countGaps(newer));
+    return countGaps(older) > 0 || !needsSequences(older, newer) ? unlisted : Math.min(shared - 1, countGaps(newer));
   // The sequences were listed after the backup, and the oldest messages may have expired since.
   const earlier = clipRanges(ranges, 0, Number(older.lastSeq));
   const first = earlier[0]?.[0];
   return first === undefined ? atLeast : Math.max(atLeast, Number(older.lastSeq) - first + 1 - countSequences(earlier));
 }
 
-function countGaps(range: MessageRange): number {
-  return Math.max(0, countSharedSequences(range, range) - range.messages);
-}
-
-function overwritesMessages({ config }: StreamSample): boolean {
-  return config['allow_rollup_hdrs'] === true || numberOf(config['max_msgs_per_subject']) > 0;
+/**
+ * Returns the size of a gap that both states have, such as the sequences that a restore skipped. A server cannot list a
+ * large gap. If the number of gaps is unchanged and exceeds all other changes, the new messages have none.
+ */
+function countLastingGap(older: StreamSample, newer: StreamSample): number {
+  const gaps = countGaps(older);
+  const isDominant = gaps > countTrimmedSequences(older, newer) + countNewSequences(older, newer);
+  const isUnchanged = gaps === countGaps(newer) && gaps < countSharedSequences(older, newer);
+  return isDominant && isUnchanged && !overwritesMessages(newer) ? gaps : 0;
 }
 
 /**

@@ -93,7 +93,8 @@ export class Evidence {
     for (const finding of findings) {
       const known = this.findings.get(finding.stream) ?? new Map<string, Finding>();
       this.findings.set(finding.stream, known);
-      const key = `${finding.kind} ${finding.seenAt}`;
+      // One state can show partial losses of several restore points.
+      const key = `${finding.kind} ${finding.seenAt} ${finding.kind === 'partialLoss' ? finding.lastSeen : ''}`;
       known.set(key, { ...known.get(key), ...finding });
     }
   }

@@ -1,5 +1,6 @@
 import { groupBy } from '../../util/groupBy';
 import { isStreamSelected } from '../../util/streamSelection';
+import { mayBeSameDeployment } from './deployment';
 import type { Ending, Run, StreamReplay } from './streamReplay';
 
 /** The endings that are not losses, among those that no backup has recorded yet. */
@@ -25,10 +26,12 @@ export function explainEndings(replays: readonly StreamReplay[], witnesses: read
   );
   for (const [started, group] of groupBy(unrecorded, ({ run }) => run.started)) {
     const isProvablyDeleted = createDeletionTest(witnesses, started);
+    const isBack = group[0] !== undefined && isBackOnEarlierServer(witnesses, group[0].run);
     const declared: Ending[] = [];
     for (const { replay, ending, run } of group) {
       const { kind, seenAt } = ending.findings[0];
-      if (kind === 'lost' && seenAt === replay.missingSince && isProvablyDeleted(ending))
+      const isForeign = isBack && !wasReadBy(run, ending);
+      if (kind === 'lost' && seenAt === replay.missingSince && (isForeign || isProvablyDeleted(ending)))
         explanations.deleted.add(ending);
       else if (kind === 'reset' && expectsResets(run, replay.stream)) declared.push(ending);
       else explanations.alarmedRuns.add(started);
@@ -37,6 +40,20 @@ export function explainEndings(replays: readonly StreamReplay[], witnesses: read
     if (!explanations.alarmedRuns.has(started)) for (const ending of declared) explanations.expected.add(ending);
   }
   return explanations;
+}
+
+/** Returns whether a run finds a lost stream again on its own server, as it does after a backup has read another server. */
+function isBackOnEarlierServer(replays: readonly StreamReplay[], run: Run): boolean {
+  return replays.some(({ endings }) =>
+    endings.some((ending) => (ending.restoredAt ?? 0) >= run.started && wasReadBy(run, ending)),
+  );
+}
+
+/** Returns whether a restore point before an ending may come from the server that a run reads. */
+function wasReadBy({ deployment }: Run, { era }: Ending): boolean {
+  return era.points.some(
+    ({ set: { verdict } }) => verdict === undefined || mayBeSameDeployment(verdict.deployment, deployment),
+  );
 }
 
 export function expectsResets({ expectResets = [] }: Pick<Run, 'expectResets'>, stream: string): boolean {

@@ -1,9 +1,7 @@
-import type { StreamSample } from '../streamSample';
+import { countSharedSequences, hasLimitsRetention, type StreamSample } from '../streamSample';
 import {
-  countSharedSequences,
   describeSurvivors,
   findRewind,
-  hasLimitsRetention,
   haveOldestExpired,
   isNearSizeLimit,
   wereMessagesOverwritten,

@@ -3,8 +3,9 @@ import { isStreamSelected, type StreamSelection } from '../../util/streamSelecti
 import type { Deployment } from './deployment';
 import type { Evidence } from './evidence';
 import { expectsResets, explainEndings } from './explainEndings';
+import { selectCurrentFindings } from './partialLosses';
 import type { Finding, ResetAcceptance, SetVerdict, StreamVerdict } from './records';
-import { isAccepted, partialLossPeriodMs, type StreamHistory } from './streamHistory';
+import { isAccepted, type StreamHistory } from './streamHistory';
 import { missingReason, type Ending, type Run, type Sighting, type Step, type StreamReplay } from './streamReplay';
 
 /** The part of the catalog that a run is judged against. */
@@ -65,13 +66,8 @@ export async function judgeRun(catalog: KnownHistory, evidence: RunEvidence): Pr
 
   const isRevealed = ({ stream, seenAt }: Finding) => seenAt === (sightings.get(stream)?.time ?? started);
   const isExpectedPartialLoss = (finding: Finding) =>
-    finding.kind === 'partialLoss' &&
-    isRevealed(finding) &&
-    expectsResets(run, finding.stream) &&
-    !alarmedRuns.has(started);
-  const findings = ledgers
-    .flatMap((ledger) => ledger.listFindings(started))
-    .filter((finding) => !isExpectedPartialLoss(finding));
+    isRevealed(finding) && expectsResets(run, finding.stream) && !alarmedRuns.has(started);
+  const findings = ledgers.flatMap((ledger) => ledger.listFindings(started, isExpectedPartialLoss));
 
   const since = Math.min(catalog.evidence.since, started);
   const verdict: SetVerdict = {
@@ -142,13 +138,14 @@ class Ledger {
   }
 
   /** @param started Start of the run that is being judged. */
-  listFindings(started: number): Finding[] {
+  listFindings(started: number, isExpected: (partialLoss: Finding) => boolean): Finding[] {
     const { stream, lastSeen, missingSince, partialLosses } = this.replay;
     const { histories, input } = this.catalog;
     const resets = this.resets
       .filter(({ finding, isOpen, delimitsPoints }) => isOpen || delimitsPoints || finding.seenAt > this.closedUntil)
       .map(({ finding }) => finding);
-    const findings = [...resets, ...partialLosses.filter(({ seenAt }) => input.now - seenAt < partialLossPeriodMs)];
+    const unexpected = partialLosses.filter((finding) => !isExpected(finding));
+    const findings = [...resets, ...selectCurrentFindings(unexpected, input.now)];
     // Later sets do not repeat a deletion, because an account can have thousands. See `listForgottenDeletions`.
     if (missingSince === started && histories.has(stream) && !resets.some(({ seenAt }) => seenAt === started))
       findings.push({

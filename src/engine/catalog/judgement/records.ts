@@ -13,7 +13,7 @@ export type Finding = {
   stream: string;
   /**
    * `reset`: the stream was recreated, rewound or emptied. `lost`: it is missing, and nothing proves that the server
-   * kept its data. `deleted`: it is missing, with such proof. `partialLoss`: it lost too few messages for a reset.
+   * kept its data. `deleted`: it is missing, with such proof. `partialLoss`: it lost content, but the evidence is too weak for a reset.
    */
   kind: (typeof findingKinds)[number];
   /** Time of the last state before the change. */
@@ -22,6 +22,8 @@ export type Finding = {
   seenAt: number;
   /** Clause that describes the evidence. */
   reason: string;
+  /** Number of keys, objects or messages before the loss. Present if a partial loss shows only that they have halved. */
+  content?: number;
   /** Time at which the stream had the lost messages again. */
   restoredAt?: number;
   isAccepted?: true;
@@ -110,7 +112,7 @@ export function decodeStreamVerdict({ survivedSince, hadMessages }: JsonObject):
 /** Decodes the member `findings`. Skips the kinds that a later release has added. */
 export function decodeFindings(json: JsonObject): Finding[] {
   return entriesOf(json, 'findings').flatMap((entry) => {
-    const { stream, lastSeen, seenAt, reason, restoredAt, isAccepted, deployment } = entry;
+    const { stream, lastSeen, seenAt, reason, content, restoredAt, isAccepted, deployment } = entry;
     const kind = findingKinds.find((each) => each === entry['kind']);
     if (kind === undefined) return [];
     return {
@@ -119,6 +121,7 @@ export function decodeFindings(json: JsonObject): Finding[] {
       lastSeen: numberOf(lastSeen),
       seenAt: numberOf(seenAt),
       reason: textOf(reason),
+      ...(content !== undefined && { content: numberOf(content) }),
       ...(restoredAt !== undefined && { restoredAt: numberOf(restoredAt) }),
       ...(isAccepted === true && { isAccepted }),
       ...(deployment !== undefined && { deployment: decodeDeployment(deployment) }),

@@ -1,12 +1,9 @@
-import { dayMs } from '../../util/dayMs';
 import { isDataRestorePoint, isSalvaged, type DataRestorePoint, type RestorePoint } from '../restorePoint';
 import type { StreamSample } from '../streamSample';
 import { findPointWithNewerMessages } from './findPointWithNewerMessages';
+import { listPartialLosses, type PartialLoss } from './partialLosses';
 import type { Finding, ResetAcceptance } from './records';
 import { selectLatestPoint, type Ending, type StreamReplay } from './streamReplay';
-
-/** Time for which a partial loss is reported, and the restore point before it is kept. */
-export const partialLossPeriodMs = 30 * dayMs;
 
 /** An unexpected loss or rewind of a stream's messages, or the loss of the stream. */
 export interface Reset extends Pick<Finding, 'stream' | 'kind' | 'lastSeen' | 'seenAt' | 'reason'> {
@@ -18,12 +15,6 @@ export interface Reset extends Pick<Finding, 'stream' | 'kind' | 'lastSeen' | 's
   hadMessages: boolean;
   /** The restore point that revealed the reset. Undefined if there is none, or it was pruned. */
   after: RestorePoint | undefined;
-}
-
-/** A loss of messages that is too small for a reset. */
-interface PartialLoss extends Pick<Finding, 'seenAt' | 'reason'> {
-  /** The last good restore point before the loss. */
-  before: DataRestorePoint;
 }
 
 export interface StreamHistory {
@@ -38,8 +29,10 @@ export interface StreamHistory {
   /** The resets that are neither repaired nor accepted, oldest first. */
   resets: Reset[];
   acceptedResets: Reset[];
-  /** The partial losses of the last 30 days, oldest first. */
+  /** The partial losses of the last 30 days that are not repaired, oldest first. */
   partialLosses: PartialLoss[];
+  /** The repaired partial losses whose messages no later backup has saved again. */
+  unsavedRepairs: PartialLoss[];
   /** Time at which a backup first missed the stream, in milliseconds since 1970. Undefined if it has existed since. */
   missingSince: number | undefined;
   /** The stream's last known state, if that is not the state in {@link latest}. */
@@ -74,12 +67,10 @@ export function buildHistory(replay: StreamReplay, input: HistoryInput): StreamH
     selectLatestPoint(replay.current.points.filter(isUsable)) ??
     (resets.length > 0 ? undefined : selectLatestPoint(listRegularPoints()));
   const hasCopy = latest !== undefined || resets.some(({ before }) => before !== undefined);
-  const partialLosses = replay.partialLosses.flatMap(({ lastSeen, seenAt, reason }) => {
-    if (input.now - seenAt >= partialLossPeriodMs) return [];
-    const before = listRegularPoints().findLast(({ time }) => time <= lastSeen);
-    return before === undefined ? [] : { seenAt, reason, before };
-  });
   const salvaged = points.filter(isSalvaged).filter(isUsable);
+  const partialLosses = listPartialLosses(replay.partialLosses, salvaged, listRegularPoints, input.now);
+  const isSavedSince = (time: number) =>
+    (latest?.time ?? 0) > time && ![...resets, ...partialLosses].some(({ seenAt }) => seenAt > time);
   const findSafetyBackup = () =>
     points.filter(isUsable).findLast((point) => point.set.safety !== undefined && !isSalvaged(point));
   return {
@@ -89,7 +80,8 @@ export function buildHistory(replay: StreamReplay, input: HistoryInput): StreamH
     salvaged,
     resets,
     acceptedResets: listResets(true),
-    partialLosses,
+    partialLosses: partialLosses.filter(({ restoredAt }) => restoredAt === undefined),
+    unsavedRepairs: partialLosses.filter(({ restoredAt }) => restoredAt !== undefined && !isSavedSince(restoredAt)),
     missingSince: replay.missingSince,
     baseline: replay.tip?.sample === latest?.sample ? undefined : replay.tip?.sample,
   };

@@ -1,9 +1,19 @@
 import { groupBy } from '../../util/groupBy';
 import { isDataRestorePoint, type DataRestorePoint, type RestorePoint } from '../restorePoint';
 import { decodeSample, type StreamSample } from '../streamSample';
-import { findLoss, hasMessageOf, hasRegainedMessages, hasSurvived, type TimedState } from './compareStates';
+import {
+  endsLike,
+  findLoss,
+  findRewind,
+  hasMessageOf,
+  hasRegainedMessages,
+  hasSurvived,
+  isRestoreOf,
+  type TimedState,
+} from './compareStates';
 import { isSameDeployment, mayBeSameDeployment, type Deployment } from './deployment';
 import { findLegacyLoss } from './findLegacyLoss';
+import { PartialLossTracker } from './partialLossTracker';
 import type { Finding, StreamObservation, StreamVerdict } from './records';
 
 /** A backup, or a connected command that reads the live state. */
@@ -75,7 +85,6 @@ export class StreamReplay {
   current: Era = { points: [], hadMessages: false };
   /** Every reset, oldest first. */
   readonly endings: Ending[] = [];
-  readonly partialLosses: Finding[] = [];
   /** The last known state in the current era. The next state is compared with it. */
   tip: TimedState | undefined;
   /** Time at which the stream was last known to exist. */
@@ -86,6 +95,9 @@ export class StreamReplay {
   isDeletionConfirmed = false;
   /** The last state that a run saw, and the time since which the stream has provably survived. */
   witness: { sample: StreamSample | undefined; time: number; since: number } | undefined;
+  private readonly tracker: PartialLossTracker;
+  /** The last restore point between a reset and the merge that repaired it, until a backup has its messages again. */
+  private merged: DataRestorePoint | undefined;
   private currentSince = -Infinity;
   /** The declaration of the latest run that saw the stream. It also applies to the observations until the next run. */
   private expectResets: Run['expectResets'];
@@ -99,6 +111,7 @@ export class StreamReplay {
     steps: readonly Step[],
     private readonly rules: ReplayRules,
   ) {
+    this.tracker = new PartialLossTracker(stream);
     for (const step of steps.toSorted((a, b) => a.time - b.time || stepOrder[a.kind] - stepOrder[b.kind])) {
       if (step.kind === 'sighting') this.applySighting(step);
       else if (step.kind === 'absence') this.applyAbsence(step.run);
@@ -108,13 +121,18 @@ export class StreamReplay {
     }
   }
 
+  /** Every partial loss, oldest first. */
+  get partialLosses(): readonly Finding[] {
+    return this.tracker.findings;
+  }
+
   /** The facts that the restore point of the last step must record. */
   get verdict(): StreamVerdict | undefined {
     return this.witness && { survivedSince: this.witness.since, hadMessages: this.current.hadMessages };
   }
 
   /** Returns the good restore point that best preserves the last state of an era. */
-  findLastGoodPoint({ points }: Era): DataRestorePoint | undefined {
+  findLastGoodPoint({ points }: Pick<Era, 'points'>): DataRestorePoint | undefined {
     const good = points.filter(isDataRestorePoint).filter((point) => this.rules.isGood(point));
     return selectLatestPoint(good.filter(({ isComplete }) => isComplete)) ?? good.at(-1);
   }
@@ -127,6 +145,8 @@ export class StreamReplay {
       const ending = this.endings.at(-1);
       if (this.missingSince !== undefined && ending?.findings[0].kind === 'lost' && this.hasReturned(ending.era, state))
         this.resume(ending, time);
+      if (state !== undefined && !isLegacy(run) && this.current.isWrittenOff !== true)
+        this.tracker.compareContent(state);
     }
     this.markPresent(time);
     this.deployment = run.deployment;
@@ -144,7 +164,11 @@ export class StreamReplay {
       this.witness = { sample, time, since };
     }
     if (point === undefined) return;
-    if (isDataRestorePoint(point)) this.current.isWrittenOff = false;
+    if (isDataRestorePoint(point)) {
+      this.current.isWrittenOff = false;
+      this.merged = undefined;
+      this.tracker.addPoint(point);
+    }
     this.current.points.push(point);
     for (const ending of this.endings) if (ending.findings[0].seenAt === time) ending.after = point;
   }
@@ -179,18 +203,20 @@ export class StreamReplay {
   }
 
   private applyObservation(observation: StreamObservation, isJudged: boolean): void {
-    const { time, sample: stored, isConfirmed, isAccepted, isRestored, target } = observation;
+    const { time, sample: stored, isConfirmed, isAccepted, isRestored, merge, target } = observation;
     const state = { sample: decodeSample(stored ?? {}), time };
     const before = this.current;
-    if (!isJudged) {
+    if (merge !== undefined) this.applyMerge(merge.backup && !isJudged ? decodeSample(merge.backup) : undefined, state);
+    else if (!isJudged) {
       const isMissing = stored === undefined;
       const run = { started: time, deployment: target, expectResets: isMissing ? [] : this.expectResets };
       this.compare(state, run, { isConfirmed, isRestored, isMissing });
     }
     if (isAccepted) this.current.isWrittenOff ||= stored === undefined || this.hasLostEverything(state);
     if (isRestored) this.current.isWrittenOff = false;
-    this.tip = state;
-    if (isRestored || target === undefined) this.witness = undefined;
+    if (merge === undefined) this.trackChange(observation, state);
+    this.tip = { sample: isRestored ? state.sample : this.tracker.withKnownEntries(state.sample), time };
+    if (isRestored || merge || target === undefined) this.witness = undefined;
     if (stored === undefined) {
       this.isDeletionConfirmed = isConfirmed;
       if (isConfirmed) this.current.hadMessages = false;
@@ -201,6 +227,43 @@ export class StreamReplay {
     if (target !== undefined || isConfirmed || this.current !== before) this.markPresent(time);
     this.isDeletionConfirmed = false;
     if (isRestored && state.sample.messages > 0) this.current.hadMessages = true;
+  }
+
+  /**
+   * Closes the losses whose last good state a merged backup covers. The result of a merge does not show that, because it has
+   * newer messages, and the entries of a bucket get new times.
+   */
+  private applyMerge(backup: StreamSample | undefined, result: TimedState): void {
+    const { stream, tracker } = this;
+    const { time } = result;
+    if (backup !== undefined) tracker.close(backup, time);
+    const repaired = this.endings.filter(({ era, restoredAt }) => {
+      const lost = this.findLastGoodPoint(era)?.sample;
+      if (restoredAt !== undefined || lost === undefined || backup === undefined) return restoredAt === time;
+      const continues = endsLike(lost, backup) || hasMessageOf(lost, backup);
+      return continues && findLoss(stream, lost, { sample: backup, time }) === undefined;
+    });
+    if (repaired.length === 0) return;
+    for (const ending of repaired) this.resume(ending, time);
+    const point = this.findLastDataPoint();
+    this.merged = tracker.lastPoint === point ? undefined : tracker.lastPoint;
+    tracker.startFrom(point, result);
+  }
+
+  /** Updates the content that the next backup is expected to have. */
+  private trackChange({ sample, isConfirmed, isRestored }: StreamObservation, state: TimedState): void {
+    const { tracker, tip } = this;
+    if (isRestored) {
+      tracker.close(state.sample, state.time);
+      tracker.startFrom(this.findLastDataPoint(), state);
+    } else if (isConfirmed && tip !== undefined) {
+      if (sample === undefined || findRewind(tip.sample, state.sample) !== undefined) tracker.startFrom(undefined);
+      else tracker.excuse(tip.sample, state.sample);
+    }
+  }
+
+  private findLastDataPoint(): DataRestorePoint | undefined {
+    return this.current.points.findLast(isDataRestorePoint);
   }
 
   /**
@@ -243,6 +306,9 @@ export class StreamReplay {
     const result = decodeSample(operations.at(-1)?.sample ?? {});
     if (result.lastSeq === '0' || findLoss(stream, result, state)?.kind === 'reset') return false;
     if (result.messages > 0 && !hasMessageOf(result, state.sample)) return false;
+    // A merge keeps the live messages, so its result also continues the last known state.
+    if (operations.at(-1)?.merge && result.created !== undefined && result.created === state.sample.created)
+      return true;
     const isConfirmed = operations.some((each) => each.isConfirmed);
     // Without a confirmation, only a restore that repairs a reset matters. A rehearsal must not open one.
     if (!isConfirmed && !this.endings.some((ending) => this.isRestoredBy(ending, result))) return false;
@@ -267,20 +333,24 @@ export class StreamReplay {
       if (lost === undefined) return false;
       const isBack =
         (change.isRestored && this.isRestoredBy(ending, sample)) ||
-        hasRegainedMessages(lost, sample, this.findRemnant(ending, lost) ?? tip?.sample);
+        [this.findRemnant(ending, lost), tip?.sample].every((previous) => hasRegainedMessages(lost, sample, previous));
       return isBack && find(stream, lost, state)?.kind !== 'reset';
     });
     // A rollback or purge records a state that is later than the last backup. Restoring that backup is the best that
     // the user can do after a loss, so it must not open a reset that asks for the same backup again.
     const backedUp = change.isRestored ? this.findLastGoodPoint(this.current)?.sample : undefined;
-    // A filtered restore has the last sequence of its backup too, but not all of its messages.
-    const isLastBackup = backedUp !== undefined && endsLike(backedUp, sample) && sample.messages >= backedUp.messages;
+    const isLastBackup = backedUp !== undefined && isRestoreOf(backedUp, sample);
     const isIntended = change.isConfirmed === true || isLastBackup || this.current.isWrittenOff === true;
     const loss = isIntended || tip === undefined ? undefined : find(stream, tip.sample, state);
     if (tip !== undefined && loss !== undefined) {
-      const finding = this.createFinding(loss.kind, tip.time, time, change.isMissing ? missingReason : loss.reason);
-      if (loss.kind === 'partialLoss') this.partialLosses.push(finding);
-      else if (this.current.hadMessages || tip.sample.messages > 0) this.end(finding, run);
+      const reason = change.isMissing ? missingReason : loss.reason;
+      const point = this.findLastDataPoint();
+      // A stream that continues the state from before a reset has been repaired, whatever it had in between.
+      if (restored !== undefined && !isLegacy(run)) this.tracker.addInterim(point, time);
+      else if (loss.kind === 'partialLoss')
+        this.tracker.add({ lastSeen: point?.time ?? tip.time, seenAt: time, reason });
+      else if (this.current.hadMessages || tip.sample.messages > 0)
+        this.end(this.createFinding('reset', tip.time, time, reason), run);
     }
     if (restored !== undefined) this.resume(restored, time);
   }
@@ -295,7 +365,7 @@ export class StreamReplay {
   private applyFinding(finding: Finding): void {
     const { kind, lastSeen, seenAt, deployment } = finding;
     this.deployment = deployment ?? this.deployment;
-    if (kind === 'partialLoss') this.partialLosses.push(finding);
+    if (kind === 'partialLoss') this.tracker.add(finding);
     // A reset that was seen after this finding's last good state is the same reset.
     else if (kind !== 'deleted' && this.currentSince > lastSeen) this.endings.at(-1)?.findings.push(finding);
     else if (kind !== 'deleted') this.end(finding, undefined);
@@ -313,6 +383,9 @@ export class StreamReplay {
       this.endings.push({ era: this.current, findings: [finding], seenBy });
     this.current = { points: [], hadMessages: false };
     this.currentSince = finding.seenAt;
+    if (seenBy !== undefined) this.tracker.addInterim(this.merged, finding.seenAt);
+    this.merged = undefined;
+    this.tracker.startFrom(undefined);
     this.tip = undefined;
     this.witness = undefined;
   }
@@ -321,6 +394,7 @@ export class StreamReplay {
     if (ending.restoredAt !== undefined) return;
     ending.restoredAt = time;
     this.current = { points: [...ending.era.points], hadMessages: ending.era.hadMessages };
+    this.tracker.startFrom(this.findLastDataPoint());
     this.tip = undefined;
     this.witness = undefined;
     this.markPresent(time);
@@ -346,13 +420,6 @@ interface Change {
   isConfirmed?: boolean;
   isRestored?: boolean | undefined;
   isMissing?: boolean;
-}
-
-/** Returns whether a restored stream ends with the last message of a backup. It may have skipped later sequences. */
-function endsLike(backedUp: StreamSample, restored: StreamSample): boolean {
-  if (backedUp.lastTime !== restored.lastTime) return false;
-  const skipped = BigInt(restored.lastSeq) - BigInt(backedUp.lastSeq);
-  return skipped === 0n || (skipped > 0n && backedUp.lastTime !== undefined);
 }
 
 /** Returns whether release fe4dc63 or an earlier one recorded a state, so that the rules of that release apply to it. */

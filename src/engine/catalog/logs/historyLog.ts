@@ -55,17 +55,15 @@ export async function copyHistory(sourceFolder: string, targetFolder: string, co
     await writeCatalogFile(targetFolder, [folderName, name], { context, ...log });
 }
 
-/**
- * Deletes the files that were written before every remaining set, whose verdicts repeat what still matters. Never throws.
- *
- * @param oldest Start of the oldest set, in milliseconds since 1970.
- */
-export async function trimHistory(contextFolder: string, context: string, oldest: number): Promise<void> {
-  const isOlder = (name: string) => parseInt(name, 10) / 1000 < oldest;
-  for (const { name, log } of await readHistoryFiles(contextFolder, context, isOlder).catch(() => [])) {
-    // The clock of the file's writer may have been behind.
-    const times = [...log.observations.map(({ time }) => time), ...log.acceptances.map(({ through }) => through)];
-    if (times.some((time) => time >= oldest)) continue;
+/** Deletes the files that are no longer needed. Never throws. */
+export async function trimHistory(
+  contextFolder: string,
+  context: string,
+  isNeeded: (log: HistoryLog, writtenAt: number) => boolean,
+): Promise<void> {
+  for (const { name, log } of await readHistoryFiles(contextFolder, context).catch(() => [])) {
+    const writtenAt = parseInt(name, 10) / 1000;
+    if (Number.isNaN(writtenAt) || isNeeded(log, writtenAt)) continue;
     const path = catalogPath(contextFolder, folderName, name);
     await storageOf(path)
       .remove(path)

@@ -160,7 +160,7 @@ function retainStream(
   for (const { after } of history.resets) keepToo(after, 'afterReset');
   keep(history.latest, wasDeleted ? 'deleted' : 'newest');
   for (const { before } of history.resets) keep(before, 'beforeReset');
-  for (const { before } of history.partialLosses) keepToo(before, 'beforePartialLoss');
+  for (const { before } of [...history.partialLosses, ...history.unsavedRepairs]) keepToo(before, 'beforePartialLoss');
   for (const point of findPointsBeforeKeyChange(catalog, history)) keepToo(point, 'beforeKeyChange');
 }
 
@@ -207,17 +207,33 @@ function decideRetention(
     return { isKept: true, why: 'Its date is in the future, so it is kept and does not replace other backups.' };
   for (const reason of Object.keys(explanations) as KeepReason[]) {
     const names = set.points.filter((point) => reasons.get(point) === reason).map(({ stream }) => stream);
-    const streams = names.length <= 3 ? joinNames(names) : countOf(names.length, 'stream');
     if (names.length === 0) continue;
-    const why = explanations[reason](streams, rule);
+    const why = explanations[reason](describeStreams(names), rule);
     return { isKept: true, why, reason, ...(reason === 'beforeKeyChange' && { isHeldBack: true }) };
   }
   if (!isSetFolderName(basename(set.directory))) return { isKept: true, why: 'It was renamed, so it is kept.' };
   // Each compared set repeats the open resets, so only the newest one is needed for that.
   if (set !== catalog.regularSets[0] && set === catalog.regularSets.find(({ verdict }) => verdict?.since !== undefined))
-    return { isKept: true, why: 'It records the open resets, because no newer backup was compared with earlier ones.' };
+    return {
+      isKept: true,
+      why: 'It records the open data losses, because no newer backup was compared with earlier ones.',
+    };
   const lastBackupOf = set.points.filter((point) => released.has(point)).map(({ stream }) => stream);
-  if (lastBackupOf.length === 0) return { isKept: false, why: 'Newer verified backups replace everything in it.' };
+  if (lastBackupOf.length === 0) return { isKept: false, why: explainRemoval(set, catalog) };
   const why = `It has the last backup of ${joinNames(lastBackupOf)}, and the time for keeping deleted streams has passed.`;
   return { isKept: false, why, lastBackupOf };
+}
+
+/** A newer backup lacks whatever was deleted or has expired since, so the text does not claim that it replaces the set. */
+function explainRemoval({ points }: CatalogSet, { histories }: Catalog): string {
+  const accepted = points
+    .filter((point) => histories.get(point.stream)?.acceptedResets.some(({ before }) => before === point))
+    .map(({ stream }) => stream);
+  return accepted.length === 0
+    ? 'The rule does not keep it, and its streams have newer backups.'
+    : `The rule does not keep it. It is the last backup of ${describeStreams(accepted)} before an accepted data loss.`;
+}
+
+function describeStreams(names: readonly string[]): string {
+  return names.length <= 3 ? joinNames(names) : countOf(names.length, 'stream');
 }

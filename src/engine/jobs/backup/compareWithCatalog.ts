@@ -154,10 +154,13 @@ function describeJudgement(catalog: Catalog, { revealed, expected }: Judgement):
   };
 }
 
-function toFoundReset(catalog: Catalog, { stream, reason }: Finding): FoundReset | undefined {
+function toFoundReset(catalog: Catalog, { stream, kind, lastSeen, reason }: Finding): FoundReset | undefined {
   const replay = catalog.replay(stream);
-  const good = replay.findLastGoodPoint(replay.current);
-  const point = good ?? replay.current.points.findLast(isDataRestorePoint) ?? replay.current.points.at(-1);
+  // The restore point before a partial loss can be on the other side of a reset that this backup finds repaired.
+  const earlier = catalog.histories.get(stream)?.points.filter(({ set, time }) => !set.safety && time <= lastSeen);
+  const points = kind === 'partialLoss' ? (earlier ?? []) : replay.current.points;
+  const good = replay.findLastGoodPoint({ points });
+  const point = good ?? points.findLast(isDataRestorePoint) ?? points.at(-1);
   if (point === undefined) return undefined;
   const isVerified = catalog.isGood(point);
   return { stream, reason, directory: point.set.directory, isVerified, messages: point.sample?.messages ?? 0 };

@@ -7,6 +7,7 @@ import { removeDrillFailures } from '../../catalog/logs/drillLog';
 import { appendToHistory, trimHistory } from '../../catalog/logs/historyLog';
 import type { Finding } from '../../catalog/judgement/records';
 import { missingReason } from '../../catalog/judgement/streamReplay';
+import { isLogNeeded } from '../../catalog/retention/isLogNeeded';
 import { traitsOf } from '../../storage/traits';
 import { inParallel } from '../../util/async/inParallel';
 import { groupBy } from '../../util/groupBy';
@@ -37,10 +38,12 @@ export async function cleanUpAfterPrune(
   for (const folder of folders) await appendToHistory(folder, context, { findings }).catch(() => undefined);
   const failedSets = new Set([...catalog.input.drillFailures.keys()].map(({ set }) => set));
   await removeDrillFailures([...failedSets], after.input.sets);
-  const oldest = after.input.sets.reduce((time, { started }) => Math.min(time, started), Infinity);
   const kept = new Set(after.input.sets.map(({ directory }) => directory));
   for (const folder of folders)
-    await Promise.all([trimHistory(folder, context, oldest), verifications.trim(folder, kept)]);
+    await Promise.all([
+      trimHistory(folder, context, (log, writtenAt) => isLogNeeded(after, folder, log, writtenAt)),
+      verifications.trim(folder, kept),
+    ]);
 }
 
 /**

@@ -139,5 +139,5 @@ export function conditionOf(catalog: Catalog, point: RestorePoint): BackupCondit
   if (catalog.isFuture(point.set)) return 'future';
   if (catalog.listArchivedSets(point).length > 0) return 'archived';
   if (!point.wasVerified) return 'unverified';
-  return point.isComplete ? 'good' : 'incomplete';
+  return point.isComplete && point.lostSequences === undefined ? 'good' : 'incomplete';
 }

@@ -1,5 +1,5 @@
 import type { SequenceBounds } from '../../archive/messages/messageSource';
-import type { SalvageFindings } from '../../results/salvageResults';
+import type { LostRange, SalvageFindings } from '../../results/salvageResults';
 import { countOf } from '../../util/text/countOf';
 import { joinNames } from '../../util/text/joinNames';
 
@@ -54,12 +54,17 @@ export function describeFindings(facts: SalvageFacts): SalvageFindings {
     ...consumerProblems,
   ];
   return {
-    lostSequences: lost.map(({ firstSeq, lastSeq }) => ({ first: String(firstSeq), last: String(lastSeq) })),
+    lostSequences: lost.map(toLostRange),
+    ...(unexplained.length > 0 && { unexplainedSequences: unexplained.map(toLostRange) }),
     damagedFiles,
     mayHaveDeletedMessages,
     configurationFrom,
     problems: problems.filter((text) => typeof text === 'string'),
   };
+}
+
+function toLostRange({ firstSeq, lastSeq }: SequenceBounds): LostRange {
+  return { first: String(firstSeq), last: String(lastSeq) };
 }
 
 function describeRanges(lost: readonly SequenceBounds[]): string {

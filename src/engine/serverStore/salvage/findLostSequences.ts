@@ -1,5 +1,6 @@
 import type { SequenceBounds } from '../../archive/messages/messageSource';
 import type { StreamConfig } from '../../model';
+import { maxBigint } from '../../util/bigintBounds';
 import { limitsOf } from './applyRetention';
 import type { StoreIndexes } from './readIndexes';
 import type { BlockSurvey } from './surveyBlocks';
@@ -21,15 +22,7 @@ export function findLostSequences(
 ): SequenceBounds[] {
   const { kept, deleted, gaps, damagedAfter, numbers } = survey;
   const indexed = [...indexes.ranges.values()].sort(byFirstSeq);
-  const limits = limitsOf(config);
-  // Limits and acknowledgments can remove whole blocks without leaving a tombstone.
-  const keepsEverything = config?.retention === 'limits' && Object.values(limits).every((each) => each === Infinity);
-  const isComparable = keepsEverything || !survey.hasNewerRecords;
-  const hasExpired = (time: bigint | undefined) =>
-    time !== undefined && Date.now() * 1e6 - Number(time) > limits.max_age;
-  const expected = [...indexes.ranges].flatMap(([number, range]) =>
-    isComparable && (numbers.has(number) || !hasExpired(range.lastTime)) ? [range] : [],
-  );
+  const expected = listExpectedRanges(survey, indexes, config);
   const tail = { firstSeq: (damagedAfter ?? survey.last.seq) + 1n, lastSeq };
   // An index knows which of the sequences up to its last one existed. On 2.9, a block can lack its own.
   const knownUpTo =
@@ -54,6 +47,31 @@ export function findLostSequences(
   };
   for (const range of candidates) search(range.firstSeq, range.lastSeq);
   return lost;
+}
+
+/**
+ * Returns the indexed ranges whose messages the stream must still have, unless they are known to be deleted. Limits and
+ * acknowledgments can have removed whole blocks since the index was written, without leaving a tombstone.
+ */
+function listExpectedRanges(
+  { kept, numbers, hasNewerRecords }: BlockSurvey,
+  { ranges }: StoreIndexes,
+  config: StreamConfig | undefined,
+): SequenceBounds[] {
+  const limits = limitsOf(config);
+  const removesOnlyOldest = config?.retention === 'limits' && limits.max_msgs_per_subject === Infinity;
+  const removesOnlyExpired = removesOnlyOldest && limits.max_msgs === Infinity && limits.max_bytes === Infinity;
+  const isComparable = !hasNewerRecords || (removesOnlyExpired && limits.max_age === Infinity);
+  const firstKept = kept.first();
+  return [...ranges].flatMap(([number, range]) => {
+    const { firstSeq, lastSeq, lastTime } = range;
+    const hasExpired = lastTime !== undefined && Date.now() * 1e6 - Number(lastTime) > limits.max_age;
+    if (isComparable && (numbers.has(number) || !hasExpired)) return range;
+    if (removesOnlyExpired && !numbers.has(number) && lastTime !== undefined && !hasExpired) return range;
+    // A limit that removes the oldest messages cannot explain a hole. A message can have a TTL that outlasts `max_age`.
+    if (!removesOnlyOldest || firstKept === undefined || (hasExpired && config['allow_msg_ttl'] === true)) return [];
+    return { firstSeq: maxBigint(firstSeq, firstKept), lastSeq };
+  });
 }
 
 /**

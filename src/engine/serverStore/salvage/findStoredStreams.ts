@@ -19,16 +19,18 @@ const skippedNames: ReadonlySet<string> = new Set([clusterFolder, 'lost+found', 
 /**
  * Finds the streams in and below a folder, at any depth. Follows symbolic links, and visits each folder once.
  *
- * @returns The streams in the order of their paths, and a sentence for each folder that could not be searched.
+ * @returns The streams in the order of their paths, a sentence for each folder that could not be searched, and whether
+ * there are Raft logs.
  * @throws BackupError `fileAccess` if the root cannot be read; `cancelled`
  */
 export async function findStoredStreams(
   root: string,
   signal?: AbortSignal,
-): Promise<{ streams: StreamFolderLocation[]; problems: string[] }> {
+): Promise<{ streams: StreamFolderLocation[]; problems: string[]; hasRaftLogs: boolean }> {
   const streams: StreamFolderLocation[] = [];
   const problems: string[] = [];
   const visited = new Set<string>();
+  let hasRaftLogs = false;
 
   async function search(folder: string): Promise<void> {
     throwIfAborted(signal, 'The search for streams');
@@ -46,6 +48,7 @@ export async function findStoredStreams(
       return;
     }
     const isAccountStreams = basename(folder) === streamsFolder;
+    hasRaftLogs ||= !isAccountStreams && names.has(clusterFolder);
     for (const entry of entries.sort((a, b) => (a.name < b.name ? -1 : 1))) {
       // A server renames the folder of a stream that it deletes to a name with a leading dot.
       if (isAccountStreams ? entry.name.startsWith('.') : skippedNames.has(entry.name)) continue;
@@ -61,7 +64,7 @@ export async function findStoredStreams(
   }
 
   await search(root);
-  return { streams, problems };
+  return { streams, problems, hasRaftLogs };
 }
 
 async function isLoneStream(folder: string, names: ReadonlySet<string>): Promise<boolean> {

@@ -1,3 +1,4 @@
+import { isCountInDoubt } from '../../archive/bytes/entryTally';
 import type { MessageSource } from '../../archive/messages/messageSource';
 import { createArchiveVerifier } from '../../archive/open';
 import { lastMessageOf } from '../../archive/write/streamContent';
@@ -36,7 +37,12 @@ export async function writeStreamArchive(
   // An increment has no other source for the byte count. Server 2.9.10 seems to let it wrap below zero after purges.
   if (parent !== undefined && !Number.isSafeInteger(moment.state.bytes))
     throw new Declined('The server reports an invalid size for the stream.');
-  const verifier = createArchiveVerifier({ stream, recordsSequences: task.recordsSequences });
+  const earlierEntries = parent?.entries && {
+    entries: parent.entries,
+    ranges: clipRanges(moment.ranges, 0, after),
+    keepsHistory: config.max_msgs_per_subject !== 1,
+  };
+  const verifier = createArchiveVerifier({ stream, earlierEntries, recordsSequences: task.recordsSequences });
   const file = await openArchiveFile(folder, { key: await createKeyForFile(task.encryption), shouldFlush: false });
   try {
     const archiveState = await writeArchiveV2({ config, messages, last, consumers }, (bytes) => {
@@ -49,6 +55,8 @@ export async function writeStreamArchive(
       const text = `The archive of stream ${stream} has ${summary.messages} instead of ${expectedCount} messages.`;
       throw new BackupError('internal', text);
     }
+    if (summary.entries !== undefined && isCountInDoubt(summary.entries))
+      throw new Declined('Many entries of the bucket were deleted, and only a full backup can count the rest.');
     const state = parent === undefined ? archiveState : { ...moment.stateJson, consumer_count: consumers.length };
     const json =
       parent === undefined
@@ -68,8 +76,12 @@ function continueSequences(
   parent: StoredSequences,
   { ranges }: Moment,
   after: number,
-  { sequences }: ArchiveSummary,
+  { sequences, entries }: ArchiveSummary,
 ): StoredSequences {
   const inherited = parent.checkpoints.filter(([seq]) => seq <= after && containsRange(ranges, seq));
-  return { ranges, checkpoints: [...inherited, ...(sequences?.checkpoints ?? [])].slice(-maxCheckpoints) };
+  return {
+    ranges,
+    checkpoints: [...inherited, ...(sequences?.checkpoints ?? [])].slice(-maxCheckpoints),
+    ...(entries && { entries }),
+  };
 }

@@ -1,0 +1,179 @@
+/**
+ * The rule that keeps a backup if the next one has less than half of its content. It raises no alarm, so doubt is enough,
+ * and each excuse covers only the messages that it can have removed.
+ */
+import { numberOf } from '../../nats/api/replies';
+import { clockSkewMs } from '../../util/serverTime';
+import { countOf } from '../../util/text/countOf';
+import { groupDigits } from '../../util/text/groupDigits';
+import {
+  countNewSequences,
+  countSharedSequences,
+  countTrimmedSequences,
+  decodeConsumers,
+  decodeEntries,
+  hasLimitsRetention,
+  type RecordedConsumer,
+  type StreamSample,
+} from '../streamSample';
+import { compareEntries, isBucket } from './compareEntries';
+import type { TimedState } from './compareStates';
+
+/** Number of entries or messages below which a loss is ignored, unless none remains. */
+const minLostContent = 20;
+/** Share of a work queue's new messages that must have been delivered. A snapshot reads consumers and messages at different times. */
+const minDeliveredShare = 0.99;
+
+const limitFields = ['max_age', 'max_msgs', 'max_bytes', 'max_msgs_per_subject'] as const;
+type LimitField = (typeof limitFields)[number];
+
+/** The state of a stream's previous backup, or the result of a later restore. */
+export interface ContentBaseline extends TimedState {
+  /** Number of consumers in the backup. */
+  consumers: number;
+  /** Number of messages that confirmed changes have removed since. */
+  confirmedRemovals: number;
+}
+
+interface ContentLoss {
+  /** Number of keys, objects or messages before the loss. */
+  content: number;
+  /** Clause that describes the evidence. */
+  reason: string;
+}
+
+/** Returns the loss if a stream has less than half of its earlier content, and nothing excuses that. */
+export function findContentLoss(stream: string, baseline: ContentBaseline, state: TimedState): ContentLoss | undefined {
+  const loss = isBucket(stream, baseline.sample)
+    ? findEntryLoss(stream, baseline, state)
+    : findMessageLoss(baseline, state);
+  const lowered = listLoweredLimits(baseline.sample, state.sample)[0];
+  return loss && lowered ? { ...loss, reason: `${loss.reason}, and its ${lowered} was lowered` } : loss;
+}
+
+function findEntryLoss(stream: string, baseline: ContentBaseline, state: TimedState): ContentLoss | undefined {
+  const { noun, total, survivors, newMarkers } = compareEntries(stream, baseline.sample, state.sample);
+  // A full bucket rejects writes, so its size limits remove nothing.
+  const excused = baseline.confirmedRemovals + countExpired(baseline.sample, state, total, newMarkers);
+  if (!isHalved(total - excused, survivors)) return undefined;
+  const share =
+    (decodeEntries(state.sample)?.count ?? state.sample.messages) === 0 ? 'has none' : 'seems to have less than half';
+  return { content: total, reason: `it ${share} of the ${countOf(total, noun)} that it had` };
+}
+
+function findMessageLoss(baseline: ContentBaseline, state: TimedState): ContentLoss | undefined {
+  const older = withAnnouncedSize(baseline.sample);
+  const newer = withAnnouncedSize(state.sample);
+  if (!isHalved(older.messages, newer.messages)) return undefined;
+  if (newer.messages > 0 && (2 * newer.bytes >= older.bytes || mayBeRolledUp(older, newer))) return undefined;
+  const excused =
+    baseline.confirmedRemovals +
+    // Both remove the oldest messages.
+    Math.max(countExpired(older, state, older.messages, 0), countDisplaced(older, newer)) +
+    countConsumed(baseline, newer);
+  if (!isHalved(older.messages - excused, newer.messages)) return undefined;
+  const reason = `it has shrunk from ${countOf(older.messages, 'message')} to ${groupDigits(newer.messages)}`;
+  return { content: older.messages, reason };
+}
+
+function isHalved(expected: number, remaining: number): boolean {
+  return 2 * remaining < expected && (remaining === 0 || expected - remaining >= minLostContent);
+}
+
+/** Uses the server's counts, because the archive of a busy stream can also hold messages that limits have removed. */
+function withAnnouncedSize(sample: StreamSample): StreamSample {
+  const { messages, bytes } = sample.config;
+  return { ...sample, messages: numberOf(messages), bytes: Math.min(sample.bytes, numberOf(bytes)) };
+}
+
+function limitOf({ config }: StreamSample, field: LimitField): number {
+  return numberOf(config[field]) > 0 ? numberOf(config[field]) : Infinity;
+}
+
+function listLoweredLimits(older: StreamSample, newer: StreamSample): LimitField[] {
+  return limitFields.filter((field) => limitOf(newer, field) < limitOf(older, field));
+}
+
+function mayBeRolledUp(older: StreamSample, newer: StreamSample): boolean {
+  const allowsRollups = [older, newer].some(({ config }) => config['allow_rollup_hdrs'] === true);
+  return allowsRollups && countNewSequences(older, newer) > 0 && listLoweredLimits(older, newer).length === 0;
+}
+
+/**
+ * Returns how much of the earlier content can have expired under the earlier configuration.
+ *
+ * @param deleted The part of `content` that clients are known to have deleted.
+ */
+function countExpired(
+  older: StreamSample,
+  { sample: newer, time }: TimedState,
+  content: number,
+  deleted: number,
+): number {
+  const withTtl = older.config['allow_msg_ttl'] === true ? Math.max(0, older.messages - older.withoutTtl) : 0;
+  const maxAge = limitOf(older, 'max_age');
+  const cutoff = time + clockSkewMs - maxAge / 1e6;
+  const first = Date.parse(older.firstTime ?? '') || 0;
+  const last = Date.parse(older.lastTime ?? '') || first;
+  if (cutoff < first) return withTtl;
+  if (cutoff >= last) return content;
+  // The times of the messages in between are unknown. If the last one is gone or a limit was lowered, expiry is not the
+  // only cause, and gets the share that an even rate would give it.
+  const mayBeOnlyCause = countSharedSequences(older, newer) > 0 && listLoweredLimits(older, newer).length === 0;
+  const atEvenRate = Math.floor((content * (cutoff - first)) / (last - first));
+  const trimmed = countTrimmedSequences(older, newer);
+  return withTtl + Math.min(trimmed, Math.max(atEvenRate, mayBeOnlyCause ? content - deleted : 0));
+}
+
+/** Returns how many earlier messages the new ones can have pushed over the earlier size limits. */
+function countDisplaced(older: StreamSample, newer: StreamSample): number {
+  if (older.config['discard'] === 'new') return 0;
+  const averageBytes = Math.max(1, older.bytes / older.messages);
+  const capacity = Math.min(limitOf(older, 'max_msgs'), Math.floor(limitOf(older, 'max_bytes') / averageBytes));
+  return Math.max(0, older.messages + countNewSequences(older, newer) - capacity);
+}
+
+/** Returns how many earlier messages the consumers of a work queue or an interest stream can have acknowledged. */
+function countConsumed({ sample: older, time, consumers }: ContentBaseline, newer: StreamSample): number {
+  if (hasLimitsRetention(older) || hasLimitsRetention(newer)) return 0;
+  const before = decodeConsumers(older);
+  const after = decodeConsumers(newer);
+  // A live state has no consumers, so the next backup decides.
+  if (after === undefined) return Infinity;
+  if (before === undefined) {
+    const lasting = [...after.values()].filter(({ created }) => created <= time + clockSkewMs);
+    return consumers > 0 && lasting.length >= consumers
+      ? lasting.reduce((sum, { deliveries }) => sum + deliveries, 0)
+      : 0;
+  }
+  if (before.size === 0 || [...before].some(([name, each]) => !isSameConsumer(each, after.get(name), time))) return 0;
+  let deliveries = 0;
+  let ofBacklog = 0;
+  for (const [name, now] of after) {
+    const then = before.get(name) ?? { deliveries: 0, ackPending: 0, ackFloor: 0 };
+    const own = now.deliveries - then.deliveries + then.ackPending;
+    deliveries += own;
+    ofBacklog += Math.min(own, Math.max(0, Number(older.lastSeq) - then.ackFloor));
+  }
+  // A busy snapshot has messages that its consumers had acknowledged by the time that their positions were read.
+  const floor = [...before.values()].reduce((lowest, { ackFloor }) => Math.min(lowest, ackFloor), Infinity);
+  const acknowledged = Math.max(0, floor + 1 - numberOf(older.config['first_seq']));
+  return acknowledged + Math.max(0, Math.min(ofBacklog, deliveries - countNewConsumed(older, newer)));
+}
+
+/** @param time Time of the earlier state. The replicas of a consumer can report slightly different creation times. */
+function isSameConsumer(then: RecordedConsumer, now: RecordedConsumer | undefined, time: number): boolean {
+  if (now === undefined || now.deliveries < then.deliveries) return false;
+  return then.created === 0 || now.created <= Math.max(then.created, time - clockSkewMs);
+}
+
+/**
+ * Returns how many deliveries the new messages must have taken. Only a work queue stores a message for every sequence, and
+ * only one without limits keeps each until it is delivered.
+ */
+function countNewConsumed(older: StreamSample, newer: StreamSample): number {
+  const { retention, allow_msg_ttl: allowsTtl } = older.config;
+  const hasLimits = allowsTtl === true || limitFields.some((field) => limitOf(older, field) < Infinity);
+  if (retention !== 'workqueue' || older.isMirror || hasLimits) return 0;
+  return Math.floor(minDeliveredShare * Math.max(0, countNewSequences(older, newer) - newer.messages));
+}

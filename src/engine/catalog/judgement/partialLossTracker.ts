@@ -1,0 +1,85 @@
+import { countOf } from '../../util/text/countOf';
+import type { DataRestorePoint } from '../restorePoint';
+import { countSharedSequences, type StreamSample } from '../streamSample';
+import { isRestoreOf, type TimedState } from './compareStates';
+import { findContentLoss, type ContentBaseline } from './findContentLoss';
+import type { Finding } from './records';
+
+/**
+ * Collects the partial losses of one stream during a replay. It compares content from backup to backup, because the states
+ * in between have neither entries nor consumers.
+ */
+export class PartialLossTracker {
+  /** The partial losses, oldest first. */
+  readonly findings: Finding[] = [];
+  /** The stream's restore points so far, oldest first. */
+  private readonly points: DataRestorePoint[] = [];
+  /** `point` is the restore point that a loss would protect. */
+  private baseline: (ContentBaseline & { point: DataRestorePoint }) | undefined;
+
+  constructor(private readonly stream: string) {}
+
+  /** The latest restore point, on either side of a reset. */
+  get lastPoint(): DataRestorePoint | undefined {
+    return this.points.at(-1);
+  }
+
+  addPoint(point: DataRestorePoint): void {
+    this.points.push(point);
+    this.startFrom(point);
+  }
+
+  /** Compares the next backup with a restore point, or with the state that its restore has left. */
+  startFrom(point: DataRestorePoint | undefined, restored?: TimedState): void {
+    if (point === undefined) return (this.baseline = undefined);
+    const { sample, time } = restored ?? point;
+    this.baseline = { point, sample, time, consumers: point.consumers ?? 0, confirmedRemovals: 0 };
+  }
+
+  /** Excuses the messages that a confirmed change has removed. */
+  excuse(before: StreamSample, after: StreamSample): void {
+    const survivors = Math.min(before.messages, after.messages, countSharedSequences(before, after));
+    if (this.baseline !== undefined) this.baseline.confirmedRemovals += before.messages - survivors;
+  }
+
+  /** Gives a state between two backups the entries of the earlier one, so that its markers do not count as entries. */
+  withKnownEntries(sample: StreamSample): StreamSample {
+    const entries = this.baseline?.sample.config['entries'];
+    return entries === undefined ? sample : { ...sample, config: { entries, ...sample.config } };
+  }
+
+  /** Adds a loss if the content has halved, unless another finding already protects the previous backup. */
+  compareContent(state: TimedState): void {
+    const { stream, baseline } = this;
+    if (baseline === undefined) return;
+    const lastSeen = baseline.point.time;
+    const isKnown = this.findings.some(
+      (each) => each.lastSeen === lastSeen && each.seenAt > baseline.time && !each.restoredAt,
+    );
+    const loss = isKnown ? undefined : findContentLoss(stream, baseline, state);
+    if (loss !== undefined) this.add({ lastSeen, seenAt: state.time, ...loss });
+  }
+
+  /** Adds the loss of the messages that a stream had only between a reset and its repair. */
+  addInterim(point: DataRestorePoint | undefined, seenAt: number): void {
+    if (point === undefined || point.sample.messages === 0) return;
+    const messages = countOf(point.sample.messages, 'message');
+    this.add({
+      lastSeen: point.time,
+      seenAt,
+      reason: `it lacks up to ${messages} from between a data loss and its repair`,
+    });
+  }
+
+  add(loss: Omit<Finding, 'stream' | 'kind'>): void {
+    this.findings.push({ ...loss, stream: this.stream, kind: 'partialLoss' });
+  }
+
+  /** Closes the losses that the restore or merge of a backup repairs. */
+  close(backup: StreamSample, time: number): void {
+    for (const finding of this.findings) {
+      const before = this.points.findLast((point) => point.time <= finding.lastSeen);
+      if (before !== undefined && isRestoreOf(before.sample, backup)) finding.restoredAt ??= time;
+    }
+  }
+}

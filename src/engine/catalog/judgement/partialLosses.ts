@@ -1,0 +1,67 @@
+import { dayMs } from '../../util/dayMs';
+import { countOf } from '../../util/text/countOf';
+import type { DataRestorePoint } from '../restorePoint';
+import { findSalvageLoss } from './findSalvageLoss';
+import type { Finding } from './records';
+
+/** Time for which a partial loss is reported, and the restore point before it is kept. */
+export const partialLossPeriodMs = 30 * dayMs;
+
+/** A loss of content that raises no alarm, but protects a restore point. */
+export interface PartialLoss extends Pick<Finding, 'seenAt' | 'reason'> {
+  /** The last good restore point before the loss. */
+  before: DataRestorePoint;
+  /** Time at which that restore point was restored or merged. */
+  restoredAt?: number | undefined;
+  /** Present if it is this salvaged restore point that lacks the messages. */
+  salvaged?: DataRestorePoint;
+}
+
+/**
+ * Returns the findings that still protect a restore point. A stream can halve every day, so only the fullest and the
+ * newest of those findings do.
+ *
+ * @param findings The partial losses of one stream, oldest first.
+ */
+export function selectCurrentFindings(findings: readonly Finding[], now: number): Finding[] {
+  const isCurrent = ({ seenAt }: Finding, time: number) => time - seenAt < partialLossPeriodMs;
+  const contentOf = ({ content = 0, restoredAt }: Finding) => (restoredAt === undefined ? content : 0);
+  // Decide in order, so that a finding whose restore point was released does not return when the fullest one expires.
+  let kept: Finding[] = [];
+  for (const newest of findings.filter(({ content }) => content !== undefined)) {
+    const candidates = [...kept.filter((each) => isCurrent(each, newest.seenAt)), newest];
+    kept = [candidates.reduce((fullest, each) => (contentOf(each) > contentOf(fullest) ? each : fullest)), newest];
+  }
+  return findings.filter((each) => isCurrent(each, now) && (each.content === undefined || kept.includes(each)));
+}
+
+/**
+ * Returns the partial losses of a stream in the last 30 days, including those of its salvages, oldest first.
+ *
+ * @param listBackups Returns the good and complete regular restore points, oldest first.
+ */
+export function listPartialLosses(
+  findings: readonly Finding[],
+  salvagedPoints: readonly DataRestorePoint[],
+  listBackups: () => DataRestorePoint[],
+  now: number,
+): PartialLoss[] {
+  const losses: PartialLoss[] = [];
+  for (const { lastSeen, seenAt, reason, restoredAt } of selectCurrentFindings(findings, now)) {
+    const before = listBackups().findLast(({ time }) => time <= lastSeen);
+    if (before !== undefined) losses.push({ seenAt, reason, before, restoredAt });
+  }
+  for (const salvaged of salvagedPoints.filter(({ time }) => now - time < partialLossPeriodMs)) {
+    // A backup that ran after the damage has the same hole.
+    const best = listBackups()
+      .filter(({ time }) => time <= salvaged.time)
+      .flatMap((backup) => findSalvageLoss(salvaged, backup) ?? [])
+      .sort((a, b) => a.atLeast - b.atLeast)
+      .at(-1);
+    if (best === undefined) continue;
+    const count = `${best.atLeast < best.atMost ? 'up to ' : ''}${countOf(best.atMost, 'message')}`;
+    const reason = `its salvage lacks ${count} that an earlier backup has`;
+    losses.push({ seenAt: salvaged.time, reason, before: best.backup, salvaged });
+  }
+  return losses.sort((a, b) => a.seenAt - b.seenAt);
+}

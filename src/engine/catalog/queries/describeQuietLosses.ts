@@ -1,0 +1,55 @@
+import type { Catalog } from '../catalog';
+import { partialLossPeriodMs } from '../judgement/partialLosses';
+import { isAccepted } from '../judgement/streamHistory';
+
+/** Number of the latest partial losses of a stream that get a note. */
+const maxNamedLosses = 2;
+
+/** Returns notes about the losses of the last 30 days that change no exit code. */
+export function describeQuietLosses(catalog: Catalog, isSelected: (stream: string) => boolean): string[] {
+  const streams = [...catalog.histories.keys()].filter(isSelected).sort();
+  return [
+    ...streams.flatMap((stream) => [...describePartialLosses(catalog, stream), ...describeSalvages(catalog, stream)]),
+    ...describeLossesWithoutBackup(catalog, isSelected),
+  ];
+}
+
+/** Returns notes about the open resets from before which a location has no backup, as happens in a copy. */
+export function describeLossesWithoutBackup(catalog: Catalog, isSelected: (stream: string) => boolean): string[] {
+  const { regularSets, evidence, input } = catalog;
+  const recorded = regularSets.find(({ verdict }) => verdict?.since !== undefined)?.verdict?.findings ?? [];
+  return [...new Set(recorded.map(({ stream }) => stream))].filter(isSelected).flatMap((stream) => {
+    const acceptances = evidence.acceptances.get(stream) ?? [];
+    const finding = catalog
+      .replay(stream)
+      .endings.findLast(
+        (ending) =>
+          ending.era.points.length === 0 && ending.restoredAt === undefined && !isAccepted(ending, acceptances),
+      )?.findings[0];
+    if (finding === undefined || input.now - finding.seenAt >= partialLossPeriodMs) return [];
+    return `${stream}: It lost data before ${new Date(finding.seenAt).toISOString()}: ${finding.reason}. This location has no backup from before the loss. If it is a copy, check the original.`;
+  });
+}
+
+function describePartialLosses({ histories }: Catalog, stream: string): string[] {
+  return (histories.get(stream)?.partialLosses ?? [])
+    .filter(({ salvaged }) => salvaged === undefined)
+    .slice(-maxNamedLosses)
+    .map(
+      ({ seenAt, reason, before }) =>
+        `${stream}: It lost messages before ${new Date(seenAt).toISOString()}: ${reason}. They are in ${before.set.directory}`,
+    );
+}
+
+function describeSalvages({ histories, input }: Catalog, stream: string): string[] {
+  const { salvaged = [], partialLosses = [] } = histories.get(stream) ?? {};
+  return salvaged
+    .filter(({ lostSequences, time }) => lostSequences !== undefined && input.now - time < partialLossPeriodMs)
+    .map((point) => {
+      const loss = partialLosses.find((each) => each.salvaged === point);
+      const opening = `${stream}: The salvaged set ${point.set.directory} is incomplete`;
+      return loss === undefined
+        ? `${opening}. A verification lists its losses.`
+        : `${opening}: ${loss.reason}. If you restore the salvaged set, also merge ${loss.before.set.directory}`;
+    });
+}
