@@ -28,7 +28,7 @@ const planNotes: string[] = [];
 let hasPrintedPlan = false;
 
 /** Width below which wrapping would not make a terminal easier to read. */
-const minWrapColumns = 40;
+const minWrapColumns = 30;
 
 /** Prints a result to standard output. An error goes to standard error, unless JSON output is requested. */
 export function printOutcome(outcome: Outcome, asJson: boolean): void {
@@ -130,13 +130,13 @@ export function printLines(output: NodeJS.WriteStream, lines: readonly string[])
   output.write(lines.map((line) => `${fitLine(output, toTerminalText(line))}\n`).join(''));
 }
 
-/** Wraps prose between words on a terminal. Rows of tables stay on one line, and so do commands, which users copy. */
+/** Wraps prose and the last column of a table between words on a terminal. A command stays on one line, to be copied. */
 function fitLine({ isTTY, columns }: NodeJS.WriteStream, line: string): string {
-  const isProse = !/\S {2,}\S|\b(jetstream-backup|nats) [a-z]/.test(line);
-  if (!isTTY || columns < minWrapColumns || line.length <= columns || !isProse) return line;
-  const [indent = ''] = /^ {0,8}/.exec(line) ?? [];
-  const hanging = indent && `${indent}  `;
-  return indent + wrapText(line, columns - hanging.length).join(`\n${hanging}`);
+  if (!isTTY || line.length <= columns || /(^| )(jetstream-backup|nats) [a-z]/.test(line)) return line;
+  const [start = ''] = /^.* {2}/.exec(line) ?? [];
+  const indent = ' '.repeat(/^ +$/.test(start) ? start.length + 2 : start.length);
+  const width = columns - indent.length;
+  return width >= minWrapColumns ? start + wrapText(line.slice(start.length), width).join(`\n${indent}`) : line;
 }
 
 /**

@@ -24,7 +24,7 @@ const exitCodeRows: Row[] = [
   ['7    reset', 'A data loss is neither repaired nor accepted'],
   ['8    degraded', 'A stream is lost or needs an action'],
   ['9    incompatible', 'A drill failed on another server version'],
-  ['130  cancelled', 'Interrupted by Ctrl-C or SIGTERM; completed streams are kept'],
+  ['130  cancelled', 'Stopped by Ctrl-C or SIGTERM; completed streams are kept'],
 ];
 
 type Row = readonly [left: string, right: string];

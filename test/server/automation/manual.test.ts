@@ -97,7 +97,11 @@ describe('the shell examples of the task pages', () => {
     });
     const [out, log] = await Promise.all([text(child.stdout), text(child.stderr), once(child, 'close')]);
     assert.equal(child.exitCode, exitCode, `${script}\n${out}\n${log}`);
-    return out.replaceAll(folder('mnt'), '/mnt').replaceAll(folder('work'), '/home/ops');
+    return out
+      .replaceAll(folder('mnt'), '/mnt')
+      .replaceAll(folder('work'), '/home/ops')
+      .replaceAll(`127.0.0.1:${prod.port}`, 'nats.example.com:4222')
+      .replaceAll(`127.0.0.1:${newCluster.port}`, 'new.example.com:4222');
   }
 
   const backUp = () => run('jetstream-backup backup --context prod --directory /mnt/backups');

@@ -42,11 +42,27 @@ describe('the command-line tool with the habits of the NATS CLI and restic', () 
     assert.match((await run(0, 'backup', '-q', '--json')).out, /"warnings": ?\[\s*"NATS_USER and/);
   });
 
+  it('repairs despite ignored credentials only with --context', async () => {
+    await run(0, 'backup');
+    await deleteStreams();
+    Object.assign(env, { NATS_USER: 'bob', NATS_PASSWORD: 'secret-of-bob' });
+    assert.match((await run(2, 'repair', '--yes')).log, /are ignored.*pass --context prod/);
+    assert.match((await run(0, 'repair', '--yes', '--context=prod')).out, /as user ann[^]*Warning: NATS_USER/);
+  });
+
+  it("explains restic's latest and --password-file", async () => {
+    assert.match((await run(1, 'restore', 'latest')).log, /omit the source/);
+    writeContextFiles(folder(), { prod: { url: `nats://ann:secret-of-ann@127.0.0.1:${server.port}` } });
+    assert.match((await run(0, 'backup', '--password-file=restic.txt')).out, /is ignored.*use --recipient/);
+  });
+
   it('reports a selection that matches nothing, even with --quiet', async () => {
     for (const command of ['backup', 'export', 'apply']) {
       const { out } = await run(0, command, '--quiet', '--stream=*S', '--stream=X*', '--exclude=LOGS,AUDIT');
       assert.match(out, /use --exclude LOGS --exclude AUDIT[^]*X\* selects no stream[^]*AUDIT matches no stream/);
     }
+    for (const args of [['repair'], ['restore', '--existing=skip']])
+      assert.match((await run(0, ...args, '-q', '--exclude=LOG')).out, /--exclude LOG matches no stream/);
     assert.doesNotMatch((await run(0, 'backup', '--exclude=LOGS')).out, /Warning/);
   });
 

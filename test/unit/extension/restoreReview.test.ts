@@ -177,6 +177,18 @@ describe('the restore review', () => {
     assert.deepEqual(namesOf(review.approve(revision)?.plan), ['A', 'C', 'B']);
   });
 
+  it('keeps the instant of a relative time while the clock advances', async () => {
+    const { settled, edit, plannedStreams } = openReview(['A', 'B']);
+    await settled();
+    edit(0, 'until', '2h ago');
+    await settled();
+    const second = Math.floor(Date.now() / 1000);
+    await eventually(() => assert.ok(Math.floor(Date.now() / 1000) > second));
+    edit(1, 'until', '5');
+    await settled();
+    assert.deepEqual(plannedStreams(), ['A,B', 'A', 'B']);
+  });
+
   it('plans the readers of a changed origin again, and restores them after it', async () => {
     const mirror = { name: 'MIRROR', mirror: { name: 'ORIGIN' } };
     const { review, settled, plannedStreams } = openReview([mirror, 'OTHER', 'ORIGIN'], { existing: ['ORIGIN'] });
