@@ -105,7 +105,12 @@ export async function acceptSnapshot(
     result,
     summary,
     missingConsumers,
-    sample: encodeArchiveSample(snapshot.config, snapshot.state, summary),
+    sample: encodeArchiveSample(
+      snapshot.config,
+      snapshot.state,
+      { ...summary, consumers: [...summary.consumers, ...missingConsumers] },
+      backup.consumers,
+    ),
   };
 }
 

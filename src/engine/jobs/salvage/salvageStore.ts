@@ -1,5 +1,6 @@
 import { stat } from 'node:fs/promises';
 import { relative, sep } from 'node:path';
+import { readCatalog } from '../../catalog/catalogReader';
 import { withFileErrors } from '../../disk/fileError';
 import {
   createUnpackedCopy,
@@ -7,7 +8,7 @@ import {
   toPackedFilePaths,
   type UnpackedCopy,
 } from '../../disk/packed/unpackedCopy';
-import { BackupError, endsBackupSet, isDamageCode, toBackupError, toPlainError } from '../../errors';
+import { BackupError, endsBackupSet, isDamageCode, messageOf, toBackupError, toPlainError } from '../../errors';
 import { toStreamState } from '../../nats/api/replies';
 import type { TransferProgress } from '../../progress';
 import type { SalvagedStream, SalvageResult } from '../../results/salvageResults';
@@ -54,7 +55,12 @@ async function salvageFolder(
   const startedAt = new Date();
   const { signal } = ctx;
   const given = await readGivenConfigurations(request, signal);
-  const { accounts, selected, problems: unsearched } = await selectStoredStreams(root, request, [...given.keys()], ctx);
+  const {
+    accounts,
+    selected,
+    problems: unsearched,
+    hasRaftLogs,
+  } = await selectStoredStreams(root, request, [...given.keys()], ctx);
   const problems = [...knownProblems, ...unsearched];
   const unconfigured = selected.flatMap(({ stream, hasConfiguration }) => (hasConfiguration ? [] : stream));
   const substitutes = await findSubstitutes(unconfigured, given, request, signal);
@@ -65,6 +71,7 @@ async function salvageFolder(
     names.map((name) => [name, 0]),
   );
   const streams: SalvagedStream[] = [];
+  let isClusterMember = hasRaftLogs;
   try {
     await withWorkers(ctx, 'salvage', async (pool) => {
       for (const source of selected) {
@@ -75,6 +82,7 @@ async function salvageFolder(
           const onProgress = (progress: TransferProgress) => reportProgress(ctx, meter.report(progress));
           const salvaged = await pool.run({ kind: 'salvage', ...task }, onProgress, signal);
           await set?.add(salvaged);
+          isClusterMember ||= Number(salvaged.config.num_replicas) > 1;
           streams.push(toSalvagedStream(source, salvaged));
         } catch (error) {
           if (endsBackupSet(toBackupError(error).code)) throw error;
@@ -90,13 +98,42 @@ async function salvageFolder(
       source: request.source,
       accounts,
       ...(directory !== undefined && { directory }),
-      streams,
+      streams: directory === undefined ? streams : await addEarlierBackups(streams, startedAt, request, ctx),
       problems,
+      ...(isClusterMember && { isClusterMember: true }),
       seconds,
     };
   } catch (error) {
     await set?.discard();
     throw error;
+  }
+}
+
+/** Names the backups that have messages which the salvage has lost. Never throws, because the set is complete. */
+async function addEarlierBackups(
+  streams: SalvagedStream[],
+  startedAt: Date,
+  { backupFolder, context }: SalvageRequest,
+  { signal, emit }: OperationContext,
+): Promise<SalvagedStream[]> {
+  if (streams.every(({ problems }) => problems.length === 0)) return streams;
+  try {
+    const { histories } = await readCatalog(backupFolder, context, { signal });
+    return streams.map((stream) => {
+      const loss = histories
+        .get(stream.name)
+        ?.partialLosses.find(({ salvaged }) => salvaged?.time === startedAt.getTime());
+      return loss === undefined
+        ? stream
+        : { ...stream, earlierBackup: { directory: loss.before.set.directory, reason: loss.reason } };
+    });
+  } catch (error) {
+    emit({
+      kind: 'message',
+      level: 'warning',
+      text: `Could not compare the salvage with the backups: ${messageOf(error)}`,
+    });
+    return streams;
   }
 }
 

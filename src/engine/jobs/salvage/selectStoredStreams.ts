@@ -32,6 +32,7 @@ export interface StoredStreams {
   selected: StoredStream[];
   /** Sentences about the folders that could not be searched. */
   problems: string[];
+  hasRaftLogs: boolean;
 }
 
 /**
@@ -46,7 +47,7 @@ export async function selectStoredStreams(
   configuredNames: readonly string[],
   { signal, emit }: OperationContext,
 ): Promise<StoredStreams> {
-  const { streams: found, problems } = await findStoredStreams(root, signal);
+  const { streams: found, problems, hasRaftLogs } = await findStoredStreams(root, signal);
   await assertSingleStoppedStore(found, request, root, problems);
   const accounts = [...new Set(found.flatMap(({ store }) => store?.account ?? []))].sort();
   const serverKey = await readServerKey(request, signal);
@@ -79,7 +80,7 @@ export async function selectStoredStreams(
     all.map(({ stream }) => stream),
     emit,
   );
-  return { accounts, selected, problems };
+  return { accounts, selected, problems, hasRaftLogs };
 }
 
 async function assertSingleStoppedStore(
