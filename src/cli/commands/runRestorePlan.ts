@@ -134,8 +134,11 @@ export async function assertCanSaveOriginals(
 ): Promise<void> {
   const existing = listChangedStreams(plan).filter(({ action }) => action !== 'restore');
   if (existing.length === 0) return;
-  // Replacing an empty stream stores only a temporary record, for which the default folder is enough.
-  const keepsNothing = existing.every(({ emptyOriginal }) => emptyOriginal !== undefined);
+  // Replacing an empty stream stores only a temporary record, for which the default folder is enough. Merging a
+  // bucket overwrites no readable value.
+  const keepsNothing = existing.every(
+    ({ emptyOriginal, merge }) => emptyOriginal !== undefined || merge?.entries !== undefined,
+  );
   await assertUsableSafetyLocation(invocation, { location, context: plan.context }, keepsNothing);
 }
 
