@@ -251,7 +251,8 @@ function formatTargetFlags({ command, flags }: Invocation): string[] {
 
 function formatRestoreFlags(step: RestoreStep, invocation: Invocation): string[] {
   const kept = step.isAlternative ? invocation.flags : {};
-  const existing = step.existing ?? kept.existing;
+  // The step's choice is about the original stream, not about a copy.
+  const existing = (kept['rename-to'] === undefined ? step.existing : undefined) ?? kept.existing;
   // A suggested replace never reuses sequences.
   const nextSequence = kept['next-sequence'] ?? (existing?.startsWith('replace') ? 'auto' : undefined);
   const exclude = [...(step.streams === undefined ? (kept.exclude ?? []) : []), ...(step.exclude ?? [])];

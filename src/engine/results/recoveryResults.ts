@@ -200,7 +200,7 @@ export interface StreamRepair {
   /** The action if the user selects the stream by name, which also repairs a deletion and an old or partial loss. */
   actionIfNamed: RepairAction;
   reason: RepairReason;
-  /** Sentences that explain the action. They call the stream "it". */
+  /** Sentences that explain the action. They do not name the stream. */
   why: string;
   /** The restore point to use, even if the action is `none`. Absent if there is no good one. */
   backup?: VerifiedBackup;

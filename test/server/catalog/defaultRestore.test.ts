@@ -36,7 +36,7 @@ describe('a restore without a source', () => {
         const output = await site.run(3, 'restore', '--yes');
         assert.equal((await site.countMessages())['ORDERS'], 3000);
         await site.runPrinted(0, output, basename(testSet), '--confirm', 'ORDERS');
-        assert.equal((await site.countMessages())['ORDERS'], 10);
+        assert.equal((await site.countMessages())['ORDERS'], 3010);
       });
     }
 
@@ -51,8 +51,8 @@ describe('a restore without a source', () => {
       const refusal = await site.run(2, 'restore', '--yes');
       assert.ok(refusal.includes(`${latestSet} (3,000 messages)`), refusal);
       assert.ok(refusal.includes(`${testSet} (10 messages)`), refusal);
-      await site.runPrinted(0, refusal, '--before');
-      assert.deepEqual(await site.countMessages(), { ORDERS: 10 });
+      await site.runPrinted(3, refusal, 'repair');
+      assert.deepEqual(await site.countMessages(), { ORDERS: 3000 });
     });
   });
 

@@ -45,7 +45,7 @@ describe('an off-site copy of a location', () => {
       await site.backUp();
       await copy(await site.backUp());
       const status = await site.run(7, 'status', ...offSite);
-      await site.runPrinted(0, status, '--before');
+      await site.runPrinted(0, status, 'repair');
       assert.deepEqual(await site.countMessages(), { AUDIT: 1, ORDERS: 10, PAYMENTS: 20 });
     });
   }

@@ -32,8 +32,8 @@ describe(`the command-line tool after nats-server ${version} has lost a part of 
       assert.match(warnings, /ORDERS lost data/);
       const status = await site.run(7, 'status');
       assert.match(status, new RegExp(`^  ${basename(complete)} \\(\\d.*B\\): .*ORDERS before a data loss`, 'm'));
-      await site.runPrinted(0, status, '--stream ORDERS', '--confirm', 'ORDERS');
-      assert.deepEqual(await site.countMessages(), { ORDERS: total });
+      await site.runPrinted(0, status, 'repair', '--confirm', 'ORDERS');
+      assert.deepEqual(await site.countMessages(), { ORDERS: total + added });
       await site.run(0, 'status');
     });
   }

@@ -62,31 +62,7 @@ describe('the command-line tool after a server has lost its disk', () => {
     await site.wipe();
     await site.create('ORDERS');
     await site.backUp();
-    await site.runPrinted(0, await site.run(7, 'status'), '--before');
-    assert.deepEqual(await site.countMessages(), { ORDERS: 30, PAYMENTS: 20 });
-    await site.run(0, 'status');
-  });
-
-  it('undoes a purge with the only command that status prints', async () => {
-    await site.backUp();
-    await site.purge('ORDERS');
-    await site.backUp();
-    const status = await site.run(7, 'status');
-    assert.doesNotMatch(status, /replace-empty|To also/);
-    await site.runPrinted(0, status, '--before', '--confirm', 'ORDERS');
-    assert.deepEqual(await site.countMessages(), { ORDERS: 30, PAYMENTS: 20 });
-  });
-
-  it('undoes the loss with the commands that a refused restore prints, if a stream has new messages', async () => {
-    await site.backUp();
-    await site.wipe();
-    await site.create('ORDERS', 3);
-    await site.backUp();
-    const refusal = await site.run(2, 'restore', '--yes');
-    await site.runPrinted(3, refusal, '--before');
-    assert.deepEqual(await site.countMessages(), { ORDERS: 3, PAYMENTS: 20 });
-    assert.match(await site.runPrinted(2, refusal, '--stream ORDERS'), /add --confirm ORDERS$/m);
-    await site.runPrinted(0, refusal, '--stream ORDERS', '--confirm', 'ORDERS');
+    await site.runPrinted(0, await site.run(7, 'status'), 'repair');
     assert.deepEqual(await site.countMessages(), { ORDERS: 30, PAYMENTS: 20 });
     await site.run(0, 'status');
   });
@@ -107,8 +83,8 @@ describe('the command-line tool after a server has lost its disk', () => {
     await site.backUp();
     const restoreCopy = ['restore', '--stream', 'ORDERS', '--rename-to', 'COPY', '--replicas', '1'];
     const refusal = await site.run(2, ...restoreCopy, '--inbox-prefix', 'admin');
-    assert.match(refusal, /--before .* --rename-to COPY --replicas 1 --context prod <CONNECTION OPTIONS>$/m);
-    assert.match(await site.run(7, 'status', '--name', 'prod'), /--before .* --name prod <CONNECTION OPTIONS>$/m);
+    assert.match(refusal, / --stream ORDERS --rename-to COPY --replicas 1 --context prod --inbox-prefix admin$/m);
+    assert.match(await site.run(7, 'status', '--name', 'prod'), / repair --name prod <CONNECTION OPTIONS>$/m);
   });
 
   it('reports the lost streams of every job if the jobs are split', async () => {
@@ -186,7 +162,7 @@ describe('the command-line tool after a server has lost its disk', () => {
     const status = await site.run(7, 'status');
     assert.deepEqual(await listOpenResets(), ['ORDERS', 'PAYMENTS']);
     await site.wipe();
-    await site.runPrinted(0, status, '--before');
+    await site.runPrinted(0, status, 'repair');
     const { ORDERS, PAYMENTS } = await site.countMessages();
     assert.deepEqual([ORDERS, PAYMENTS], [30, 20]);
   });

@@ -8,16 +8,19 @@ import { toLiveSample } from '../../../src/engine/catalog/streamSample';
 import { assessStream } from '../../../src/engine/jobs/recovery/assessStreams';
 import { buildOfflineSteps } from '../../../src/engine/jobs/recovery/runbook/offlineSteps';
 import { buildRunbook } from '../../../src/engine/jobs/recovery/runbook/runbook';
+import { planRepair } from '../../../src/engine/jobs/repair/plan/planRepair';
 import { assessSetDeletion } from '../../../src/engine/jobs/sets/assessSetDeletion';
 import { createPrunePlan } from '../../../src/engine/jobs/sets/planPruning';
 import { readStatus } from '../../../src/engine/jobs/status/readStatus';
+import type { NextStep } from '../../../src/engine/nextStep';
 import { useTempDir } from '../../support/disk/tempDir';
 import { createStream, createTopology } from '../jobs/recovery/pictures';
-import { buildLiveInfo, dayMs, writeSet, type FakeStream } from './catalogSets';
+import { buildLiveInfo, dayMs, liveDeployment, writeSet, type FakeStream } from './catalogSets';
 
 const start = Date.now();
 const daysAgo = (days: number) => start - days * dayMs;
 const upTo = (last: number, created = daysAgo(400)): FakeStream => ({ first: 1, last, created });
+const summarize = (step: NextStep) => step.kind === 'restore' && [step.existing, step.streams, step.source].join(' ');
 
 describe('salvaged sets in the catalog', () => {
   const temp = useTempDir();
@@ -79,7 +82,7 @@ describe('salvaged sets in the catalog', () => {
     const source = await salvage(2, { A: upTo(600), B: upTo(500) });
     await salvage(1, { A: upTo(590) });
     const { points, alternatives, omissions } = await selectDefault();
-    assert.deepEqual([points.get('A')?.directory, alternatives], [good, [{ stream: 'A', source }]]);
+    assert.deepEqual([points.get('A')?.directory, alternatives.map(summarize)], [good, [`merge A ${source}`]]);
     assert.match(omissions.join(), /^A salvaged set has newer messages of stream A, up to sequence 600/);
   });
 
@@ -93,7 +96,7 @@ describe('salvaged sets in the catalog', () => {
   it('are offered, but not chosen, as the only copy', async () => {
     const source = await salvage(1, { A: upTo(600) });
     const { points, alternatives, notes } = await selectDefault();
-    assert.deepEqual([points.size, alternatives], [0, [{ stream: 'A', source }]]);
+    assert.deepEqual([points.size, alternatives.map(summarize)], [0, [`merge A ${source}`]]);
     assert.deepEqual(notes, [
       `Stream A is left out, because its only copy was salvaged from a store directory. To restore it, specify the source ${source}`,
     ]);
@@ -130,11 +133,13 @@ describe('salvaged sets in the catalog', () => {
   it('get a runbook step if they are the only copy of a missing stream', async () => {
     const source = await salvage(1, { A: upTo(600) });
     const backups = await (await read()).selectRecoveryBackups();
-    const onlyInBackups = [{ name: 'A', lastVerifiedBackup: backups.get('A')! }];
+    const live = { time: Date.now(), deployment: liveDeployment, streams: new Map(), isComplete: true };
+    const [repair] = await planRepair(await read(), live);
+    const onlyInBackups = [{ name: 'A', lastVerifiedBackup: backups.get('A')!, repair: repair! }];
     const { steps } = await buildRunbook({ ...createTopology('n1 n2 n3'), streams: [], onlyInBackups });
     assert.deepEqual(
       steps.map(({ kind, commands }) => [kind, commands]),
-      [['restoreSalvaged', [{ id: 'restoreStream', targets: [{ stream: 'A', source }] }]]],
+      [['restoreSalvaged', [{ id: 'restoreStream', isRepair: true, targets: [{ stream: 'A', source }] }]]],
     );
     assert.match(JSON.stringify(buildOfflineSteps({ context: 'test', backups })), /The only copy of A was salvaged/);
   });

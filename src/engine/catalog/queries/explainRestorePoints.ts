@@ -69,7 +69,7 @@ export function offerSalvage(
 }
 
 /** Returns the step that adds the messages of a restore point to its stream, or restores the stream if it is missing. */
-function toMergeStep({ stream, set: { directory: source } }: DataRestorePoint): NextStep {
+export function toMergeStep({ stream, set: { directory: source } }: DataRestorePoint): NextStep {
   const goal = `add the messages of ${stream} from ${basename(source)}`;
   return { kind: 'restore', source, streams: [stream], existing: 'merge', isAlternative: true, goal };
 }

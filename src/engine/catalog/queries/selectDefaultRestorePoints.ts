@@ -11,6 +11,7 @@ import {
   explainExclusion,
   noRestorePointError,
   offerSalvage,
+  toMergeStep,
   type Explanation,
 } from './explainRestorePoints';
 import { listRegularPoints, selectReset, type StreamHistory } from '../judgement/streamHistory';
@@ -89,11 +90,13 @@ function selectPoint(catalog: Catalog, history: StreamHistory, before = Infinity
 
 function assertUnambiguous(catalog: Catalog, streams: readonly string[], selection: StreamSelection): void {
   const choices = new Map<string, string>();
+  const merges: NextStep[] = [];
   for (const stream of streams) {
     const history = catalog.histories.get(stream);
     const reset = history && selectReset(history);
     if (history?.latest === undefined || history.latest.sample.messages === 0 || reset === undefined) continue;
     choices.set(stream, describeCandidates(history.latest, reset, history.resets));
+    if (reset.before !== undefined) merges.push(toMergeStep(reset.before));
   }
   if (choices.size === 0) return;
   const advice =
@@ -102,6 +105,10 @@ function assertUnambiguous(catalog: Catalog, streams: readonly string[], selecti
   const others: NextStep = { kind: 'restore', exclude: [...choices.keys()], isAlternative: true, goal };
   throw new BackupError('invalidOption', [...choices.values(), advice].join(' '), {
     option: 'source',
-    steps: [createRepairStep(selection), ...(choices.size < streams.length ? [others] : [])],
+    steps: [
+      createRepairStep(selection),
+      ...(streams.length === 1 ? merges : []),
+      ...(choices.size < streams.length ? [others] : []),
+    ],
   });
 }

@@ -2,6 +2,7 @@ import type {
   RecoveryPeer,
   RecoveryPicture,
   SeenStream,
+  StreamRepair,
   VerifiedBackup,
 } from '../../../../src/engine/results/recoveryResults';
 
@@ -75,4 +76,17 @@ export function createTopology(servers: string, overrides: Partial<RecoveryPictu
     notKnown: [],
     ...overrides,
   };
+}
+
+/** Returns the plan for a lost stream. Without a backup, it has no action. */
+export function createRepair(name: string, backup?: VerifiedBackup, fields: Partial<StreamRepair> = {}): StreamRepair {
+  const action = backup === undefined ? 'none' : 'restore';
+  const loss = { reason: 'it no longer exists', seenAt: '2026-12-03T12:00:00Z', isOld: false, count: 1 };
+  const remedy = {
+    action,
+    actionIfNamed: action,
+    reason: backup ? 'missing' : 'noBackup',
+    why: 'It is lost.',
+  } as const;
+  return { name, ...remedy, ...(backup && { backup }), loss, cautions: [], offers: [], ...fields };
 }

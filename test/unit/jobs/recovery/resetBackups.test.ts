@@ -5,7 +5,7 @@ import { buildOfflineSteps } from '../../../../src/engine/jobs/recovery/runbook/
 import { buildRunbook } from '../../../../src/engine/jobs/recovery/runbook/runbook';
 import type { RunbookStep } from '../../../../src/engine/jobs/recovery/runbook/step';
 import type { SavedStream, SeenStream, VerifiedBackup } from '../../../../src/engine/results/recoveryResults';
-import { createStream, createTopology, sampleBackup } from './pictures';
+import { createRepair, createStream, createTopology, sampleBackup } from './pictures';
 
 const reset = { reason: 'it was emptied', count: 1 };
 const damaged: VerifiedBackup = { ...sampleBackup, directory: '/damaged', isDamaged: true, reset };
@@ -25,9 +25,16 @@ const listSources = (steps: readonly RunbookStep[]) =>
 describe('recovery advice for a stream that was reset', () => {
   it('recommends the backup from before the reset, and names those from before other resets', async () => {
     const lastVerifiedBackup = { ...later, reset: { ...reset, count: 3, others: [sampleBackup] } };
-    const { stream, steps } = await assess([createStream('n1', { lastVerifiedBackup })]);
+    const repair = createRepair('S', later, { action: 'merge', actionIfNamed: 'merge', reason: 'used' });
+    const { stream, steps } = await assess([createStream('n1', { lastVerifiedBackup, repair })]);
+    assert.deepEqual(stream?.command?.options, {
+      source: '/later',
+      streams: ['S'],
+      existing: 'merge',
+      nextSequence: 'auto',
+    });
     assert.equal(stream?.verdict, 'behindBackup');
-    assert.match(stream.why, /with 3 messages, or accept.* data 3 times.* with 10 messages.* before 1 other loss\./);
+    assert.match(stream.why, /with 3 messages\. It lost data 3 times.* with 10 messages.* before 1 other loss\./);
     assert.deepEqual(listSources(steps), ['/later']);
   });
 
@@ -49,13 +56,20 @@ describe('recovery advice for a stream that was reset', () => {
     assert.deepEqual([stream?.verdict, listSources(steps)], ['restoreFromBackup', ['/later']]);
   });
 
+  it('restores an unreachable stream from its latest backup, whatever older loss is open', async () => {
+    const lastVerifiedBackup = { ...sampleBackup, reset: { ...reset, latest: later } };
+    const { stream, steps } = await assess([createStream('n3-', { lastVerifiedBackup })]);
+    assert.deepEqual(listSources(steps), ['/later']);
+    assert.match(stream?.why ?? '', /other losses: \S+ with 10 messages/);
+  });
+
   it('restores only the lost streams that have a good backup, and not the deleted ones', async () => {
     const { steps } = await assess(
       [],
       [
-        { name: 'BROKEN', lastVerifiedBackup: damaged },
+        { name: 'BROKEN', lastVerifiedBackup: damaged, repair: createRepair('BROKEN') },
         { name: 'DELETED', lastVerifiedBackup: sampleBackup },
-        { name: 'LOST', lastVerifiedBackup: { ...later, reset } },
+        { name: 'LOST', lastVerifiedBackup: { ...later, reset }, repair: createRepair('LOST', later) },
       ],
     );
     const step = steps.find(({ kind }) => kind === 'restoreAnew');

@@ -197,7 +197,10 @@ describe('buildRunbook', () => {
 
   it('ticks off a lost stream only if the server has it without a loss', async () => {
     const healthy = cluster('n1 n2 n3');
-    const missing = { ...buildReport(healthy), onlyInBackups: [{ name: 'S', ...withReset }] };
+    const missing = {
+      ...buildReport(healthy),
+      onlyInBackups: [{ name: 'S', ...withReset, repair: createRepair('S', sampleBackup) }],
+    };
     const recreated = buildReport(healthy, createStream('n1', emptied));
     const states = [missing, recreated, missing, buildReport(healthy, createStream('n1', withBackup))];
     const summaries: string[] = [];

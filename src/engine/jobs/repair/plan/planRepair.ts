@@ -56,7 +56,7 @@ export async function planRepair(
     const isHeldBack = restraint !== undefined && !named.has(name);
     const advice =
       isHeldBack && remedy.action !== 'none' ? 'It is repaired only if you select it by name.' : remedy.why;
-    const evidence = restraint?.why ?? (loss && `It lost data: ${loss.reason}.`);
+    const evidence = restraint?.why ?? (loss && `The stream lost data: ${loss.reason}.`);
     return [
       {
         name,
