@@ -12,7 +12,7 @@ export type RepairTarget = Pick<
   'settings' | 'overrides' | 'nextSequence' | 'parallel' | 'safetyFolder'
 >;
 
-const existingModes = { restore: 'fail', replaceEmpty: 'replace-empty', merge: 'merge' as 'fail' } as const;
+const existingModes = { restore: 'fail', replaceEmpty: 'replace-empty', merge: 'merge' } as const;
 
 /**
  * Verifies the backups of a repair plan, and plans its actions as one restore.

@@ -11,7 +11,7 @@ import type {
   SeenStream,
 } from '../../../../src/engine/results/recoveryResults';
 import { assertNonBlocking } from '../../../support/vscode/threadLoad';
-import { sampleBackup, sampleStreamState, createTopology, createStream } from './pictures';
+import { sampleBackup, sampleStreamState, createTopology, createRepair, createStream } from './pictures';
 
 const withBackup = { lastVerifiedBackup: sampleBackup };
 const withReset = { lastVerifiedBackup: { ...sampleBackup, reset: { reason: 'it was emptied', count: 1 } } };
