@@ -28,7 +28,7 @@ const planNotes: string[] = [];
 let hasPrintedPlan = false;
 
 /** Width below which wrapping would not make a terminal easier to read. */
-const minWrapColumns = 30;
+const minWrapColumns = 20;
 
 /** Prints a result to standard output. An error goes to standard error, unless JSON output is requested. */
 export function printOutcome(outcome: Outcome, asJson: boolean): void {

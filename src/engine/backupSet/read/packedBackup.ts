@@ -160,8 +160,8 @@ function mayBePartOfBackup(names: readonly string[]): boolean {
   const [first = ''] = names;
   if (names.some(isSystemFolderName)) return false;
   if (first === dataFolder || first === configFolder || isBackupFileName(names.at(-1) ?? '')) return true;
-  // The name of a stream has no dot.
-  return names.length === 1 && !first.includes('.');
+  // A stream's folder can have any name, so only the names of common files rule it out.
+  return names.length === 1 && !/\.(log|txt|md|json|ya?ml|conf|sh|pid|sock|lock)$/i.test(first);
 }
 
 /** Returns whether a folder is a set, even a damaged one. Its `data` folder would pass for a complete account backup. */

@@ -126,6 +126,16 @@ describe('inspectSource', () => {
     assert.equal((await inspectSource(temp('A'))).kind, 'streamFolder');
   });
 
+  it('finds the stream folders next to a file that is named like an archive', async () => {
+    createStreamFolder(temp('A'), 'A');
+    writeFileSync(temp('stream_logs.tgz'), 'text');
+    const { streams } = await inspectSource(temp());
+    assert.deepEqual(namesAndProblemCodes(streams), [
+      ['A', undefined],
+      ['logs', 'archiveDamaged'],
+    ]);
+  });
+
   it('reports a problem for each stream whose files do not match the manifest', async () => {
     const path = await createTestSet('CUT', 'LONG', 'SWAPPED', 'LOST', 'RENAMED', 'EDITED', 'LAST');
     const dataPath = (...parts: string[]) => join(path, 'data', ...parts);
