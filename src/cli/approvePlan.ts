@@ -11,6 +11,8 @@ interface PlanToApprove {
   question: string;
   /** Names of the streams that lose messages. Each needs `--confirm`, or is typed on a terminal. */
   destroyed?: readonly string[];
+  /** The entries of `destroyed` that are only recreated for a merge, and keep their messages. */
+  merged?: readonly string[];
 }
 
 /**
@@ -25,24 +27,28 @@ export async function approvePlan(invocation: Invocation, plan: PlanToApprove, s
   if (isInteractive || !json) printPlan(isInteractive ? process.stderr : process.stdout, plan.lines);
   else if (!invocation.quiet) printPlan(process.stderr, plan.lines);
   const unconfirmed = (plan.destroyed ?? []).filter((name) => !confirm.includes(name));
-  if (isInteractive) return await promptForApproval(plan.question, unconfirmed, signal);
+  if (isInteractive) return await promptForApproval(plan, unconfirmed, signal);
   const missing = [...(yes ? [] : ['--yes']), ...unconfirmed.map((name) => `--confirm ${name}`)];
   if (missing.length === 0) return;
-  const lossNote =
-    unconfirmed.length === 0 ? '' : ` The plan deletes messages of ${countOf(unconfirmed.length, 'stream')}.`;
+  const losing = unconfirmed.filter((name) => !plan.merged?.includes(name));
+  const lossNote = losing.length === 0 ? '' : ` The plan deletes messages of ${countOf(losing.length, 'stream')}.`;
   throw new BackupError('invalidOption', `Nothing was changed.${lossNote} To proceed, add ${missing.join(' ')}`);
 }
 
 /** Asks a yes-or-no question. Resolves to false if there is no terminal. */
 export async function confirmOnTerminal(question: string, signal: AbortSignal): Promise<boolean> {
   if (!process.stdin.isTTY || !process.stderr.isTTY) return false;
-  return await promptForApproval(question, [], signal).then(
+  return await promptForApproval({ question }, [], signal).then(
     () => true,
     () => false,
   );
 }
 
-async function promptForApproval(question: string, streams: readonly string[], signal: AbortSignal): Promise<void> {
+async function promptForApproval(
+  { question, merged = [] }: Pick<PlanToApprove, 'question' | 'merged'>,
+  streams: readonly string[],
+  signal: AbortSignal,
+): Promise<void> {
   clearProgress();
   const terminal = createInterface({ input: process.stdin, output: process.stderr });
   // Ctrl-C and Ctrl-D close the interface without an answer.
@@ -55,7 +61,10 @@ async function promptForApproval(question: string, streams: readonly string[], s
   try {
     if (!/^y(es)?$/i.test((await ask(`${question} [y/N]`)) ?? '')) throw cancellation();
     for (const name of streams) {
-      const typed = await ask(`Messages of ${name} will be deleted. Type its name to confirm:`);
+      const effect = merged.includes(name)
+        ? `${name} will reject publishers during the merge`
+        : `Messages of ${name} will be deleted`;
+      const typed = await ask(`${effect}. Type its name to confirm:`);
       if (typed !== name) throw cancellation(typed === undefined ? '' : `The name does not match ${name}. `);
     }
   } finally {

@@ -15,7 +15,7 @@ import type { Invocation } from '../readArguments';
 import { readOverrides } from '../readOverrides';
 import { resolveWritableSettings } from '../resolveConnection';
 import { readBackups } from './planSelectedStreams';
-import { assertCanSaveOriginals, listChangedStreams } from './runRestorePlan';
+import { assertCanSaveOriginals, listChangedStreams, listMergedNames } from './runRestorePlan';
 
 export async function runRepair(invocation: Invocation, ctx: OperationContext): Promise<Outcome> {
   const { flags, directory, streams, exclude, parallel } = invocation;
@@ -24,7 +24,11 @@ export async function runRepair(invocation: Invocation, ctx: OperationContext): 
   const approve = async ({ lines, restorePlan, toConfirm }: RepairProposal) => {
     await assertCanSaveOriginals(invocation, safetyFolder, restorePlan);
     const question = `Repair ${countOf(listChangedStreams(restorePlan).length, 'stream')} in ${restorePlan.context}?`;
-    await approvePlan(invocation, { lines, question, destroyed: toConfirm }, ctx.signal);
+    await approvePlan(
+      invocation,
+      { lines, question, destroyed: toConfirm, merged: listMergedNames(restorePlan) },
+      ctx.signal,
+    );
   };
   const request = {
     streams,

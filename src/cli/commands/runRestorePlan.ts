@@ -73,7 +73,7 @@ export async function runRestorePlan(
   if (changed.length > 0) {
     const question = `Restore ${countOf(changed.length, 'stream')} into ${plan.context}?`;
     lines.push(...(await describeNextSteps(invocation, stepsOfRestorePlan(plan), ctx.signal)));
-    await approvePlan(invocation, { lines, question, destroyed }, ctx.signal);
+    await approvePlan(invocation, { lines, question, destroyed, merged: listMergedNames(plan) }, ctx.signal);
   }
   const approved = {
     ...request,
@@ -116,6 +116,10 @@ export async function runRestorePlan(
     ]),
     result: { plan: summarizedPlan, ...result },
   };
+}
+
+export function listMergedNames({ streams }: RestorePlan): string[] {
+  return streams.flatMap(({ name, action }) => (action === 'merge' ? name : []));
 }
 
 export function listChangedStreams({ streams }: RestorePlan): PlannedStream[] {

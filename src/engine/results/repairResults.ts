@@ -6,7 +6,7 @@ import type { RestoreResult } from './runResults';
 export interface RepairResult extends RestoreResult {
   /** The plan for each selected stream that is lost, deleted, unresponsive or named, sorted by name. */
   plan: StreamRepair[];
-  /** The plan for the selected streams that still need a repair. After a dry run, those that the plan leaves out. */
+  /** The plan for the selected streams that still need a repair. After a dry run, those that still would. */
   remaining: StreamRepair[];
   /** Sentences about backups and streams that could not be read or found. They make the repair incomplete. */
   gaps: string[];

@@ -99,6 +99,8 @@ export interface FoundReset {
   isVerified: boolean;
   /** Number of messages in that backup. */
   messages: number;
+  /** Sentences that name both servers. Present if that backup came from another server or account than this one. */
+  serverChange?: string;
 }
 
 export interface BackupResult {

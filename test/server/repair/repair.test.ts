@@ -42,7 +42,7 @@ describe('a repair', () => {
       await site.run(0, 'repair', '--dry-run'),
       /restore EVENTS[^]*merge ORDERS[^]*2 streams would be repaired/,
     );
-    assert.match(await site.run(2, 'repair', '--yes'), /--confirm ORDERS/);
+    assert.match(await site.run(2, 'repair', '--yes'), /Nothing was changed. To proceed, add --confirm ORDERS/);
     assert.deepEqual(await site.countMessages(), { ORDERS: 3 });
   });
 

@@ -505,9 +505,8 @@ export const incidents: Incident[] = [
       flipBit(await site.backUp(), 'ORDERS');
       await site.wipe();
     },
-    start: 'assess',
-    paste: [{ exits: 4 }, { exits: 0 }],
-    open: ['ORDERS'],
+    start: 'repair --yes',
+    paste: [{ exits: 3 }],
   },
   {
     title: 'a purged stream with sources, which gets a copy',

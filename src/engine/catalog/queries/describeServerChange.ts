@@ -19,6 +19,13 @@ export function describeServerChange(
   );
 }
 
+/** Returns a sentence about a set that was not taken from the live deployment, if it was not. */
+export function describeForeignSet(set: CatalogSet | undefined, live: Deployment | undefined): string | undefined {
+  const origin = set?.verdict?.deployment;
+  if (origin === undefined || live === undefined || mayBeSameDeployment(origin, live)) return undefined;
+  return `The backup with those messages came from another server or account: ${describe(origin)}.`;
+}
+
 function describe({ addresses, account }: Deployment): string {
   return addresses.join(', ') + (account === undefined ? '' : ` (account ${account})`);
 }

@@ -3,6 +3,7 @@ import { createRepairStep, type NextStep } from '../../nextStep';
 import type { VerifiedBackup } from '../../results/recoveryResults';
 import { isStreamSelected, selectStreams, type StreamSelection } from '../../util/streamSelection';
 import type { Catalog } from '../catalog';
+import { describeLossesWithoutBackup } from './describeQuietLosses';
 import {
   describeCandidates,
   describeIgnoredSets,
@@ -72,6 +73,7 @@ export function selectDefaultRestorePoints(
     if (history !== undefined && (point === undefined || result.points.has(stream)))
       offerSalvage(history, point, request.before, result);
   }
+  result.notes.push(...describeLossesWithoutBackup(catalog, (stream) => isStreamSelected(stream, request)));
   const unselected = known.filter((stream) => !isStreamSelected(stream, request));
   if (unselected.length > 0) result.notes.push(describeUnselected(unselected));
   return { ...result, gaps: describeIgnoredSets(location, request, result.points) };

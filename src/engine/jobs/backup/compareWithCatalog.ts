@@ -1,9 +1,11 @@
 import type { Catalog } from '../../catalog/catalog';
 import { appendToHistory } from '../../catalog/logs/historyLog';
 import { needsSequences } from '../../catalog/judgement/compareStates';
+import type { Deployment } from '../../catalog/judgement/deployment';
 import { deferJudgement, judgeRun, type Judgement } from '../../catalog/judgement/judgeRun';
 import type { Finding } from '../../catalog/judgement/records';
 import type { Sighting } from '../../catalog/judgement/streamReplay';
+import { describeServerChange } from '../../catalog/queries/describeServerChange';
 import { isDataRestorePoint } from '../../catalog/restorePoint';
 import { decodeSample, toLiveSample } from '../../catalog/streamSample';
 import { isCancelled, messageOf } from '../../errors';
@@ -138,9 +140,9 @@ async function readSighting(
   return { time, sample, ranges: live?.ranges ?? 'unavailable' };
 }
 
-function describeJudgement(catalog: Catalog, { revealed, expected }: Judgement): CatalogFindings {
+function describeJudgement(catalog: Catalog, { revealed, expected, verdict }: Judgement): CatalogFindings {
   const select = (...kinds: Finding['kind'][]) => revealed.filter(({ kind }) => kinds.includes(kind));
-  const resets = select('reset', 'lost').flatMap((finding) => toFoundReset(catalog, finding) ?? []);
+  const resets = select('reset', 'lost').flatMap((finding) => toFoundReset(catalog, finding, verdict.deployment) ?? []);
   const partialLosses = select('partialLoss').flatMap((finding) => toFoundReset(catalog, finding) ?? []);
   const missingStreams = select('lost', 'deleted')
     .filter(({ stream }) => !catalog.replay(stream).isDeletionConfirmed)
@@ -154,7 +156,11 @@ function describeJudgement(catalog: Catalog, { revealed, expected }: Judgement):
   };
 }
 
-function toFoundReset(catalog: Catalog, { stream, kind, lastSeen, reason }: Finding): FoundReset | undefined {
+function toFoundReset(
+  catalog: Catalog,
+  { stream, kind, lastSeen, reason }: Finding,
+  deployment?: Deployment,
+): FoundReset | undefined {
   const replay = catalog.replay(stream);
   // The restore point before a partial loss can be on the other side of a reset that this backup finds repaired.
   const earlier = catalog.histories.get(stream)?.points.filter(({ set, time }) => !set.safety && time <= lastSeen);
@@ -163,5 +169,13 @@ function toFoundReset(catalog: Catalog, { stream, kind, lastSeen, reason }: Find
   const point = good ?? points.findLast(isDataRestorePoint) ?? points.at(-1);
   if (point === undefined) return undefined;
   const isVerified = catalog.isGood(point);
-  return { stream, reason, directory: point.set.directory, isVerified, messages: point.sample?.messages ?? 0 };
+  const serverChange = describeServerChange(point.set, deployment);
+  return {
+    stream,
+    reason,
+    directory: point.set.directory,
+    isVerified,
+    messages: point.sample?.messages ?? 0,
+    ...(serverChange !== undefined && { serverChange }),
+  };
 }

@@ -11,7 +11,12 @@ export function describeResets(resets: readonly FoundReset[] = []): string[] {
   if (resets.length === 0) return [];
   const warnings = resets.slice(0, maxListedStreams).map(describeReset);
   if (resets.length > maxListedStreams) warnings.push(`In total, ${countOf(resets.length, 'stream')} lost data.`);
-  return [...warnings, 'The backups from before the loss are kept until you restore the data or accept the loss.'];
+  const serverChanges = new Set(resets.flatMap(({ serverChange }) => serverChange ?? []));
+  return [
+    ...warnings,
+    ...serverChanges,
+    'The backups from before the loss are kept until you restore the data or accept the loss.',
+  ];
 }
 
 /** Returns the warnings about partial losses, dropped encryption, and missing streams that are not among the resets. */

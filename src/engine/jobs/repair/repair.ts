@@ -57,7 +57,11 @@ const overtakenCodes: readonly (ErrorCode | undefined)[] = ['streamExists', 'str
  */
 export async function repair(request: RepairRequest, ctx: OperationContext): Promise<RepairResult> {
   const comparison = await compareWithBackups(request, ctx);
-  const remaining = selectRemaining(comparison.plan.filter(isLeftOut), request, []);
+  const remaining = selectRemaining(
+    comparison.plan.filter((each) => isLeftOut(each) || hasOtherLoss(each)),
+    request,
+    [],
+  );
   const result: RepairResult = { ...comparison, streams: [], remaining, seconds: 0 };
   if (comparison.plan.every(isLeftOut)) return result;
   if (request.dryRun) return { ...result, ...(await preview(comparison, request, ctx)) };
@@ -171,6 +175,10 @@ function selectRemaining(
 
 function isLeftOut({ action }: StreamRepair): boolean {
   return action === 'none';
+}
+
+function hasOtherLoss({ loss, offers }: StreamRepair): boolean {
+  return (loss?.count ?? 0) > 1 && offers.some(({ kind }) => kind === 'otherLoss');
 }
 
 function replaceByName<T extends { name: string }>(items: readonly T[], replacements: readonly T[]): T[] {

@@ -41,6 +41,7 @@ export function assessRepair(context: string, result: RepairResult): Assessment 
     : 'Nothing was changed.';
   const assessment = createAssessment(status, [work ?? idle, conclusion].filter(Boolean).join(' '), findings);
   const furtherSteps = [
+    ...listKeySteps(result),
     ...leftOut.slice(0, maxListedStreams).flatMap(listRepairSteps),
     ...listAcceptanceSteps(remaining),
   ];
@@ -57,6 +58,16 @@ export function describeLeftOut(repairs: readonly StreamRepair[]): string[] {
     const names = group.map(({ name }) => name);
     return `${names.length === 1 ? '' : 'Each of '}${joinFirstNames(names, maxListedStreams)} is left out. ${why}`;
   });
+}
+
+/** Offers the entries that a merge leaves out, because they have a delete or purge marker. */
+function listKeySteps({ plan, streams }: RepairResult): NextStep[] {
+  const marked = new Set(streams.flatMap(({ name, merged }) => (merged?.behindMarkers ? name : [])));
+  return plan.flatMap(({ name: stream, backup }) =>
+    backup !== undefined && marked.has(stream)
+      ? { kind: 'restoreEntries', stream, source: backup.directory, goal: `undo a deletion in ${stream}` }
+      : [],
+  );
 }
 
 function listAcceptanceSteps(remaining: readonly StreamRepair[]): NextStep[] {
@@ -104,14 +115,15 @@ function findRemainingLoss(repair: StreamRepair, { plan, streams }: RepairResult
   const attempt = streams.find(({ name }) => name === stream);
   const isSameBackup = tried?.backup?.directory === backup?.directory;
   if (backup === undefined || attempt === undefined) return report(why, listRepairSteps(repair));
-  if (!isSameBackup) {
+  const { error } = attempt;
+  if (error === undefined && !isSameBackup) {
     const contents = `The backup from ${backup.takenAt} has ${countOf(backup.messages, 'message')} from before it.`;
     return report(`Another data loss is still open. ${contents}`, listRepairSteps(repair));
   }
-  const { error } = attempt;
   const text = 'Its data loss is still open.';
   if (error === undefined) return report(`${text} Not every message of the backup has returned.`, []);
-  if (isDamageCode(error.code)) {
+  // A read-only location cannot record the damage, so the next plan would choose the same backup.
+  if (isSameBackup && isDamageCode(error.code)) {
     const goal = `repair ${stream} from the backup before the damaged one`;
     return report(text, [{ kind: 'restore', streams: [stream], before: backup.takenAt, existing: 'merge', goal }]);
   }

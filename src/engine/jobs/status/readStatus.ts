@@ -7,6 +7,7 @@ import type { Catalog } from '../../catalog/catalog';
 import { readCatalog } from '../../catalog/catalogReader';
 import { readDrillRecords } from '../../catalog/logs/drillLog';
 import { readJobs, type JobRecord } from '../../catalog/jobs/jobLog';
+import { describeQuietLosses } from '../../catalog/queries/describeQuietLosses';
 import { hasNoSoundSet, readLocation, type ContextBackups } from '../../catalog/readLocation';
 import type { CatalogSet } from '../../catalog/restorePoint';
 import { applyRetention, type KeepReason } from '../../catalog/retention/applyRetention';
@@ -110,7 +111,7 @@ export async function assessLocation(
   for (const { directory } of catalog.input.sets.filter((set) => catalog.isFuture(set)))
     notes.push(`${directory} is ignored because its date is in the future. Check the clocks.`);
   notes.push(...describeUndecryptedBackups(catalog, streams));
-  notes.push(...names.flatMap((name) => describePartialLosses(catalog, name)));
+  notes.push(...describeQuietLosses(catalog, (name) => isStreamSelected(name, request)));
   const warnings = describeUnmatchedPatterns(request, names);
   const lastDrill = drills.at(-1);
   const lastPassedDrill = drills.findLast(({ exitCode }) => exitCode === 0);
@@ -170,16 +171,6 @@ function describeUndecryptedBackups(catalog: Catalog, streams: readonly StreamSt
     (directory) =>
       `No backup with the encryption keys of ${directory} has been decrypted yet. Verify it with the private key to confirm that it can be restored.`,
   );
-}
-
-/** Returns a note about the latest loss of messages that was too small for a reset. */
-function describePartialLosses({ histories }: Catalog, stream: string): string[] {
-  return (histories.get(stream)?.partialLosses ?? [])
-    .slice(-1)
-    .map(
-      ({ seenAt, reason, before }) =>
-        `${stream}: It lost messages before ${new Date(seenAt).toISOString()}: ${reason}. They are in ${before.set.directory}`,
-    );
 }
 
 /** Returns the folder name from which on a set may hold the newest backup of a stream. Names sort by time. */

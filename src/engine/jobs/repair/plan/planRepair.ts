@@ -1,13 +1,13 @@
 import type { Catalog } from '../../../catalog/catalog';
 import type { StreamHistory } from '../../../catalog/judgement/streamHistory';
 import { addLiveFindings, type LiveAccount } from '../../../catalog/liveState';
+import { describeForeignSet } from '../../../catalog/queries/describeServerChange';
 import { isSalvaged, toVerifiedBackup } from '../../../catalog/restorePoint';
 import { compareNames } from '../../../nats/api/jetstreamApi';
 import type { OpenLoss, StreamRepair } from '../../../results/recoveryResults';
 import { mapYielding } from '../../../util/async/eventLoopYielder';
 import { dayMs } from '../../../util/dayMs';
 import { isStreamSelected, type StreamSelection } from '../../../util/streamSelection';
-import { countOf } from '../../../util/text/countOf';
 import { findMergeObstacle } from '../../merge/findMergeObstacle';
 import { isUnusedStream } from '../../run/emptyStreams';
 import { listCautions } from './listCautions';
@@ -63,7 +63,9 @@ export async function planRepair(
         action: isHeldBack ? 'none' : remedy.action,
         actionIfNamed: remedy.action,
         reason: isHeldBack ? restraint.reason : remedy.reason,
-        why: [evidence, advice].filter(Boolean).join(' '),
+        why: [evidence, restraint && describeForeignSet(choice.point?.set, live?.deployment), advice]
+          .filter(Boolean)
+          .join(' '),
         ...(choice.point && { backup: toVerifiedBackup(choice.point) }),
         ...(loss && { loss }),
         cautions: isIntact ? [] : listCautions(catalog, history, choice, remedy.action),
@@ -142,9 +144,8 @@ function chooseRemedy(presence: Presence, hasBackup: boolean): Remedy {
       reason: 'unused',
       why: 'It has held no message since, so the backup replaces it.',
     };
-  const { messages, mergeObstacle } = presence;
+  const { mergeObstacle } = presence;
   if (mergeObstacle !== undefined)
     return { action: 'none', reason: 'unmergeable', why: `It cannot be merged, because ${mergeObstacle}.` };
-  const kept = messages === 0 ? 'any that arrive' : `the ${countOf(messages, 'message')} that it has now`;
-  return { action: 'merge', reason: 'used', why: `A merge brings the lost messages back, and keeps ${kept}.` };
+  return { action: 'merge', reason: 'used', why: 'A merge keeps the messages that it has received since.' };
 }

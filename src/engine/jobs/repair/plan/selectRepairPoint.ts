@@ -1,5 +1,6 @@
 import { findLoss, hasSurvived } from '../../../catalog/judgement/compareStates';
 import { findPointWithNewerMessages } from '../../../catalog/judgement/findPointWithNewerMessages';
+import { findSalvageLoss } from '../../../catalog/judgement/findSalvageLoss';
 import type { StreamHistory } from '../../../catalog/judgement/streamHistory';
 import type { DataRestorePoint } from '../../../catalog/restorePoint';
 
@@ -18,8 +19,12 @@ export interface RepairChoice {
 export function selectRepairPoint(history: StreamHistory, isAvailable: boolean): RepairChoice {
   const base = selectBeforeLatestLoss(history, isAvailable);
   if (base === undefined) return { point: undefined, base };
+  // The stream may have lost messages before its files were copied, which is no loss of the salvage.
   const continuations = history.salvaged.filter(
-    (salvaged) => hasSurvived(base, salvaged.sample) && findLoss(base.stream, base.sample, salvaged) === undefined,
+    (salvaged) =>
+      hasSurvived(base, salvaged.sample) &&
+      findSalvageLoss(salvaged, base) === undefined &&
+      findLoss(base.stream, base.sample, salvaged) === undefined,
   );
   return { point: findPointWithNewerMessages(continuations, base) ?? base, base };
 }
