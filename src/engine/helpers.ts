@@ -60,3 +60,4 @@ export {
 } from './util/streamSelection';
 export { bucketOf, bucketSubjectsOf, entryNounOf, streamNameOf } from './util/bucketNames';
 export { isRfc3339Timestamp, isSequence, parseMessagePosition } from './util/parseMessagePosition';
+export { withOptionNames } from './util/userTerms';

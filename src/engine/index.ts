@@ -266,6 +266,8 @@ export {
   type ConsumerRestorePlan,
   type ConsumerRestoreRequest,
 } from './jobs/consumers/consumerRestorePlan';
+export { findSetBeforeLoss } from './jobs/repair/plan/findSetBeforeLoss';
+export { isOvertaken } from './jobs/repair/plan/isOvertaken';
 export { listRepairOffers } from './jobs/repair/plan/listOffers';
 export { assessRepair } from './jobs/report/assessRepair';
 export type { RepairProposal, RepairRequest } from './jobs/repair/repair';

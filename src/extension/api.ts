@@ -49,11 +49,13 @@ import type {
 } from './api/bucketTypes';
 import type { RestoreConsumersOptions, RestoreConsumersResult } from './api/consumerTypes';
 import type { DrillResult, RunDrillOptions } from './api/drillTypes';
+import type { RepairOptions, RepairResult } from './api/repairTypes';
 import type { ExtractToStoreOptions, ExtractToStoreResult, SalvageResult, SalvageStoreOptions } from './api/storeTypes';
 import type { Cancellable, Writing } from './api/sharedOptions';
 
 export type * from './api/consumerTypes';
 export type * from './api/drillTypes';
+export type * from './api/repairTypes';
 export type * from './api/storeTypes';
 export type {
   AcceptResetResult,
@@ -807,6 +809,11 @@ export interface JetStreamVerbs {
    * afterward.
    */
   restoreStream(options: RestoreStreamOptions): Promise<RestoreResult>;
+  /**
+   * Restores or merges each stream that has lost data, from the backups of the context in all locations. It removes no
+   * message. The repair is complete if `remaining`, `gaps` and `unfinished` are empty and no stream has an `error`.
+   */
+  repair(options: RepairOptions): Promise<RepairResult>;
   /**
    * Replaces a stream with its own safety backup, up to a sequence or time. In the result, `filtered` has the numbers of
    * kept and dropped messages, and `replaced.savedIn` is the backup that still has the dropped ones.

@@ -149,6 +149,7 @@ const apiCommandEffects: Readonly<Record<ApiCommandName, CommandEffect>> = {
   removeContext: 'local',
   removePeer: 'destroys',
   renameBackup: 'local',
+  repair: 'destroys',
   restoreConfiguration: 'destroys',
   restoreConsumers: 'destroys',
   restoreEntries: 'writes',

@@ -1,17 +1,64 @@
-import { readdirSync } from 'node:fs';
+import assert from 'node:assert/strict';
+import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { TestApplication } from '../support/application/testApplication';
 import { readSafetyBackups } from '../support/application/useApplicationTool';
+import { createBackup } from '../support/disk/backupSetFixtures';
 import { useCleanUp } from '../support/disk/cleanUp';
 import { useTempDir } from '../support/disk/tempDir';
-import { backUpStream } from '../support/engine/replaceRun';
+import { backUpStream, readPayloads } from '../support/engine/replaceRun';
 import { startNatsServer } from '../support/servers/natsServer';
+import { withClient } from '../support/streams/sampleStreams';
 import { openWithContexts } from '../support/vscode/openWithContexts';
 
 describe('a stream whose application is running', () => {
   // Register cleanup first. Hooks run in registration order, so VS Code closes before its folder is removed.
   const cleanUp = useCleanUp();
   const temp = useTempDir();
+
+  it('is repaired after a wipe with the default choices, and keeps the messages that were published since', async () => {
+    const server = cleanUp(await startNatsServer({ version: '2.14.9' }), (each) => each.stop());
+    const { url } = server;
+    await TestApplication.run(url, {}, async (app) => {
+      const { ORDERS: orders, KV_STATE: values } = app.ledgers;
+      await app.work(20);
+      const backedUp = orders.acknowledged.map(({ payload }) => payload);
+      await createBackup(url, 'shop', temp('workspace', 'jetstream-backups'));
+      await server.end();
+      rmSync(join(server.storeDirectory, 'jetstream'), { recursive: true });
+      cleanUp(await server.restart(), (each) => each.stop());
+      const countAtWipe = orders.acknowledged.length;
+      // The application's deployment creates its streams again, and the writers carry on.
+      await withClient(url, async (nc, jsm) => {
+        await jsm.streams.add({ name: 'ORDERS', subjects: ['orders'] });
+        await nc.jetstream().views.kv('STATE', { history: 10 });
+      });
+      await Promise.all([orders.awaitWrites(10), values.awaitWrites(10)]);
+
+      const vscode = cleanUp(await openWithContexts(temp(), { shop: { url } }), (each) => each.close());
+      await vscode.openContainer('JetStream');
+      await vscode.expandTreeRow('Contexts', /^shop/);
+      await vscode.clickNotification(/2 streams lost data/, 'Restore Lost Streams…');
+      await vscode.review.waitFor(/2 streams will be merged/);
+      await vscode.screenshot('wipe-review');
+      await vscode.review.press('Merge');
+      await vscode.waitForInputPrompt(/^ORDERS will be paused/);
+      await vscode.typeInput('ORDERS');
+      await vscode.waitForNotification(/Merged 2 streams in shop/);
+      await vscode.waitForTreeRowRemoval('Contexts', /lost data|data loss/);
+      await vscode.screenshot('wipe-merged');
+
+      await Promise.all([orders.awaitWrites(10), values.awaitWrites(10)]);
+      const expected = new Set([...backedUp, ...orders.acknowledged.slice(countAtWipe).map(({ payload }) => payload)]);
+      const stored = await readPayloads(url, 'ORDERS');
+      assert.deepEqual(
+        stored.filter((payload) => expected.has(payload)),
+        [...expected],
+      );
+      const firstKey = await withClient(url, async (nc) => await (await nc.jetstream().views.kv('STATE')).get('key0'));
+      assert.equal(firstKey?.string(), 'value 10');
+    });
+  });
 
   it('is replaced and rolled back with the default choices, and no reader misses a message', async () => {
     const { url } = cleanUp(await startNatsServer({ version: '2.14.9' }), (each) => each.stop());
@@ -25,6 +72,8 @@ describe('a stream whose application is running', () => {
       await review.waitFor(/restart the clients.*worker on ORDERS.*New messages continue/s);
       await review.field('ORDERS', 'Next sequence').fill('5');
       await review.waitFor(/cannot continue at sequence 5/);
+      await review.field('ORDERS', 'Next sequence').fill('');
+      await review.waitFor('set "Next sequence" to auto');
       await review.field('ORDERS', 'Next sequence').fill('auto');
       await review.waitFor(/New messages continue/);
       await vscode.screenshot('in-use-review');

@@ -60,17 +60,17 @@ export async function runAssess(invocation: Invocation, ctx: OperationContext): 
 function formatStreamTable({ streams, onlyInBackups = [] }: RecoveryReport): string[] {
   const formatTime = (backup: VerifiedBackup | undefined) =>
     restorableBackupOf(backup)?.takenAt.replace(/\.\d+Z$/, 'Z') ?? 'none';
-  const toRow = ({ name, verdict, hasSingleCopy, current, replicas, lastVerifiedBackup }: StreamRecovery) => [
+  const toRow = ({ name, verdict, hasSingleCopy, current, replicas, lastVerifiedBackup, repair }: StreamRecovery) => [
     name,
     hasSingleCopy ? `${verdict} (single copy)` : hasLostData({ verdict }) ? 'data loss' : verdict,
     `${current} of ${replicas}`,
-    formatTime(lastVerifiedBackup),
+    formatTime((repair?.loss && repair.backup) ?? lastVerifiedBackup),
   ];
   const savedRows = onlyInBackups.map((stream) => [
     stream.name,
     riskOf(stream) === undefined ? 'only in backups' : 'data loss',
     '0',
-    formatTime(stream.lastVerifiedBackup),
+    formatTime(stream.repair?.backup ?? stream.lastVerifiedBackup),
   ]);
   return formatTable([['STREAM', 'STATUS', 'REPLICAS', 'LAST GOOD BACKUP'], ...streams.map(toRow), ...savedRows]);
 }

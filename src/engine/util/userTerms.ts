@@ -1,3 +1,4 @@
+import { AsyncLocalStorage } from 'node:async_hooks';
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
 
 /** The names by which the user of this process knows the product's options. */
@@ -14,9 +15,21 @@ export function setUserTerms(terms: UserTerms): void {
   setEnvironmentData(key, terms);
 }
 
-/** Returns an option's name for a message: `"config"` in the API, and `--config` in the command-line tool. */
-export function optionName(name: string): string {
-  return readTerms()?.options.get(name) ?? `"${name}"`;
+const screenNames = new AsyncLocalStorage<UserTerms['options']>();
+
+/** Runs work whose messages appear on a screen that has its own names for the options. */
+export function withOptionNames<T>(names: UserTerms['options'], work: () => T): T {
+  return screenNames.run(names, work);
+}
+
+/**
+ * Returns an option's name for a message: `"config"` in the API, `--config` in the command-line tool, or a field's label.
+ *
+ * @param part The member of the option that is meant. A screen can have a separate field for it.
+ */
+export function optionName(name: string, part?: string): string {
+  const names = screenNames.getStore() ?? readTerms()?.options;
+  return (part && names?.get(`${name}.${part}`)) ?? names?.get(name) ?? `"${name}"`;
 }
 
 /** Returns the option that specifies the stream of a consumer file. Undefined in VS Code, which prompts instead. */

@@ -1,5 +1,11 @@
 import type { CancellationToken } from 'vscode';
-import { latestBackupOf, listBackupsBeforeResets, type VerifiedBackup } from '../../engine';
+import {
+  latestBackupOf,
+  listBackupsBeforeResets,
+  planRepair,
+  type StreamRepair,
+  type VerifiedBackup,
+} from '../../engine';
 import { groupBy } from '../../engine/helpers';
 import type { ComparedConfiguration, JetStreamVerbs } from '../api';
 import { readStreamsOption } from '../commands/options/backupOptions';
@@ -68,10 +74,13 @@ function createBackupsTool(sets: BackupSets): Tool {
       const allBackups = listed.sort((a, b) => b.time - a.time).map(describeBackup);
       const backups = context === undefined ? allBackups : allBackups.filter((backup) => backup.context === context);
       const entries: [string, VerifiedBackup][] = [];
+      const repairs: StreamRepair[] = [];
       for (const each of new Set(backups.flatMap((backup) => backup.context ?? []))) {
         const { catalog } = await sets.readCatalog(each);
         for (const entry of await catalog.selectRecoveryBackups()) entries.push(entry);
+        for (const repair of await planRepair(catalog)) if (repair.action !== 'none') repairs.push(repair);
       }
+      const repairsByDirectory = groupBy(repairs, ({ backup }) => backup?.directory);
       const entriesByLatestDirectory = groupBy(entries, ([, backup]) => latestBackupOf(backup)?.directory);
       const entriesByPreResetDirectory = groupBy(
         entries.flatMap(([stream, backup]) => listBackupsBeforeResets(backup).map((each) => [stream, each] as const)),
@@ -80,6 +89,7 @@ function createBackupsTool(sets: BackupSets): Tool {
       const entriesByDamagedDirectory = groupBy(entries, ([, { isDamaged, directory }]) => isDamaged && directory);
       const described = backups.map((backup) => ({
         ...backup,
+        repairs: repairsByDirectory.get(backup.path)?.map(({ name }) => name),
         latestGoodOf: entriesByLatestDirectory.get(backup.path)?.map(([stream]) => stream),
         lastBeforeResetOf: entriesByPreResetDirectory.get(backup.path)?.map(([stream]) => stream),
         damagedBeforeResetOf: entriesByDamagedDirectory.get(backup.path)?.map(([stream]) => stream),

@@ -46,6 +46,7 @@ import { createBackupConfigurationCommand } from './backup/backupConfiguration';
 import { createBackupRowCommands } from './backup/rowCommands';
 import { createBackupStreamCommand } from './backup/backupStream';
 import { createBucketCommands } from './buckets/bucketCommands';
+import { createRepairCommand } from './restore/repair';
 import { createRestoreLostStreamsCommand } from './restore/restoreLostStreams';
 import { createCopyBackupCommand } from './sets/copyBackup';
 import { createDeleteBackupCommand } from './sets/deleteBackup';
@@ -236,6 +237,7 @@ export function createCommands(services: CommandServices): {
     compareWithLive: createCompareWithLiveCommand(comparisons, comparisonPrompts),
     compareBackups: createCompareBackupsCommand(comparisons, comparisonPrompts),
     changeStreams: createChangeStreamsCommand(configurations, guard, drafts, contextPrompts),
+    repair: createRepairCommand(services, createRestoreLostStreamsCommand(services, contextPrompts, restorePrompts)),
     restoreStream: createRestoreStreamCommand(transfers, guard, restorePrompts),
     restoreConsumers: createRestoreConsumersCommand(services, contextPrompts, writePrompts),
     rollBackStream: createRollBackStreamCommand(

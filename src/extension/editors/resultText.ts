@@ -106,7 +106,9 @@ function describeComparison(result: StreamRestoreResult): PageLine[] {
   return [summary, '', ...differenceLines].map((text) => styled('error', text));
 }
 
-function describeMatch({ explained, expected, changedConsumers }: StreamRestoreResult): string {
+function describeMatch({ explained, expected, changedConsumers, merged }: StreamRestoreResult): string {
+  if (merged !== undefined)
+    return t('Merged and read back: {0} returned from the backup.', countOf(merged.returned, merged.unit));
   if (changedConsumers !== undefined) return t('Matches the backup, except for the changes below.');
   if (explained.length > 0) return t('Matches the backup, except for the expected differences below.');
   if (expected.consumers === 0)

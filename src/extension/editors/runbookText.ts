@@ -22,7 +22,8 @@ const maxListedNames = 40;
 /** Indentation of the lines below the title of a step. */
 const stepIndent = 5;
 const phases: readonly RunbookPhase[] = ['first', 'ifGone', 'afterwards'];
-const lossStepKinds: readonly RunbookStep['kind'][] = ['replaceEmptied', 'restoreAnew'];
+/** The steps whose streams have no messages left on any server that responds, so that a restore must replace them. */
+const replacingStepKinds: readonly RunbookStep['kind'][] = ['restore', 'redoRestore', 'fromMirror'];
 /** Recovery statuses of streams that no server can provide. */
 const lostStatuses: readonly RecoveryVerdict[] = ['noWayBack', 'restoreFromBackup', 'restoreFromMirror'];
 
@@ -69,9 +70,13 @@ function renderPhases({ context, runbook, offline }: RunbookPage): PageLine[] {
   const steps = offline?.steps ?? runbook?.steps ?? [];
   const deleted = offline === undefined && runbook !== undefined ? renderDeletedStreams(runbook.report) : [];
   if (steps.length === 0 && deleted.length === 0) return ['', styled('success', t('No action is needed.'))];
+  const lost = runbook === undefined ? [] : findDataLosses(runbook.report);
+  const repairedByDefault = new Set(lost.flatMap(({ name, repair }) => (repair?.action === 'none' ? [] : name)));
   const stepLines = phases.flatMap((phase) => {
     const lines = steps.flatMap((step, index) =>
-      step.phase === phase ? ['', ...renderStep(step, index + 1), ...renderStepButtons(step, context)] : [],
+      step.phase === phase
+        ? ['', ...renderStep(step, index + 1), ...renderStepButtons(step, context, repairedByDefault)]
+        : [],
     );
     return lines.length === 0 ? [] : ['', styled('heading', formatPhaseTitle(phase, steps)), ...lines];
   });
@@ -82,9 +87,9 @@ function renderPhases({ context, runbook, offline }: RunbookPage): PageLine[] {
 function renderDeletedStreams({ context, onlyInBackups = [] }: RecoveryReport): PageLine[] {
   const deleted = onlyInBackups.filter(({ lastVerifiedBackup: { reset, safety } }) => !reset && safety !== 'salvage');
   if (deleted.length === 0) return [];
-  const targets = deleted.map(({ name, lastVerifiedBackup }) => ({
+  const targets = deleted.map(({ name, repair, lastVerifiedBackup }) => ({
     stream: name,
-    source: lastVerifiedBackup.directory,
+    source: (repair?.backup ?? lastVerifiedBackup).directory,
   }));
   return [
     '',
@@ -96,14 +101,20 @@ function renderDeletedStreams({ context, onlyInBackups = [] }: RecoveryReport): 
 }
 
 /** Renders the buttons of a step that can be performed now. */
-function renderStepButtons({ kind, state, commands = [] }: RunbookStep, context: string): PageLine[] {
+function renderStepButtons(
+  { kind, state, commands = [] }: RunbookStep,
+  context: string,
+  repairedByDefault: ReadonlySet<string>,
+): PageLine[] {
   if (state !== 'open') return [];
-  const buttons = commands.flatMap((command) =>
-    // The steps for emptied and for missing streams belong to one loss, which one restore repairs.
-    lossStepKinds.includes(kind) && command.id === 'restoreStream' && !command.elsewhere
-      ? toStepButtons([{ kind: 'repair' }], context)
-      : toRunbookButton(command, context),
-  );
+  const buttons = commands.flatMap((command) => {
+    if (!command.isRepair)
+      return toRunbookButton(command, context, replacingStepKinds.includes(kind) ? 'replace' : undefined);
+    const streams = command.targets.flatMap(({ stream }) => stream ?? []);
+    // The steps for emptied and for missing streams belong to one loss, which one review repairs.
+    const isDefault = streams.every((name) => repairedByDefault.has(name));
+    return toStepButtons([{ kind: 'repair', ...(!isDefault && { streams }) }], context);
+  });
   return arrangeButtons(
     buttons.map((button, index) => ({ ...button, isPrimary: index === 0 })),
     stepIndent,

@@ -33,7 +33,7 @@ const reviewActions = {
   update: 'update',
   replace: 'replace',
   'replace-empty': 'replaceEmpty',
-  merge: undefined,
+  merge: 'merge',
 } satisfies Record<NonNullable<RestoreStep['existing']>, RowAction | undefined>;
 
 /**
@@ -48,9 +48,21 @@ export function toStepButtons(steps: readonly NextStep[], context?: string): Ste
   return [...buttons.values()];
 }
 
-/** Renders a runbook's command as a button. */
-export function toRunbookButton({ id, targets, elsewhere }: RunbookCommand, context: string): StepButton {
-  return toButton({ id, targets }, elsewhere ? undefined : context);
+/**
+ * Renders a runbook's command as a button.
+ *
+ * @param restoreAction The action that the review of a restore preselects.
+ */
+export function toRunbookButton(
+  { id, targets, elsewhere }: RunbookCommand,
+  context: string,
+  restoreAction?: RowAction,
+): StepButton {
+  if (elsewhere) return toButton({ id, targets }, undefined);
+  return toButton(
+    { id, targets: id === 'restoreStream' ? targets.map((each) => ({ ...each, restoreAction })) : targets },
+    context,
+  );
 }
 
 function toButton(command: StepCommand, context: string | undefined): StepButton {

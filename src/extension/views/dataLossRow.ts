@@ -1,10 +1,12 @@
 import { ThemeColor, ThemeIcon, TreeItem, type MarkdownString } from 'vscode';
-import type { SavedStream } from '../../engine';
+import type { VerifiedBackup } from '../../engine';
 import { commandId } from '../ids';
 import { countOf, describeTimestamp, formatLostCount, joinWithDots } from '../ui/format';
 import { t } from '../ui/l10n';
 import { buildTooltip, type TooltipLine } from './buildTooltip';
 import { Row } from './row';
+
+type LostStream = { name: string; backup?: VerifiedBackup | undefined };
 
 const maxTooltipStreams = 10;
 
@@ -12,11 +14,11 @@ export const dataLossIcon = new ThemeIcon('error', new ThemeColor('list.errorFor
 
 /** The row that announces the data loss of a context. Clicking it opens the review of the restore. */
 export class DataLossRow extends Row {
-  /** @param listLost Returns the streams that have lost data, each with its last backup from before the loss. */
+  /** @param listLost Returns the streams that have lost data, each with the backup that repairs it. */
   constructor(
     parent: Row | undefined,
     override readonly context: string,
-    private readonly listLost: () => readonly SavedStream[],
+    private readonly listLost: () => readonly LostStream[],
   ) {
     super(parent);
   }
@@ -41,7 +43,7 @@ export class DataLossRow extends Row {
   }
 }
 
-function describeBackup({ name, lastVerifiedBackup: { takenAt, messages, isDamaged } }: SavedStream): TooltipLine {
-  const state = isDamaged ? t('damaged or unverified') : '';
-  return [name, joinWithDots(countOf(messages, 'message'), describeTimestamp(takenAt), state)];
+function describeBackup({ name, backup }: LostStream): TooltipLine {
+  if (backup === undefined) return [name, t('damaged or unverified')];
+  return [name, joinWithDots(countOf(backup.messages, 'message'), describeTimestamp(backup.takenAt))];
 }

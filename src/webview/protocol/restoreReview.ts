@@ -3,7 +3,7 @@ import type { ListMessage, ListView } from './list';
 import type { Note } from './note';
 
 /** The action for one stream. `rename` restores it next to the existing stream, under a new name. */
-export type RowAction = 'restore' | 'rename' | 'replace' | 'replaceEmpty' | 'update' | 'skip';
+export type RowAction = 'restore' | 'rename' | 'merge' | 'replace' | 'replaceEmpty' | 'update' | 'skip';
 
 export type FieldName =
   | 'name'
@@ -20,7 +20,8 @@ export type FieldName =
 /** The position of a stream in the review, or `all` for the row that changes every stream. */
 export type RowId = number | 'all';
 
-export type LinkName = 'compare' | 'showConfiguration' | 'resolveOperation';
+/** A number is the position of the backup to switch to, among those that the row offers. */
+export type LinkName = 'compare' | 'showConfiguration' | 'resolveOperation' | number;
 
 export type ReviewMessage =
   | { kind: 'action'; row: RowId; value: RowAction }

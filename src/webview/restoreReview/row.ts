@@ -40,7 +40,7 @@ export function createRow(row: RowId, columns: readonly string[], send: Send): C
   );
   const setLinks = createList<RowView['links'][number]>(
     links,
-    (link) => link.name,
+    (link) => String(link.name),
     (link) => {
       const root = element('button', { class: 'link' }, link.label);
       root.addEventListener('click', () => send({ kind: 'link', row, link: link.name }));

@@ -97,21 +97,19 @@ describe('Recovery view in the workbench', () => {
     await vscode.treeRow('Recovery', /^shopat risk: 3/);
     await vscode.screenshotInBothThemes('recovery-lost');
 
-    await vscode.clickRowButton('Recovery', /^shop/, 'Open Runbook');
+    await vscode.expandTreeRow('Contexts', /^shop/);
+    await vscode.clickRowButton('Contexts', /^shop.*2 streams not responding/, 'Open Runbook');
     const expectInRunbook = (text: RegExp) => eventually(async () => assert.match(await vscode.editorText(), text));
     await expectInRunbook(/Start n3 if its disk is intact/);
     await locatePageButton(vscode, 'Back Up ORDERS').waitFor();
     await vscode.screenshotInBothThemes('runbook-lost');
     await locatePageButton(vscode, 'Back Up ORDERS').click();
 
-    await vscode.clickRowButton('Recovery', /^SAVED/, 'Restore Streams…');
-    await vscode.review.waitFor(/SAVED.*No response/);
+    await expectInRunbook(/✓ \d\. ORDERS has a verified backup/);
+    await locatePageButton(vscode, 'Restore SAVED…').click();
+    await vscode.review.waitFor(/SAVED.*No response.*This deletes SAVED on the server\. No backup will be taken/s);
     await vscode.screenshotInBothThemes('recovery-give-up');
-    await vscode.review.replace(
-      'SAVED',
-      'Replace without a backup',
-      /This deletes SAVED on the server\. No backup will be taken/,
-    );
+    await vscode.review.press('Delete and Replace');
     await vscode.screenshot('recovery-restore');
     await vscode.typeInput('SAVED');
     await vscode.waitForNotification(/Restored SAVED into shop: 1 message.*which did not respond, was deleted/);

@@ -60,9 +60,6 @@ describe('Stream resets and pruning in the workbench', () => {
     await vscode.runContextMenuEntry('Contexts', /^shop/, 'Assess Recovery…');
     await vscode.treeRow('Recovery', /^ORDERS.*data loss/);
     await vscode.runContextMenuEntry('Recovery', /^ORDERS/, 'Restore Streams…');
-    await vscode.quickPickRow('After the loss').waitFor();
-    await vscode.screenshot('reset-choice');
-    await vscode.pickQuickPick('Before the loss');
     await vscode.review.replace('ORDERS', 'Replace', /ORDERS will be restored: 500 messages/);
     await vscode.typeInput('ORDERS');
     await vscode.treeRow('Recovery', /^ORDERS.*healthy/);
@@ -101,9 +98,9 @@ describe('Stream resets and pruning in the workbench', () => {
     await vscode.treeRow('Recovery', /^PAYMENTS.*data loss/);
     await vscode.screenshot('reset-wipe');
     await vscode.runContextMenuEntry('Recovery', /^ORDERS/, 'Restore Streams…');
-    await vscode.quickPickRow('Before an earlier loss').waitFor();
+    await vscode.review.waitFor(/10 messages from before that loss.*Use the backup taken at/s);
     await vscode.screenshot('reset-several');
-    await vscode.page.keyboard.press('Escape');
+    await vscode.review.close();
 
     await vscode.clickRowButton('Recovery', /^ORDERS/, 'Accept Data Loss…');
     await vscode.answerDialog('Accept Data Loss');

@@ -71,7 +71,7 @@ describe('Restore Lost Streams in the workbench', () => {
     ['a standalone server', false],
     ['a cluster', true],
   ] as const) {
-    it(`repairs three wipes of ${topology} with the defaults`, async () => {
+    it(`repairs three wipes of ${topology}, the last one by replacing`, async () => {
       const { vscode, create, wipe, assertRepaired } = await startScenario(isCluster);
       const screenshot = (name: string) => vscode.screenshot(`lost-${isCluster ? 'cluster' : 'standalone'}-${name}`);
 
@@ -97,6 +97,9 @@ describe('Restore Lost Streams in the workbench', () => {
       for (const name of recreated) await create(name, 1);
       await vscode.treeRow('Contexts', /^shop.*lost data/);
       await vscode.clickRowButton('Contexts', /^shop/, 'Restore Lost Streams…');
+      await vscode.review.waitFor(/3 streams will be merged/);
+      await screenshot('merge');
+      await vscode.review.choose('All streams', 'Replace existing streams');
       await vscode.review.waitFor(/The stream has 1 message now, which Replace moves to a safety backup/);
       await vscode.review.waitFor(/6 streams will be restored: 357 messages/);
       await screenshot('used');
@@ -135,7 +138,7 @@ describe('Restore Lost Streams in the workbench', () => {
 
     await vscode.runContextMenuEntry('Backups', /after data loss/, 'Restore Streams…');
     await vscode.review.choose('ORDERS', 'Replace');
-    await vscode.review.waitFor(/has 200 messages from before a data loss that this restore does not repair/);
+    await vscode.review.waitFor(/has 200 messages from before that loss/);
     await vscode.review.close();
 
     await vscode.runContextMenuEntry('Contexts', /^shop/, 'Assess Recovery…');
@@ -155,9 +158,35 @@ describe('Restore Lost Streams in the workbench', () => {
     await vscode.waitForTreeRowRemoval('Contexts', headline);
     await vscode.expandTreeRow('Contexts', /^shop/);
     await assertRepaired();
+
+    await vscode.runContextMenuEntry('Contexts', /^shop/, 'Show Backup History');
+    await history.waitForHeadline(/before the lost data was restored/);
+    await history.waitForDetails(/6 streams · 357 messages/);
+    await vscode.runCommand('JetStream: Run Restore Drill');
+    await vscode.page.locator('.quick-input-list .monaco-list-row.focused', { hasText: 'shop · 6 streams' }).waitFor();
+    await vscode.screenshot('lost-drill');
   });
 
-  it('says that a safety backup has newer messages, and leaves no loss after a rollback and a wipe', async () => {
+  it('plans a merge for a stream that receives a message during the review', async () => {
+    const { url, vscode, create, wipe } = await startScenario(false);
+    await wipe();
+    await create('ORDERS', 0);
+    await vscode.clickNotification(headline, 'Restore Lost Streams…');
+    await vscode.review.waitFor(/6 streams will be restored/);
+    await withClient(url, (nc) => nc.jetstream().publish('ORDERS.new', 'new'));
+    await vscode.review.press('Delete and Replace');
+    await vscode.waitForNotification(/Restored 5 of 6 streams/);
+    await vscode.review.waitFor(/ORDERS will be merged/);
+    await vscode.screenshot('lost-overtaken');
+    await vscode.runCommand('Notifications: Clear All Notifications');
+    await vscode.review.press('Merge');
+    await vscode.waitForInputPrompt(/^ORDERS will be paused/);
+    await vscode.typeInput('ORDERS');
+    await vscode.waitForNotification(/Merged ORDERS in shop/);
+    assert.deepEqual((await readPayloads(url, 'ORDERS')).slice(199), ['ORDERS 199', 'new']);
+  });
+
+  it('offers a safety backup that has newer messages, and leaves no loss after a rollback and a wipe', async () => {
     const { url, vscode, wipe, assertRepaired } = await startScenario(false);
     await withClient(url, async (nc) => {
       for (let id = 0; id < 20; id += 1) await nc.jetstream().publish('ORDERS.new');
@@ -171,8 +200,18 @@ describe('Restore Lost Streams in the workbench', () => {
     await vscode.waitForNotification(/Rolled back ORDERS/);
     await wipe();
     await vscode.clickNotification(headline, 'Restore Lost Streams…');
-    await vscode.review.waitFor(/The safety backup taken at .* has newer messages, up to sequence 220/);
+    await vscode.review.waitFor(/The safety backup from .* has newer messages.* up to sequence 220/);
     await vscode.screenshot('lost-safety');
+    await vscode.review
+      .row('ORDERS')
+      .getByRole('button', { name: /^Use the safety backup/ })
+      .click();
+    await vscode.review.waitFor(/6 streams will be restored: 377 messages/);
+    await vscode.review
+      .row('ORDERS')
+      .getByRole('button', { name: /^Use the backup/ })
+      .click();
+    await vscode.review.waitFor(/6 streams will be restored: 357 messages/);
     await vscode.review.press('Restore');
     await assertRepaired();
     await vscode.runContextMenuEntry('Contexts', /^shop/, 'Assess Recovery…');

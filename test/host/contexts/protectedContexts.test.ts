@@ -21,6 +21,7 @@ const settings = () => workspace.getConfiguration('jetstream');
 /** The minimal options that each writing command needs to reach the permission check. */
 const optionsByWriteCommand: Partial<Record<ApiCommandName, object>> = {
   restoreStream: { source: join('jetstream-backups', 'none') },
+  repair: {},
   restoreEntries: { source: join('jetstream-backups', 'none'), stream: 'KV_config', entries: 'key' },
   cleanUpRestore: { streams: 'ORDERS', confirm: 'ORDERS' },
   deleteStream: { streams: 'ORDERS', confirm: 'ORDERS' },

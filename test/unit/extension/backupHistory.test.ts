@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { CatalogReader, HistoryReader } from '../../../src/engine';
+import { CatalogReader, HistoryReader, planRepair } from '../../../src/engine';
 import { readCatalog } from '../../../src/engine/catalog/catalogReader';
-import { findLostStreams } from '../../../src/engine/catalog/queries/findLostStreams';
 import { buildHistoryView } from '../../../src/extension/commands/history/buildHistoryView';
 import { HistoryState } from '../../../src/extension/commands/history/historyState';
 import { parseHistoryMessage } from '../../../src/extension/commands/history/parseHistoryMessage';
@@ -45,7 +44,7 @@ describe('the view model of the backup history', () => {
     const before = await writeSet(temp(), daysAgo(2), { A });
     await writeSet(temp(), daysAgo(0.5), { A: recreated });
     const { state, view } = await load();
-    state.lost = await findLostStreams(await readCatalog(temp(), 'test'));
+    state.lost = await planRepair(await readCatalog(temp(), 'test'));
     const { loss, facts, notes, details } = view();
     assert.deepEqual(
       [loss, notes],

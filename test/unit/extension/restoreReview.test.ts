@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { setImmediate } from 'node:timers/promises';
 import {
   BackupError,
-  type LostStream,
+  type StreamRepair,
   type PlannedStream,
   type RestorePlan,
   type StreamConfig,
@@ -23,7 +23,9 @@ interface Scenario {
   live?: Record<string, object>;
   preset?: RestorePreset;
   /** The streams that have lost data, by name. */
-  lost?: ReadonlyMap<string, LostStream>;
+  lost?: ReadonlyMap<string, StreamRepair>;
+  /** The repair plan that a refresh finds. */
+  repairs?: StreamRepair[];
   /** Changes the planned stream that the stand-in for the engine returns. */
   adjust?: (name: string, request: BatchRequest) => Partial<PlannedStream>;
 }
@@ -31,13 +33,13 @@ interface Scenario {
 /** Opens a review whose engine records its requests, and plans every stream as requested. */
 function openReview(
   streams: (string | StreamConfig)[],
-  { existing = [], live = {}, preset = {}, lost, adjust }: Scenario = {},
+  { existing = [], live = {}, preset = {}, lost, repairs, adjust }: Scenario = {},
 ) {
   const configs = streams.map((each) => (typeof each === 'string' ? { name: each, subjects: [`in.${each}`] } : each));
   const from = { source: '/backups/today', name: 'the backup of today' };
   const rows = configs.map((config, id) => {
-    const loss = lost?.get(config.name);
-    return { id, stream: config.name, from, backedUp: { config }, preset, loss, typed: {}, isExpanded: true };
+    const repair = lost?.get(config.name);
+    return { id, stream: config.name, from, backedUp: { config }, preset, repair, typed: {}, isExpanded: true };
   });
   const calls: { request: BatchRequest; signal: AbortSignal }[] = [];
   const undiscarded = new Set<PlannedStream>();
@@ -45,6 +47,7 @@ function openReview(
     streams: new Map(existing.map((name) => [name, live[name] ?? {}])),
     clusters: [],
     unfinished: new Map(),
+    repairs,
   });
   const review = new RestoreReview('prod', rows, readTarget(), {
     plan: async (request, signal) => {
@@ -87,33 +90,50 @@ function openReview(
 describe('the restore review', () => {
   const namesOf = (plan: RestorePlan | undefined) => plan?.streams.map(({ name }) => name);
 
-  it('repairs each lost stream by default, unless its loss is old or its servers may come back', async () => {
-    const withMessages = (messages: number) => ({
-      config: {},
-      state: { messages, bytes: 0, lastSeq: BigInt(messages) },
-    });
-    const live = { EMPTY: withMessages(0), USED: withMessages(2), OLD: withMessages(2), SILENT: { isLost: true } };
-    const restorable = ['MISSING', ...Object.keys(live)];
-    const toLoss = (name: string) => ({ name, seenAt: 0, isOld: name === 'OLD' }) as LostStream;
-    const lost = new Map(restorable.map((name) => [name, toLoss(name)]));
-    const { review, settled } = openReview(restorable, { existing: Object.keys(live), live, lost });
+  const loss = { reason: 'it was purged', seenAt: '', isOld: false, count: 1 };
+  const toRepair = (name: string, action: StreamRepair['action']): StreamRepair => ({
+    name,
+    action,
+    actionIfNamed: action,
+    reason: 'used',
+    why: `Reason of ${name}.`,
+    loss,
+    cautions: [],
+    offers: [],
+  });
+  const withMessages = (messages: number) => ({ config: {}, state: { messages, bytes: 0, lastSeq: BigInt(messages) } });
+
+  it('preselects the actions of the repair plan, and says why it skips a stream', async () => {
+    const live = { EMPTY: withMessages(0), USED: withMessages(2) };
+    const actions = { MISSING: 'restore', EMPTY: 'replaceEmpty', USED: 'merge', DELETED: 'none' } as const;
+    const lost = new Map(Object.entries(actions).map(([name, action]) => [name, toRepair(name, action)]));
+    const { calls, settled } = openReview([...lost.keys()], { existing: Object.keys(live), live, lost });
     const { rows } = await settled();
     assert.deepEqual(
-      review.choices.map(({ action }) => action),
-      ['restore', 'replaceEmpty', 'replace', 'skip', 'skip'],
+      calls.map(({ request }) => `${request.streams?.join()} ${request.existing}`),
+      ['MISSING fail', 'EMPTY replace-empty', 'USED merge'],
     );
-    const notesOf = (name: string) =>
-      rows
-        .find((row) => row.name === name)
-        ?.notes.map(({ text }) => text)
-        .join(' ') ?? '';
-    assert.match(notesOf('USED'), /has 2 messages now, which Replace moves to a safety backup/);
-    assert.match(notesOf('OLD'), /earlier loss.* keeps its 2 messages/);
+    assert.deepEqual(
+      rows.at(-1)?.notes.map(({ text }) => text),
+      ['Reason of DELETED.'],
+    );
+  });
+
+  it('plans the repair again if an empty stream has received a message', async () => {
+    const error = { code: 'streamNotEmpty', message: '' } as const;
+    const { settled } = openReview(['A'], {
+      existing: ['A'],
+      live: { A: withMessages(0) },
+      lost: new Map([['A', toRepair('A', 'replaceEmpty')]]),
+      repairs: [toRepair('A', 'merge')],
+      adjust: (_, { existing }) => (existing === 'merge' ? { action: 'merge' } : { action: 'refused', error }),
+    });
+    assert.deepEqual((await settled()).button, { label: 'Merge', isEnabled: true, isDestructive: false });
   });
 
   it('does not promise that a lost stream keeps its messages if its configuration is updated', async () => {
     const live = { A: { config: {}, state: { messages: 2, bytes: 0, lastSeq: 2n } } };
-    const lost = new Map([['A', { name: 'A', seenAt: 0, isOld: false } as LostStream]]);
+    const lost = new Map([['A', toRepair('A', 'merge')]]);
     const { review, settled } = openReview(['A'], { existing: ['A'], live, lost });
     review.apply({ kind: 'action', row: 0, value: 'update' });
     const notes = (await settled()).rows.flatMap((row) => row.notes.map(({ text }) => text)).join(' ');

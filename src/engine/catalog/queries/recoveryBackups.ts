@@ -38,8 +38,8 @@ export function replacementBackupOf({
  * that no longer exist.
  */
 export function findOpenResets({ streams, onlyInBackups = [] }: RecoveryReport): SavedStream[] {
-  return [...streams, ...onlyInBackups].flatMap(({ name, lastVerifiedBackup }) =>
-    lastVerifiedBackup?.reset === undefined ? [] : [{ name, lastVerifiedBackup }],
+  return [...streams, ...onlyInBackups].flatMap(({ name, lastVerifiedBackup, repair }) =>
+    lastVerifiedBackup?.reset === undefined ? [] : [{ name, lastVerifiedBackup, ...(repair && { repair }) }],
   );
 }
 

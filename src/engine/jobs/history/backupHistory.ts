@@ -22,7 +22,7 @@ export interface BackupHistory {
   lastRun: HistoryRun | undefined;
   /** The newest good regular backup, preferably one with messages. Undefined if there is none. */
   lastGoodBackup: SetEvent | undefined;
-  /** The newest good regular backup from before the latest data loss. Undefined if no loss is open. */
+  /** The backup from before a recent data loss, if no backup has been taken since its repair. */
   lastBackupBeforeLoss: SetEvent | undefined;
   /** The last drill that tested more than safety backups. */
   lastDrill: DrillEvent | undefined;

@@ -1,5 +1,6 @@
 import { Catalog } from '../../catalog/catalog';
 import { mapYielding } from '../../util/async/eventLoopYielder';
+import { findSetBeforeLoss } from '../repair/plan/findSetBeforeLoss';
 import type { OpenFailure } from '../status/backupStatus';
 import { reportStatus } from '../status/reportStatus';
 import type { BackupHistory, HistoryEvent, HistoryRun, SetEvent } from './backupHistory';
@@ -22,7 +23,7 @@ export async function buildBackupHistory(
   const regularRuns = runs.filter((run) => run.kind === 'failure' || (!run.safety && run.condition !== 'future'));
   const statusByName = new Map(status.streams.map((stream) => [stream.name, stream]));
   const names = [...new Set([...statusByName.keys(), ...pointsByStream.keys()])].sort();
-  const lossTime = catalog.findLatestLossTime(catalog.histories.keys()) ?? -Infinity;
+  const setBeforeLoss = await findSetBeforeLoss(catalog);
   const safetyBackups = new Set(runs.flatMap((run) => (run.kind === 'set' && run.safety ? run.directory : [])));
   return {
     context,
@@ -37,10 +38,9 @@ export async function buildBackupHistory(
     }),
     lastRun: findLastRun(regularRuns, catalog),
     lastGoodBackup: findLastGoodBackup(regularRuns, catalog),
-    lastBackupBeforeLoss: findLastGoodBackup(
-      regularRuns.filter(({ time }) => time < lossTime),
-      catalog,
-    ),
+    lastBackupBeforeLoss: runs
+      .filter((run) => run.kind === 'set')
+      .find(({ directory }) => directory === setBeforeLoss?.directory),
     lastDrill: drills.findLast(({ sets }) => sets.length === 0 || sets.some((set) => !safetyBackups.has(set))),
   };
 }

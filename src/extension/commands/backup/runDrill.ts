@@ -8,6 +8,7 @@ import type { EncryptionKeys } from '../../services/storage/encryptionKeys';
 import { t } from '../../ui/l10n';
 import type { MarkdownReports } from '../../ui/markdownReports';
 import type { Notifier } from '../../ui/notify';
+import { withWaitingIndicator } from '../../ui/progress';
 import { runPromptSteps, type Step } from '../../ui/questions/ask';
 import { readStreamsOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
@@ -23,6 +24,7 @@ import {
 } from '../options/readOptions';
 import { promptForPrivateKey } from '../storage/privateKeyPrompts';
 import { chooseBackup } from './chooseBackup';
+import { recommendSets } from './recommendSets';
 
 interface DrillServices {
   drills: Drills;
@@ -49,8 +51,7 @@ export function createRunDrillCommand(services: DrillServices): Command<'runDril
       });
     },
     prompt: async ({ sources }) => {
-      const chosen =
-        sources.length === 0 ? await chooseBackup(backupSets, t('Drill which backup?'), 'data') : undefined;
+      const chosen = sources.length === 0 ? await chooseDrilledBackup(backupSets) : undefined;
       const selected = chosen === undefined ? sources : [{ source: chosen }];
       const version = selected.length === 0 ? undefined : await promptForServerVersion();
       if (version === undefined) return;
@@ -65,6 +66,11 @@ export function createRunDrillCommand(services: DrillServices): Command<'runDril
       );
     },
   };
+}
+
+async function chooseDrilledBackup(sets: BackupSets): Promise<string | undefined> {
+  const recommendation = await withWaitingIndicator(t('Reading the backups'), recommendSets(sets));
+  return await chooseBackup(sets, t('Drill which backup?'), 'data', { recommendation });
 }
 
 function readSource(raw: RawOptions, transfers: Transfers): DrillOptions['source'] {

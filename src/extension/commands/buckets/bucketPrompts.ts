@@ -8,6 +8,7 @@ import { describeEntry } from '../../ui/texts/describeEntry';
 import { t } from '../../ui/l10n';
 import { pickMany, pickOne, runPromptSteps } from '../../ui/questions/ask';
 import { chooseBackup } from '../backup/chooseBackup';
+import { recommendSets } from '../backup/recommendSets';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import { withLeafNodeConsent } from './withLeafNodeConsent';
 
@@ -44,13 +45,9 @@ export class BucketPrompts {
     return bucket && { source, bucket };
   }
 
-  /** Prompts for a backup of a live bucket. Its latest good backup is preselected. */
+  /** Prompts for a backup of a live bucket. Its latest good backup, or the last one before a loss, is preselected. */
   async chooseBackupOf(context: string, bucket: Bucket, question: string): Promise<string | undefined> {
-    const stream = streamNameOf(bucket);
-    this.sets.remote.reload();
-    const latest = (await this.sets.readCatalog(context)).catalog.histories.get(stream)?.latest?.set.directory;
-    const notes = new Map(latest === undefined ? [] : [[latest, t('latest backup of {0}', stream)]]);
-    const recommendation = { notes, ...(latest !== undefined && { preselected: latest }) };
+    const recommendation = await recommendSets(this.sets, context, [streamNameOf(bucket)]);
     return await chooseBackup(this.sets, question, 'data', {
       context,
       recommendation,

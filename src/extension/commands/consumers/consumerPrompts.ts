@@ -24,7 +24,7 @@ import type { ContextAccess } from '../../services/runs/contextAccess';
 import { summarizeJudgement } from '../../ui/describeFindings';
 import { countOf, describeAge, describeTime, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import type { Notifier } from '../../ui/notify';
+import { createStepActions, type Notifier } from '../../ui/notify';
 import { confirm, pickOne, runPromptSteps, type Choice } from '../../ui/questions/ask';
 import { withBackNavigation } from '../../ui/questions/backNavigation';
 import { createTypedConfirmationStep } from '../../ui/questions/typedName';
@@ -62,8 +62,10 @@ export class ConsumerPrompts {
   ) {}
 
   async restore(selection: Selection): Promise<void> {
-    const choice =
-      selection.sources.length > 0 ? await this.chooseForBackup(selection) : await this.chooseForServer(selection);
+    const { sources, contexts, paths } = selection;
+    // The source of a row in the Contexts view is a configuration file, which has no position.
+    const hasBackup = sources.length > 0 && (contexts.length === 0 || paths.length === 0);
+    const choice = hasBackup ? await this.chooseForBackup(selection) : await this.chooseForServer(selection);
     if (choice !== undefined) await this.confirmAndRun(choice);
   }
 
@@ -182,16 +184,17 @@ export class ConsumerPrompts {
     const { notifier } = this.services;
     const assessment = assessConsumerRestore(result);
     const changed = result.consumers.filter(({ action, error }) => action !== 'unchanged' && error === undefined);
+    const steps = createStepActions(assessment.findings, context);
     const [only, other] = changed;
     if (only === undefined || other !== undefined) {
       const saved =
         result.savedIn !== undefined &&
         t('The previous positions are saved in {0}.', workspace.asRelativePath(result.savedIn));
-      return notifier.report(summarizeJudgement(assessment, assessment.summary, saved));
+      return notifier.report(summarizeJudgement(assessment, assessment.summary, saved), ...steps);
     }
     const { name, nextSeq = '', previousSeq, wasAhead } = only;
     const done = t('{0} continues at sequence {1} of {2}.', name, nextSeq, result.stream);
-    if (previousSeq === undefined || wasAhead) return notifier.report(summarizeJudgement(assessment, done));
+    if (previousSeq === undefined || wasAhead) return notifier.report(summarizeJudgement(assessment, done), ...steps);
     const until = { seq: BigInt(previousSeq) - 1n };
     const undo = () =>
       withBackNavigation(() => this.confirmAndRun({ context, stream: result.stream, consumers: [name], until }));

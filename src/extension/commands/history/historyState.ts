@@ -1,4 +1,4 @@
-import type { BackupHistory, HistoryEvent, LostStream, SetEvent, StreamTimeline } from '../../../engine';
+import type { BackupHistory, HistoryEvent, StreamRepair, StreamTimeline } from '../../../engine';
 import type { HistoryMessage, Point } from '../../../webview/protocol/backupHistory';
 import { clampPage } from '../../ui/listView';
 
@@ -19,7 +19,7 @@ export interface SelectedPoint {
 export class HistoryState {
   history: BackupHistory | undefined;
   /** The streams with an open data loss, including those that only the live server shows. */
-  lost: readonly LostStream[] = [];
+  lost: readonly StreamRepair[] = [];
   /** Number of events on a page. */
   columns = 30;
   query = '';
@@ -35,16 +35,11 @@ export class HistoryState {
     this.filterStreams();
   }
 
-  /** The backup to restore after a recent data loss, if later backups exist. */
-  get backupBeforeLoss(): SetEvent | undefined {
-    return this.lost.some(({ isOld }) => !isOld) ? this.history?.lastBackupBeforeLoss : undefined;
-  }
-
   /** The selected point. Undefined if there are no events. */
   get selected(): SelectedPoint | undefined {
-    const { events = [], lastRun } = this.history ?? {};
+    const { events = [], lastRun, lastBackupBeforeLoss } = this.history ?? {};
     const event =
-      events.find(({ id }) => id === this.chosen?.event) ?? this.backupBeforeLoss ?? lastRun ?? events.at(-1);
+      events.find(({ id }) => id === this.chosen?.event) ?? lastBackupBeforeLoss ?? lastRun ?? events.at(-1);
     return event && { event, stream: this.streams.find(({ name }) => name === this.chosen?.stream) };
   }
 

@@ -17,7 +17,7 @@ const maxProblems = 4;
  */
 export function summarizeHistory(
   history: BackupHistory,
-  { lost, backupBeforeLoss }: Pick<HistoryState, 'lost' | 'backupBeforeLoss'>,
+  { lost }: Pick<HistoryState, 'lost'>,
   locationErrors: readonly string[],
   now: number,
 ): Pick<HistoryView, 'headline' | 'facts' | 'notes'> {
@@ -26,7 +26,7 @@ export function summarizeHistory(
     ...history.unreadLocations.map(({ path, problem }) => t('Could not read {0}. {1}', path, problem)),
   ];
   const [mark, text] = describeOutcome(history, errors.length > 0, now);
-  const { lastRun, lastGoodBackup, lastDrill, events, notes } = history;
+  const { lastRun, lastGoodBackup, lastBackupBeforeLoss, lastDrill, events, notes } = history;
   const none = errors.length > 0 ? t('Unknown') : t('None');
   const toFact = (label: string, event: HistoryEvent | undefined): FactView => {
     if (event === undefined) return { label, text: none, detail: '' };
@@ -35,9 +35,9 @@ export function summarizeHistory(
   };
   const facts = [
     toFact(t('Last run'), lastRun),
-    backupBeforeLoss === undefined
+    lastBackupBeforeLoss === undefined
       ? toFact(t('Last good backup'), lastGoodBackup)
-      : toFact(t('Last good backup before the loss'), backupBeforeLoss),
+      : toFact(t('Last good backup before the loss'), lastBackupBeforeLoss),
     toFact(t('Last drill'), lastDrill),
   ];
   return {
@@ -86,6 +86,8 @@ function describeOutcome(history: BackupHistory, hasUnreadLocation: boolean, now
     return ['incomplete', t('The last backup succeeded {0}, but a backup of {1} is overdue.', age, names)];
   }
   if (status !== 'ok') return ['incomplete', t('The last backup succeeded {0}, but another backup did not.', age)];
+  if (mark === 'afterLoss' && history.lastBackupBeforeLoss !== undefined)
+    return [mark, t('The last backup ran {0}, before the lost data was restored.', age)];
   return hasUnreadLocation ? unknown : ['good', describeSuccess(lastRun, age)];
 }
 

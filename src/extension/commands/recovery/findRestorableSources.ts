@@ -11,7 +11,7 @@ export function findRestorableSources(context: string, { atStake }: ServerRemova
   const restorable = atStake.flatMap(({ context: streamContext, name, loses, lastVerifiedBackup }) =>
     streamContext !== context || loses === 'newest' || lastVerifiedBackup === undefined
       ? []
-      : { name, lastVerifiedBackup },
+      : { name, backup: lastVerifiedBackup },
   );
   return groupByBackup(restorable);
 }

@@ -60,10 +60,10 @@ export async function formatRecoveryMarkdown(
   return lines.join('\n').replaceAll(/(T\d\d:\d\d:\d\d)\.\d+Z/g, '$1Z');
 }
 
-function formatSavedStream({ name, lastVerifiedBackup: backup }: SavedStream): string {
+function formatSavedStream({ name, lastVerifiedBackup: backup, repair }: SavedStream): string {
   return backup.reset === undefined
     ? `- ${escapeMarkdown(name)}, ${backup.takenAt}`
-    : `- ${escapeMarkdown(name)}: ${escapeMarkdown(describeReset(backup))}`;
+    : `- ${escapeMarkdown(name)}: ${escapeMarkdown(describeReset(backup, repair))}`;
 }
 
 function formatStreamRow(stream: StreamRecovery, { unreadLocations }: RecoveryReport): string {

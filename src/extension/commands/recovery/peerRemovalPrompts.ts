@@ -117,7 +117,7 @@ export class PeerRemovalPrompts {
     const buttons = restorableSources.length === 0 ? [removeButton] : [restoreFirstButton, removeButton];
     const question = t('Remove {0} from the cluster? {1}', peer, describeStreamsAtRisk(plan));
     const answer = await showModal('warning', question, formatRemovalDetail(plan, Date.now()), ...buttons);
-    if (answer === restoreFirstButton) await this.restores.restoreProposed(context, restorableSources);
+    if (answer === restoreFirstButton) await this.restores.restoreInto(context, restorableSources);
     if (answer !== removeButton || !(await confirmByTyping(plan))) return;
     const permits: WritePermit[] = [];
     for (const each of contextsToWrite) {

@@ -5,10 +5,10 @@ import { pickMany } from '../../ui/questions/ask';
 import { countOf, joinNames, joinWithAnd, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { chooseBackup } from '../backup/chooseBackup';
+import { recommendSets } from '../backup/recommendSets';
 import type { Selection } from '../options/selection';
 import { readSourceDisplayName } from '../options/sourceNames';
 import { withWaitingIndicator } from '../../ui/progress';
-import { chooseBeforeOrAfterReset, recommendSets } from './chooseRestorePoint';
 import type { RestoreSource } from './restoreSource';
 
 /** Prompt texts for choosing a backup and its streams, keyed by operation: restore, extract or export. */
@@ -37,23 +37,9 @@ type SourcePurpose = keyof typeof promptTextsByPurpose;
  * in a context.
  */
 export async function chooseRestoreSources(
-  selection: Selection,
-  sets: BackupSets,
-  purpose: SourcePurpose = 'restore',
-): Promise<RestoreSource[] | undefined> {
-  const chosen = await chooseSources(selection, sets, purpose);
-  const [targetContext] = selection.contexts;
-  // Only the Recovery view and the runbook select a context together with a backup.
-  const isProposed = selection.sources.length > 0 && targetContext !== undefined;
-  return chosen !== undefined && isProposed
-    ? await chooseBeforeOrAfterReset(sets, targetContext.context, chosen)
-    : chosen;
-}
-
-async function chooseSources(
   { sources, contexts }: Selection,
   sets: BackupSets,
-  purpose: SourcePurpose,
+  purpose: SourcePurpose = 'restore',
 ): Promise<RestoreSource[] | undefined> {
   const [first, ...others] = sources;
   const [targetContext] = contexts;

@@ -1,14 +1,15 @@
-import type { SavedStream } from '../../../engine';
-import { groupBy } from '../../../engine/helpers';
-import { describeTimestamp } from '../../ui/format';
-import { t } from '../../ui/l10n';
+import type { StreamRepair } from '../../../engine';
 import type { RestoreSource } from './restoreSource';
+import { toReviewSource } from './review/reviewBackups';
 
-/** Returns one source for each backup that is the last verified one of some of the streams. */
-export function groupByBackup(streams: readonly SavedStream[]): RestoreSource[] {
-  return [...groupBy(streams, ({ lastVerifiedBackup }) => lastVerifiedBackup.directory)].map(([source, group]) => ({
-    source,
-    name: t('the backup taken at {0}', describeTimestamp(group[0]?.lastVerifiedBackup.takenAt ?? '')),
-    streams: group.map(({ name }) => name),
-  }));
+/** Returns one source for each backup of the streams. Omits the streams that have none. */
+export function groupByBackup(streams: readonly Pick<StreamRepair, 'name' | 'backup'>[]): RestoreSource[] {
+  const sources = new Map<string, RestoreSource>();
+  for (const { name, backup } of streams) {
+    if (backup === undefined) continue;
+    const source = sources.get(backup.directory) ?? { ...toReviewSource(backup), streams: [] };
+    source.streams.push(name);
+    sources.set(backup.directory, source);
+  }
+  return [...sources.values()];
 }

@@ -1,9 +1,9 @@
-import { BackupError, type LostStream } from '../../../engine';
+import { BackupError, isOvertaken, type StreamRepair } from '../../../engine';
 import type { BackupSets } from '../../services/backups/backupSets';
-import type { DataLosses } from '../../services/backups/dataLosses';
+import type { DataLossCheck, DataLosses } from '../../services/backups/dataLosses';
 import { formatFirstNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import { createCommandAction, type Notifier } from '../../ui/notify';
+import { createCommandAction, createStepActions, type Notifier } from '../../ui/notify';
 import { withWaitingIndicator } from '../../ui/progress';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { RowCommand } from '../options/command';
@@ -11,45 +11,86 @@ import { getSingleContext } from '../options/selection';
 import { groupByBackup } from './groupByBackup';
 import type { RestorePrompts } from './restorePrompts';
 
-/** Creates the command that opens the review with each lost stream's last backup from before the loss. */
+const maxNames = 10;
+
+interface RepairServices {
+  losses: DataLosses;
+  backupSets: BackupSets;
+  notifier: Notifier;
+}
+
+/** Creates the command that opens the review with the repair plan of a context, or of the selected streams. */
 export function createRestoreLostStreamsCommand(
-  { losses, backupSets, notifier }: { losses: DataLosses; backupSets: BackupSets; notifier: Notifier },
+  services: RepairServices,
   contexts: ContextPrompts,
   restores: RestorePrompts,
 ): RowCommand {
   return async (selection) => {
-    const [affected, ...others] = losses.listContexts();
+    const [affected, ...others] = services.losses.listContexts();
     const known = getSingleContext(selection) ?? (others.length === 0 ? affected : undefined);
     const context = await contexts.chooseContextToConnect(known, t('Restore lost streams'), undefined, affected);
-    if (context === undefined) return;
-    const selected = selection.contexts[0]?.streams;
-    backupSets.remote.reload();
-    const check = await withWaitingIndicator(t('Checking {0} for data loss', context), losses.check(context));
-    const { doubts, catalog } = check;
-    const lost = check.lost.filter(({ name }) => selected?.includes(name) ?? true);
-    if (lost.length === 0 && doubts.length > 0) {
-      const text = t('Could not determine whether {0} has lost data. {1}', context, doubts.join(' '));
-      return notifier.warn(text, createCommandAction(t('Try Again'), 'restoreLostStreams', { context }));
-    }
-    if (lost.length === 0) {
-      const restoreOther = createCommandAction(t('Restore Streams…'), 'restoreStream', { context });
-      return notifier.info(t('There is no data loss to repair in {0}.', context), restoreOther);
-    }
-    const sources = groupByBackup(lost.filter(({ lastVerifiedBackup }) => !lastVerifiedBackup.isDamaged));
-    if (sources.length === 0) throw new BackupError('archiveDamaged', describeUnrestorable(lost).join(' '));
-    const warnings = [...doubts, ...describeUnrestorable(lost)];
-    await restores.restoreInto(context, sources, { lost, warnings, catalog });
+    if (context !== undefined) await reviewRepair(services, restores, context, selection.contexts[0]?.streams);
   };
 }
 
+async function reviewRepair(
+  services: RepairServices,
+  restores: RestorePrompts,
+  context: string,
+  streams: string[] | undefined,
+): Promise<void> {
+  const { losses, backupSets, notifier } = services;
+  backupSets.remote.reload();
+  const check = await withWaitingIndicator(t('Checking {0} for data loss', context), losses.check(context, streams));
+  const { plan, doubts, catalog } = check;
+  const listed = plan.filter(({ reason }) => reason !== 'intact');
+  // Without a loss, a review would show only streams that it skips.
+  if (listed.every(({ action, loss, reason }) => action === 'none' && loss === undefined && reason !== 'unmergeable'))
+    return reportNoRepair(notifier, context, { plan: listed, doubts });
+  const sources = groupByBackup(listed);
+  const unrestorable = describeUnrestorable(listed);
+  if (sources.length === 0) {
+    const showHistory = createCommandAction(t('Show Backup History'), 'showBackupHistory', { context });
+    return notifier.error('restoreLostStreams', new BackupError('archiveDamaged', unrestorable.join(' ')), showHistory);
+  }
+  const repair = { plan, planAgain: async () => (await losses.check(context, streams)).plan };
+  const result = await restores.restoreInto(context, sources, {
+    repair,
+    warnings: [...doubts, ...unrestorable],
+    catalog,
+  });
+  const overtaken = result?.streams.filter(isOvertaken).map(({ name }) => name) ?? [];
+  if (overtaken.length > 0) await reviewRepair(services, restores, context, overtaken);
+}
+
+function reportNoRepair(
+  notifier: Notifier,
+  context: string,
+  { plan, doubts }: Pick<DataLossCheck, 'plan' | 'doubts'>,
+): void {
+  if (doubts.length > 0) {
+    const text = t('Could not determine whether {0} has lost data. {1}', context, doubts.join(' '));
+    return notifier.warn(text, createCommandAction(t('Try Again'), 'restoreLostStreams', { context }));
+  }
+  const unresponsive = plan.flatMap(({ name, reason }) => (reason === 'unresponsive' ? name : []));
+  if (unresponsive.length > 0) {
+    const text = t(
+      'No response from {0}. Recover the servers first, because they may still have the messages.',
+      formatFirstNames(unresponsive, maxNames),
+    );
+    return notifier.warn(text, createCommandAction(t('Open Runbook'), 'openRunbook', { context }));
+  }
+  const streams = plan.flatMap(({ name, actionIfNamed }) => (actionIfNamed === 'none' ? [] : name));
+  const text = t('There is no data loss to repair in {0}.', context);
+  if (streams.length === 0)
+    return notifier.info(text, ...createStepActions([{ steps: [{ kind: 'restore' }] }], context));
+  const offer = t('Backups have deleted messages of {0}.', formatFirstNames(streams, maxNames));
+  notifier.info(`${text} ${offer}`, ...createStepActions([{ steps: [{ kind: 'repair', streams }] }], context));
+}
+
 /** Returns the warning about the lost streams that have no good backup from before the loss, if there are any. */
-function describeUnrestorable(lost: readonly LostStream[]): string[] {
-  const names = lost.flatMap(({ name, lastVerifiedBackup }) => (lastVerifiedBackup.isDamaged ? name : []));
+function describeUnrestorable(plan: readonly StreamRepair[]): string[] {
+  const names = plan.flatMap(({ name, loss, backup }) => (loss !== undefined && backup === undefined ? name : []));
   if (names.length === 0) return [];
-  return [
-    t(
-      'The backups of {0} from before the loss are damaged or unverified. Run Verify Backup to see what is left of them.',
-      formatFirstNames(names, 10),
-    ),
-  ];
+  return [t('The backups of {0} from before the loss are damaged or unverified.', formatFirstNames(names, maxNames))];
 }

@@ -21,7 +21,6 @@ import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { WritePrompts } from '../contexts/writePrompts';
 import { getSingleContext, type Selection } from '../options/selection';
 import type { ConfigurationPrompts } from '../plan/configurationPrompts';
-import { chooseBeforeOrAfterReset } from './chooseRestorePoint';
 import { chooseRestoreSources } from './chooseSources';
 import { confirmAssumedLost } from './confirmAssumedLost';
 import { confirmDamagedReplacement } from './confirmDamagedReplacement';
@@ -61,16 +60,7 @@ export class RestorePrompts {
       suggestedContext,
     );
     if (context === undefined) return;
-    await this.restoreInto(context, sources);
-  }
-
-  /**
-   * Restores the backups that the Recovery view proposes. If a stream lost its messages (a reset) and the user has not
-   * accepted the loss, first prompts for the backup from before or after the reset.
-   */
-  async restoreProposed(context: string, proposed: RestoreSource[]): Promise<void> {
-    const sources = await chooseBeforeOrAfterReset(this.sets, context, proposed);
-    if (sources !== undefined) await this.restoreInto(context, sources);
+    await this.restoreInto(context, sources, { action: selection.restoreAction });
   }
 
   /**
@@ -90,8 +80,8 @@ export class RestorePrompts {
       sources,
       // A configuration plan has its own confirmations.
       confirm: async ({ plan }) => (plan === undefined ? null : await this.confirm(context, plan)),
-      run: async ({ plan, updates }, permit) => {
-        const result = plan && permit ? await this.run(permit, plan, sources) : undefined;
+      run: async ({ plan, updates, sourceNames }, permit) => {
+        const result = plan && permit ? await this.run(permit, plan, sourceNames) : undefined;
         for (const [source, rows] of groupBy(updates, ({ from }) => from.source)) {
           const streams = rows.map(({ stream }) => stream);
           await this.configurations.review({ context, source, streams, updateStreams: true, confirmed: [] });
@@ -126,8 +116,8 @@ export class RestorePrompts {
    */
   private async findChangedStreams(context: string, streams: readonly PlannedStream[]): Promise<string[]> {
     const plannedSeqs = new Map(
-      streams.flatMap(({ name, replaces, emptyOriginal }) =>
-        replaces && !emptyOriginal ? [[name, replaces.state.lastSeq] as const] : [],
+      streams.flatMap(({ name, action, replaces, emptyOriginal }) =>
+        action === 'replace' && replaces && !emptyOriginal ? [[name, replaces.state.lastSeq] as const] : [],
       ),
     );
     if (plannedSeqs.size === 0) return [];
@@ -136,7 +126,7 @@ export class RestorePrompts {
       .map(({ config }) => config.name);
   }
 
-  private async run(permit: WritePermit, plan: RestorePlan, sources: readonly RestoreSource[]): Promise<RestoreResult> {
+  private async run(permit: WritePermit, plan: RestorePlan, sourceNames: readonly string[]): Promise<RestoreResult> {
     const { context } = permit;
     const cleanUp = listStreamsToConfirm(plan.streams);
     // The plan already contains the effects of each stream's options.
@@ -146,7 +136,7 @@ export class RestorePrompts {
       { ...request, assumeLost: cleanUp, confirmDamaged: confirmDamagedReplacement },
       plan,
     );
-    await this.reportResult(context, joinNames(sources.map(({ name }) => name)), result);
+    await this.reportResult(context, joinNames(sourceNames), result);
     return result;
   }
 
@@ -174,7 +164,7 @@ function listAssumedLostStreams(streams: readonly PlannedStream[]): string[] {
 }
 
 /**
- * Prompts the user to type the names of the streams that will be replaced, or their count.
+ * Prompts the user to type the names of the streams that will be replaced or merged, or their count.
  *
  * @param changed The streams that have received messages since they were planned.
  * @returns Whether the user confirmed.
@@ -187,10 +177,18 @@ async function confirmStreamReplacement(
   const replaced = listStreamsToConfirm(streams);
   const lacksSafetyBackup = (name: string) =>
     streams.some((each) => each.name === name && (each.unanswered === true || each.emptyOriginal !== undefined));
-  const formatPrompt = (name: string) =>
-    lacksSafetyBackup(name)
+  const isMerged = (name: string) => streams.some((each) => each.name === name && each.action === 'merge');
+  const isMergeOnly = replaced.every(isMerged);
+  const formatPrompt = (name: string) => {
+    if (isMerged(name))
+      return t(
+        '{0} will be paused, backed up and recreated with all messages. Type its name to confirm.',
+        escapeInvisible(name),
+      );
+    return lacksSafetyBackup(name)
       ? t('{0} will be deleted without a backup and replaced. Type its name to confirm.', escapeInvisible(name))
       : t('{0} will be deleted and replaced. Type its name to confirm.', escapeInvisible(name));
+  };
   const withChangeNote = (names: readonly string[], text: string) =>
     names.length === 0
       ? text
@@ -206,7 +204,10 @@ async function confirmStreamReplacement(
         changed.filter((each) => each === name),
         formatPrompt(name),
       ),
-    withChangeNote(changed, t('{0} will be deleted and replaced.', countOf(replaced.length, 'stream'))),
+    isMergeOnly
+      ? t('{0} will be paused, backed up and recreated with all messages.', countOf(replaced.length, 'stream'))
+      : withChangeNote(changed, t('{0} will be deleted and replaced.', countOf(replaced.length, 'stream'))),
   );
-  return steps.length === 0 || (await runPromptSteps(t('Replace streams in {0}', context), () => steps));
+  const title = isMergeOnly ? t('Merge streams in {0}', context) : t('Replace streams in {0}', context);
+  return steps.length === 0 || (await runPromptSteps(title, () => steps));
 }

@@ -1,7 +1,8 @@
 import { dirname } from 'node:path';
 import { assessRestore, needsAttention, type Finding, type RestoreResult } from '../../../engine';
+import { groupBy } from '../../../engine/helpers';
 import { buildHeadline, describeFindings, joinSentences, type Summary } from '../../ui/describeFindings';
-import { countOf, formatStreamNameOrCount, formatStreamCount } from '../../ui/format';
+import { countOf, formatStreamCount, formatStreamNameOrCount, joinWithAnd } from '../../ui/format';
 import { t } from '../../ui/l10n';
 
 const groupableKinds: readonly Finding['kind'][] = ['canceled', 'replacedEmpty', 'replaced'];
@@ -58,7 +59,7 @@ function describeRestoreOutcome(context: string, { streams, seconds }: RestoreRe
   const restored = streams.filter(({ outcome }) => outcome === 'restored');
   if (restored.length === 0) return [t('Nothing was restored into {0}.', context)];
   const unrestored = streams.filter(({ outcome }) => outcome === 'failed' || outcome === 'cancelled');
-  const messages = restored.reduce((sum, stream) => sum + (stream.actual?.messages ?? 0), 0);
+  const messages = restored.reduce((sum, stream) => sum + (stream.merged?.returned ?? stream.actual?.messages ?? 0), 0);
   const dropped = restored.reduce((sum, { filtered }) => sum + (filtered?.dropped ?? 0), 0);
   const matchText =
     dropped === 0
@@ -71,10 +72,43 @@ function describeRestoreOutcome(context: string, { streams, seconds }: RestoreRe
     unrestored.length === 0
       ? formatStreamNameOrCount(restored.map(({ restoredAs }) => restoredAs))
       : formatStreamCount(restored.length, restored.length + unrestored.length);
+  const isEqual = restored.every(
+    ({ compared, expired, changedConsumers }) => compared === 'equal' && !expired && !changedConsumers,
+  );
+  const mergedCount = restored.filter(({ merged }) => merged !== undefined).length;
+  const mergeText = t('The result was read back, and has both the restored and the newer messages.');
   return [
-    t('Restored {0} into {1}: {2} in {3} s.', streamsLabel, context, countOf(messages, 'message'), seconds.toFixed(1)),
-    restored.every(({ compared, expired, changedConsumers }) => compared === 'equal' && !expired && !changedConsumers)
-      ? matchText
-      : '',
+    mergedCount === restored.length
+      ? t(
+          'Merged {0} in {1}: brought back {2} in {3} s.',
+          streamsLabel,
+          context,
+          countReturned(restored),
+          seconds.toFixed(1),
+        )
+      : t(
+          'Restored {0} into {1}: {2} in {3} s.',
+          streamsLabel,
+          context,
+          countOf(messages, 'message'),
+          seconds.toFixed(1),
+        ),
+    isEqual ? (mergedCount > 0 ? mergeText : matchText) : '',
   ];
+}
+
+/** Counts what merges brought back, such as `200 messages and 3 keys`. */
+function countReturned(streams: RestoreResult['streams']): string {
+  const byUnit = groupBy(
+    streams.flatMap(({ merged }) => merged ?? []),
+    ({ unit }) => unit,
+  );
+  return joinWithAnd(
+    [...byUnit].map(([unit, reports]) =>
+      countOf(
+        reports.reduce((sum, { returned }) => sum + returned, 0),
+        unit,
+      ),
+    ),
+  );
 }

@@ -1,8 +1,9 @@
 import { stat } from 'node:fs/promises';
-import { basename, isAbsolute, resolve } from 'node:path';
+import { basename, dirname, isAbsolute, resolve } from 'node:path';
 import { EventEmitter, workspace, type Disposable, type Event } from 'vscode';
 import {
   CatalogReader,
+  contextFolderName,
   inspectSource,
   listStreamFiles,
   type AssessedBackup,
@@ -221,6 +222,14 @@ export class BackupSets implements Disposable {
       ? this.catalog.read(folders, context, { signal })
       : this.catalog.readSets(localSets, context, { signal }));
     return await this.remoteCatalogs.extend(local);
+  }
+
+  /** Returns the sets in a context's folders that its catalog omits, because their manifests cannot be read. */
+  async listUnreadableSets(context: string): Promise<{ directory: string; problem: string }[]> {
+    const { backups } = await this.listEverywhere();
+    return backups
+      .filter(({ kind, path }) => kind === 'damaged' && basename(dirname(path)) === contextFolderName(context))
+      .map(({ path, condition }) => ({ directory: path, problem: condition.reason ?? '' }));
   }
 
   /** Returns the backups of a context in the form in which the engine searches them. */

@@ -1,17 +1,17 @@
 import { commands, EventEmitter, type Disposable, type Event } from 'vscode';
 import {
   deploymentOf,
-  findLostStreams,
   fingerprintLosses,
   identifyServer,
   isCancelled,
+  planRepair,
   toLiveAccount,
   type Catalog,
   type JetStreamApi,
   type LiveAccount,
   type LiveReading,
-  type LostStream,
   type StreamListing,
+  type StreamRepair,
 } from '../../../engine';
 import { CoalescingRunner, isWithin } from '../../../engine/helpers';
 import { contextKeys } from '../../ids';
@@ -42,7 +42,10 @@ interface DataLossServices {
 
 /** The result of comparing a server with its backups. */
 export interface DataLossCheck {
-  lost: LostStream[];
+  /** The repair plan of the selected streams. */
+  plan: StreamRepair[];
+  /** The plan of every stream that has an open loss. */
+  lost: StreamRepair[];
   /** Sentences about what could not be read. If there are any, `lost` may lack streams or their newest backups. */
   doubts: string[];
   /** The backups that the server was compared with. */
@@ -50,7 +53,7 @@ export interface DataLossCheck {
 }
 
 interface TrackedContext {
-  lost: ReadonlyMap<string, LostStream>;
+  lost: ReadonlyMap<string, StreamRepair>;
   /** Whether the context is disposable. It is cached, because each of thousands of rows needs it. */
   isHidden: boolean;
   /** Start of the check that found `lost`, in milliseconds since 1970. */
@@ -86,12 +89,12 @@ export class DataLosses implements Disposable {
   }
 
   /** Returns the lost streams of a context as of the last check, by name. A disposable context shows none. */
-  of(context: string): ReadonlyMap<string, LostStream> {
+  of(context: string): ReadonlyMap<string, StreamRepair> {
     return this.isHidden(context) ? new Map() : this.allOf(context);
   }
 
   /** Returns the lost streams of a context by name, even if it is disposable. */
-  allOf(context: string): ReadonlyMap<string, LostStream> {
+  allOf(context: string): ReadonlyMap<string, StreamRepair> {
     return this.tracked.get(context)?.lost ?? new Map();
   }
 
@@ -115,15 +118,18 @@ export class DataLosses implements Disposable {
   /**
    * Compares the server with the backups of all locations now.
    *
+   * @param streams The streams that the user selected for a repair. Default: none in particular.
    * @throws BackupError if the streams cannot be listed.
    */
-  async check(context: string): Promise<DataLossCheck> {
+  async check(context: string, streams?: string[]): Promise<DataLossCheck> {
     const tracked = this.track(context);
     const startedAt = Date.now();
     keepNewerState(tracked, await this.services.connections.use(context, readLiveAccount));
     const check = await this.findLosses(context, tracked);
     this.publish(context, tracked, check.lost, startedAt);
-    return check;
+    return streams === undefined
+      ? check
+      : { ...check, plan: await planRepair(check.catalog, tracked.live, { streams }) };
   }
 
   /** Checks a context in the background. Uses only the backups if it may not connect or the server does not respond. */
@@ -174,10 +180,10 @@ export class DataLosses implements Disposable {
     }
     // A trigger that arrived during this refresh may concern the loss that it has found.
     const hasTrigger = (name: 'listing' | 'backup') => triggers.has(name) || tracked.triggers.has(name);
-    const isNew = lost.some(({ name, isOld }) => !isOld && !tracked.lost.has(name));
+    const isNew = lost.some(({ name, loss }) => !loss?.isOld && !tracked.lost.has(name));
     this.publish(context, tracked, lost, startedAt);
     if (!isNew || tracked.isHidden || !hasTrigger('listing') || hasTrigger('backup')) return;
-    const backups = lost.map(({ lastVerifiedBackup }) => lastVerifiedBackup);
+    const backups = lost.map(({ backup }) => backup ?? { messages: 0, isDamaged: true });
     notifier.warn(describeDataLoss(context, backups), ...createAlarmActions(context, notifier));
   }
 
@@ -190,7 +196,8 @@ export class DataLosses implements Disposable {
   /** Reads the catalog after the server, so that it has the record of every change that the server shows. */
   private async findLosses(context: string, { live, lost: known }: TrackedContext): Promise<DataLossCheck> {
     const { catalog, unread } = await this.services.backupSets.readCatalog(context);
-    const found = await findLostStreams(catalog, live);
+    const plan = await planRepair(catalog, live);
+    const found = plan.filter(({ loss }) => loss !== undefined);
     const doubts = [
       ...unread.map(describeUnreadLocation),
       ...(live?.isComplete === false
@@ -199,16 +206,18 @@ export class DataLosses implements Disposable {
     ];
     // A known loss does not end because its evidence is unavailable.
     const names = new Set(found.map(({ name }) => name));
-    const isUnknown = ({ name, lastVerifiedBackup: { directory } }: LostStream) =>
-      unread.some(({ url }) => isWithin(directory, url)) || (live?.isComplete === false && !live.streams.has(name));
+    const isUnknown = ({ name, backup }: StreamRepair) =>
+      unread.some(({ url }) => backup === undefined || isWithin(backup.directory, url)) ||
+      (live?.isComplete === false && !live.streams.has(name));
     return {
+      plan,
       lost: [...found, ...[...known.values()].filter((each) => !names.has(each.name) && isUnknown(each))],
       doubts,
       catalog,
     };
   }
 
-  private publish(context: string, tracked: TrackedContext, found: readonly LostStream[], checkedAt: number): void {
+  private publish(context: string, tracked: TrackedContext, found: readonly StreamRepair[], checkedAt: number): void {
     if (this.tracked.get(context) !== tracked || checkedAt < tracked.checkedAt) return;
     const before = tracked.lost;
     const lost = new Map(found.map((stream) => [stream.name, stream]));
@@ -264,7 +273,7 @@ async function readLiveAccount(api: JetStreamApi): Promise<LiveAccount> {
 }
 
 /** Returns a text that changes with everything that a view shows about a loss. */
-function keyOf(stream: LostStream | undefined): string {
-  const { directory, isDamaged, reset } = stream?.lastVerifiedBackup ?? {};
-  return [directory, isDamaged, reset?.count, stream?.isOld].join();
+function keyOf(stream: StreamRepair | undefined): string {
+  const { backup, loss } = stream ?? {};
+  return [backup?.directory, loss?.count, loss?.isOld].join();
 }

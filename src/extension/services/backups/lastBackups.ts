@@ -1,8 +1,11 @@
 import { EventEmitter, workspace, type Disposable, type Event } from 'vscode';
 import {
+  findConsumerBackups,
   isCancelled,
   judgeLiveStream,
   latestBackupOf,
+  recentBackupCount,
+  restorableBackupOf,
   type Catalog,
   type Deployment,
   type StreamInfo,
@@ -129,6 +132,20 @@ export class LastBackups implements Disposable {
   /** Returns a stream's last verified backup, or undefined if there is none or the disk has not been read yet. */
   of(context: string, stream: string): VerifiedBackup | undefined {
     return this.contexts.get(context)?.backups?.get(stream);
+  }
+
+  /** Returns whether a good backup has messages of a stream, or a recent one has the position of its consumer. */
+  async isSaved(context: string, stream: string, consumer?: string): Promise<boolean> {
+    if (consumer === undefined) return (restorableBackupOf(this.of(context, stream))?.messages ?? 0) > 0;
+    const catalog = this.catalogOf(context);
+    if (catalog === undefined) return false;
+    try {
+      const backups = findConsumerBackups(catalog, this.sets.catalog.manifests, stream, { max: recentBackupCount });
+      for await (const { consumers } of backups) if (consumers.has(consumer)) return true;
+    } catch (error) {
+      this.log.error(t('reading the backups of context {0}', context), error);
+    }
+    return false;
   }
 
   /** Returns the catalog that was last read, if the context is tracked. */

@@ -53,7 +53,7 @@ interface RunOptions {
   token?: CancellationToken | undefined;
 }
 
-type StartInContext<T> = (target: RestoreTarget, ctx: OperationContext) => Promise<T>;
+export type StartInContext<T> = (target: RestoreTarget, ctx: OperationContext) => Promise<T>;
 
 /** Runs backups and restores in the engine using this window's settings, and shows progress. */
 export class Transfers {

@@ -65,11 +65,11 @@ export function describeBackupAge(backup: VerifiedBackup | undefined, { unreadLo
 }
 
 /** Explains what to do about a stream that exists only in backups. */
-export function describeBackupOnlyStream({ lastVerifiedBackup: backup }: SavedStream, context: string): string {
+export function describeBackupOnlyStream({ lastVerifiedBackup: backup, repair }: SavedStream, context: string): string {
   return backup.reset === undefined
     ? t(
         'This stream does not exist in {0}. If it was deleted on purpose, no action is needed. Otherwise, run Restore Streams.',
         context,
       )
-    : withLocalTimes(describeReset(backup));
+    : withLocalTimes(describeReset(backup, repair));
 }

@@ -9,7 +9,7 @@ import {
   type StreamInfo,
   type StreamListing,
 } from '../../../engine';
-import { mapYielding } from '../../../engine/helpers';
+import { isLeaderless, mapYielding } from '../../../engine/helpers';
 import type { ListedStreams } from '../../services/backups/lastBackups';
 import { AccountReader, type AccountReading } from '../../services/contexts/accountReader';
 import { countOf } from '../../ui/format';
@@ -34,6 +34,8 @@ export class AccountRows {
   readonly firstRows = new Promise<readonly Row[]>((resolve) => (this.resolveFirstRows = resolve));
   /** Whether the first page of a large account's streams has been provided through `firstRows`. */
   hasFirstRows = false;
+  /** Describes the streams that lack a server, as of the latest listing. Undefined if there are none. */
+  outage: string | undefined;
   private readonly reader = new AccountReader();
   private account: Row | undefined;
   /** Stream rows by name, in sorted order. */
@@ -146,6 +148,9 @@ export class AccountRows {
     const accountInfo = account.status === 'fulfilled' ? account.value : undefined;
     drift.recordStreamListing(context, listing, api, accountInfo);
     void losses?.recordListing(context, listing, { time: this.requestedAt, deployment });
+    const outage = describeOutage(listing);
+    if (outage !== this.outage) changed.push(this.parent);
+    this.outage = outage;
     const isSame = rows.length === before.size && rows.every(([name]) => before.has(name));
     if (isSame && this.account !== undefined && this.listingErrorRow === undefined) {
       // Backup ages become outdated in all rows at the same time, so update only a batch of rows on each refresh.
@@ -160,6 +165,13 @@ export class AccountRows {
   private createErrorRow(error: unknown): Row {
     return new ErrorRow(this.parent, toBackupError(error), { context: this.parent.context });
   }
+}
+
+function describeOutage({ streams, missing }: StreamListing): string | undefined {
+  const unavailable = missing.length + streams.filter(isLeaderless).length;
+  if (unavailable > 0) return t('{0} not responding', countOf(unavailable, 'stream'));
+  const degraded = streams.filter(({ cluster }) => cluster?.replicas.some(({ offline }) => offline)).length;
+  return degraded === 0 ? undefined : t('{0} with an offline replica', countOf(degraded, 'stream'));
 }
 
 /** Returns name and info pairs sorted by name. The info is undefined for streams that did not respond. */

@@ -50,7 +50,7 @@ export class ConsumerRow extends Row {
     const { drift } = this;
     return buildConsumerTooltip(this.info, {
       changes: formatDriftLines(drift),
-      notes: [this.findReplicaProblem(), driftNoteOf(drift)],
+      notes: [this.findReplicaProblem(), driftNoteOf(drift, t('Save Configuration is in the menu of its stream.'))],
     });
   }
 

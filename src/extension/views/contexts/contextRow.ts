@@ -77,11 +77,12 @@ export class ContextRow extends Row {
     const schedule = this.services.schedules?.stateOf(this.context);
     const nextBackupText = schedule && describeNextBackup(schedule);
     const hasWarning = file !== undefined && hasScheduleWarning(schedule);
-    const { lostCount } = this;
-    const problemIcon = lostCount > 0 ? dataLossIcon : hasWarning ? warningIcon : undefined;
+    const { lostCount, outage } = this;
+    const problemIcon = lostCount > 0 ? dataLossIcon : hasWarning || outage ? warningIcon : undefined;
     item.iconPath = problemIcon ?? rowAppearance.icon;
     item.description = joinWithDots(
       lostCount > 0 ? formatLostCount(lostCount) : '',
+      outage,
       this.selected ? t('selected') : '',
       // The warning icon replaces the lock icon, so add "protected" as text. Put the warning first, so that a narrow
       // view shows it.
@@ -91,7 +92,10 @@ export class ContextRow extends Row {
       hasWarning ? '' : nextBackupText,
       address,
     );
-    const flags = [file === undefined ? 'damaged' : lostCount > 0 && 'lost', this.selected && 'selected'];
+    const flags = [
+      file === undefined ? 'damaged' : lostCount > 0 ? 'lost' : outage && 'outage',
+      this.selected && 'selected',
+    ];
     item.contextValue = ['context', ...flags].filter(Boolean).join(' ');
     return item;
   }
@@ -178,7 +182,8 @@ export class ContextRow extends Row {
     const read = this.connections.useAutomatically(this.context, (api) => account.read(api));
     await read.finally(() => {
       // VS Code has only the first rows until a change event makes it fetch them again.
-      if (!this.wasListed && account.hasFirstRows) this.services.redraw(this);
+      const hasMoreRows = !this.wasListed && account.hasFirstRows;
+      if (hasMoreRows || account.outage !== undefined) this.services.redraw(this);
     });
     this.wasListed ||= account.rows.length > 0;
     return [];
@@ -202,6 +207,11 @@ export class ContextRow extends Row {
 
   private get lostCount(): number {
     return this.services.losses?.of(this.context).size ?? 0;
+  }
+
+  /** The listing is outdated without a connection, whose state the row then shows. */
+  private get outage(): string | undefined {
+    return this.connections.stateOf(this.context).kind === 'connected' ? this.account?.outage : undefined;
   }
 
   private get protection(): Protection {

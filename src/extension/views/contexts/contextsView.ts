@@ -94,6 +94,7 @@ export class ContextsTree extends RowTree {
     const row = this.rows.get(context);
     if (row === undefined || !row.isLoaded) return;
     if (streams.length > maxIndividualRedraws) return this.redraw(row);
+    if (this.services.drift.reportOf(context)?.onlyInFiles.length) this.redraw(row.files);
     for (const stream of streams) {
       const changed = row.streamRow(stream);
       if (changed !== undefined) this.redraw(changed);

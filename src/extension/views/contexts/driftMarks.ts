@@ -36,9 +36,9 @@ export function driftMarkOf(state: DriftState | undefined): DriftMark | undefine
 }
 
 /** Returns a tooltip note that describes the drift and how to resolve it. */
-export function driftNoteOf(state: DriftState | undefined): TooltipNote | undefined {
+export function driftNoteOf(state: DriftState | undefined, ...remarks: string[]): TooltipNote | undefined {
   const mark = driftMarkOf(state);
-  return mark && { icon: 'git-compare', text: `${mark.text}. ${nextStepOf(mark)}` };
+  return mark && { icon: 'git-compare', text: [`${mark.text}.`, nextStepOf(mark), ...remarks].join(' ') };
 }
 
 export const onlyInFilesMark: DriftMark = {

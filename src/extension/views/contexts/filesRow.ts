@@ -1,6 +1,6 @@
 import { basename } from 'node:path';
 import { Range, ThemeColor, ThemeIcon, TreeItem, TreeItemCollapsibleState, Uri, type MarkdownString } from 'vscode';
-import type { ConfigurationProblem, LostStream, SourceConfiguration } from '../../../engine';
+import type { ConfigurationProblem, StreamRepair, SourceConfiguration } from '../../../engine';
 import { groupDigits, isWithin } from '../../../engine/helpers';
 import { commandId } from '../../ids';
 import type { DriftName, DriftReport, DriftState } from '../../services/configuration/contextDrift';
@@ -13,7 +13,7 @@ import { Row } from '../row';
 import { createMarkUri } from './decorations';
 import { formatDriftLines, onlyInFilesMark, driftMarkOf, nextStepOf, driftNoteOf } from './driftMarks';
 import type { ContextsViewServices } from './rowServices';
-import { createResetMark } from './tooltips';
+import { createLossMark } from './tooltips';
 
 type DifferingState = Extract<DriftState, { kind: 'differs' }>;
 
@@ -26,7 +26,7 @@ export class ConfigurationFilesRow extends Row {
   constructor(
     parent: Row,
     override readonly context: string,
-    private readonly services: Pick<ContextsViewServices, 'drift' | 'losses'>,
+    private readonly services: Pick<ContextsViewServices, 'drift' | 'lastBackups' | 'losses'>,
   ) {
     super(parent);
   }
@@ -57,26 +57,24 @@ export class ConfigurationFilesRow extends Row {
   }
 
   /** Builds the children from the current drift report on every call. */
-  override children(): Promise<readonly Row[]> {
+  override async children(): Promise<readonly Row[]> {
     const { report } = this;
-    if (report === undefined) return Promise.resolve([]);
+    if (report === undefined) return [];
     const differing = [...report.states].flatMap(([key, state]) =>
       state.kind === 'differs' ? [new DifferenceRow(this, this.context, parseDriftKey(key), state)] : [],
     );
     const rows: Row[] = [
       ...differing.sort((a, b) => compareRows(a, b)),
-      ...findFileOnlyConfigurations(report).map(
-        (file) => new FileOnlyRow(this, this.context, file, this.lost.get(file.stream), report.folders),
-      ),
+      ...(await createFileOnlyRows(this, findFileOnlyConfigurations(report), this.services, report.folders)),
       ...report.problems.map((problem) => new UnusableFileRow(this, this.context, problem)),
     ];
     const without = findNamesWithoutFile(report);
     if (without.length > 0) rows.push(new InfoRow(this, t('Without a file: {0}', formatNameList(without))));
     if (report.unlistedStreamCount > 0) rows.push(new InfoRow(this, describeUnlistedStreams(report)));
-    return Promise.resolve(rows.length > 0 ? rows : [new InfoRow(this, t('No file differs from the server'))]);
+    return rows.length > 0 ? rows : [new InfoRow(this, t('No file differs from the server'))];
   }
 
-  private get lost(): ReadonlyMap<string, LostStream> {
+  private get lost(): ReadonlyMap<string, StreamRepair> {
     return this.services.losses?.of(this.context) ?? new Map();
   }
 
@@ -124,6 +122,26 @@ class DifferenceRow extends Row {
   }
 }
 
+/** Creates the rows of files whose stream or consumer is not on the server, and finds out which of them a backup has. */
+export async function createFileOnlyRows(
+  parent: Row & { readonly context: string },
+  files: readonly SourceConfiguration[],
+  { lastBackups, losses }: Pick<ContextsViewServices, 'lastBackups' | 'losses'>,
+  folders: readonly string[] = [],
+): Promise<FileOnlyRow[]> {
+  const { context } = parent;
+  const rows: FileOnlyRow[] = [];
+  for (const file of files) {
+    const isSaved = await lastBackups.isSaved(
+      context,
+      file.stream,
+      file.kind === 'consumer' ? file.consumer : undefined,
+    );
+    rows.push(new FileOnlyRow(parent, context, file, isSaved, losses?.of(context).get(file.stream), folders));
+  }
+  return rows;
+}
+
 /** A file of a stream or consumer that is not on the server. */
 export class FileOnlyRow extends Row {
   override readonly stream: string;
@@ -132,6 +150,7 @@ export class FileOnlyRow extends Row {
   declare readonly consumer?: string;
 
   /**
+   * @param isSaved Whether a backup has the stream's messages or the consumer's position.
    * @param loss The data loss of the file's stream. The file alone would create the stream without its messages.
    * @param folders The context's configuration folders.
    */
@@ -139,8 +158,9 @@ export class FileOnlyRow extends Row {
     parent: Row,
     override readonly context: string,
     file: SourceConfiguration,
-    private readonly loss?: LostStream,
-    folders: readonly string[] = [],
+    private readonly isSaved: boolean,
+    private readonly loss: StreamRepair | undefined,
+    folders: readonly string[],
   ) {
     super(parent);
     this.stream = file.stream;
@@ -159,19 +179,23 @@ export class FileOnlyRow extends Row {
     const consumerLabel = isUnderFilesRow && consumer !== undefined ? t('consumer of {0}', stream) : '';
     item.description = joinWithDots(consumerLabel, this.loss ? t('data loss') : t('not on the server'), basename(path));
     item.iconPath = new ThemeIcon('json');
-    item.contextValue = this.loss ? 'dataLoss' : 'file only';
-    item.resourceUri = createMarkUri(createResetMark(this.loss?.lastVerifiedBackup) ?? onlyInFilesMark, item.id);
+    const saved = consumer === undefined ? 'savedStream' : 'savedConsumer';
+    item.contextValue = this.loss ? 'dataLoss' : this.isSaved ? `file only ${saved}` : 'file only';
+    item.resourceUri = createMarkUri(createLossMark(this.loss) ?? onlyInFilesMark, item.id);
     item.command = { command: 'vscode.open', title: t('Open'), arguments: [Uri.file(path), { preview: true }] };
     return item;
   }
 
   override tooltip(): MarkdownString {
-    const note = { icon: 'git-compare', text: `${onlyInFilesMark.text}. ${nextStepOf(onlyInFilesMark)}` };
-    return buildTooltip(
-      this.consumer ?? this.stream,
-      [[t('File'), this.path]],
-      createResetMark(this.loss?.lastVerifiedBackup) ?? note,
-    );
+    const note = { icon: 'git-compare', text: `${onlyInFilesMark.text}. ${this.describeNextStep()}` };
+    return buildTooltip(this.consumer ?? this.stream, [[t('File'), this.path]], createLossMark(this.loss) ?? note);
+  }
+
+  private describeNextStep(): string {
+    if (!this.isSaved) return nextStepOf(onlyInFilesMark);
+    return this.consumer === undefined
+      ? t('A backup has its messages. Run Restore Lost Streams to get them back.')
+      : t('A backup has its position. Run Restore Consumer to continue there.');
   }
 }
 
@@ -209,7 +233,7 @@ class UnusableFileRow extends Row {
  * Summarizes the child rows, as in `3 differ · 2 without a file · 1 not on the server`, or reports that everything
  * matches.
  */
-function summarizeDrift(report: DriftReport, lost: ReadonlyMap<string, LostStream>): string {
+function summarizeDrift(report: DriftReport, lost: ReadonlyMap<string, StreamRepair>): string {
   const states = [...report.states.values()];
   const differing = states.filter(({ kind }) => kind === 'differs').length;
   const without = findNamesWithoutFile(report).length;

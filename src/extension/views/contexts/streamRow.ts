@@ -21,10 +21,10 @@ import { Row } from '../row';
 import { ConsumerRows } from './consumerRows';
 import { createMarkUri, type RowMark } from './decorations';
 import { formatDriftLines, driftMarkOf, driftNoteOf } from './driftMarks';
-import { FileOnlyRow } from './filesRow';
+import { createFileOnlyRows } from './filesRow';
 import { isClustered } from './isClustered';
 import type { RowServices } from './rowServices';
-import { formatBackupLines, createOverdueNote, createResetMark, buildStreamTooltip } from './tooltips';
+import { buildStreamTooltip, createLossMark, createOverdueNote, createResetMark, formatBackupLines } from './tooltips';
 
 const kindIcons: Readonly<Record<StreamKind, ThemeIcon>> = {
   keyValue: new ThemeIcon('key'),
@@ -64,7 +64,7 @@ export class StreamRow extends Row {
     const age = this.describeBackupAge(backup);
     const description = info === undefined ? t('no reply') : describeStream(info);
     // A narrow view truncates the end of the description, so warnings go first.
-    const isReset = backup?.reset !== undefined;
+    const isReset = mark?.kind === 'reset';
     const parts = this.isOverdue ? [age, description] : [description, age];
     item.description = joinWithDots(isReset ? t('data loss') : '', ...parts);
     item.iconPath = info === undefined ? kindIcons.plain : iconOf(info);
@@ -88,7 +88,7 @@ export class StreamRow extends Row {
       ? buildTooltip(stream, backup, unavailableStreamProblem, overdue)
       : buildStreamTooltip(info, {
           changes: formatDriftLines(drift),
-          notes: [createResetMark(this.backup), findStreamReplicaProblem(info), overdue, driftNoteOf(drift)],
+          notes: [this.createLossMark(this.backup), findStreamReplicaProblem(info), overdue, driftNoteOf(drift)],
           backup,
         });
   }
@@ -100,11 +100,8 @@ export class StreamRow extends Row {
   override async children(): Promise<readonly Row[]> {
     const fallbackRows = await super.children();
     const onlyInFiles = this.services.drift.consumersOnlyInFiles(this.context, this.stream);
-    const loss = this.services.losses?.of(this.context).get(this.stream);
-    return [
-      ...(this.childRows?.rows ?? fallbackRows),
-      ...onlyInFiles.map((file) => new FileOnlyRow(this, this.context, file, loss)),
-    ];
+    const fileRows = await createFileOnlyRows(this, onlyInFiles, this.services);
+    return [...(this.childRows?.rows ?? fallbackRows), ...fileRows];
   }
 
   /** Returns the row of a consumer, if the consumers have been listed. */
@@ -150,7 +147,12 @@ export class StreamRow extends Row {
   private selectMark(backup: VerifiedBackup | undefined): RowMark | undefined {
     const replicaProblem = this.info === undefined ? unavailableStreamProblem : findStreamReplicaProblem(this.info);
     // Failures take precedence over drift.
-    return createResetMark(backup) ?? replicaProblem ?? driftMarkOf(this.drift);
+    return this.createLossMark(backup) ?? replicaProblem ?? driftMarkOf(this.drift);
+  }
+
+  /** The stream's own state can show a loss before the check of the whole context has a plan for it. */
+  private createLossMark(backup: VerifiedBackup | undefined): RowMark | undefined {
+    return createLossMark(this.services.losses?.of(this.context).get(this.stream)) ?? createResetMark(backup);
   }
 
   private get drift() {
@@ -164,8 +166,6 @@ export class StreamRow extends Row {
   private get backup(): VerifiedBackup | undefined {
     const { context, info } = this;
     const { lastBackups, losses } = this.services;
-    const lost = losses?.of(context).get(this.stream);
-    if (lost !== undefined) return lost.lastVerifiedBackup;
     const isCurrent = info !== undefined && !isLeaderless(info);
     const backup = isCurrent
       ? lastBackups.compareWithLive(context, info, this.readAt)

@@ -5,6 +5,7 @@ import {
   type ConsumerInfo,
   type ReplicaInfo,
   type StreamInfo,
+  type StreamRepair,
   type VerifiedBackup,
 } from '../../../engine';
 import { formatBytes, groupDigits } from '../../../engine/helpers';
@@ -44,6 +45,16 @@ export function formatBackupLines(
  */
 export function createResetMark(backup: VerifiedBackup | undefined): RowMark | undefined {
   return backup?.reset === undefined ? undefined : { kind: 'reset', text: withLocalTimes(describeReset(backup)) };
+}
+
+/** Returns the mark of a stream whose repair plan has an open loss. */
+export function createLossMark({ loss, backup }: Partial<StreamRepair> = {}): RowMark | undefined {
+  if (loss === undefined) return undefined;
+  const remedy =
+    backup === undefined
+      ? t('The backups from before the loss are damaged or unverified.')
+      : t('The backup taken at {0} has {1} from before the loss.', backup.takenAt, countOf(backup.messages, 'message'));
+  return { kind: 'reset', text: withLocalTimes(`${t('The stream lost data: {0}.', loss.reason)} ${remedy}`) };
 }
 
 /**

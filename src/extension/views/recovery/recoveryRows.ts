@@ -40,7 +40,7 @@ export function buildRecoveryRows(shown: ShownRecovery | undefined, order: Strea
       : new ErrorRow(undefined, fromPlainError(reason), { path: location }),
   );
   const streamRows = streams.map((stream) => new StreamRow(report, stream, supposed.length > 0));
-  const lost = findDataLosses(report);
+  const lost = findDataLosses(report).map(({ name, repair }) => ({ name, backup: repair?.backup }));
   const lossRows = lost.length === 0 || supposed.length > 0 ? [] : [new DataLossRow(undefined, context, () => lost)];
   const missingRows = (report.onlyInBackups ?? [])
     .filter(riskOf)

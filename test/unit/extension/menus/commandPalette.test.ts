@@ -49,13 +49,15 @@ describe('the Command Palette', () => {
       .map((command) => command.split('.')[1]);
     const planButtons = ['applyPlanCreations', 'togglePlanUpdates', 'undoPlan'];
     const rowClicks = ['showMoreEntries'];
+    // Without options, this is Restore Lost Streams.
+    const apiAliases = ['repair'];
     assert.deepEqual(
       entries
         .filter(({ when }) => when === 'false')
         .map(({ name }) => name.replace('.inTitle', ''))
         .filter((name) => !inMenus.includes(name))
         .sort(),
-      [...planButtons, ...rowClicks].sort(),
+      [...planButtons, ...rowClicks, ...apiAliases].sort(),
     );
   });
 

@@ -23,9 +23,17 @@ const bucketRows = [
 const contextValuesByView = {
   [viewIds.contexts]: [
     ...combine(['stream file'], ...['bucket', 'reset', 'left', 'clustered', 'mirror'].map(optional)),
-    ...combine(['context'], ['', 'damaged', 'lost'], optional('selected')),
+    ...combine(['context'], ['', 'damaged', 'lost', 'outage'], optional('selected')),
     ...combine(['consumer durable', 'consumer ephemeral'], optional('clustered')),
-    ...['stream unanswered', 'files', 'file differs', 'file only', 'file unusable'],
+    ...[
+      'stream unanswered',
+      'files',
+      'file differs',
+      'file only',
+      'file only savedStream',
+      'file only savedConsumer',
+      'file unusable',
+    ],
     ...['dataLoss', 'error', 'error consent', 'connect', ...bucketRows],
   ],
   [viewIds.backups]: [

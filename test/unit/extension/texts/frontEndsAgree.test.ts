@@ -46,7 +46,14 @@ function printAsTool(report: RunReport) {
     process.stdout.write = write;
   }
   const output = JSON.parse(printed) as RunReport & { exitCode: number };
-  assert.deepEqual(Object.keys(output), ['exitCode', 'status', 'details', 'summary', 'result']);
+  assert.deepEqual(Object.keys(output), [
+    'exitCode',
+    'status',
+    'details',
+    'summary',
+    'result',
+    ...(report.steps ? ['steps'] : []),
+  ]);
   return { ...output, text: [...output.details, output.summary].join('\n') };
 }
 

@@ -13,6 +13,6 @@ export function checkSubjects(config: StreamConfig, streams: AccountStreams): vo
   if (overlap === undefined) return;
   const text =
     `Stream ${config.name} uses subject ${overlap.subject}, which overlaps ${overlap.taken} of stream ${overlap.stream}. ` +
-    `Restore it with other subjects in the option ${optionName('config')}, or change that stream first.`;
+    `Restore it with other subjects in the option ${optionName('config', 'subjects')}, or change that stream first.`;
   throw new BackupError('serverError', text, { serverCode: 10065 });
 }

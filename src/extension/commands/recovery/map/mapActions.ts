@@ -1,4 +1,4 @@
-import { findDataLosses, hasLostData, restorableBackupOf } from '../../../../engine';
+import { findDataLosses, restorableBackupOf } from '../../../../engine';
 import type { Action } from '../../../../webview/protocol/recoveryMap';
 import type { ApiCommandName, RowCommandName } from '../../../ids';
 import type { ShownRecovery } from '../../../services/recovery/contextRecovery';
@@ -35,8 +35,8 @@ export function listContextActions({ report, supposed }: ShownRecovery): MapActi
  * because there is no failure to repair.
  */
 export function listStreamActions(entry: MapEntry, isSimulated: boolean): MapAction[] {
-  const { name: stream, lastVerifiedBackup } = entry;
-  const backup = restorableBackupOf(lastVerifiedBackup);
+  const { name: stream, lastVerifiedBackup, repair } = entry;
+  const backup = repair?.backup ?? restorableBackupOf(lastVerifiedBackup);
   const live = isLive(entry) ? entry : undefined;
   const { command, verdict } = live ?? {};
   const canBackUp = live?.holds !== undefined && (isSimulated || live.conditions.quorum.state === 'met');
@@ -45,8 +45,7 @@ export function listStreamActions(entry: MapEntry, isSimulated: boolean): MapAct
   // Without a source, the command prompts for the backup.
   const source = command?.id === 'restoreStream' ? command.options.source : live ? undefined : backup?.directory;
   const restoreTarget = { stream, ...(source !== undefined && { source }) };
-  const isAvailableOrMissing = live === undefined || hasLostData(live);
-  const canRepair = isAvailableOrMissing && lastVerifiedBackup?.reset !== undefined && !lastVerifiedBackup.isDamaged;
+  const canRepair = repair?.loss !== undefined && repair.actionIfNamed !== 'none';
   const actions: (MapAction | false)[] = [
     backUp,
     canRepair && { name: 'restoreLostStreams', label: t('Restore Lost Stream…'), target: { stream } },

@@ -5,7 +5,7 @@ import { formatStreamNameOrCount, joinWithAnd } from '../../../ui/format';
 import { t } from '../../../ui/l10n';
 import { paginate } from '../../../ui/listView';
 import { describeFields } from './describeFields';
-import { describeOverwriteRisk, summarizeOtherBackups } from './describeLosses';
+import { listCautions, summarizeOffers } from './describeRepair';
 import { describeRow, listNotes, type RawNote } from './describeRow';
 import { createNote, toDisplayText } from '../../../ui/texts/displayText';
 import { sharedFields } from './parseReviewMessage';
@@ -50,10 +50,9 @@ export function buildReviewView(review: RestoreReview): ReviewView {
     notes: [
       ...(refreshError === undefined ? [] : [createNote('error', refreshError.message)]),
       ...review.warnings.map((text) => createNote('warning', text)),
-      ...summarizeOtherBackups(choices).map((text) => createNote('warning', text)),
+      ...[...listCautions(choices), ...summarizeOffers(choices)].map((text) => createNote('warning', text)),
       ...[...shared.values()].map(({ severity, text }) => createNote(severity, t('Each stream to restore: {0}', text))),
       ...[restart, caution].flatMap((text) => (text === undefined ? [] : createNote('info', text))),
-      ...describeOverwriteRisk(choices).map((text) => createNote('info', text)),
       ...explainActions(review),
       ...(unseen.length === 0
         ? []
@@ -90,7 +89,7 @@ function explainActions({ choices, target }: RestoreReview): Note[] {
     return action === 'skip' && existing !== undefined && !existing.isLost;
   });
   const text = t(
-    '"Restore under a new name" keeps the existing stream. "Replace" backs it up first, and rolls it back if the restore fails.',
+    '"Merge" adds the messages that a stream lacks. "Restore under a new name" keeps the existing stream. "Replace" backs it up first, and rolls it back if the restore fails.',
   );
   return isUndecided ? [createNote('info', text)] : [];
 }
@@ -111,6 +110,7 @@ function describeAllRow(review: RestoreReview): RowView {
   const labels: [RowAction, string][] = [
     ['restore', t('Restore missing streams')],
     ['replaceEmpty', t('Replace empty streams')],
+    ['merge', t('Merge existing streams')],
     ['replace', t('Replace existing streams')],
     ['update', t('Update configurations only')],
     ['skip', t('Skip all streams')],

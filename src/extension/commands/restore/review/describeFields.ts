@@ -12,6 +12,26 @@ import { configOf, defaultSubjectsOf, hasNameField, isRenamedBucket } from './re
 /** Maximum number of clusters or tags that a hint lists. */
 const maxSuggestions = 8;
 
+const labels: Readonly<Record<FieldName, string>> = {
+  name: t('Name'),
+  subjects: t('Subjects to listen on'),
+  until: t('Point in time'),
+  filter: t('Subjects to restore'),
+  nextSequence: t('Next sequence'),
+  replicas: t('Replicas'),
+  cluster: t('Cluster'),
+  tags: t('Server tags'),
+  outputs: t('Outputs'),
+  config: t('Other configuration fields'),
+};
+
+/** The names that the engine's messages use for its options while the review shows them. */
+export const optionLabels: ReadonlyMap<string, string> = new Map(
+  Object.entries({ ...labels, renameTo: labels.name, subjects: labels.filter, 'config.subjects': labels.subjects }).map(
+    ([option, label]) => [option, `"${label}"`],
+  ),
+);
+
 /** The field that each option of the engine's errors refers to. */
 const fieldsByOption: Partial<Record<string, FieldName>> = {
   renameTo: 'name',
@@ -32,10 +52,10 @@ export function findPlanFieldError(review: RestoreReview, { row }: RowChoice): [
 
 /** Describes the fields of one row. */
 export function describeRowFields(review: RestoreReview, choice: RowChoice): FieldView[] {
-  const { row, name } = choice;
+  const { row, name, action } = choice;
   const own: FieldName[] = [
     ...(hasNameField(row, review.target.streams) ? (['name'] as const) : []),
-    ...(isRenamedBucket(row, name) ? [] : (['subjects'] as const)),
+    ...(action === 'merge' || isRenamedBucket(row, name) ? [] : (['subjects'] as const)),
   ];
   return describeFields(review, [choice], [...own, ...sharedFields]);
 }
@@ -57,6 +77,7 @@ export function describeFields(
     return {
       ...field,
       name,
+      label: labels[name],
       value,
       ...(values.size > 1 && { placeholder: mixed }),
       ...(values.size > 1 && field.options && { options: [{ value: '', label: mixed }, ...field.options] }),
@@ -71,11 +92,17 @@ function findError(review: RestoreReview, choice: RowChoice, name: FieldName): s
 }
 
 /** Returns what the user typed, or else the sanitized default. Undefined if the field does not apply to the row. */
-function readValue(review: RestoreReview, { row, name: restoredName }: RowChoice, name: FieldName): string | undefined {
+function readValue(
+  review: RestoreReview,
+  { row, action, name: restoredName }: RowChoice,
+  name: FieldName,
+): string | undefined {
   const typed = row.typed[name];
   if (typed !== undefined && (typed !== '' || name !== 'replicas')) return typed;
   if (name === 'outputs') return row.plannedOutputs;
-  const { num_replicas: replicas, placement } = configOf(row);
+  // A merge keeps the configuration of the live stream.
+  const live = action === 'merge' ? review.target.streams.get(row.stream)?.config : undefined;
+  const { num_replicas: replicas, placement } = live ?? configOf(row);
   const defaults: Partial<Record<FieldName, string | number | string[] | undefined>> = {
     name: restoredName,
     nextSequence: 'auto',
@@ -92,33 +119,29 @@ function describeField(
   name: FieldName,
   value: string,
   choices: readonly RowChoice[],
-): Omit<FieldView, 'name' | 'value'> {
+): Omit<FieldView, 'name' | 'label' | 'value'> {
   switch (name) {
     case 'name': {
       const isBucket = choices.some(({ row }) => bucketOf(row.stream) !== undefined);
       const bucketHint = t('Keep the KV_ or OBJ_ prefix to get a usable bucket. Its subjects follow the name.');
-      return { label: t('Name'), hint: isBucket ? bucketHint : '' };
+      return { hint: isBucket ? bucketHint : '' };
     }
     case 'subjects':
       return {
-        label: t('Subjects to listen on'),
         hint: t('For new messages, separated by commas. Restored messages keep their subjects.'),
       };
     case 'until':
       return {
-        label: t('Point in time'),
         placeholder: t('End of the backup'),
         hint: describePositions(choices),
       };
     case 'filter':
       return {
-        label: t('Subjects to restore'),
         placeholder: t('All subjects'),
         hint: t('Filters, such as orders.eu.>, separated by commas. Messages on other subjects are dropped.'),
       };
     case 'nextSequence':
       return {
-        label: t('Next sequence'),
         placeholder: t('After the backup'),
         hint: t(
           'With auto, connected clients miss no new message. If the stream was lost, enter a number above its last sequence.',
@@ -126,15 +149,14 @@ function describeField(
       };
     case 'replicas': {
       const options = [1, 2, 3, 4, 5].map((count) => ({ value: String(count), label: groupDigits(count) }));
-      return { label: t('Replicas'), options, hint: value === '' ? '' : describeFaultTolerance(Number(value)) };
+      return { options, hint: value === '' ? '' : describeFaultTolerance(Number(value)) };
     }
     case 'cluster':
-      return { label: t('Cluster'), placeholder: t('Any'), hint: describeSuggestions(review.target.clusters) };
+      return { placeholder: t('Any'), hint: describeSuggestions(review.target.clusters) };
     case 'tags':
-      return { label: t('Server tags'), placeholder: t('None'), hint: describeSuggestions(listTags(review)) };
+      return { placeholder: t('None'), hint: describeSuggestions(listTags(review)) };
     case 'outputs':
       return {
-        label: t('Outputs'),
         options: [
           { value: 'inactive', label: t('Disable outputs') },
           { value: 'active', label: t('Keep outputs active') },
@@ -145,7 +167,6 @@ function describeField(
       };
     case 'config':
       return {
-        label: t('Other configuration fields'),
         // Not translated: an example of JSON.
         placeholder: '{ "max_msgs": 1000, "storage": "memory" }',
         isMultiline: true,

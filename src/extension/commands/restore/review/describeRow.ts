@@ -7,7 +7,7 @@ import { t } from '../../../ui/l10n';
 import { sanitizeName } from '../../../ui/sanitize';
 import { describeRowFields, findPlanFieldError } from './describeFields';
 import { createNote, toDisplayText } from '../../../ui/texts/displayText';
-import { describeLoss, describeOtherBackups } from './describeLosses';
+import { describeRepair } from './describeRepair';
 import type { RowChoice } from './readChoices';
 import { isRestorable, type RestoreReview } from './restoreReview';
 import { isUpload, listActions, targetOf } from './reviewRow';
@@ -19,7 +19,7 @@ export function describeRow(review: RestoreReview, choice: RowChoice, notes: rea
   const { row, action, name } = choice;
   const stream = sanitizeName(row.stream);
   const isExpanded = isUpload(action) && row.isExpanded;
-  const hasSeveralSources = review.rows.some(({ from }) => from !== row.from);
+  const hasSeveralSources = review.rows.some(({ from }) => from.source !== row.from.source);
   const isLost = review.target.streams.get(targetOf(row))?.isLost === true;
   const options = listActions(row, review.target.streams).map((value) => ({ value, label: labelOf(value, isLost) }));
   const planned = review.planOf(row)?.planned;
@@ -44,6 +44,7 @@ export function labelOf(action: RowAction, isLost = false): string {
   const labels: Record<RowAction, string> = {
     restore: t('Restore'),
     rename: t('Restore under a new name'),
+    merge: t('Merge'),
     replace: isLost ? t('Replace without a backup') : t('Replace'),
     replaceEmpty: t('Replace empty stream'),
     update: t('Update configuration only'),
@@ -62,14 +63,15 @@ export function listNotes(review: RestoreReview, choice: RowChoice): RawNote[] {
     ...(error === undefined || isAtField ? [] : [error.message]),
     ...(planned?.error === undefined ? [] : [planned.error.message]),
   ];
-  const warnings = isRestorable(planned)
-    ? (planned?.warnings ?? [])
-    : (planned?.unfinished ?? review.target.unfinished.get(targetOf(row)) ?? []);
+  const warnings =
+    isRestorable(planned) || planned?.merge !== undefined
+      ? (planned?.warnings ?? [])
+      : (planned?.unfinished ?? review.target.unfinished.get(targetOf(row)) ?? []);
   const information = [
     describeAction(review, choice) ?? [],
-    describeLoss(choice, review.target.streams.get(row.stream)),
+    describeRepair(choice, review.target.streams.get(row.stream)),
   ].flat();
-  const others = isUpload(choice.action) ? describeOtherBackups(row) : [];
+  const others = isUpload(choice.action) ? (row.offers ?? []).map(({ text }) => text) : [];
   return [
     ...failures.map((text) => ({ severity: 'error' as const, text })),
     ...information.map((text) => ({ severity: 'info' as const, text })),
@@ -101,23 +103,28 @@ function describeAction({ target }: RestoreReview, { row, action, name }: RowCho
 function describeServer(review: RestoreReview, { row }: RowChoice): Cell {
   const existing = review.target.streams.get(targetOf(row));
   const planned = review.planOf(row)?.planned;
-  const state = planned?.replaces?.state ?? existing?.state;
+  const state = planned?.merge?.live.state ?? planned?.replaces?.state ?? existing?.state;
   if (existing === undefined) return { text: t('Does not exist') };
   if (state !== undefined && planned?.unanswered !== true) return describeSize(state);
   return existing.isLost || planned?.unanswered ? { text: t('No response'), isWarning: true } : { text: t('Exists') };
 }
 
 function describeBackup({ row: { backedUp } }: RowChoice, planned: PlannedStream | undefined): Cell {
+  const { messages, bytes } = backedUp?.manifestEntry ?? backedUp?.state ?? {};
+  const size =
+    typeof messages === 'number' && typeof bytes === 'number'
+      ? describeSize({ messages, bytes })
+      : { text: t('Unknown') };
+  if (planned?.merge !== undefined) {
+    const { returned, unit } = planned.merge.report;
+    return { ...size, detail: t('{0} to bring back', countOf(returned, unit)) };
+  }
   if (planned?.filtered !== undefined) {
     const { kept, dropped } = planned.filtered;
     const detail = [t('{0} kept', groupDigits(kept)), t('{0} dropped', groupDigits(dropped))].join('\n');
     return { text: countOf(kept + dropped, 'message'), detail };
   }
-  if (planned?.upload !== undefined) return describeSize(planned.expected);
-  const { messages, bytes } = backedUp?.manifestEntry ?? backedUp?.state ?? {};
-  return typeof messages === 'number' && typeof bytes === 'number'
-    ? describeSize({ messages, bytes })
-    : { text: t('Unknown') };
+  return planned?.upload === undefined ? size : describeSize(planned.expected);
 }
 
 function describeSize({ messages, bytes }: { messages: number; bytes: number }): Cell {
@@ -130,6 +137,11 @@ function describeCosts({ action, request }: RowChoice, planned: PlannedStream | 
   if (request !== undefined && planned === undefined) return both({ text: '…' });
   if (planned === undefined || !isRestorable(planned)) return both({ text: action === 'skip' ? '' : '–' });
   if (planned.action === 'restore') return both({ text: t('None') });
+  if (planned.merge !== undefined) {
+    const { redelivered } = planned.merge.report;
+    const repeats = { text: countOf(redelivered, 'message'), detail: t('delivered again'), isWarning: true };
+    return [{ text: t('None') }, redelivered === 0 ? { text: t('None') } : repeats];
+  }
   if (planned.replaces === undefined) return both({ text: t('Unknown'), isWarning: true });
   const { lostMessages: lost, changedConsumers: changed, rewoundConsumers: rewound } = planned.replaces;
   return [
@@ -148,7 +160,11 @@ function listLinks(review: RestoreReview, { row, action }: RowChoice): RowView['
   const hasFiles = row.isExpanded && row.from.passing !== true && row.backedUp?.config !== undefined;
   const canCompare = existing !== undefined && !existing.isLost && row.from.passing !== true;
   const isUnfinished = review.planOf(row)?.planned?.unfinished !== undefined || unfinished.has(targetOf(row));
+  const otherBackups = (row.sources ?? []).flatMap(({ source, name }, index) =>
+    source === row.from.source ? [] : { name: index, label: toDisplayText(t('Use {0}', name)) },
+  );
   return [
+    ...(isUpload(action) ? otherBackups : []),
     ...(isUnfinished ? [{ name: 'resolveOperation' as const, label: t('Resolve Unfinished Operation…') }] : []),
     ...(canCompare && (row.isExpanded || action === 'update')
       ? [{ name: 'compare' as const, label: t('Compare Configuration with Server') }]

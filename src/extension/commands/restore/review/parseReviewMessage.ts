@@ -2,7 +2,7 @@ import { isObject } from '../../../../engine/helpers';
 import type { FieldName, LinkName, ReviewMessage, RowAction, RowId } from '../../../../webview/protocol/restoreReview';
 import { isInteger, parseListMessage } from '../../../ui/listView';
 
-const actions: readonly RowAction[] = ['restore', 'rename', 'replace', 'replaceEmpty', 'update', 'skip'];
+const actions: readonly RowAction[] = ['restore', 'rename', 'merge', 'replace', 'replaceEmpty', 'update', 'skip'];
 const links: readonly LinkName[] = ['compare', 'showConfiguration', 'resolveOperation'];
 
 /** The fields that can have the same value for all streams. */
@@ -31,9 +31,10 @@ export function parseReviewMessage(message: unknown, rowCount: number): ReviewMe
   if (!isRowId(row, rowCount)) return undefined;
   if (kind === 'toggle') return { kind, row };
   const action = actions.find((each) => each === value);
-  const link = links.find((each) => each === message['link']);
+  const link =
+    isInteger(message['link']) && row !== 'all' ? message['link'] : links.find((each) => each === message['link']);
   if (kind === 'action') return action && { kind, row, value: action };
-  if (kind === 'link') return link && { kind, row, link };
+  if (kind === 'link') return link === undefined ? undefined : { kind, row, link };
   const field = (row === 'all' ? sharedFields : fields).find((each) => each === message['field']);
   if (kind !== 'edit' || field === undefined || typeof value !== 'string') return undefined;
   return listValues[field]?.test(value) === false ? undefined : { kind, row, field, value };

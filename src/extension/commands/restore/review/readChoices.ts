@@ -43,6 +43,12 @@ export interface RowChoice {
   request?: StreamRequest;
 }
 
+const existingModes: Partial<Record<RowAction, RestoreRequest['existing']>> = {
+  merge: 'merge',
+  replace: 'replace',
+  replaceEmpty: 'replace-empty',
+};
+
 /** Configuration fields that have their own input. */
 const fieldsWithInput = ['name', 'subjects', 'num_replicas'];
 
@@ -68,7 +74,7 @@ export function readChoices(rows: readonly ReviewRow[], existing: ExistingStream
     const defaultInactive = isFixed ? false : 'copiesInSameAccount';
     const options: StreamRequest['options'] = {
       source: row.from.source,
-      existing: action === 'replace' ? 'replace' : action === 'replaceEmpty' ? 'replace-empty' : 'fail',
+      existing: existingModes[action] ?? 'fail',
       overrides,
       inactive: row.typed.outputs === undefined ? defaultInactive : row.typed.outputs === 'inactive',
       // A promoted mirror already has the subjects of the bucket whose name it gets.

@@ -1,9 +1,16 @@
-import { toBackupError, type BackupError, type PlannedStream, type RestorePlan } from '../../../../engine';
+import {
+  isOvertaken,
+  toBackupError,
+  type BackupError,
+  type PlannedStream,
+  type RestorePlan,
+  type StreamRepair,
+} from '../../../../engine';
 import type { ReviewMessage, RowAction, RowId } from '../../../../webview/protocol/restoreReview';
 import { unfilteredList } from '../../../ui/listView';
 import { readChoices, type RowChoice } from './readChoices';
 import { ReviewPlanner, type PlanningEngine, type RowPlan } from './reviewPlanner';
-import { actionOf, isUpload, listActions, type ExistingStream, type ReviewRow } from './reviewRow';
+import { actionOf, isUpload, listActions, type ExistingStream, type ReviewRow, type RowBackup } from './reviewRow';
 
 /** The state of the target, read independently of the plans. */
 export interface ReviewTarget {
@@ -12,6 +19,8 @@ export interface ReviewTarget {
   clusters: string[];
   /** Descriptions of unfinished replaces and deletes, by stream name. */
   unfinished: ReadonlyMap<string, readonly string[]>;
+  /** The current repair plan. Undefined unless the review repairs a loss and has been refreshed. */
+  repairs?: readonly StreamRepair[] | undefined;
 }
 
 export interface ReviewServices extends PlanningEngine {
@@ -26,6 +35,8 @@ export interface ApprovedRestore {
   plan: RestorePlan | undefined;
   /** The rows whose configuration is updated after the restore. */
   updates: ReviewRow[];
+  /** Display names of the backups that the plan reads. */
+  sourceNames: string[];
 }
 
 /** Time in milliseconds without a keystroke after which an edited row is planned. */
@@ -47,6 +58,8 @@ export class RestoreReview {
   /** The reason why the last refresh failed. */
   refreshError: BackupError | undefined;
   readonly planner: ReviewPlanner;
+  /** The repairs that have caused a refresh, as an action and a stream. None causes a second one. */
+  private readonly overtakenRepairs = new Set<string>();
 
   constructor(
     readonly context: string,
@@ -63,7 +76,7 @@ export class RestoreReview {
   /** Whether every row is valid and planned, and at least one of them changes the server. */
   get canRun(): boolean {
     const isReady = ({ action, row }: RowChoice) => !isUpload(action) || this.planOf(row)?.planned !== undefined;
-    const hasWork = ({ action, row }: RowChoice) => action === 'update' || isRestorable(this.planOf(row)?.planned);
+    const hasWork = ({ action, row }: RowChoice) => action === 'update' || isRunnable(this.planOf(row)?.planned);
     return this.phase === 'editing' && this.choices.every(isReady) && this.choices.some(hasWork);
   }
 
@@ -95,6 +108,26 @@ export class RestoreReview {
     this.services.onChange();
   }
 
+  /** Restores a row's stream from another backup. */
+  switchBackup(row: ReviewRow, backup: RowBackup): void {
+    if (this.phase === 'confirming' || this.phase === 'closed') return;
+    Object.assign(row, backup);
+    this.replan(0);
+    this.services.onChange();
+  }
+
+  /** Refreshes if an application has created or used a stream since its repair was planned. Never throws. */
+  async refreshIfOvertaken(): Promise<void> {
+    const count = this.overtakenRepairs.size;
+    for (const { row, action } of this.choices) {
+      const planned = row.repair?.action ?? 'none';
+      if (planned === 'none' || row.chosenAction !== undefined) continue;
+      if (action !== planned || isOvertaken(this.planOf(row)?.planned ?? {}))
+        this.overtakenRepairs.add(`${planned} ${row.stream}`);
+    }
+    if (this.overtakenRepairs.size > count) await this.refresh();
+  }
+
   /** Reads the server again and plans every row again. Never throws. */
   async refresh(): Promise<void> {
     if (this.phase !== 'editing') return;
@@ -103,6 +136,8 @@ export class RestoreReview {
     try {
       this.target = await this.services.readTarget();
       this.refreshError = undefined;
+      const repairs = new Map(this.target.repairs?.map((repair) => [repair.name, repair]));
+      for (const row of this.rows) row.repair = repairs.get(row.stream);
     } catch (error) {
       this.refreshError = toBackupError(error);
     }
@@ -120,9 +155,12 @@ export class RestoreReview {
   approve(revision: number): ApprovedRestore | undefined {
     if (revision !== this.revision || !this.canRun) return undefined;
     this.setPhase('confirming');
-    const hasUploads = this.rows.some((row) => isRestorable(this.planOf(row)?.planned));
+    const hasUploads = this.rows.some((row) => isRunnable(this.planOf(row)?.planned));
     const updates = this.choices.flatMap(({ action, row }) => (action === 'update' ? row : []));
-    return { plan: hasUploads ? this.planner.merge() : undefined, updates };
+    const sourceNames = [
+      ...new Set(this.choices.flatMap(({ action, row }) => (isUpload(action) ? row.from.name : []))),
+    ];
+    return { plan: hasUploads ? this.planner.merge() : undefined, updates, sourceNames };
   }
 
   /** Unlocks the review after the user has declined a confirmation. */
@@ -175,6 +213,7 @@ export class RestoreReview {
     }
     this.replan(0);
     this.services.onChange();
+    void this.refreshIfOvertaken();
   }
 }
 
@@ -185,5 +224,10 @@ function forgetCopyOptions(row: ReviewRow): void {
 }
 
 export function isRestorable(planned: PlannedStream | undefined): boolean {
-  return planned?.action === 'restore' || planned?.action === 'replace';
+  return planned?.action === 'restore' || planned?.action === 'replace' || planned?.action === 'merge';
+}
+
+/** A merge that returns no message still runs, because it closes the stream's data loss. */
+function isRunnable(planned: PlannedStream | undefined): boolean {
+  return isRestorable(planned) || (planned?.action === 'skip' && planned.merge !== undefined);
 }

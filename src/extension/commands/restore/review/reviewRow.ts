@@ -1,10 +1,12 @@
-import type { LostStream, OpenedBackup, OtherBackups } from '../../../../engine';
 import {
   isUnusedStream,
   type JsonObject,
+  type OpenedBackup,
   type PlannedStream,
+  type RepairOffer,
   type SourceStream,
   type StreamConfig,
+  type StreamRepair,
   type StreamState,
 } from '../../../../engine';
 import { bucketOf, bucketSubjectsOf } from '../../../../engine/helpers';
@@ -30,21 +32,27 @@ export interface RestorePreset {
   as?: string;
 }
 
-/** One stream of a restore, with the user's choices. */
-export interface ReviewRow {
-  id: number;
-  /** Name of the stream in the backup. */
-  stream: string;
+/** The parts of a row that change if the user switches to another backup. */
+export interface RowBackup {
   from: ReviewSource;
   /** The stream's description in the backup. Undefined if the backup lacks the stream. */
   backedUp: Pick<SourceStream, 'config' | 'state' | 'manifestEntry'> | undefined;
-  preset: RestorePreset;
-  /** The data loss that the restore is meant to repair. The stream is then restored or replaced by default. */
-  loss?: LostStream | undefined;
   /** The other backups of the stream that the user may need instead. Undefined if they are unknown. */
-  otherBackups?: OtherBackups | undefined;
-  /** The action that the user chose. See {@link actionOf}. */
-  chosenAction?: RowAction;
+  offers?: readonly RepairOffer[] | undefined;
+}
+
+/** One stream of a restore, with the user's choices. */
+export interface ReviewRow extends RowBackup {
+  id: number;
+  /** Name of the stream in the backup. */
+  stream: string;
+  preset: RestorePreset;
+  /** The stream's part of the repair plan, which determines the default action. */
+  repair?: StreamRepair | undefined;
+  /** The backups among which the user can switch, including the current one. Their order never changes. */
+  sources?: readonly ReviewSource[];
+  /** The action that the user or a button chose. See {@link actionOf}. */
+  chosenAction?: RowAction | undefined;
   /** The text of each field that the user has edited. */
   typed: Partial<Record<FieldName, string>>;
   isExpanded: boolean;
@@ -75,24 +83,17 @@ export function listActions(row: ReviewRow, existing: ExistingStreams): [RowActi
   if (found === undefined) return ['restore', 'skip'];
   if (found.isLost) return ['skip', 'rename', 'replace'];
   const { config, state } = found;
-  return config !== undefined && state !== undefined && isUnusedStream({ config, state })
-    ? ['skip', 'replaceEmpty', 'rename', 'replace', 'update']
-    : ['skip', 'rename', 'replace', 'update'];
+  if (config !== undefined && state !== undefined && isUnusedStream({ config, state }))
+    return ['skip', 'replaceEmpty', 'merge', 'rename', 'replace', 'update'];
+  return ['skip', 'merge', 'rename', 'replace', 'update'];
 }
 
-/** Returns the chosen action, or the default if the stream was created or deleted since the user chose. */
+/** Returns the chosen action, or else that of the repair plan, provided that it suits the stream's current state. */
 export function actionOf(row: ReviewRow, existing: ExistingStreams): RowAction {
   const actions = listActions(row, existing);
-  return actions.find((action) => action === row.chosenAction) ?? defaultActionOf(row, existing);
-}
-
-function defaultActionOf(row: ReviewRow, existing: ExistingStreams): RowAction {
-  const actions = listActions(row, existing);
-  const { loss } = row;
-  if (loss === undefined) return actions[0];
-  // A stream without a responding server may still come back with its data.
-  if (loss.isOld || existing.get(row.stream)?.isLost === true) return 'skip';
-  return actions.find((action) => action === 'restore' || action === 'replaceEmpty') ?? 'replace';
+  const planned = row.repair?.action === 'none' ? 'skip' : row.repair?.action;
+  const ifOffered = (action: RowAction | undefined) => actions.find((each) => each === action);
+  return ifOffered(row.chosenAction) ?? ifOffered(planned) ?? actions[0];
 }
 
 /** Returns whether an action sends the backup's messages, and therefore needs a plan. */

@@ -1,16 +1,15 @@
 import { CancellationTokenSource, commands, ViewColumn, window } from 'vscode';
-import type { Catalog, LostStream } from '../../../../engine';
-import { findOtherBackups, type OpenedBackup } from '../../../../engine';
 import {
   discardRestorePlan,
   isBackupError,
-  openBackup,
+  type Catalog,
   type PlanRequest,
   type RestorePlan,
   type SetEncryption,
+  type StreamRepair,
 } from '../../../../engine';
-import { onAbort } from '../../../../engine/helpers';
-import type { LinkName } from '../../../../webview/protocol/restoreReview';
+import { onAbort, withOptionNames } from '../../../../engine/helpers';
+import type { LinkName, RowAction } from '../../../../webview/protocol/restoreReview';
 import { commandId } from '../../../ids';
 import type { BackupSets } from '../../../services/backups/backupSets';
 import { backupUri } from '../../../services/documents/uris';
@@ -25,15 +24,19 @@ import { openWebviewPanel } from '../../../ui/webviewPanel';
 import type { ContextPrompts } from '../../contexts/contextPrompts';
 import { ensurePrivateKey } from '../../storage/privateKeyPrompts';
 import { buildReviewView } from './buildReviewView';
+import { optionLabels } from './describeFields';
 import { parseReviewMessage } from './parseReviewMessage';
 import { RestoreReview, type ApprovedRestore, type ReviewServices, type ReviewTarget } from './restoreReview';
+import { ReviewBackups, toReviewSource } from './reviewBackups';
 import type { ExistingStream, RestorePreset, ReviewRow, ReviewSource } from './reviewRow';
 
 /** Settings with which a command opens the review. */
 export interface ReviewOptions {
   preset?: RestorePreset;
-  /** The streams that have lost data. They are restored or replaced by default. */
-  lost?: readonly LostStream[];
+  /** The repair plan, which determines the default actions. */
+  repair?: { plan: readonly StreamRepair[]; planAgain(): Promise<readonly StreamRepair[]> };
+  /** The action to preselect for the streams that offer it. */
+  action?: RowAction | undefined;
   /** Warnings about the restore as a whole. */
   warnings?: readonly string[];
   /** A catalog that the command has just read. The review does not read that context's catalog again. */
@@ -66,34 +69,33 @@ export class ReviewScreen {
    * @throws BackupError if the backup or the server cannot be read.
    */
   async show<Confirmation, Result>(request: ReviewRequest<Confirmation, Result>): Promise<Result | undefined> {
-    const backups = new Map(request.sources.map(({ source, backup }) => [source, openBackup(backup ?? source)]));
+    const backups = new ReviewBackups(this.sets, request.catalog);
     try {
       return await this.showOpened(request, backups);
     } finally {
-      for (const backup of backups.values()) backup.release();
+      backups.release();
     }
   }
 
   private async showOpened<Confirmation, Result>(
     request: ReviewRequest<Confirmation, Result>,
-    backups: ReadonlyMap<string, OpenedBackup>,
+    backups: ReviewBackups,
   ): Promise<Result | undefined> {
     const { context } = request;
-    const { rows, encryptions } = await withWaitingIndicator(
-      t('Reading the backup'),
-      readRows(request, backups, this.sets),
-    );
+    const { rows, encryptions } = await withWaitingIndicator(t('Reading the backup'), readRows(request, backups));
     for (const encryption of encryptions) if (!(await ensurePrivateKey(this.keys, encryption))) return undefined;
     const target = await this.readTarget(context);
+    // The safety backup of an unfinished operation can have newer messages than any restore point.
+    for (const row of rows) if (row.repair && target.unfinished.has(row.stream)) row.chosenAction = 'skip';
     endBackNavigation();
     const services: ReviewServices = {
-      plan: (batch, signal) =>
-        this.plan({ ...batch, context, source: backups.get(batch.source) ?? batch.source }, signal),
+      plan: (batch, signal) => this.plan({ ...batch, context, source: backups.open(batch) }, signal),
       discard: discardRestorePlan,
-      readTarget: () => {
+      readTarget: async () => {
         // The user may have repaired the backup too.
-        for (const backup of backups.values()) backup.reload();
-        return this.readTarget(context);
+        backups.reload();
+        const current = await this.readTarget(context);
+        return { ...current, repairs: await request.repair?.planAgain() };
       },
       onChange: () => panel.render(),
     };
@@ -105,7 +107,7 @@ export class ReviewScreen {
       title: t('Restore into {0}', context),
       buildView: () => buildReviewView(review),
       onMessage: (message) => {
-        const approved = this.handleMessage(review, message);
+        const approved = this.handleMessage(review, backups, message);
         if (approved !== undefined) settle(approved);
       },
       onClose: () => {
@@ -113,13 +115,14 @@ export class ReviewScreen {
         settle(undefined);
       },
     });
+    void review.refreshIfOvertaken();
     try {
       while (isOpen) {
         const approved = await new Promise<ApprovedRestore | undefined>((resolve) => (settle = resolve));
         const confirmation = approved && (await request.confirm(approved));
         if (isOpen && approved !== undefined && confirmation !== undefined) {
           panel.dispose();
-          return await request.run(approved, confirmation);
+          return await withOptionNames(optionLabels, () => request.run(approved, confirmation));
         }
         review.resume();
       }
@@ -131,7 +134,7 @@ export class ReviewScreen {
   }
 
   /** Handles a message from the page. Returns the plan if the message approves it. */
-  private handleMessage(review: RestoreReview, received: unknown): ApprovedRestore | undefined {
+  private handleMessage(review: RestoreReview, backups: ReviewBackups, received: unknown): ApprovedRestore | undefined {
     const message = parseReviewMessage(received, review.rows.length);
     if (message === undefined) return undefined;
     if (message.kind === 'run') return review.approve(message.revision);
@@ -139,16 +142,33 @@ export class ReviewScreen {
     else if (message.kind !== 'link') review.apply(message);
     else {
       const [row] = review.rowsOf(message.row);
-      if (row) followLink(review, row, message.link).catch((error) => this.notifier.error(message.link, error));
+      const { link } = message;
+      const followed =
+        row &&
+        (typeof link === 'number' ? this.switchBackup(review, backups, row, link) : followLink(review, row, link));
+      followed?.catch((error) => this.notifier.error('restoreStream', error));
     }
     return undefined;
+  }
+
+  private async switchBackup(
+    review: RestoreReview,
+    backups: ReviewBackups,
+    row: ReviewRow,
+    index: number,
+  ): Promise<void> {
+    const from = row.sources?.[index];
+    if (from === undefined) return;
+    const { encryption, describe } = await withWaitingIndicator(t('Reading the backup'), backups.read(from));
+    if (encryption === undefined || (await ensurePrivateKey(this.keys, encryption)))
+      review.switchBackup(row, describe(row.stream, row.repair));
   }
 
   private async plan(request: ContextRequest<PlanRequest>, signal: AbortSignal): Promise<RestorePlan> {
     const cancellation = new CancellationTokenSource();
     const stopListening = onAbort(signal, () => cancellation.cancel());
     try {
-      const plan = await this.transfers.planRestore(request, cancellation.token);
+      const plan = await withOptionNames(optionLabels, () => this.transfers.planRestore(request, cancellation.token));
       this.transfers.prestartWorker('restore');
       return plan;
     } finally {
@@ -170,35 +190,23 @@ export class ReviewScreen {
   }
 }
 
-async function readRows(
-  { sources, preset = {}, lost = [], catalog: known }: ReviewOptions & Pick<ReviewRequest<never, never>, 'sources'>,
-  backups: ReadonlyMap<string, OpenedBackup>,
-  sets: Pick<BackupSets, 'readCatalog'>,
-) {
-  const catalogs = new Map<string, Catalog>(known && [[known.input.context, known]]);
-  const losses = new Map(lost.map((loss) => [loss.name, loss]));
+async function readRows(request: ReviewOptions & Pick<ReviewRequest<never, never>, 'sources'>, backups: ReviewBackups) {
+  const { preset = {}, action: chosenAction } = request;
+  const repairs = new Map(request.repair?.plan.map((repair) => [repair.name, repair]));
   const rows: ReviewRow[] = [];
   const encryptions: SetEncryption[] = [];
-  const isExpanded = sources.flatMap(({ streams }) => streams).length === 1;
-  for (const from of sources) {
-    const { streams, manifest } = await openBackup(backups.get(from.source) ?? from.source).inspect();
-    const contents = new Map(streams.map((each) => [each.name, each]));
-    if (manifest?.encryption !== undefined) encryptions.push(manifest.encryption);
-    const catalog = manifest && (catalogs.get(manifest.context) ?? (await readCatalog(sets, manifest.context)));
-    if (catalog !== undefined) catalogs.set(catalog.input.context, catalog);
+  const isExpanded = request.sources.flatMap(({ streams }) => streams).length === 1;
+  for (const from of request.sources) {
+    const { encryption, describe } = await backups.read(from);
+    if (encryption !== undefined) encryptions.push(encryption);
     for (const stream of from.streams) {
-      const otherBackups = catalog && findOtherBackups(catalog, stream, from.source);
-      const backedUp = contents.get(stream);
-      const loss = losses.get(stream);
-      rows.push({ id: rows.length, stream, from, backedUp, otherBackups, preset, loss, typed: {}, isExpanded });
+      const repair = repairs.get(stream);
+      const backup = describe(stream, repair);
+      const sources = [from, ...(backup.offers ?? []).map((offer) => toReviewSource(offer.backup))];
+      rows.push({ id: rows.length, stream, ...backup, sources, preset, repair, chosenAction, typed: {}, isExpanded });
     }
   }
   return { rows, encryptions };
-}
-
-/** Returns undefined if the catalog cannot be read. It only adds warnings, and must not prevent a restore. */
-async function readCatalog(sets: Pick<BackupSets, 'readCatalog'>, context: string): Promise<Catalog | undefined> {
-  return (await sets.readCatalog(context).catch(() => undefined))?.catalog;
 }
 
 /** Returns an empty listing if the user may not list streams. The plan then finds each existing stream. */

@@ -5,7 +5,7 @@ import { countOf, formatStreamNameOrCount, joinNames } from '../../../ui/format'
 import { t } from '../../../ui/l10n';
 import { toDisplayText } from '../../../ui/texts/displayText';
 import type { RowChoice } from './readChoices';
-import { isRestorable, type RestoreReview } from './restoreReview';
+import type { RestoreReview } from './restoreReview';
 import { isUpload } from './reviewRow';
 
 /** Builds the button and the text next to it. The text covers all rows, including those that are not displayed. */
@@ -16,7 +16,9 @@ export function summarizeReview(review: RestoreReview): Pick<ReviewView, 'status
       (action === 'replace' || action === 'replaceEmpty') && review.planOf(row)?.planned?.action !== 'refused',
   );
   const isUpdateOnly = actions.has('update') && ![...actions].some(isUpload);
-  const label = isDestructive ? t('Delete and Replace') : isUpdateOnly ? t('Preview Changes') : t('Restore');
+  const isMergeOnly = actions.has('merge') && !actions.has('restore') && !actions.has('rename');
+  const harmless = isUpdateOnly ? t('Preview Changes') : isMergeOnly ? t('Merge') : t('Restore');
+  const label = isDestructive ? t('Delete and Replace') : harmless;
   return {
     status: {
       text: toDisplayText(describeObstacle(review) ?? describePlan(review)),
@@ -48,7 +50,7 @@ function describeObstacle(review: RestoreReview): string | undefined {
 
 function describePlan(review: RestoreReview): string {
   const planned = review.rows.flatMap((row) => review.planOf(row)?.planned ?? []);
-  const restorable = planned.filter(isRestorable);
+  const restorable = planned.filter(({ action }) => action === 'restore' || action === 'replace');
   const namesWith = (wanted: string) => review.choices.flatMap(({ action, name }) => (action === wanted ? name : []));
   const replaced = restorable.filter(({ action }) => action === 'replace');
   const lost = replaced.reduce((sum, { replaces }) => sum + (replaces?.lostMessages ?? 0), 0);
@@ -78,6 +80,14 @@ function describePlan(review: RestoreReview): string {
     about(
       planned.filter(({ action }) => action === 'refused'),
       (names) => t('{0} cannot be restored.', names),
+    ),
+    about(
+      planned.filter(({ action }) => action === 'merge'),
+      (names) => t('{0} will be merged, which keeps the current messages.', names),
+    ),
+    about(
+      planned.filter(({ action, merge }) => action === 'skip' && merge !== undefined),
+      (names) => t('The backup has nothing to add to {0}.', names),
     ),
     restorable.length === 0 ? [] : describeUploads(restorable),
     about(namesWith('update'), (names) => t('The configuration changes to {0} are shown in a separate plan.', names)),

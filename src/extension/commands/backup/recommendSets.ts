@@ -1,19 +1,15 @@
 import { commands } from 'vscode';
-import { latestBackupOf, listBackupsBeforeResets, type VerifiedBackup } from '../../../engine';
+import { findSetBeforeLoss, latestBackupOf, listBackupsBeforeResets, type VerifiedBackup } from '../../../engine';
 import { groupBy } from '../../../engine/helpers';
 import { commandId } from '../../ids';
 import type { BackupSets } from '../../services/backups/backupSets';
 import { createCommandTarget } from '../../ui/commandTarget';
 import { formatLostCount, formatStreamNameOrCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import { pickOne } from '../../ui/questions/ask';
-import type { BackupRecommendation } from '../backup/chooseBackup';
-import { readSourceDisplayName } from '../options/sourceNames';
-import { listResetChoices, type ResetChoice } from './listResetChoices';
-import type { RestoreSource } from './restoreSource';
+import type { BackupRecommendation } from './chooseBackup';
 
 /**
- * Uses the backup catalog to determine which backup sets to annotate in the restore picker, and which set to preselect.
+ * Uses the backup catalog to determine which backup sets to annotate in a picker, and which set to preselect.
  *
  * @param context Context whose backups are considered. Default: every context that has backups.
  * @param streams Streams whose backups are considered. Default: all streams.
@@ -30,9 +26,13 @@ export async function recommendSets(
     (await sets.listEverywhere()).backups.flatMap((each) => (each.kind === 'set' ? each.summary.context : [])),
   );
   const entries: [string, VerifiedBackup][] = [];
+  const beforeLosses: { directory: string; started: number }[] = [];
   // A context without backups of its own may be the restore target for any other context.
   for (const each of context !== undefined && contextsWithBackups.has(context) ? [context] : contextsWithBackups) {
-    for (const entry of await (await sets.readCatalog(each)).catalog.selectRecoveryBackups())
+    const { catalog } = await sets.readCatalog(each);
+    const beforeLoss = await findSetBeforeLoss(catalog, streams);
+    if (beforeLoss !== undefined) beforeLosses.push(beforeLoss);
+    for (const entry of await catalog.selectRecoveryBackups())
       if (streams?.includes(entry[0]) ?? true) entries.push(entry);
   }
   const notes = new Map<string, string>();
@@ -65,12 +65,13 @@ export async function recommendSets(
   );
   addNotes((names) => t('before the data loss of {0}', names), listBackupsBeforeResets);
   const reset = entries.filter(([, backup]) => backup.reset !== undefined).map(([name]) => name);
-  if (reset.length > 0 && !isRestore) return { notes, warning: { label: formatResetWarning(reset) } };
-  if (reset.length > 0) {
+  if (reset.length > 0 && isRestore) {
     const targets = (streams ?? [undefined]).map((stream) => createCommandTarget({ context, stream }));
     const run = () => commands.executeCommand(commandId('restoreLostStreams'), targets[0], targets);
     return { notes, warning: { label: t('Restore Lost Streams…'), description: formatLostCount(reset.length), run } };
   }
+  const [beforeLoss] = beforeLosses.sort((a, b) => b.started - a.started);
+  if (beforeLoss !== undefined) return { notes, preselected: beforeLoss.directory };
   const [newest] = entries
     .flatMap(([, backup]) => latestBackupOf(backup) ?? [])
     .sort((a, b) => b.takenAt.localeCompare(a.takenAt));
@@ -79,45 +80,6 @@ export async function recommendSets(
     ? { notes }
     : {
         notes,
-        warning: { label: t('Only a safety backup or a salvaged copy is left. Choose it below to restore it.') },
+        warning: { label: t('Only a safety backup or a salvaged copy is left. Choose it below.') },
       };
-}
-
-/**
- * Lets the user choose among the backups from before and after each open reset, newest first, if the Recovery view
- * proposed a backup of a stream that has several of them.
- *
- * @returns The sources to restore, or undefined if the user cancels.
- */
-export async function chooseBeforeOrAfterReset(
-  sets: BackupSets,
-  context: string,
-  sources: RestoreSource[],
-): Promise<RestoreSource[] | undefined> {
-  const backups = await (await sets.readCatalog(context)).catalog.selectRecoveryBackups();
-  const proposed = sources.flatMap(({ source, streams }) =>
-    streams.map((stream) => ({ stream, source, backup: backups.get(stream) })),
-  );
-  const choices = listResetChoices(proposed);
-  if (choices.length === 0) return sources;
-  const warning = formatResetWarning([...new Set(choices.flatMap(({ value }) => [...value.keys()]))]);
-  let answer: ResetChoice['value'] | 'none' | undefined = 'none';
-  while (answer === 'none')
-    answer = await pickOne<ResetChoice['value'] | 'none'>(t('Restore into {0}', context), t('Which backup?'), [
-      { label: warning, value: 'none' },
-      ...choices,
-    ]);
-  if (answer === undefined) return undefined;
-  const streamsBySet = groupBy(proposed, ({ stream, source }) => answer.get(stream)?.directory ?? source);
-  return await Promise.all(
-    [...streamsBySet].map(async ([source, group]) => ({
-      source,
-      name: await readSourceDisplayName(source),
-      streams: group.map(({ stream }) => stream),
-    })),
-  );
-}
-
-function formatResetWarning(streams: readonly string[]): string {
-  return t('{0} lost data, so no backup is preselected. Choose a backup below.', formatStreamNameOrCount(streams));
 }

@@ -1,0 +1,36 @@
+import type { JsonObject } from '../../engine';
+import type { Cancellable, Writing } from './sharedOptions';
+
+export type {
+  NextStep,
+  OpenLoss,
+  RepairAction,
+  RepairCaution,
+  RepairOffer,
+  RepairReason,
+  RepairResult,
+  StreamRepair,
+} from '../../engine';
+
+/** Options of `jetstream.repair`, which compares a server with its backups and brings the lost messages back. */
+export interface RepairOptions extends Cancellable, Writing {
+  context: string;
+  /**
+   * Names of the streams, in which `*` matches any text. A deleted stream and an old or partial loss are repaired only if
+   * the stream's exact name is listed. Default: all streams.
+   */
+  streams?: string | string[];
+  /** Names or patterns of the streams to omit. */
+  exclude?: string | string[];
+  /** Whether to return the plan and change nothing. Default: false. */
+  dryRun?: boolean;
+  /**
+   * Names of the streams that may be merged, which pauses and recreates them after a safety backup. If one is missing, the
+   * call rejects with `confirmationRequired` before it changes anything.
+   */
+  confirm?: string | string[];
+  /** The sequence of each stream's first new message, as in `restoreStream`. Default: `auto`. */
+  nextSequence?: string;
+  /** Stream configuration fields to change. Null removes a field. */
+  config?: JsonObject;
+}

@@ -1,0 +1,71 @@
+import { BackupError, parseNextSequenceOption, repair, type RepairRequest } from '../../../engine';
+import type { BackupSets } from '../../services/backups/backupSets';
+import { describeUnreadLocation } from '../../services/backups/listedBackup';
+import type { ContextGuard } from '../../services/contexts/contextGuard';
+import type { StartInContext, Transfers } from '../../services/runs/transfers';
+import type { RepairResult } from '../../api';
+import { joinNames } from '../../ui/format';
+import { t } from '../../ui/l10n';
+import { readToken } from '../options/backupOptions';
+import type { Command, RowCommand } from '../options/command';
+import {
+  asRawOptions,
+  readBooleanOption,
+  readOptionalString,
+  readOptionalStrings,
+  readRequiredString,
+  rejectUnknownOptions,
+} from '../options/readOptions';
+import { readPermit } from '../options/readPermit';
+import { readOverrides } from '../options/restoreOptions';
+
+const knownOptions = ['context', 'streams', 'exclude', 'dryRun', 'nextSequence', 'config', 'confirm', 'confirmContext'];
+
+/** Creates the API's repair. Without options, it is the same as _Restore Lost Streams…_. */
+export function createRepairCommand(
+  { transfers, guard, backupSets }: { transfers: Transfers; guard: ContextGuard; backupSets: BackupSets },
+  restoreLostStreams: RowCommand,
+): Command<'repair'> {
+  return {
+    run: async (options) => {
+      rejectUnknownOptions(options, knownOptions);
+      const raw = asRawOptions(options);
+      const context = readRequiredString(raw, 'context');
+      const confirmed = readOptionalStrings(raw, 'confirm') ?? [];
+      const request = {
+        streams: readOptionalStrings(raw, 'streams'),
+        exclude: readOptionalStrings(raw, 'exclude'),
+        dryRun: readBooleanOption(raw, 'dryRun', false),
+        nextSequence: parseNextSequenceOption(readOptionalString(raw, 'nextSequence')),
+        overrides: readOverrides(raw),
+        readBackups: () => readBackups(backupSets, context),
+        approve: ({ toConfirm }) => requireConfirmation(toConfirm.filter((name) => !confirmed.includes(name))),
+      } satisfies Partial<RepairRequest>;
+      const start: StartInContext<RepairResult> = (target, ctx) => repair({ ...request, ...target }, ctx);
+      const token = readToken(options);
+      return request.dryRun
+        ? await transfers.run(context, { title: t('Checking {0} for data loss', context), token }, start)
+        : await transfers.runRestore(readPermit(guard, options), { title: t('Repairing {0}', context), token }, start);
+    },
+    prompt: async (selection) => void (await restoreLostStreams(selection)),
+  };
+}
+
+async function readBackups(sets: BackupSets, context: string): ReturnType<RepairRequest['readBackups']> {
+  sets.remote.reload();
+  const { catalog, unread } = await sets.readCatalog(context);
+  return {
+    catalog,
+    unreadableSets: await sets.listUnreadableSets(context),
+    doubts: unread.map(describeUnreadLocation),
+  };
+}
+
+function requireConfirmation(unconfirmed: readonly string[]): Promise<void> {
+  if (unconfirmed.length === 0) return Promise.resolve();
+  const text = t(
+    'The repair deletes and recreates these streams: {0}. Specify their names in the option "confirm".',
+    joinNames(unconfirmed),
+  );
+  return Promise.reject(new BackupError('confirmationRequired', text, { option: 'confirm' }));
+}
