@@ -32,7 +32,7 @@ export async function runSalvage(invocation: Invocation, ctx: OperationContext):
     toolVersion: readVersion(),
   };
   const result = await salvageStore(request, ctx);
-  const { status, summary, details } = assessSalvage(result);
+  const { status, summary, details, steps = [] } = assessSalvage(result);
   const table = dryRun ? formatTable([heading, ...result.streams.map(toRow)]) : [];
   return {
     status,
@@ -40,7 +40,7 @@ export async function runSalvage(invocation: Invocation, ctx: OperationContext):
     details: [...table, ...details],
     result,
     ...(result.directory !== undefined && {
-      steps: [{ kind: 'restore', source: result.directory, goal: 'restore it' }],
+      steps: [{ kind: 'restore', source: result.directory, goal: 'restore it' }, ...steps],
     }),
   };
 }

@@ -117,6 +117,7 @@ function formatTitle({ id, targets }: StepCommand): string {
   const streamsLabel = streams.length > 1 ? countOf(streams.length, 'Stream') : (streams[0] ?? t('Streams'));
   switch (id) {
     case 'restoreStream':
+      if (restoreAction === 'merge') return t('Merge a Backup into {0}…', streamsLabel);
       return restoreAction === 'rename' ? t('Restore a Copy of {0}…', streamsLabel) : t('Restore {0}…', streamsLabel);
     case 'restoreLostStreams':
       return streams.length === 0 ? t('Restore Lost Streams…') : t('Restore Lost Messages of {0}…', streamsLabel);

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { commands } from 'vscode';
-import { findContextNameProblem, isBackupError, messageOf, type SalvageResult } from '../../../engine';
+import { assessSalvage, findContextNameProblem, isBackupError, messageOf, type SalvageResult } from '../../../engine';
 import { groupBy } from '../../../engine/helpers';
 import { commandId } from '../../ids';
 import type { BackupSets } from '../../services/backups/backupSets';
@@ -10,7 +10,7 @@ import { createCommandTarget } from '../../ui/commandTarget';
 import { formatFirstNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { MarkdownReports } from '../../ui/markdownReports';
-import type { NotificationAction, Notifier } from '../../ui/notify';
+import { createStepActions, type NotificationAction, type Notifier } from '../../ui/notify';
 import { pickOne, runPromptSteps, type TextStep } from '../../ui/questions/ask';
 import { chooseFolder, showOpenDialog } from '../../ui/questions/dialogs';
 import type { BackupPrompts } from '../backup/backupPrompts';
@@ -112,6 +112,7 @@ export class SalvagePrompts {
       backupSets.show(directory);
       const target = createCommandTarget({ source: directory });
       actions.push({ title: t('Restore…'), run: () => commands.executeCommand(commandId('restoreStream'), target) });
+      actions.push(...createStepActions(assessSalvage(result).findings));
     }
     if (lacksKey(result)) actions.push({ title: t('Choose Key File…'), run: () => this.retryWithKey(options, result) });
     actions.push({ title: t('Show Report'), run: () => reports.show(t('Salvage'), formatSalvageReport(result)) });
