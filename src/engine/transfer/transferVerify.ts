@@ -169,5 +169,6 @@ function checkHash(task: VerifyTask, sha256: string): void {
     'archiveMismatch',
     `${task.archivePath} is intact, but it is not the file that this backup wrote: its SHA-256 is ${sha256}, but ` +
       `the manifest lists ${task.sha256}.`,
+    { path: task.archivePath },
   );
 }

@@ -83,7 +83,7 @@ export async function mergeChain(increment: SourceStream, run: MergeRun): Promis
   }
 }
 
-/** Records damage in the link's own set. Returns the error, with the name of that set if it does not have it. Never throws. */
+/** Records damage in the link's own set. Returns the error, with the archive's path if it names no file. Never throws. */
 export async function recordLinkFailure(
   link: ChainLink,
   error: BackupError,
@@ -91,8 +91,8 @@ export async function recordLinkFailure(
 ): Promise<BackupError> {
   if (!isDamageCode(error.code)) return error;
   await log.record(link.set, [{ file: pathInSetOf(link), problem: error.message }]);
-  if (error.message.includes(link.set)) return error;
-  return new BackupError(error.code, `${link.archivePath}: ${error.message}`, { cause: error });
+  if (error.path !== undefined) return error;
+  return new BackupError(error.code, `${link.archivePath}: ${error.message}`, { cause: error, path: link.archivePath });
 }
 
 export function pathInSetOf({ archivePath }: ChainLink): string {
