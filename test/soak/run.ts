@@ -32,7 +32,7 @@ export interface RunRequest {
   source: string | undefined;
 }
 
-/** A backup, restore or replace that runs in a separate process. */
+/** A backup, restore, replace or merge that runs in a separate process. */
 export class Run {
   /** End time from `performance.now()`. Undefined while the run is in progress. */
   endedAt: number | undefined;
@@ -94,11 +94,11 @@ export class Run {
       this.backup = await this.engine.backup(
         backupRequest(settings, backupFolder, { parallel, keepPartial, ...timeouts, ...getChainOptions(scenario) }),
       );
-    } else if (scenario.operation === 'replace') {
+    } else if (scenario.operation === 'replace' || scenario.operation === 'merge') {
       const confirmed = streams.map(({ name }) => name);
       const request = restoreRequest(settings, source, {
         parallel,
-        existing: 'replace',
+        existing: scenario.operation,
         cleanUp: confirmed,
         ...timeouts,
       });

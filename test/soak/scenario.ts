@@ -14,6 +14,7 @@ const commonFaults = [
   'link frozen',
   'other client',
 ] as const;
+const singleRunFaults = commonFaults.filter((kind) => kind !== 'second run' && kind !== 'other client');
 const backupFaults = ['disk frozen', 'disk full', 'stream deleted'] as const;
 const restoreFaults = ['name taken'] as const;
 const clusterFaults = ['leader moved', 'leader moved'] as const;
@@ -76,7 +77,9 @@ export interface Scenario {
   seed: number;
   version: string;
   clustered: boolean;
-  operation: 'backup' | 'restore' | 'replace' | 'consumer restore';
+  operation: 'backup' | 'restore' | 'replace' | 'merge' | 'consumer restore';
+  /** The loss that a merge repairs, and the way in which the merge is resolved if it is interrupted. */
+  merge?: { loss: 'purge' | 'wipe'; resolution: 'finish' | 'rollBack' };
   hazard?: Hazard | undefined;
   /** Whether the backup that is taken or restored continues a base. */
   incremental?: boolean;
@@ -109,13 +112,13 @@ export function parseHazard(value: string | undefined): HazardKind | undefined {
  * Generates the scenario for a seed.
  * @param forcedHazard Hazard to add. By default, 30% of the seeds get a random one.
  * @param forcesIncrements Whether to use increments. By default, 30% of the seeds do.
- * @param forcesConsumers Whether to restore consumers. By default, about 10% of the seeds do.
+ * @param forcedOperation By default, about 10% of the seeds get each of these operations.
  */
 export function generateScenario(
   seed: number,
   forcedHazard?: HazardKind,
   forcesIncrements = false,
-  forcesConsumers = false,
+  forcedOperation?: 'merge' | 'consumer restore',
 ): Scenario {
   const random = new Random(seed);
   const scenario = {
@@ -123,15 +126,44 @@ export function generateScenario(
     incremental: random.chance(0.3) || forcesIncrements,
   };
   const restoresConsumers = random.chance(0.15) && scenario.hazard === undefined;
-  return restoresConsumers || forcesConsumers ? withConsumerRestore(scenario, random) : scenario;
+  if (forcedOperation === 'merge') return withMerge(scenario, random);
+  if (restoresConsumers || forcedOperation === 'consumer restore') return withConsumerRestore(scenario, random);
+  return random.chance(0.17) && scenario.hazard === undefined ? withMerge(scenario, random) : scenario;
+}
+
+function withMerge(scenario: Scenario, random: Random): Scenario {
+  const { clustered, incremental } = scenario;
+  const loss = random.pick(['purge', 'wipe'] as const);
+  const stream: PlannedStream = {
+    name: 'S0',
+    kind: random.pick(['plain', 'plain', 'queue'] as const),
+    messages: random.between(100, 400),
+    messageSize: 8 * 1024,
+    replicas: clustered ? 3 : 1,
+  };
+  // A merge takes three snapshots of the remaining messages, and then uploads all messages. Nothing changes before the
+  // third, so the faults start shortly before it. Both numbers are multiples of the stream's size.
+  const { start, length } = loss === 'purge' ? { start: 0.9, length: 1.6 } : { start: 0, length: 1.1 };
+  const kinds = [...singleRunFaults, ...(clustered ? clusterFaults : [])];
+  const faults = scenario.faults.map((fault): PlannedFault => ({
+    ...fault,
+    kind: random.chance(0.5) ? 'engine killed' : random.pick(kinds),
+    progressFraction: (start + fault.progressFraction * length) * (incremental ? 2 : 1),
+  }));
+  return {
+    ...scenario,
+    operation: 'merge',
+    merge: { loss, resolution: random.pick(['finish', 'rollBack'] as const) },
+    hazard: undefined,
+    streams: [stream],
+    faults,
+    bytesPerSecond: totalPayloadBytes({ streams: [stream] }),
+  };
 }
 
 function withConsumerRestore(scenario: Scenario, random: Random): Scenario {
   const clustered = random.chance(0.5);
-  const kinds = [
-    ...commonFaults.filter((kind) => kind !== 'second run' && kind !== 'other client'),
-    ...(clustered ? clusterFaults : []),
-  ];
+  const kinds = [...singleRunFaults, ...(clustered ? clusterFaults : [])];
   const faults = scenario.faults.map((fault): PlannedFault => {
     return { ...fault, kind: random.pick(kinds), delayMs: 0, server: clustered ? random.between(0, 2) : 0 };
   });
@@ -261,9 +293,10 @@ export function totalPayloadBytes({ streams }: Pick<Scenario, 'streams'>): numbe
 
 /** Returns a short description of a scenario for the log line. */
 export function describeScenario(scenario: Scenario): string {
-  const { version, clustered, operation: verb, streams, hazard, incremental } = scenario;
+  const { version, clustered, operation: verb, streams, hazard, incremental, merge } = scenario;
+  const condition = hazard?.kind ?? merge?.loss;
   const size = `${streams.length} streams, ${(totalPayloadBytes(scenario) / bytesPerMiB).toFixed(1)} MiB`;
-  return `${incremental ? 'incremental ' : ''}${verb} ${version}${clustered ? ' cluster' : ''}, ${size}${hazard ? `, ${hazard.kind}` : ''}`;
+  return `${incremental ? 'incremental ' : ''}${verb} ${version}${clustered ? ' cluster' : ''}, ${size}${condition ? `, ${condition}` : ''}`;
 }
 
 /** Lists the faults and the progress at which each one fires. */

@@ -2,9 +2,18 @@ import { randomInt } from 'node:crypto';
 import { parseArgs } from 'node:util';
 import { natsCliPath } from '../support/servers/tools';
 import { runConsumerScenario } from './runConsumerScenario';
+import { runMergeScenario } from './runMergeScenario';
 import { runScenario } from './runScenario';
 import { describeFaults, describeScenario, generateScenario, parseHazard, type Scenario } from './scenario';
 import { SoakStatistics } from './soakStatistics';
+
+const runners = {
+  backup: runScenario,
+  restore: runScenario,
+  replace: runScenario,
+  merge: runMergeScenario,
+  'consumer restore': runConsumerScenario,
+};
 
 /**
  * Runs random scenarios with random faults for a given time. Prints one line per scenario, then the totals. Ctrl-C
@@ -15,7 +24,7 @@ import { SoakStatistics } from './soakStatistics';
  * @returns Whether no invariant was violated.
  */
 export async function soak(args: string[]): Promise<boolean> {
-  const { minutes, seed, only, lanes, hazard, incremental, consumers } = readOptions(args);
+  const { minutes, seed, only, lanes, hazard, incremental, operation } = readOptions(args);
   // Fail early if the NATS CLI is missing. Otherwise, every backup would appear to be unrestorable.
   natsCliPath();
   const tally = new SoakStatistics();
@@ -24,7 +33,7 @@ export async function soak(args: string[]): Promise<boolean> {
   let stopped = false;
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => (stopped = true));
   const runLoop = async () => {
-    do await runAndReport(generateScenario(nextSeed++, hazard, incremental, consumers), tally, () => stopped);
+    do await runAndReport(generateScenario(nextSeed++, hazard, incremental, operation), tally, () => stopped);
     while (!only && !stopped && performance.now() < end);
   };
   await Promise.all(Array.from({ length: only ? 1 : lanes }, runLoop));
@@ -42,6 +51,7 @@ function readOptions(args: string[]) {
       hazard: { type: 'string' },
       incremental: { type: 'boolean', default: false },
       consumers: { type: 'boolean', default: false },
+      merge: { type: 'boolean', default: false },
       lanes: { type: 'string', default: '2' },
     },
   });
@@ -55,7 +65,7 @@ function readOptions(args: string[]) {
     seed: readNumberOption('seed'),
     only: values.only,
     incremental: values.incremental,
-    consumers: values.consumers,
+    operation: values.merge ? ('merge' as const) : values.consumers ? ('consumer restore' as const) : undefined,
     lanes: readNumberOption('lanes'),
     hazard: parseHazard(values.hazard),
   };
@@ -66,7 +76,7 @@ async function runAndReport(scenario: Scenario, tally: SoakStatistics, isStopped
   const startedAt = performance.now();
   const lines: string[] = [];
   try {
-    const outcome = await (scenario.operation === 'consumer restore' ? runConsumerScenario : runScenario)(scenario);
+    const outcome = await runners[scenario.operation](scenario);
     if (isStopped()) return;
     tally.add(outcome);
     const { injectedFaults, summaries, findings, messages, crash } = outcome;

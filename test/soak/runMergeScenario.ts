@@ -1,0 +1,199 @@
+import assert from 'node:assert/strict';
+import { mkdtempSync, realpathSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+import { findOperations, planResolution, resolveOperation } from '../../src/engine';
+import { messageOf } from '../../src/engine/errors';
+import { backupRequest, finishRun, plainSettings, runBackup } from '../support/engine/engineRun';
+import { eventually } from '../support/eventually';
+import { startRelay, type Relay } from '../support/servers/network/relay';
+import { withClient } from '../support/streams/sampleStreams';
+import { applyFault } from './applyFault';
+import { Deployment } from './deployment';
+import { fillStreams, growStreams, publishMoreMessages } from './fill';
+import type { Finding } from './finding';
+import { OtherClient } from './otherClient';
+import { context, getChainOptions, Run } from './run';
+import type { ScenarioOutcome } from './runScenario';
+import { totalPayloadBytes, type PlannedFault, type Scenario } from './scenario';
+import { SteadyPublisher } from './steadyPublisher';
+import { readAccount, type StreamContents } from './streamContents';
+
+const stream = 'S0';
+
+/**
+ * Merges a backup into a stream that has lost messages, under faults and a publisher. Then resolves any unfinished
+ * operation, and merges again. An exception is a problem of the harness.
+ */
+export async function runMergeScenario(scenario: Scenario): Promise<ScenarioOutcome> {
+  const folder = realpathSync(mkdtempSync(join(tmpdir(), 'soak-')));
+  const deployment = await Deployment.start(scenario);
+  const relay = await startRelay({ target: new URL(deployment.url).host, bytesPerSecond: scenario.bytesPerSecond });
+  const runner = new MergeRunner(scenario, deployment, relay, folder);
+  try {
+    return await runner.perform();
+  } finally {
+    await runner.stop();
+    await relay.cut();
+    await deployment.stop();
+    rmSync(folder, { recursive: true, force: true });
+  }
+}
+
+class MergeRunner {
+  private readonly runs: Run[] = [];
+  private readonly injectedFaults: PlannedFault[] = [];
+  private readonly findings: Finding[] = [];
+  private publisher: SteadyPublisher | undefined;
+
+  constructor(
+    private readonly scenario: Scenario,
+    private readonly deployment: Deployment,
+    private readonly relay: Relay,
+    private readonly folder: string,
+  ) {}
+
+  async perform(): Promise<ScenarioOutcome> {
+    const { deployment, injectedFaults, findings } = this;
+    const source = await this.fillAndBackUp();
+    const backedUp = hashesOf(await this.readStream());
+    await this.loseMessages();
+    const live = hashesOf(await this.readStream());
+    const both = [...backedUp, ...live];
+    this.publisher = await SteadyPublisher.start(deployment.url, `${stream}.live`);
+
+    const first = this.startMerge(this.relay.url, source);
+    await Promise.all([first.ended, ...this.scenario.faults.map((fault) => this.inject(fault, first))]);
+    findings.push(...first.checkCompletion(injectedFaults.some(({ kind }) => kind === 'engine killed')));
+    await first.engine.kill();
+    await deployment.recover();
+    if (first.hasRestored(stream)) await this.checkStream('false success', 'the merge', both);
+
+    const resolution = await this.resolve();
+    const isMerged = first.hasRestored(stream) || resolution === 'finish';
+    await this.checkStream('lost messages', resolution, isMerged ? both : live);
+
+    const second = this.startMerge(deployment.url, source);
+    await second.ended;
+    if (second.summary !== '1 skipped' && (isMerged || !second.hasRestored(stream)))
+      findings.push({ broken: 'left-over', text: `the next merge ended with: ${second.summary}` });
+    await this.checkStream('lost messages', 'the next merge', both);
+    return {
+      injectedFaults,
+      summaries: [first.summary, resolution, second.summary],
+      findings,
+      secondsAfterFirstFault: 0,
+      messages: this.runs.flatMap(({ engine }) => engine.messages),
+      crash: deployment.crashMessage,
+    };
+  }
+
+  async stop(): Promise<void> {
+    for (const { engine } of this.runs) await engine.kill();
+    await this.publisher?.stop();
+  }
+
+  private async fillAndBackUp(): Promise<string> {
+    const { scenario, folder } = this;
+    const { url } = this.deployment;
+    const backUp = () => runBackup(backupRequest(plainSettings(url, context), folder, getChainOptions(scenario)));
+    await fillStreams(url, scenario.streams);
+    if (scenario.incremental) {
+      await backUp();
+      await growStreams(url, scenario.streams);
+    }
+    const { directory } = (await backUp()).result;
+    assert.ok(directory, 'the set before the run failed');
+    return directory;
+  }
+
+  private async loseMessages(): Promise<void> {
+    const { streams, merge } = this.scenario;
+    await withClient(this.deployment.url, async (_, jsm) => {
+      const { config, state } = await jsm.streams.info(stream);
+      if (merge?.loss === 'purge') {
+        await jsm.streams.purge(stream, { seq: Math.ceil(state.last_seq / 2) });
+      } else {
+        await jsm.streams.delete(stream);
+        await jsm.streams.add(config);
+      }
+    });
+    await publishMoreMessages(this.deployment.url, streams);
+  }
+
+  private startMerge(url: string, source: string): Run {
+    const { scenario, folder } = this;
+    const run = new Run({ scenario, url, backupFolder: folder, safetyFolder: folder, source });
+    this.runs.push(run);
+    return run;
+  }
+
+  private async inject(fault: PlannedFault, run: Run): Promise<void> {
+    const { scenario, deployment, relay } = this;
+    const bytes = fault.progressFraction * totalPayloadBytes(scenario);
+    await Promise.race([relay.waitForBytes(bytes).then(() => delay(fault.delayMs)), run.ended]);
+    if (run.endedAt !== undefined) return;
+    this.injectedFaults.push(fault);
+    const others = new OtherClient(() => deployment.url);
+    const startSecondRun = () => undefined;
+    await applyFault(fault, {
+      scenario,
+      deployment,
+      relay,
+      engine: run.engine,
+      others,
+      disk: undefined,
+      startSecondRun,
+    });
+  }
+
+  /** Resolves the unfinished operation, if there is one, and returns what was done. */
+  private async resolve(): Promise<'finish' | 'rollBack' | 'no record' | 'unresolved'> {
+    const [operation] = (await findOperations(this.folder)).operations;
+    if (operation === undefined) return 'no record';
+    const { resolution = 'finish' } = this.scenario.merge ?? {};
+    const settings = plainSettings(this.deployment.url, context);
+    const request = { settings, safetyFolder: this.folder, parallel: 1, toolVersion: '0.0.0', confirmed: [stream] };
+    try {
+      const { result } = await finishRun(async (ctx) => {
+        const plan = await planResolution({ ...request, folder: operation.folder, resolution }, ctx);
+        return await resolveOperation(request, plan, ctx);
+      });
+      assert.ok(result.isResolved, result.restore?.streams[0]?.error?.message);
+      return resolution;
+    } catch (error) {
+      this.findings.push({ broken: 'left-over', text: `${resolution} failed: ${messageOf(error)}` });
+      return 'unresolved';
+    }
+  }
+
+  /** Checks that the stream has each expected and each acknowledged message exactly once, and that it is not paused. */
+  private async checkStream(broken: Finding['broken'], step: string, expectedHashes: readonly string[]): Promise<void> {
+    const acknowledged = [...(this.publisher?.acknowledgedSubjects ?? [])];
+    const contents = await this.readStream();
+    if (contents === undefined)
+      return void this.findings.push({ broken, text: `after ${step}, the stream is missing` });
+    const hashes = new Set(hashesOf(contents));
+    const counts = {
+      'earlier messages are missing': new Set(expectedHashes.filter((hash) => !hashes.has(hash))).size,
+      'acknowledged messages are missing': acknowledged.filter((each) => !contents.latestSeqBySubject.has(each)).length,
+      'messages are duplicates': contents.messages.size - hashes.size,
+    };
+    for (const [problem, count] of Object.entries(counts))
+      if (count > 0) this.findings.push({ broken, text: `after ${step}, ${count} ${problem}` });
+    const { config } = await withClient(this.deployment.url, (_, jsm) => jsm.streams.info(stream));
+    if (!config.subjects.includes(`${stream}.*`))
+      this.findings.push({ broken: 'left-over', text: `after ${step}, the stream is still paused` });
+  }
+
+  private async readStream(): Promise<StreamContents | undefined> {
+    // A stream can still be electing a leader after the meta group has one.
+    return (await eventually(() => readAccount(this.deployment.url))).get(stream);
+  }
+}
+
+/** Returns the hashes of the messages. They do not cover the sequences, which a merge may change. */
+function hashesOf(contents: StreamContents | undefined): string[] {
+  return [...(contents?.messages.values() ?? [])];
+}
