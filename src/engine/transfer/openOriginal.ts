@@ -69,7 +69,7 @@ export async function openOriginal(
     { ...task, kind: 'verify' },
     ({ bytes, total }) => report((verificationShare * bytes) / Math.max(1, total), total),
     signal,
-    { observer, workerFile },
+    { observer, workerFile, needsHash: false },
   );
   const index = observer.end(summary);
   const archive = await openArchiveBytes(archivePath, identity, signal);

@@ -21,6 +21,8 @@ interface VerifyOptions {
   onChunk?: (bytes: Uint8Array) => void;
   /** Worker script. If set, a large archive is hashed on a separate thread. */
   workerFile?: string;
+  /** Whether to compute the hash even if the task has none to compare it with. Default: true. */
+  needsHash?: boolean;
 }
 
 /**
@@ -34,7 +36,7 @@ export async function transferVerify(
   task: VerifyTask,
   emit: (progress: TransferProgress) => void,
   signal: AbortSignal,
-  { workerFile, ...observers }: VerifyOptions = {},
+  { workerFile, needsHash = true, ...observers }: VerifyOptions = {},
 ): Promise<VerifyTaskResult> {
   // An increment must first be merged with its ancestors, so that every reader sees a complete stream.
   if (task.isIncrement === true)
@@ -43,10 +45,10 @@ export async function transferVerify(
       `${task.archivePath} is an increment, and was about to be read without its base.`,
     );
   const identity = await readFileIdentity(task.archivePath);
-  const hash = await createArchiveHash(identity.size, workerFile);
+  const hash = needsHash || task.sha256 !== undefined ? await createArchiveHash(identity.size, workerFile) : undefined;
   try {
     const summary = await verifyAndHashArchive(task, { identity, hash, ...observers }, emit, signal);
-    const sha256 = await hash.digest();
+    const sha256 = await hash?.digest();
     checkHash(task, sha256);
     checkConfigurations(summary);
     return { summary: removeNullFields(summary), sha256, identity };
@@ -54,13 +56,13 @@ export async function transferVerify(
     if (toBackupError(error).code === 'keyRequired') await checkCiphertext(task, identity, emit, signal);
     throw error;
   } finally {
-    hash.dispose();
+    hash?.dispose();
   }
 }
 
 async function verifyAndHashArchive(
   task: VerifyTask,
-  { identity, hash, observer, onChunk }: VerifyOptions & { identity: FileIdentity; hash: Sha256 },
+  { identity, hash, observer, onChunk }: VerifyOptions & { identity: FileIdentity; hash: Sha256 | undefined },
   emit: (progress: TransferProgress) => void,
   signal: AbortSignal,
 ): Promise<ArchiveSummary> {
@@ -163,7 +165,7 @@ async function checkCiphertext(
   throw new BackupError('archiveDamaged', `${text} Use another backup.`);
 }
 
-function checkHash(task: VerifyTask, sha256: string): void {
+function checkHash(task: VerifyTask, sha256: string | undefined): void {
   if (task.sha256 === undefined || task.sha256 === sha256) return;
   throw new BackupError(
     'archiveMismatch',
