@@ -1,11 +1,11 @@
 import type { Bucket } from '../../model';
 import type { BucketEntry, EntryRestoreResult, PlannedEntry, RestoredEntry } from '../../results/bucketResults';
-import { entryNounOf } from '../../util/bucketNames';
+import { entryNounOf, streamNameOf } from '../../util/bucketNames';
 import { groupBy } from '../../util/groupBy';
 import { countOf } from '../../util/text/countOf';
 import { formatBytes } from '../../util/text/formatBytes';
 import { joinFirstNames } from '../../util/text/joinNames';
-import { createAssessment, toFindings, type Assessment } from './assessment';
+import { createAssessment, toFindings, type Assessment, type Finding } from './assessment';
 import type { RunStatus } from './report';
 
 /** Maximum number of entries that a plan lists for each action. The others are counted. */
@@ -40,7 +40,7 @@ export function assessEntryRestore({ bucket, entries, savedIn }: Omit<EntryResto
       'warning',
       entries.flatMap(({ warnings = [] }) => warnings),
     ),
-    ...toFindings('note', [savedIn && `The previous values are saved in ${savedIn}`]),
+    ...(savedIn === undefined ? [] : [describeSavedValues(bucket, savedIn, entries)]),
   ];
   const noun = entryNounOf(bucket);
   const differing = entries.length - unchanged;
@@ -50,6 +50,14 @@ export function assessEntryRestore({ bucket, entries, savedIn }: Omit<EntryResto
       ? `Nothing was changed, because every selected ${noun} already has the content of the backup. If that content is wrong, choose an earlier backup.`
       : `Restored ${share} of bucket ${bucket.name}.${unchanged === 0 ? '' : ` Already equal to the backup: ${unchanged}.`}`;
   return createAssessment(statusOf(entries), summary, findings);
+}
+
+function describeSavedValues(bucket: Bucket, source: string, entries: readonly RestoredEntry[]): Finding {
+  const finding: Finding = { severity: 'note', text: `The previous values are saved in ${source}` };
+  // The folder can also have the value of an entry that another client changed first. An undo would overwrite that change.
+  if (statusOf(entries) !== 'ok') return finding;
+  const goal = 'put the previous values back';
+  return { ...finding, steps: [{ kind: 'restoreEntries', goal, stream: streamNameOf(bucket), source, keys: ['*'] }] };
 }
 
 function statusOf(entries: readonly RestoredEntry[]): RunStatus {
