@@ -6,6 +6,7 @@ import { findBlockGap } from './findBlockGap';
 import { findTruncatedBlocks } from './findTruncatedBlocks';
 import type { RecordTally, ScannedBlock } from './messageBlock';
 import { limits, requireWithinLimit } from '../bytes/limits';
+import type { LiveRecords } from '../bytes/messageObserver';
 import { SequenceSet } from '../bytes/sequenceSet';
 import { countBlockMessages, type StreamIndex } from './streamIndex';
 import { countOf } from '../../util/text/countOf';
@@ -150,7 +151,7 @@ export class StreamContents {
       const { live, tombstones } = this.tally;
       this.removedOnlyByIndexCount = live.size - live.countCommon(tombstones) - Number(index.messages);
       live.deleteAll(index.deleted);
-      this.tally.observer?.kept({
+      this.reportLiveRecords({
         sequences: live,
         blocks: new Map(index.blocks.map((block) => [block.index, block])),
       });
@@ -166,6 +167,11 @@ export class StreamContents {
       };
     }
     return this.rebuildFromBlocks(config);
+  }
+
+  private reportLiveRecords(records: LiveRecords): void {
+    this.tally.observer?.kept(records);
+    this.tally.entries?.retain(records);
   }
 
   /** Applies the checks that a server uses to decide between loading `index.db` and rebuilding from the blocks. */
@@ -248,7 +254,7 @@ export class StreamContents {
   private rebuildFromBlocks(config: StreamConfig): MessageSummary {
     const { live, tombstones } = this.tally;
     const deleted = live.deleteAll(tombstones);
-    this.tally.observer?.kept({ sequences: live });
+    this.reportLiveRecords({ sequences: live });
     let lastSeq = 0n;
     let areAllBlocksIndexed = this.blocks.size > 0;
     let bytes = this.tally.liveBytes;

@@ -10,6 +10,7 @@ import type {
 import { readBlockIndex } from './blockIndex';
 import { ConsumerFileReader } from './consumerFileReader';
 import { archiveDamagedError } from '../bytes/archiveErrors';
+import type { EntryTally } from '../bytes/entryTally';
 import { createBufferingSink, createDiscardingSink } from './fileSinks';
 import { hashKeys } from '../bytes/highwayHash';
 import { limits } from '../bytes/limits';
@@ -69,10 +70,12 @@ export class TarArchiveReader {
   constructor(
     private readonly options: VerifierOptions,
     private readonly chunk: CurrentChunk,
+    entries?: EntryTally,
   ) {
     const hashKeyOf = (json: JsonObject) => hashKeys.stream(streamFromMeta(json).config.name);
     this.meta = new MetaFile('', hashKeyOf);
     this.contents.tally.observer = options.observer;
+    this.contents.tally.entries = entries;
     this.consumers = new ConsumerFileReader(this.contents, (...args) => this.trackLocation(...args));
   }
 
