@@ -138,10 +138,10 @@ export async function assertCanSaveOriginals(
 ): Promise<void> {
   const existing = listChangedStreams(plan).filter(({ action }) => action !== 'restore');
   if (existing.length === 0) return;
-  // Replacing an empty stream stores only a temporary record, for which the default folder is enough. Merging a
-  // bucket overwrites no readable value.
+  // Replacing an empty stream stores only a temporary record, for which the default folder is enough.
   const keepsNothing = existing.every(
-    ({ emptyOriginal, merge }) => emptyOriginal !== undefined || merge?.entries !== undefined,
+    ({ emptyOriginal, merge }) =>
+      emptyOriginal !== undefined || merge?.entries?.every(({ action }) => action !== 'overwrite'),
   );
   await assertUsableSafetyLocation(invocation, { location, context: plan.context }, keepsNothing);
 }

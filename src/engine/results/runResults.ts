@@ -315,6 +315,8 @@ export interface MergeReport {
   omitted: { filtered: number; superseded: number; expired: number };
   /** Number of a bucket's superseded entries that have a delete or purge marker. */
   behindMarkers?: number;
+  /** Absolute path of the folder with the older or damaged values that the merge of a bucket has overwritten. */
+  savedIn?: string;
   /** Present if live messages had reused the backup's sequences: their number, and the amount that is added to each. */
   renumbered?: { messages: number; by: number };
   /** Present if the returning messages follow the live ones: the new sequence of the first. */

@@ -48,11 +48,16 @@ export async function transferStreamMerge(
   const live = await prepareInput(task.live, await openOriginal(task.live, () => undefined, signal, workerFile), sent);
   const { layout, omitted } = await selectMessages(task, backup, live);
   const { returning, history, shifts } = layout;
-  const hasStartedAgain = shifts.newer > 0 || Date.parse(task.created) * 1e6 > backup.endTime;
-  const isRecreated = hasStartedAgain && history.lastOlderSeq === 0;
+  const hasOutlivedBackup = Date.parse(task.created) * 1e6 <= backup.endTime;
+  const isRecreated = (shifts.newer > 0 || !hasOutlivedBackup) && history.lastOlderSeq === 0;
+  // A consumer that is missing from the same stream may have been deleted on purpose.
+  const restoresMissing = task.isDeletedOriginal || (isRecreated && returning.count > 0);
   const inputs = { backup: backup.consumers, live: live.consumers };
-  const { consumers, effects, backupOnly } = await mergeConsumers(layout, sent, inputs, isRecreated);
-  const isChanged = returning.count > 0;
+  const { consumers, effects, backupOnly } = await mergeConsumers(layout, sent, inputs, {
+    restoresMissing,
+    hasOutlivedBackup,
+  });
+  const isChanged = returning.count + backupOnly.restored.length > 0 || (task.isDeletedOriginal && shifts.newer > 0);
   const isRenumbered = isChanged && shifts.newer > 0 && history.firstNewerSeq <= live.lastSeq;
   const report: MergeReport = {
     unit: 'message',

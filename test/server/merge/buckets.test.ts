@@ -26,6 +26,16 @@ eachServerTiered('a merged bucket', (server) => {
     await site.assertNothingToMerge(backup);
   });
 
+  it('gets the value of the backup if the server has only an older one', async () => {
+    const kv = await site.js().views.kv('CONFIG', { history: 5 });
+    await kv.put('key', 'first');
+    const earlier = await site.backUp('KV_CONFIG');
+    await kv.put('key', 'second');
+    const { replaced } = await (await site.plan(earlier, { existing: 'replace', cleanUp: ['KV_CONFIG'] })).run();
+    assert.match((await site.merge(replaced?.savedIn ?? '')).warnings, /saved and then overwritten: "key"/);
+    assert.equal((await kv.get('key'))?.string(), 'second');
+  });
+
   it('gets only the keys that a filter selects', async () => {
     const kv = await site.js().views.kv('CONFIG');
     for (const key of ['a.1', 'b.1', 'a.2']) await kv.put(key, 'old');

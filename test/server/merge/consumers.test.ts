@@ -95,6 +95,31 @@ eachServerTiered('the consumers of a merged stream', (server) => {
     });
   }
 
+  it('receive the messages that their filter excluded at the time of the backup', async () => {
+    await site.create();
+    await site.addConsumer('worker', { filter_subject: 'orders.us' });
+    await site.publish(older);
+    await site.publish(['done'], 'orders.us');
+    await site.consume('worker');
+    const backup = await site.backUp();
+    await site.recreate();
+    await site.addConsumer('worker');
+    await site.merge(backup);
+    await assertReceives('worker', older);
+  });
+
+  it('return with the configuration and the last sequence from the empty safety backup of an interrupted merge', async () => {
+    await backUpWithBacklog({ worker: {} }, { description: 'original' });
+    await site.purge();
+    const safety = await site.backUp();
+    await site.recreate();
+    await site.publish(newer);
+    await site.merge(safety, { isDeletedOriginal: true });
+    const { config, state } = await site.jsm().streams.info('ORDERS');
+    assert.deepEqual([config.description, state.last_seq], ['original', 15]);
+    await assertReceives('worker', newer);
+  });
+
   it('do not include one that was deleted from the same stream', async () => {
     const backup = await backUpWithBacklog({ retired: {} });
     await site.jsm().consumers.delete('ORDERS', 'retired');

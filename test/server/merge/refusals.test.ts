@@ -40,6 +40,7 @@ describe('a merge that is refused', () => {
     [{ sources: [{ name: 'OTHER' }] }, /it has sources/],
     [{ storage: 'memory' }, /needs a verified backup of its current messages/],
     [{ max_msgs: 10, discard: 'new' }, /max_msgs of 10 is below the 20.*reject publishers/],
+    [{ max_msgs_per_subject: 10, discard: 'new', discard_new_per_subject: true }, /too low for the result/],
   ] as const) {
     it(`names the reason for a stream with ${JSON.stringify(config)}`, async () => {
       await site.recreate(config);

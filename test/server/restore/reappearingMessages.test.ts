@@ -35,7 +35,7 @@ function defineTests(url: () => string, replicas: number): void {
     it(`keeps the oldest live message if superseded ones exceed ${field}`, async () => {
       const { result, config, state } = await restoreWith(field, { [field]: limit, max_msgs_per_subject: 1 });
       assert.deepEqual([state.messages, state.first_seq, state.last_seq], [2, 1, 5]);
-      assert.deepEqual([config[field], result.compared], [limit, 'equal']);
+      assert.deepEqual([config[field], result.compared], [limit, 'equal'], result.nextSteps?.join());
       assert.doesNotMatch(result.warnings?.join() ?? '', /max_msgs is 3/);
     });
   }

@@ -28,35 +28,42 @@ export interface MergedConsumers {
 /**
  * Keeps the live consumers, and gives each a state with which it skips no returning message.
  *
- * @param isRecreated Whether the stream was recreated. Otherwise a missing consumer may have been deleted on purpose.
- * @throws BackupError `notSupported` if an interest stream would discard a returning message.
+ * @param options.restoresMissing Whether the durable consumers that only the backup has return.
+ * @param options.hasOutlivedBackup Whether the live stream was created before the backup.
+ * @throws BackupError `notSupported` if an interest stream or a work queue would discard a returning message.
  */
 export async function mergeConsumers(
   layout: MergeLayout,
   { name: stream, retention }: StreamConfig,
   inputs: Record<'backup' | 'live', readonly InputConsumer[]>,
-  isRecreated: boolean,
+  { restoresMissing, hasOutlivedBackup }: Record<'restoresMissing' | 'hasOutlivedBackup', boolean>,
 ): Promise<MergedConsumers> {
   const { returning, shifts } = layout;
   const saved = new Map(inputs.backup.map((each) => [each.name, each]));
-  const merged = inputs.live.map((each) => new MergedConsumer(each, saved.get(each.name), layout));
+  const merged = inputs.live.map((each) => new MergedConsumer(each, saved.get(each.name), layout, hasOutlivedBackup));
   for (const { name } of inputs.live) saved.delete(name);
   const missing = [...saved.values()].filter(({ config }) => isUsersDurableConsumer(config));
   const canReturn = (consumer: InputConsumer) =>
-    isRecreated &&
-    returning.count > 0 &&
+    restoresMissing &&
     shifts.returning === 0 &&
     (retention !== 'workqueue' || !inputs.live.some((other) => haveCommonSubjects(consumer, other)));
   const restored = missing.filter(canReturn);
   const isNeededByRestored = createInterestTest(restored);
+  const isKeptWithoutDelivery = (message: MessageRecord) =>
+    retention === 'interest'
+      ? isNeededByRestored(message)
+      : retention !== 'workqueue' || !merged.some(({ matches }) => matches(message));
   let unneededCount = 0;
   if (merged.length > 0 || retention === 'interest') {
-    const last = merged.reduce((max, { position }) => Math.max(max, position), returning.last + shifts.returning);
+    const last = merged.reduce(
+      (max, { livePosition }) => Math.max(max, livePosition),
+      returning.last + shifts.returning,
+    );
     for await (const pairs of layout.readPairs(returning.first + shifts.returning, last)) {
       for (const [message, live] of pairs) {
         if (live) for (const consumer of merged) consumer.addPassed(live);
         if (message === undefined) continue;
-        let isNeeded = retention !== 'interest' || isNeededByRestored(message);
+        let isNeeded = isKeptWithoutDelivery(message);
         for (const consumer of merged) isNeeded = consumer.addReturning(message) || isNeeded;
         if (!isNeeded) unneededCount++;
       }
@@ -110,6 +117,8 @@ function endAt(consumer: InputConsumer, lastSeq: number): InputConsumer {
 function noInterestError(stream: string, count: number, absent: readonly string[]): BackupError {
   const reason = `it keeps only messages that a consumer needs, and would discard ${countOf(count, 'returning message')}`;
   const advice =
-    absent.length === 0 ? 'Create a consumer for them first.' : `Restore these consumers first: ${joinNames(absent)}.`;
+    absent.length === 0
+      ? 'Create a consumer for them first, or restore the backup under a new name.'
+      : `Restore these consumers first: ${joinNames(absent)}.`;
   return mergeRefusedError(stream, reason, advice);
 }

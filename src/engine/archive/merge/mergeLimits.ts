@@ -10,7 +10,8 @@ import { mergeRefusedError, MessageSelection, type MergeInput } from './mergeInp
 import { MergeLayout } from './mergeLayout';
 import { mergeMessages } from './mergeMessages';
 
-type LimitField = 'max_age' | 'max_msgs' | 'max_bytes' | 'max_msgs_per_subject';
+export const limitFields = ['max_age', 'max_msgs', 'max_bytes', 'max_msgs_per_subject'] as const;
+type LimitField = (typeof limitFields)[number];
 
 /**
  * Applies the limits of a merged stream before the server does. A returning message is left out only if the backup's own
@@ -63,6 +64,8 @@ export class MergeLimits {
       if (limitOf(merged, field) < Infinity) throw this.liveRemovalError(field);
       throw mergeRefusedError(merged.name, 'a rollup in the backup would remove messages that the stream has now');
     }
+    if (merged['discard_new_per_subject'] === true && survivors.layout.returning.count < layout.returning.count)
+      throw this.limitError(field, 'is too low for the result, so the stream would reject publishers');
     if (isLowered) {
       const earlier = await findSurvivors(layout, { ...merged, [field]: backup[field] ?? -1 }, boundary);
       if (earlier.layout.returning.count > survivors.layout.returning.count) throw this.loweredError(field);
@@ -145,7 +148,7 @@ function isExpired(message: MessageRecord, config: StreamConfig, now: number): b
   return now - timestampOf(message) >= lifetimeOf(config, header);
 }
 
-function limitOf(config: StreamConfig, field: LimitField): number {
+export function limitOf(config: StreamConfig, field: LimitField): number {
   const limit = Number(config[field] ?? 0);
   return limit > 0 ? limit : Infinity;
 }

@@ -28,8 +28,8 @@ export interface ConsumerEffect {
   owed: number;
   /** Number of other messages that it receives, although it had received them before. */
   repeated: number;
-  /** Whether a client holds a message whose acknowledgment would refer to another message after the merge. */
-  hasStaleDeliveries: boolean;
+  /** Whether a client may hold a message whose acknowledgment would refer to another message after the merge. */
+  mayAcknowledgeLate: boolean;
 }
 
 /** Returns a function that tests whether a consumer had acknowledged the message at a sequence. */
@@ -49,9 +49,11 @@ export function createConsumerFilter({ config }: ArchivedConsumer): (message: Me
  */
 export class MergedConsumer {
   /** The last sequence that the consumer has passed, in the merged stream. */
-  readonly position: number;
-  private readonly matches: (message: MessageRecord) => boolean;
-  private readonly wasAcknowledged: (backupSeq: number) => boolean;
+  readonly livePosition: number;
+  /** The sequence after which it continues, unless owed messages make it rewind further. */
+  private readonly position: number;
+  readonly matches: (message: MessageRecord) => boolean;
+  private readonly wasAcknowledged: (message: MessageRecord) => boolean;
   private readonly canBeOwed: boolean;
   private readonly maxEntries: number;
   /** The first owed sequences, up to one more than `maxEntries`. */
@@ -59,32 +61,43 @@ export class MergedConsumer {
   private owedCount = 0;
   /** Number of messages that a rewind to the first owed one would repeat. */
   private repeatsBehind = 0;
-  /** Number of returning messages after the position that were acknowledged in the backup. */
+  /** Number of messages after the position that the consumer has had before. */
   private repeatsAhead = 0;
 
-  /** @param saved The consumer of the same name in the backup. */
+  /**
+   * @param saved The consumer of the same name in the backup.
+   * @param hasOutlivedBackup Whether the live stream was created before the backup.
+   */
   constructor(
     private readonly live: InputConsumer,
     saved: InputConsumer | undefined,
     private readonly layout: MergeLayout,
+    hasOutlivedBackup: boolean,
   ) {
     const { config } = live;
     this.matches = createConsumerFilter(live);
     // A work queue removes each acknowledged message, so those in its backup are all unfinished.
     const isQueue = layout.backup.config.retention === 'workqueue';
-    this.wasAcknowledged = saved === undefined || isQueue ? () => false : createAcknowledgmentTest(saved);
+    this.wasAcknowledged =
+      saved === undefined || isQueue ? () => false : createProcessedTest(saved, layout.shifts.returning);
     const isOrdered = config.durable_name === undefined && config['ack_policy'] === 'none';
     const readsAll = (config['deliver_policy'] ?? 'all') === 'all';
     this.canBeOwed = !isOrdered && !isSourcingConsumer(config) && (saved !== undefined || readsAll);
     this.maxEntries = live.isOmitted ? 0 : findMaxPendingEntries(config) - live.state.pending.length;
-    this.position = findMergedPosition(live, layout);
+    this.livePosition = findMergedPosition(live, layout);
+    // A consumer keeps its position if the stream loses its end, and then skips the messages that reuse those sequences.
+    const { firstNewerSeq } = layout.history;
+    const wasAhead =
+      hasOutlivedBackup && layout.shifts.newer > 0 && (saved?.state.delivered.stream ?? 0) >= firstNewerSeq;
+    const beforeNewer = layout.toMergedSeq(firstNewerSeq) - 1;
+    this.position = wasAhead && this.canBeOwed ? Math.min(this.livePosition, beforeNewer) : this.livePosition;
   }
 
   /** Returns whether the consumer will deliver the message. */
   addReturning(message: MessageRecord): boolean {
     if (!this.matches(message)) return false;
     const seq = sequenceOf(message);
-    const wasAcknowledged = this.wasAcknowledged(seq - this.layout.shifts.returning);
+    const wasAcknowledged = this.wasAcknowledged(message);
     if (seq > this.position) {
       if (wasAcknowledged) this.repeatsAhead++;
       return true;
@@ -99,7 +112,10 @@ export class MergedConsumer {
 
   /** Adds a message that the consumer is not owed. */
   addPassed(message: MessageRecord): void {
-    if (this.owedCount > 0 && sequenceOf(message) <= this.position && this.matches(message)) this.repeatsBehind++;
+    const seq = sequenceOf(message);
+    if (seq > this.livePosition || !this.matches(message)) return;
+    if (seq > this.position) this.repeatsAhead++;
+    else if (this.owedCount > 0) this.repeatsBehind++;
   }
 
   finish(): { consumer: InputConsumer; effect: ConsumerEffect } {
@@ -111,7 +127,10 @@ export class MergedConsumer {
       name: live.name,
       owed: this.owedCount,
       repeated: this.repeatsAhead + (isRewound ? this.repeatsBehind : 0),
-      hasStaleDeliveries: live.state.pending.some(({ seq }) => layout.toMergedSeq(Number(seq)) !== Number(seq)),
+      mayAcknowledgeLate:
+        layout.shifts.newer > 0 &&
+        live.config['ack_policy'] !== 'none' &&
+        live.state.delivered.stream >= layout.history.firstNewerSeq,
     };
     return { consumer: { ...live, state }, effect };
   }
@@ -145,6 +164,13 @@ export class MergedConsumer {
     const ackFloor = pending[0] === undefined ? delivered : { consumer: floor, stream: pending[0].seq - 1n };
     return { delivered, ackFloor, pending, redelivered: move(state.redelivered) };
   }
+}
+
+/** Returns a function that tests whether a consumer of the backup had processed a message whose sequence has been shifted. */
+function createProcessedTest(saved: InputConsumer, shift: number): (message: MessageRecord) => boolean {
+  const matches = createConsumerFilter(saved);
+  const isAcknowledged = createAcknowledgmentTest(saved);
+  return (message) => matches(message) && isAcknowledged(sequenceOf(message) - shift);
 }
 
 /** Returns how many messages a consumer can safely receive as redeliveries. */

@@ -81,8 +81,8 @@ function describeConsumerEffects(effects: readonly ConsumerEffect[]): string[] {
     ),
     ...listAfter('These consumers also receive messages a second time', count('repeated')),
     ...listAfter(
-      'Stop the clients of these consumers first, because a late acknowledgment would apply to another message',
-      effects.filter(({ hasStaleDeliveries }) => hasStaleDeliveries).map(({ name }) => name),
+      'An acknowledgment that arrives after the merge would apply to another message, so first stop any slow clients of these consumers',
+      effects.filter(({ mayAcknowledgeLate }) => mayAcknowledgeLate).map(({ name }) => name),
     ),
   ];
 }
@@ -101,6 +101,10 @@ export function describeBucketMerge({ report, entries = [] }: PlannedMerge): str
   const rejection = `${countOf(errors.length, unit)} cannot return. ${errors[0]}`;
   return [
     ...(returned > 0 ? [effect] : []),
+    ...listAfter(
+      `These ${unit}s are older or damaged on the server, and are saved and then overwritten`,
+      entries.filter(({ action }) => action === 'overwrite').map(({ name }) => JSON.stringify(name)),
+    ),
     ...(errors.length > 0 ? [rejection] : []),
     ...describeMergeOmissions(report),
   ];

@@ -146,9 +146,9 @@ function buildPlannedMerge(
   source: ReadableSource,
   summary: ArchiveSummary,
   found: Pick<PlannedMerge, 'report' | 'live' | 'entries'>,
-  { request: { overrides, filter, nextSequence }, backup, plannedAt }: MergePlanning,
+  { request: { overrides, filter, nextSequence, isDeletedOriginal = false }, backup, plannedAt }: MergePlanning,
 ): PlannedMerge {
-  const options = { source: backup, overrides, nextSequence, ...(filter && { filter }) };
+  const options = { source: backup, overrides, nextSequence, isDeletedOriginal, ...(filter && { filter }) };
   return { ...found, plannedAt, source, sample: encodeArchiveSample(source.config, source.state, summary), options };
 }
 

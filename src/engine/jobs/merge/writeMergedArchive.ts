@@ -1,4 +1,5 @@
 import { mergeRefusedError } from '../../archive/merge/mergeInput';
+import { limitFields, limitOf } from '../../archive/merge/mergeLimits';
 import { isPartial } from '../../backupSet/manifest/isPartial';
 import { inspectSource } from '../../backupSet/read/inspectSource';
 import type { SourceStream } from '../../backupSet/read/source';
@@ -30,7 +31,7 @@ export async function writeMergedArchive(
 ): Promise<StreamMergeTaskResult & { file: TemporaryEntry; config: StreamConfig }> {
   const { request, backup: opened, pool } = planning;
   const { name } = source;
-  const { nextSequence, filter = {} } = request;
+  const { nextSequence, filter = {}, isDeletedOriginal = false } = request;
   const saved = toMergedArchive((await opened.fetch([source], ctx)).toLocal(source));
   const file = await opened.createTemporaryFile(`write the merged archive of stream ${name}`);
   const nextSeq = nextSequence?.seq ?? 1n;
@@ -41,7 +42,7 @@ export async function writeMergedArchive(
     const [current] = (await inspectSource(folder, ctx.signal)).streams;
     if (current?.config === undefined) throw current?.problem ?? noSafetyBackupError(name);
     // A paused stream has a placeholder subject, but its backup has the real ones.
-    const { config } = current;
+    const config = isDeletedOriginal ? combineConfigs(source.config ?? current.config, current.config) : current.config;
     const task: StreamMergeTask = {
       kind: 'mergeStream',
       stream: name,
@@ -50,14 +51,22 @@ export async function writeMergedArchive(
       created: live.created,
       sent: withOverrides(config, request.overrides),
       filter,
+      isDeletedOriginal,
       nextSeq: Number(nextSeq),
-      configOption: optionName('config'),
+      configOption: isDeletedOriginal ? 'an update of the stream' : optionName('config'),
       path: file.path,
     };
     const result = await runMergeTask(pool, task, source, ctx);
     if (result.written && !result.report.renumbered) chooseLastSequence(nextSequence, config, ends);
     return { ...result, file, config };
   });
+}
+
+/** Returns the configuration of a deleted stream, changed so that it removes no message of the stream that took its name. */
+function combineConfigs(original: StreamConfig, successor: StreamConfig): StreamConfig {
+  const higher = limitFields.filter((field) => limitOf(successor, field) > limitOf(original, field));
+  const limits = Object.fromEntries(higher.map((field) => [field, successor[field] ?? 0]));
+  return { ...original, ...limits, retention: successor.retention ?? 'limits' };
 }
 
 function toMergedArchive(stream: SourceStream): MergedArchive {

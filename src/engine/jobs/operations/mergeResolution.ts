@@ -1,10 +1,14 @@
+import { BackupError } from '../../errors';
+import { JetStreamApi } from '../../nats/api/jetstreamApi';
 import type { RestoreResult, StreamRestoreResult } from '../../results/runResults';
+import { joinNames } from '../../util/text/joinNames';
 import type { SafetyBackupRequest } from '../delete/createSafetyBackup';
 import { buildRollbackRequest } from '../delete/rollback';
 import { planRestore } from '../restore/plan/planRestore';
 import type { RestoreRequest } from '../restore/plan/restorePlan';
 import { restore } from '../restore/restore';
 import type { OperationContext } from '../run/operationContext';
+import { applyLimitReset, planLimitReset } from './limitReset';
 import type { UnfinishedOperation } from './record/findOperations';
 
 /** The merges that resolve an interrupted merge. Each is planned only when the previous one has finished. */
@@ -20,9 +24,11 @@ export interface MergeResolution {
  */
 export function listSafetyMerges(request: SafetyBackupRequest, operation: UnfinishedOperation): RestoreRequest[] {
   const folders = [operation, ...(operation.attempts ?? [])].flatMap(({ original }) => original?.savedIn ?? []);
-  return [...new Set(folders)]
-    .reverse()
-    .map((folder) => ({ ...buildRollbackRequest(request, folder, operation.stream), existing: 'merge' }));
+  return [...new Set(folders)].reverse().map((folder) => ({
+    ...buildRollbackRequest(request, folder, operation.stream),
+    existing: 'merge',
+    isDeletedOriginal: true,
+  }));
 }
 
 /** Runs merges into one stream until one fails. Returns the result of that one, or else of the last that changed the stream. */
@@ -33,11 +39,29 @@ export async function runMerges(
 ): Promise<RestoreResult> {
   const startTime = performance.now();
   let last: StreamRestoreResult | undefined;
+  const warnings: string[] = [];
   for (const request of requests) {
     const merge = { ...request, settings: target.settings };
     const [result] = (await restore({ ...target, ...merge }, await planRestore(merge, ctx), ctx)).streams;
     if (last === undefined || result?.outcome !== 'skipped') last = result;
+    warnings.push(...(result?.warnings ?? []));
     if (result?.error !== undefined) break;
   }
-  return { streams: last ? [last] : [], seconds: (performance.now() - startTime) / 1000 };
+  return {
+    streams: last ? [{ ...last, ...(warnings.length > 0 && { warnings: [...new Set(warnings)] }) }] : [],
+    seconds: (performance.now() - startTime) / 1000,
+  };
+}
+
+/**
+ * Sets back the limits that the interrupted upload had relaxed, because a merge keeps the live configuration.
+ *
+ * @throws BackupError `limitExceeded` if that would remove messages.
+ */
+export async function resetLimitsBeforeMerge(api: JetStreamApi, operation: UnfinishedOperation): Promise<void> {
+  const { limits, removesMessages } = await planLimitReset(api, operation);
+  if (!removesMessages) return await applyLimitReset(api, operation, false);
+  const fields = joinNames(limits.map(({ field, planned }) => `${field} ${planned}`));
+  const text = `Stream ${operation.stream} has outgrown ${fields}, which the interrupted merge had lifted. Set the limit that it should have, then try again.`;
+  throw new BackupError('limitExceeded', text);
 }

@@ -119,7 +119,7 @@ async function planMergeResolution(
   const warnings = [
     ...(leftover === undefined ? [] : [leftover]),
     `Stream ${stream} keeps any messages that it has now, and gets the missing ones from ${joinNames(requests.map(({ source }) => source))}. ` +
-      'Newer messages may be renumbered, and consumers may receive messages again.',
+      'Newer messages may be renumbered, consumers may receive messages again, and jobs that a work queue has finished since the interruption return.',
   ];
   return { merges: { requests, hasLeftover: leftover !== undefined }, deletesStream: true, warnings };
 }

@@ -10,7 +10,7 @@ import { omitStreamFromIdentity } from '../run/knownServer';
 import type { OperationContext } from '../run/operationContext';
 import { warnOfDeletedSequences } from './deletedSequences';
 import { applyLimitReset } from './limitReset';
-import { runMerges } from './mergeResolution';
+import { resetLimitsBeforeMerge, runMerges } from './mergeResolution';
 import type { ResolutionPlan, ResolutionRequest } from './planResolution';
 import {
   closeOperation,
@@ -67,9 +67,8 @@ export async function resolveOperation(
       applyLimitReset(api, plan.operation, request.confirmed.includes(stream)),
     );
   } else if (plan.merges !== undefined) {
-    // Limits that the interrupted upload had relaxed would otherwise become a part of the merged stream.
     if (operation.limits !== undefined)
-      await withApi(request, ctx.signal, (api) => applyLimitReset(api, operation, false));
+      await withApi(request, ctx.signal, (api) => resetLimitsBeforeMerge(api, operation));
     const merged = await runMerges({ ...request, resolves }, plan.merges.requests, ctx);
     result = { isResolved: merged.streams.every(({ error }) => error === undefined), restore: merged };
   } else if (plan.restore !== undefined) {

@@ -225,7 +225,10 @@ function findMergeEffects({ restoredAs: stream, outcome, merged }: StreamRestore
   const remainder = unit === 'message' ? `, which kept its own ${groupDigits(kept)}` : '';
   const withName = (texts: string[]) => texts.map((text) => `${stream}: ${text}`);
   return [
-    ...toFindings('note', [`Merged ${countOf(returned, unit)} into ${stream}${remainder}.`]),
+    ...toFindings('note', [
+      `Merged ${countOf(returned, unit)} into ${stream}${remainder}.`,
+      merged.savedIn && `The values that were overwritten in ${stream} are in ${merged.savedIn}`,
+    ]),
     ...toFindings('warning', withName(describeRenumbering(merged))),
     ...toFindings(omitted.filtered > 0 ? 'warning' : 'note', withName(describeMergeOmissions(merged))),
   ];

@@ -45,8 +45,12 @@ export async function mergeBucket(
       };
       const server = { ...plan.server, created: new Map([...plan.server.created, [name, merge.live.created]]) };
       const entryPlan = { request: { settings, bucket, source: backup.path, entries }, server, entries, warnings };
-      const written = (await runEntryRestore(entryPlan, request, run)).entries;
-      merged = { ...report, returned: written.filter(({ outcome }) => outcome === 'restored').length };
+      const { entries: written, savedIn } = await runEntryRestore(entryPlan, request, run);
+      merged = {
+        ...report,
+        returned: written.filter(({ outcome }) => outcome === 'restored').length,
+        ...(savedIn !== undefined && { savedIn }),
+      };
       const { entries: missing } = await findMissingEntries(
         { ...options, settings },
         { backup, pool },

@@ -26,6 +26,8 @@ export interface StreamMergeTask {
   live: MergedArchive;
   /** Creation time of the live stream. From 2.15 on, sourcing streams copy everything again if it changes. */
   created: string;
+  /** See `RestoreRequest.isDeletedOriginal`. */
+  isDeletedOriginal: boolean;
   /** The configuration of the result. */
   sent: StreamConfig;
   /** The backup's messages that may return. */
@@ -46,6 +48,6 @@ export interface StreamMergeTaskResult extends Pick<MergedConsumers, 'effects' |
   ranges: SequenceRange[];
   /** The new positions of the consumers that the snapshots omitted, and that the result therefore lacks too. */
   omittedConsumers: ConsumerSnapshot[];
-  /** Undefined if no message returns. */
+  /** Undefined if the merge would change nothing. */
   written: Pick<RewriteTaskResult, 'copy' | 'state'> | undefined;
 }

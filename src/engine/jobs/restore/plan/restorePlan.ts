@@ -97,6 +97,11 @@ export interface RestoreRequest {
   followsDeletion?: boolean;
   /** Absolute path of a current backup of the only stream to merge. Default: the plan takes a temporary one. */
   liveBackup?: string;
+  /**
+   * Whether the source is the safety backup of an interrupted merge. Merging it also brings back its configuration, its
+   * durable consumers and its last sequence. Default: false.
+   */
+  isDeletedOriginal?: boolean;
   /** Whether the plan only tests a safety backup and never runs, so that it needs no permission to restore. Default: false. */
   isTrial?: boolean;
   /** Whether the server validates configurations before they are sent. Default: true. */
@@ -185,7 +190,9 @@ export interface PlannedMerge {
   source: ReadableSource;
   sample: JsonObject;
   /** The inputs with which the run plans the merge again, because the stream changes in the meantime. */
-  options: Pick<RestoreRequest, 'overrides' | 'filter' | 'nextSequence'> & { source: OpenedBackup };
+  options: Pick<RestoreRequest, 'overrides' | 'filter' | 'nextSequence' | 'isDeletedOriginal'> & {
+    source: OpenedBackup;
+  };
   /** The entries to write. Present for a bucket, which has no upload and is not deleted. */
   entries?: PlannedEntry[];
 }

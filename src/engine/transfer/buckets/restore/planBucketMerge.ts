@@ -22,7 +22,7 @@ interface MergeOptions {
 }
 
 /**
- * Plans the restore of the entries that have no message on the server, so that newer values and markers win. Also plans
+ * Plans the restore of the entries that have no message on the server, or only an older one, so that newer values and markers win. Also plans
  * the objects that have kept their metadata but lost chunks, as after a purge of the oldest messages.
  */
 export async function planBucketMerge(
@@ -35,15 +35,17 @@ export async function planBucketMerge(
   const isSelected = createRevisionFilter(backup, options.filter);
   const omitted = { filtered: 0, superseded: 0, expired: 0 };
   let behindMarkers = 0;
-  const candidates = new Set<string>();
+  /** The server's revision of each entry to check, by name. */
+  const candidates = new Map<string, bigint | undefined>();
   const classify = (saved: Revision, live: Revision | undefined) => {
+    const isSame = live !== undefined && haveSameContent(saved, live);
     if (hasExpired(saved, options.config) && hasExpired(saved, server.info.config)) {
       omitted.expired++;
-    } else if (live !== undefined && !haveSameContent(saved, live)) {
+    } else if (live !== undefined && !isSame && live.entry.time >= saved.entry.time) {
       omitted.superseded++;
       if (live.entry.state !== 'present') behindMarkers++;
-    } else if (live === undefined || saved.object !== undefined) {
-      if (isSelected(saved)) candidates.add(saved.entry.name);
+    } else if (!isSame || saved.object !== undefined) {
+      if (isSelected(saved)) candidates.set(saved.entry.name, live?.entry.revision);
       else omitted.filtered++;
     }
   };
@@ -60,11 +62,14 @@ export async function planBucketMerge(
   const plan = await planEntries(
     backup,
     target,
-    [...candidates].map((name) => ({ name })),
+    [...candidates.keys()].map((name) => ({ name })),
     context,
   );
   // A client may have written an entry since it was classified.
-  const entries = plan.entries.filter(({ server: live }) => live === undefined || live.problem !== undefined);
+  const entries = plan.entries.filter(
+    ({ name, action, server: live }) =>
+      action !== 'none' && (live === undefined || live.revision === candidates.get(name)),
+  );
   const report: MergeReport = {
     unit: backup.bucket.kind === 'kv' ? 'key' : 'object',
     returned: entries.filter(({ action }) => action !== 'reject').length,
