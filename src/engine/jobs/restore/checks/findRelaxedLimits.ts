@@ -49,7 +49,10 @@ export function findRelaxedLimits(
 }
 
 export function withRelaxedLimits(config: StreamConfig, limits: readonly RelaxedLimit[]): StreamConfig {
-  return { ...config, ...Object.fromEntries(limits.map(({ field, relaxed }) => [field, relaxed])) };
+  if (limits.length === 0) return config;
+  // A cluster of 2.9.10 stores a restored configuration without defaults, and would then reject the update that sets
+  // the limits back as a change of `max_consumers`.
+  return { max_consumers: -1, ...config, ...Object.fromEntries(limits.map(({ field, relaxed }) => [field, relaxed])) };
 }
 
 export function describeRelaxedLimit({ field, relaxed, planned, reason }: RelaxedLimit): string {
