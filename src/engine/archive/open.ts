@@ -1,6 +1,8 @@
 import { BackupError, isProcessFailure, toBackupError } from '../errors';
 import type { ArchiveFormat, ArchiveSummary } from '../model';
+import { bucketOf } from '../util/bucketNames';
 import { archiveTruncatedError, damagedSnapshotError } from './bytes/archiveErrors';
+import { EntryTally } from './bytes/entryTally';
 import { SequenceRecorder } from './bytes/sequenceRecorder';
 import type { VerifierOptions } from './bytes/verifierOptions';
 import { NatsArchiveReader, natsArchiveMagic } from './v2/natsArchive';
@@ -56,6 +58,7 @@ interface ContentReader {
 class Verifier implements ArchiveVerifier {
   private readonly s2 = new S2Decoder((bytes) => this.handleDecoded(bytes));
   private readonly magicBuffer = Buffer.alloc(natsArchiveMagic.length);
+  private readonly entries: EntryTally | undefined;
   private magicBytesRead = 0;
   private reader: ContentReader | undefined;
   private failure: BackupError | undefined;
@@ -63,7 +66,10 @@ class Verifier implements ArchiveVerifier {
   constructor(
     private readonly options: VerifierOptions,
     private readonly recorder?: SequenceRecorder,
-  ) {}
+  ) {
+    const bucket = bucketOf(options.stream ?? '');
+    this.entries = bucket && new EntryTally(bucket.kind, options.earlierEntries);
+  }
 
   get format(): ArchiveFormat | undefined {
     if (this.reader === undefined) return undefined;
@@ -94,7 +100,9 @@ class Verifier implements ArchiveVerifier {
       const sequences = this.recorder?.end(summary.messages + (summary.uncounted ?? 0));
       const { archiveBytes, uncompressedBytes } = this;
       const gap = this.options.isNewSnapshot === true && { longestGap: this.reader.longestGap };
-      return { ...summary, archiveBytes, uncompressedBytes, ...gap, ...(sequences && { sequences }) };
+      const counted = this.entries && { entries: this.entries.summarize() };
+      const recorded = sequences && { sequences: { ...sequences, ...counted } };
+      return { ...summary, archiveBytes, uncompressedBytes, ...gap, ...counted, ...recorded };
     });
   }
 
@@ -113,8 +121,9 @@ class Verifier implements ArchiveVerifier {
   }
 
   private createContentReader(beginning: string): ContentReader {
-    if (beginning === natsArchiveMagic) return new NatsArchiveReader(this.options.sent, this.options.observer);
-    return new TarArchiveReader(this.options, this.s2);
+    if (beginning === natsArchiveMagic)
+      return new NatsArchiveReader(this.options.sent, this.options.observer, this.entries);
+    return new TarArchiveReader(this.options, this.s2, this.entries);
   }
 
   private runAndRecordFailure<T>(work: () => T): T {

@@ -2,6 +2,7 @@ import type { ArchiveFormat } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { safeReplyBytes } from '../../../nats/api/leafNodeLimits';
 import type { IncrementParent } from '../../../transfer/threads/incrementTasks';
+import { bucketOf } from '../../../util/bucketNames';
 import type { BackupRequest } from '../common/backupRequest';
 import type { ListedStream } from '../common/buildBackupManifest';
 import type { Predecessor } from './findPredecessors';
@@ -57,6 +58,8 @@ export function planIncrement(
   const { ancestors = [] } = stream;
   if (entry.format !== format) return 'The archive format of the server has changed.';
   if (sequences === undefined) return 'The previous backup has too many gaps between its sequences.';
+  if (bucketOf(entry.name) !== undefined && sequences.entries === undefined)
+    return 'The previous backup did not count the entries of the bucket.';
   const [baseBytes = 0, ...incrementBytes] = [...ancestors, stream].map(({ archiveBytes }) => archiveBytes);
   if (!ignoresIncrementSize && incrementBytes.reduce((sum, bytes) => sum + bytes, 0) > baseBytes)
     return 'The increments have become larger than their base.';
