@@ -1,3 +1,4 @@
+import { ContentHistory } from '../../support/history/contentHistory';
 import { ToolDriver } from '../../support/history/toolDriver';
 import { useToolSite, type ToolSite } from '../../support/history/toolSite';
 import { TrueHistory } from '../../support/history/trueHistory';
@@ -18,6 +19,19 @@ for (const [index, version] of natsServerVersions.entries()) {
       const driver = new ToolDriver(site, await site.startScratchServer());
       return new TrueHistory(driver, new SeededRandom(seed), new Map(), ToolDriver.keepDeletedDays);
     };
+
+    const startContentHistory = async () =>
+      new ContentHistory(new ToolDriver(site, await site.startScratchServer()), new SeededRandom(index + 1));
+
+    it('keeps and names the last backup before a stream was emptied', async function () {
+      this.timeout(0);
+      await (await startContentHistory()).checkSafe();
+    });
+
+    it('reports nothing while keys, limits and consumers are in normal use', async function () {
+      this.timeout(0);
+      await (await startContentHistory()).checkQuiet(4);
+    });
 
     for (const seed of safeSeeds.filter(isOwnSeed))
       it(`restores the last state from before each loss, or fails and prints a way to it (seed ${seed})`, async function () {

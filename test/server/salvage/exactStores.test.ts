@@ -68,6 +68,7 @@ for (const version of natsServerVersions) {
         for (const server of cluster.servers) server.signal('SIGKILL');
         await eventually(() => assert.throws(() => process.kill(cluster.servers[1]!.pid, 0)));
         const result = await salvage(store);
+        assert.match(assessSalvage(result).details.join(), /lived only on other servers are absent/);
         assert.deepEqual(
           result.streams.map(({ name }) => name),
           ['ORDERS'],
