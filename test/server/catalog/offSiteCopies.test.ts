@@ -50,6 +50,17 @@ describe('an off-site copy of a location', () => {
     });
   }
 
+  it('names a data loss from before which it has no backup', async () => {
+    await site.backUp();
+    await recreateOrders();
+    await copyFolder(await site.backUp());
+    const note = /ORDERS: It lost data .* no backup from before the loss/;
+    assert.match(await site.run(0, 'status', ...offSite), note);
+    assert.doesNotMatch(await site.run(7, 'status'), note);
+    await site.wipe();
+    assert.match(await site.run(0, 'restore', ...offSite, '--yes'), note);
+  });
+
   it('receives an acceptance that no set has yet from the copy command', async () => {
     await copyWithTool(await site.backUp());
     await recreateOrders();

@@ -22,7 +22,7 @@ interface TrueLoss {
   life: number;
   /** Whether a backup has run since the loss. */
   isSeen: boolean;
-  /** Whether no backup could distinguish the loss from normal operation. docs/reference/retention.md lists these cases. */
+  /** Whether no backup could distinguish the loss from normal operation. docs/reference/data-loss.md lists these cases. */
   isHidden: boolean;
 }
 

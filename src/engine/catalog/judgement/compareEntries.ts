@@ -9,6 +9,11 @@ import {
   type StreamSample,
 } from '../streamSample';
 
+/** Number of new entries in a sample from which one is likely to have the fingerprint of an earlier entry. */
+const minCollidingEntries = 20;
+/** Share of apparent survivors that such collisions can explain. */
+const maxCollidingShare = 1 / 3;
+
 /** The keys or objects of a bucket in one state, and what has become of them in a later one. */
 export interface EntryComparison {
   noun: 'key' | 'object';
@@ -58,5 +63,7 @@ function estimateSurvivingShare(before: RecordedEntries, after: RecordedEntries)
   const compared = before.fingerprints.filter((fingerprint) => fingerprint < after.limit);
   if (compared.length === 0) return undefined;
   const existing = new Set(after.fingerprints);
-  return compared.filter((fingerprint) => existing.has(fingerprint)).length / compared.length;
+  const matches = compared.filter((fingerprint) => existing.has(fingerprint)).length;
+  const share = matches / compared.length;
+  return existing.size - matches >= minCollidingEntries && share <= maxCollidingShare ? 0 : share;
 }

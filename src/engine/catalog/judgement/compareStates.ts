@@ -215,9 +215,7 @@ function classifyBucketLoss(stream: string, older: StreamSample, newer: StreamSa
   const { total, survivors } = compareEntries(stream, older, newer);
   // An estimate can miss a few entries among very many markers.
   if (total === 0) return entries.limit === Infinity ? undefined : 'partialLoss';
-  // A few of the sampled survivors can be new entries with the same fingerprint.
-  const isPurged = countSharedSequences(older, newer) === 0 && 2 * survivors < total;
-  if (isPurged || total - survivors >= total * minLostShare.reset) return 'reset';
+  if (total - survivors >= total * minLostShare.reset) return 'reset';
   return 2 * survivors < total ? 'partialLoss' : undefined;
 }
 
