@@ -42,6 +42,9 @@ for (const version of natsServerVersions) {
       assert.equal(site.listSets()[0], backup);
       await site.runPrinted(0, report, 'merge');
       assert.deepEqual(await site.countMessages(), { ORDERS: 101 });
+      await site.backUp();
+      await site.run(0, 'prune', '--keep-last', '1', '--yes');
+      assert.equal(site.listSets()[0], salvaged);
     });
 
     it('reports no loss of the blocks that a limit has removed from the start', async () => {

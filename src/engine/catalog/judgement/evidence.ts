@@ -65,6 +65,8 @@ export class Evidence {
       if (isAbsent && wouldContainStream(set, stream))
         steps.push({ kind: 'absence', time: set.started, run: runOf(set) });
     }
+    for (const { time, lostSequences } of this.points.get(stream) ?? [])
+      if (lostSequences !== undefined) steps.push({ kind: 'lossySalvage', time });
     for (const observation of this.observations.get(stream) ?? [])
       steps.push({ kind: 'observation', time: observation.time, observation });
     for (const finding of this.findings.get(stream)?.values() ?? []) {

@@ -14,6 +14,8 @@ export class PartialLossTracker {
   readonly findings: Finding[] = [];
   /** The stream's restore points so far, oldest first. */
   private readonly points: DataRestorePoint[] = [];
+  /** Times of the salvages so far that have lost something. */
+  private readonly salvageTimes: number[] = [];
   /** `point` is the restore point that a loss would protect. */
   private baseline: (ContentBaseline & { point: DataRestorePoint }) | undefined;
 
@@ -27,6 +29,10 @@ export class PartialLossTracker {
   addPoint(point: DataRestorePoint): void {
     this.points.push(point);
     this.startFrom(point);
+  }
+
+  addSalvage(time: number): void {
+    this.salvageTimes.push(time);
   }
 
   /** Compares the next backup with a restore point, or with the state that its restore has left. */
@@ -73,6 +79,15 @@ export class PartialLossTracker {
 
   add(loss: Omit<Finding, 'stream' | 'kind'>): void {
     this.findings.push({ ...loss, stream: this.stream, kind: 'partialLoss' });
+  }
+
+  /** Like {@link close}, and also closes the losses of salvages. Those have no finding until they are closed. */
+  closeByMerge(backup: StreamSample, time: number): void {
+    for (const seenAt of this.salvageTimes) {
+      const merged = this.points.findLast((point) => point.time <= seenAt && isRestoreOf(point.sample, backup));
+      if (merged !== undefined) this.add({ lastSeen: merged.time, seenAt, reason: 'its salvage was incomplete' });
+    }
+    this.close(backup, time);
   }
 
   /** Closes the losses that the restore or merge of a backup repairs. */

@@ -58,7 +58,8 @@ export function listPartialLosses(
       .flatMap((backup) => findSalvageLoss(salvaged, backup) ?? [])
       .sort((a, b) => a.atLeast - b.atLeast)
       .at(-1);
-    if (best === undefined) continue;
+    const isMerged = losses.some(({ seenAt, before }) => seenAt === salvaged.time && before === best?.backup);
+    if (best === undefined || isMerged) continue;
     const count = `${best.atLeast < best.atMost ? 'up to ' : ''}${countOf(best.atMost, 'message')}`;
     const reason = `its salvage lacks ${count} that an earlier backup has`;
     losses.push({ seenAt: salvaged.time, reason, before: best.backup, salvaged });

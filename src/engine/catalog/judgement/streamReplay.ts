@@ -40,6 +40,7 @@ export interface Sighting extends Omit<TimedState, 'sample'> {
 export type Step =
   | (Sighting & { kind: 'sighting'; run: Run; point?: RestorePoint })
   | { kind: 'absence'; time: number; run: Run }
+  | { kind: 'lossySalvage'; time: number }
   | { kind: 'observation'; time: number; observation: StreamObservation }
   | { kind: 'finding' | 'restoration'; time: number; finding: Finding };
 
@@ -78,6 +79,7 @@ const stepOrder: Readonly<Record<Step['kind'], number>> = {
   sighting: 2,
   absence: 2,
   observation: 2,
+  lossySalvage: 2,
 };
 
 /** Replays the steps of one stream in the order of their times, and splits its restore points into eras. */
@@ -116,6 +118,7 @@ export class StreamReplay {
       if (step.kind === 'sighting') this.applySighting(step);
       else if (step.kind === 'absence') this.applyAbsence(step.run);
       else if (step.kind === 'observation') this.applyOrDefer(step.observation);
+      else if (step.kind === 'lossySalvage') this.tracker.addSalvage(step.time);
       else if (step.kind === 'finding') this.applyFinding(step.finding);
       else this.applyRestoration(step.finding, step.time);
     }
@@ -236,7 +239,7 @@ export class StreamReplay {
   private applyMerge(backup: StreamSample | undefined, result: TimedState): void {
     const { stream, tracker } = this;
     const { time } = result;
-    if (backup !== undefined) tracker.close(backup, time);
+    if (backup !== undefined) tracker.closeByMerge(backup, time);
     const repaired = this.endings.filter(({ era, restoredAt }) => {
       const lost = this.findLastGoodPoint(era)?.sample;
       if (restoredAt !== undefined || lost === undefined || backup === undefined) return restoredAt === time;
