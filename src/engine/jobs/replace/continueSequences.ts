@@ -24,7 +24,7 @@ export async function continueSequences(
   ctx: OperationContext,
 ): Promise<PlannedStream> {
   if (planned.upload === undefined) return planned;
-  const { download, laterEnd, ...upload } = planned.upload;
+  const { download, ...upload } = planned.upload;
   const { source, summary, config, sha256, rewritten: earlier } = upload;
   const lastSeq = chooseLastSequence(planned.nextSequence, config, { backup: summary.lastSeq, live: liveLastSeq });
   if (lastSeq === summary.lastSeq) return planned;
@@ -64,6 +64,7 @@ export async function continueSequences(
     upload: {
       ...upload,
       ...copy,
+      laterEnd: undefined,
       source: { ...source, state },
       summary: { ...copy.summary, consumers, uncompressedBytes, exact: copy.summary.exact || summary.exact },
       rewritten: { ...archive, originalState: source.state, ...earlier, path, remove, copy, state, changes },

@@ -243,7 +243,7 @@ export interface PlannedUpload {
   /** Names of the consumers that the archive lacks and the upload adds. `summary` already contains them. */
   addedConsumers?: string[];
   /** Set if the upload raises the last sequence. `summary` and the state of `source` already contain it. */
-  laterEnd?: LaterEnd;
+  laterEnd?: LaterEnd | undefined;
   /** The local copy of a remote archive. `identity` then describes the copy. */
   download?: Pick<DownloadedArchive, 'path' | 'sha256'>;
   /** The temporary copy that is uploaded instead of the backup's archive. The other fields then describe the copy. */
