@@ -9,7 +9,8 @@ import type { RestoreRequest } from '../restore/plan/restorePlan';
 import { restore } from '../restore/restore';
 import type { OperationContext } from '../run/operationContext';
 import { applyLimitReset, planLimitReset } from './limitReset';
-import type { UnfinishedOperation } from './record/findOperations';
+import { findInterruptedUploads, type UnfinishedOperation } from './record/findOperations';
+import { removeRecord } from './record/recordedOperation';
 
 /** The merges that resolve an interrupted merge. Each is planned only when the previous one has finished. */
 export interface MergeResolution {
@@ -54,14 +55,22 @@ export async function runMerges(
 }
 
 /**
- * Sets back the limits that the interrupted upload had relaxed, because a merge keeps the live configuration.
+ * Sets back the limits that the interrupted upload had relaxed, and removes their record. A merge would keep them.
  *
  * @throws BackupError `limitExceeded` if that would remove messages.
  */
-export async function resetLimitsBeforeMerge(api: JetStreamApi, operation: UnfinishedOperation): Promise<void> {
+export async function resetLimitsBeforeMerge(
+  api: JetStreamApi,
+  operation: UnfinishedOperation,
+  location: string,
+): Promise<void> {
   const { limits, removesMessages } = await planLimitReset(api, operation);
-  if (!removesMessages) return await applyLimitReset(api, operation, false);
-  const fields = joinNames(limits.map(({ field, planned }) => `${field} ${planned}`));
-  const text = `Stream ${operation.stream} has outgrown ${fields}, which the interrupted merge had lifted. Set the limit that it should have, then try again.`;
-  throw new BackupError('limitExceeded', text);
+  if (removesMessages) {
+    const fields = joinNames(limits.map(({ field, planned }) => `${field} ${planned}`));
+    const text = `Stream ${operation.stream} has outgrown ${fields}, which the interrupted merge had lifted. Set the limit that it should have, then try again.`;
+    throw new BackupError('limitExceeded', text);
+  }
+  await applyLimitReset(api, operation, false);
+  for (const { stream, folder } of await findInterruptedUploads(location, operation.context))
+    if (stream === operation.stream) await removeRecord(folder);
 }

@@ -68,7 +68,7 @@ export async function resolveOperation(
     );
   } else if (plan.merges !== undefined) {
     if (operation.limits !== undefined)
-      await withApi(request, ctx.signal, (api) => resetLimitsBeforeMerge(api, operation));
+      await withApi(request, ctx.signal, (api) => resetLimitsBeforeMerge(api, operation, request.safetyFolder));
     const merged = await runMerges({ ...request, resolves }, plan.merges.requests, ctx);
     result = { isResolved: merged.streams.every(({ error }) => error === undefined), restore: merged };
   } else if (plan.restore !== undefined) {
