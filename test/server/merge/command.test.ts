@@ -4,7 +4,7 @@ import type { SalvageResult } from '../../../src/engine/results/salvageResults';
 import { testKey } from '../../support/encryption/testKeys';
 import { numbered } from '../../support/engine/useMergeSite';
 import { useTool } from '../../support/engine/useTool';
-import { ToolSite, useToolSite } from '../../support/history/toolSite';
+import { type ToolSite, useToolSite } from '../../support/history/toolSite';
 import { useS3Server } from '../../support/storage/s3Server';
 
 describe('restore --existing merge', () => {

@@ -1,5 +1,5 @@
 import { SequenceSet } from '../bytes/sequenceSet';
-import { MessageRecord, sequenceOf, timestampOf } from '../messages/messageRecord';
+import { type MessageRecord, sequenceOf, timestampOf } from '../messages/messageRecord';
 import type { MessageBatches } from '../messages/messageSource';
 import { MessageSelection, type MergeInput } from './mergeInput';
 import { pairMessages } from './pairMessages';

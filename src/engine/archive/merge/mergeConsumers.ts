@@ -1,12 +1,12 @@
 import { filterSubjectsOf } from '../../config/fields/consumerSettings';
 import { isUsersDurableConsumer } from '../../config/names/serverOwned';
 import { subjectsOverlap } from '../../config/names/subjects';
-import { BackupError } from '../../errors';
+import type { BackupError } from '../../errors';
 import type { SequencePair, StreamConfig } from '../../model';
 import { minBigint } from '../../util/bigintBounds';
 import { countOf } from '../../util/text/countOf';
 import { joinNames } from '../../util/text/joinNames';
-import { MessageRecord, sequenceOf } from '../messages/messageRecord';
+import { type MessageRecord, sequenceOf } from '../messages/messageRecord';
 import {
   createAcknowledgmentTest,
   createConsumerFilter,
@@ -15,7 +15,7 @@ import {
   type InputConsumer,
 } from './mergedConsumer';
 import { mergeRefusedError } from './mergeInput';
-import { MergeLayout } from './mergeLayout';
+import type { MergeLayout } from './mergeLayout';
 
 /** The consumers of a merged stream. */
 export interface MergedConsumers {

@@ -2,7 +2,7 @@ import { BackupError } from '../../errors';
 import type { SequenceRange, StreamConfig } from '../../model';
 import { appendRange } from '../../util/sequenceRanges';
 import { SequenceSet } from '../bytes/sequenceSet';
-import { MessageRecord, sequenceOf } from '../messages/messageRecord';
+import { type MessageRecord, sequenceOf } from '../messages/messageRecord';
 import { filterMessages, forEachMessage, type MessageBatches } from '../messages/messageSource';
 
 const maxListedRanges = 10;

@@ -1,8 +1,8 @@
-import { BackupError } from '../../errors';
-import { MessageRecord, sequenceOf, timestampOf } from '../messages/messageRecord';
+import type { BackupError } from '../../errors';
+import { type MessageRecord, sequenceOf, timestampOf } from '../messages/messageRecord';
 import type { MessageBatches } from '../messages/messageSource';
 import { compareHistories, type HistoryComparison } from './compareHistories';
-import { mergeRefusedError, MessageSelection, type MergeInput } from './mergeInput';
+import { mergeRefusedError, type MessageSelection, type MergeInput } from './mergeInput';
 import { pairMessages } from './pairMessages';
 
 /** The sequences that the messages of a merge get. At most one of the two shifts is above 0. */
@@ -54,7 +54,6 @@ export class MergeLayout {
 }
 
 async function* renumber(batches: MessageBatches, shift: number): MessageBatches {
-  if (shift === 0) return yield* batches;
   for await (const batch of batches) {
     for (const message of batch) {
       const seq = sequenceOf(message) + shift;

@@ -1,13 +1,13 @@
-import { BackupError } from '../../errors';
+import type { BackupError } from '../../errors';
 import type { StreamConfig } from '../../model';
 import { formatDuration } from '../../util/text/formatDuration';
 import { groupDigits } from '../../util/text/groupDigits';
 import { lifetimeOf, readTtlHeader } from '../bytes/messageTtl';
 import { splitIntoHalves } from '../bytes/uint64';
-import { countedSizeOf, MessageRecord, sequenceOf, timestampOf } from '../messages/messageRecord';
+import { countedSizeOf, type MessageRecord, sequenceOf, timestampOf } from '../messages/messageRecord';
 import { forEachMessage } from '../messages/messageSource';
 import { mergeRefusedError, MessageSelection, type MergeInput } from './mergeInput';
-import { MergeLayout } from './mergeLayout';
+import type { MergeLayout } from './mergeLayout';
 import { mergeMessages } from './mergeMessages';
 
 export const limitFields = ['max_age', 'max_msgs', 'max_bytes', 'max_msgs_per_subject'] as const;

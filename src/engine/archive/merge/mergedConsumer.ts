@@ -4,8 +4,8 @@ import type { ConsumerConfig } from '../../model';
 import { maxBigint } from '../../util/bigintBounds';
 import type { ArchivedConsumer, ConsumerState } from '../bytes/consumerState';
 import { createMessageFilter } from '../change/messageFilter';
-import { MessageRecord, sequenceOf } from '../messages/messageRecord';
-import { MergeLayout } from './mergeLayout';
+import { type MessageRecord, sequenceOf } from '../messages/messageRecord';
+import type { MergeLayout } from './mergeLayout';
 
 /** Maximum number of owed messages that are written as pending entries, even if `max_ack_pending` allows more. */
 const maxOwedEntries = 65_536;

@@ -1,4 +1,4 @@
-import { MessageRecord, sequenceOf } from '../messages/messageRecord';
+import { type MessageRecord, sequenceOf } from '../messages/messageRecord';
 import type { MessageBatches } from '../messages/messageSource';
 
 /** Reads batches one message at a time, with a promise only for each batch. */

@@ -1,14 +1,14 @@
 import type { SourceStream } from '../../backupSet/read/source';
 import type { Bucket } from '../../model';
-import { JetStreamApi } from '../../nats/api/jetstreamApi';
+import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import type { BucketResultsByKind } from '../../transfer/threads/bucketTasks';
 import type { TransferResult, TransferTask } from '../../transfer/threads/transferTasks';
-import { WorkerPool } from '../../transfer/threads/workerPool';
+import type { WorkerPool } from '../../transfer/threads/workerPool';
 import { fetchBucketArchive } from '../buckets/findBucketArchive';
 import type { ReadableSource, RestoreRequest } from '../restore/plan/restorePlan';
 import { reportProgress, type OperationContext } from '../run/operationContext';
 import { RunMeter } from '../run/runMeter';
-import { OpenedBackup } from '../run/source/openBackup';
+import type { OpenedBackup } from '../run/source/openBackup';
 import { chainBytesOf } from '../run/source/remoteArchive';
 
 /** The plan that a merge is a part of. */

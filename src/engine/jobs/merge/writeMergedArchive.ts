@@ -4,7 +4,7 @@ import { isPartial } from '../../backupSet/manifest/isPartial';
 import { inspectSource } from '../../backupSet/read/inspectSource';
 import type { SourceStream } from '../../backupSet/read/source';
 import { createTemporaryFolder, type TemporaryEntry } from '../../disk/temporary/temporaryFolder';
-import { BackupError, fromPlainError, type PlainError } from '../../errors';
+import { type BackupError, fromPlainError, type PlainError } from '../../errors';
 import type { StreamConfig, StreamInfo } from '../../model';
 import { bigintOf } from '../../nats/api/replies';
 import type { MergedArchive, StreamMergeTask, StreamMergeTaskResult } from '../../transfer/threads/streamMergeTask';

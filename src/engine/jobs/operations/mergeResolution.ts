@@ -1,5 +1,5 @@
 import { BackupError } from '../../errors';
-import { JetStreamApi } from '../../nats/api/jetstreamApi';
+import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import type { RestoreResult, StreamRestoreResult } from '../../results/runResults';
 import { joinNames } from '../../util/text/joinNames';
 import type { SafetyBackupRequest } from '../delete/createSafetyBackup';

@@ -1,4 +1,4 @@
-import { BackupError } from '../../errors';
+import type { BackupError } from '../../errors';
 import { assertWritable } from '../../nats/connection/readOnly';
 import type { RestoreResult } from '../../results/runResults';
 import { countOf } from '../../util/text/countOf';

@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { createPlaceholderSubject } from '../../../config/names/pausedSubject';
 import { withoutServerMetadata } from '../../../config/text/canonicalJson';
-import { BackupError, toBackupError } from '../../../errors';
+import { type BackupError, toBackupError } from '../../../errors';
 import type { StreamConfig, StreamInfo } from '../../../model';
 import { serverCodes } from '../../../nats/api/apiRequest';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';

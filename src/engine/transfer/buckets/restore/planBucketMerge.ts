@@ -5,12 +5,12 @@ import type { MessageFilter, StreamConfig } from '../../../model';
 import type { MergeReport } from '../../../results/runResults';
 import { parseTimeToNanoseconds } from '../../../util/serverTime';
 import type { BucketResultsByKind } from '../../threads/bucketTasks';
-import { ArchivedBucket } from '../archivedBucket';
+import type { ArchivedBucket } from '../archivedBucket';
 import { haveSameContent, readRevisions, toRevision, type Revision } from '../revisions';
 import type { TaskContext } from '../taskContext';
 import { ttlHeader } from './entryHeaders';
 import { planEntries } from './planEntries';
-import { WritableBucket } from './writableBucket';
+import type { WritableBucket } from './writableBucket';
 
 /** Number of entries that are requested from the server together. */
 const batchSize = 2048;
