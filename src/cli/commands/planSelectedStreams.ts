@@ -8,6 +8,7 @@ import {
   planRestore,
   planRestoreFromSources,
   readLocation,
+  reportUnmatchedSelection,
   selectDefaultRestorePoints,
   selectSetsBefore,
   suggestAsOf,
@@ -50,6 +51,8 @@ export async function planSelectedStreams(
     exclude: invocation.exclude,
     before,
   });
+  const known = [...backups.catalog.histories.keys(), ...backups.catalog.listFailedStreams()];
+  reportUnmatchedSelection({ exclude: invocation.exclude }, known, ctx.emit);
   if (points.size === 0) {
     const errors = [...unavailable.values()];
     const reasons =
@@ -116,6 +119,8 @@ async function planFromSource(
     kind === 'set'
       ? (manifest?.streams ?? []).filter(({ name, error }) => !available.has(name) && error?.code !== 'streamNotFound')
       : [];
+  const known = [...available, ...unsaved.map(({ name }) => name)];
+  reportUnmatchedSelection({ exclude: invocation.exclude }, known, ctx.emit);
   const streams = hasPatternsOrExclusions(invocation) ? selectStreams(available, invocation) : invocation.streams;
   if (streams?.length === 0) {
     throw new BackupError(
@@ -134,7 +139,7 @@ async function planFromSource(
     plan,
     notes: [],
     steps: await suggestOtherSets(invocation, streams?.filter((name) => !available.has(name)) ?? [], ctx.signal),
-    gaps: [...gaps, ...describeUnmatchedPatterns(invocation, [...available, ...unsaved.map(({ name }) => name)])],
+    gaps: [...gaps, ...describeUnmatchedPatterns(invocation, known)],
   };
 }
 

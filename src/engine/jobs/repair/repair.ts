@@ -18,6 +18,7 @@ import {
 import { restore } from '../restore/restore';
 import { deploymentOf, identifyServer } from '../run/knownServer';
 import type { OperationContext } from '../run/operationContext';
+import { reportUnmatchedSelection } from '../run/reportUnmatchedSelection';
 import { describeRepairPlan } from './describeRepairPlan';
 import { planRepair } from './plan/planRepair';
 import { planRepairRestore, type RepairTarget } from './planRepairRestore';
@@ -79,7 +80,7 @@ export async function repair(request: RepairRequest, ctx: OperationContext): Pro
 /** Reads the backups after the server, so that they have the record of every change that the server shows. */
 async function compareWithBackups(
   request: RepairRequest,
-  { signal }: OperationContext,
+  { signal, emit }: OperationContext,
 ): Promise<Comparison & Pick<RepairResult, 'unfinished'>> {
   const live = await withApi(request, signal, async (api) => {
     const reading = { time: Date.now(), deployment: deploymentOf(identifyServer(api, [])) };
@@ -95,6 +96,7 @@ async function compareWithBackups(
   const busy = operations.flatMap(([name]) => (streams?.includes(name) ? [] : name));
   const plan = await planRepair(catalog, live, { streams, exclude: [...exclude, ...busy] });
   const known = [...catalog.histories.keys()];
+  reportUnmatchedSelection({ exclude }, [...known, ...catalog.listFailedStreams(), ...live.streams.keys()], emit);
   const neverSaved = catalog
     .listFailedStreams()
     .filter((name) => !catalog.histories.has(name) && !live.streams.has(name) && isStreamSelected(name, request));
