@@ -53,8 +53,7 @@ export type { Catalog } from './catalog/catalog';
 export { CatalogReader, readCatalog } from './catalog/catalogReader';
 export { hasNoSoundSet, readLocation } from './catalog/readLocation';
 export type { Deployment } from './catalog/judgement/deployment';
-export { findLostStreams, fingerprintLosses, type LostStream } from './catalog/queries/findLostStreams';
-export { findOtherBackups, type OtherBackups } from './catalog/queries/findOtherBackups';
+export { fingerprintLosses } from './catalog/queries/fingerprintLosses';
 export { judgeLiveStream, toLiveAccount, type LiveAccount, type LiveReading } from './catalog/liveState';
 export {
   findDataLosses,

@@ -206,6 +206,8 @@ export interface StreamRepair {
   backup?: VerifiedBackup;
   /** The latest loss that is neither repaired nor accepted. Absent for a deletion and for a partial loss. */
   loss?: OpenLoss;
+  /** Present if the configuration of the live stream rules out a merge. */
+  isUnmergeable?: true;
   cautions: RepairCaution[];
   offers: RepairOffer[];
 }

@@ -10,7 +10,7 @@ export interface RepairResult extends RestoreResult {
   remaining: StreamRepair[];
   /** Sentences about backups and streams that could not be read or found. They make the repair incomplete. */
   gaps: string[];
-  /** The unfinished operations on selected streams. Such a stream is left out unless it is named. */
+  /** The unfinished operations on selected streams. Such a stream is left out. */
   unfinished: Advice[];
   /** The lines of the plan. Present only after a dry run, in which `streams` has only the rejected streams. */
   preview?: string[];

@@ -34,6 +34,11 @@ export function selectStreams(available: Iterable<string>, selection: StreamSele
   return [...new Set([...available, ...named])].filter((name) => isStreamSelected(name, selection));
 }
 
+/** Removes the exact names that are not among `kept` from a selection, and keeps its patterns and exclusions. */
+export function restrictNames({ streams, exclude }: StreamSelection, kept: readonly string[]): StreamSelection {
+  return { streams: streams?.filter((each) => isStreamPattern(each) || kept.includes(each)), exclude };
+}
+
 /** Returns a warning for each pattern that matches none of the selected streams. */
 export function describeUnmatchedPatterns({ streams = [] }: StreamSelection, selected: readonly string[]): string[] {
   return streams

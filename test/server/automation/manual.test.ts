@@ -82,7 +82,7 @@ describe('the shell examples of the task pages', () => {
 
   /** Runs a script in which the commands that prompt on a terminal are approved. */
   async function run(script: string, exitCode = 0): Promise<string> {
-    const approving = script.replaceAll(/jetstream-backup (restore|apply) /g, '$&--yes ');
+    const approving = script.replaceAll(/jetstream-backup (restore|repair|apply) /g, '$&--yes ');
     const localScript = approving.replaceAll('/mnt/', `${folder('mnt')}/`);
     const env = {
       PATH: [folder('bin'), dirname(process.execPath), '/usr/bin', '/bin'].join(delimiter),

@@ -3,6 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { RetentionPolicy, StorageType } from 'nats';
 import { flipBit } from '../disk/flipBit';
+import { eventually } from '../eventually';
 import { streamFolderOf } from '../servers/streamFolderOf';
 import type { IncidentSite } from './incidentSite';
 
@@ -34,6 +35,16 @@ function damageFirstMessage(volume: string): void {
   const block = readFileSync(path);
   block.write('X', block.indexOf('ORDERS'));
   writeFileSync(path, block);
+}
+
+async function wipeWithAggregate(site: IncidentSite, subjects: string[]): Promise<void> {
+  const createAggregate = () => site.create('ALL', 0, { subjects, sources: [{ name: 'ORDERS' }] });
+  await createAggregate();
+  await eventually(async () => assert.equal((await site.readContents())['ALL'], '1-40'));
+  await site.backUp();
+  await site.wipe();
+  await site.create('ORDERS');
+  await createAggregate();
 }
 
 export const incidents: Incident[] = [
@@ -518,8 +529,8 @@ export const incidents: Incident[] = [
       await site.publish('ALL', 2);
       await site.backUp();
     },
-    start: 'status',
-    paste: [{ exits: 3 }, { exits: 0 }],
+    start: 'assess',
+    paste: [{ exits: 0 }],
     contents: { FEED: '', ALL: '26-27', ALL_restored: '1-25' },
     open: ['ALL'],
     prints: [/cannot be merged, because it has sources/],
@@ -592,5 +603,43 @@ export const incidents: Incident[] = [
     start: 'backup',
     paste: [{ exits: 0 }],
     contents: { ORDERS: '1-45' },
+  },
+  {
+    title: 'a purge that a status of named streams finds, one of which was deleted on purpose',
+    async arrange(site) {
+      await site.create('IMPORT', 5);
+      await site.backUp();
+      await site.delete('IMPORT');
+      await site.purge('ORDERS');
+      await site.backUp();
+    },
+    start: 'status --stream ORDERS --stream IMPORT',
+    paste: [{ exits: 0 }],
+  },
+  {
+    title: 'a purge that a job finds, next to one of a stream that it excludes',
+    async arrange(site) {
+      await site.backUp();
+      await site.purge('ORDERS');
+      await site.purge('EVENTS');
+    },
+    start: "backup --exclude 'EV*'",
+    paste: [{ exits: 0 }],
+    contents: { EVENTS: '' },
+    open: ['EVENTS'],
+  },
+  {
+    title: 'a wipe after which the application recreated an aggregate of copies',
+    arrange: (site) => wipeWithAggregate(site, []),
+    start: 'assess',
+    paste: [{ exits: 0 }],
+    contents: { ALL: '1-40' },
+  },
+  {
+    title: 'a wipe after which the application recreated an aggregate with its own subjects',
+    arrange: (site) => wipeWithAggregate(site, ['ALL']),
+    start: 'backup',
+    paste: [{ exits: 3 }, { matching: '--existing replace', exits: 0 }],
+    contents: { ALL: '1-40' },
   },
 ];

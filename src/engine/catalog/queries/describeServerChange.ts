@@ -23,7 +23,7 @@ export function describeServerChange(
 export function describeForeignSet(set: CatalogSet | undefined, live: Deployment | undefined): string | undefined {
   const origin = set?.verdict?.deployment;
   if (origin === undefined || live === undefined || mayBeSameDeployment(origin, live)) return undefined;
-  return `The backup with those messages came from another server or account: ${describe(origin)}.`;
+  return `The backup came from another server or account: ${describe(origin)}.`;
 }
 
 function describe({ addresses, account }: Deployment): string {

@@ -10,7 +10,7 @@ import { isStreamSelected, type StreamSelection } from '../../util/streamSelecti
 import { countOf } from '../../util/text/countOf';
 import { joinFirstNames, joinNames } from '../../util/text/joinNames';
 import type { Catalog } from '../catalog';
-import { findNewerSafetyBackup } from './findOtherBackups';
+import { findNewerSafetyBackup } from './findNewerSafetyBackup';
 import { findPointWithNewerMessages } from '../judgement/findPointWithNewerMessages';
 import { isDeleted, listRegularPoints, type Reset, type StreamHistory } from '../judgement/streamHistory';
 import type { ContextBackups } from '../readLocation';

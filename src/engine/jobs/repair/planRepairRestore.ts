@@ -1,8 +1,7 @@
-import { BackupError } from '../../errors';
 import type { StreamRepair } from '../../results/recoveryResults';
 import type { ReplaceRequest } from '../replace/replaceStream';
 import { planRestoreFromSources } from '../restore/plan/planRestoreFromSources';
-import { rejectPlannedStream, type PlannedStream, type RestorePlan } from '../restore/plan/restorePlan';
+import type { RestorePlan } from '../restore/plan/restorePlan';
 import { autoNextSequence } from '../restore/rewrite/nextSequence';
 import type { OperationContext } from '../run/operationContext';
 
@@ -30,17 +29,5 @@ export async function planRepairRestore(
       : { name, source: backup.directory, existing: existingModes[action] },
   );
   const request = { settings, overrides, nextSequence, parallel, safetyFolder, sources, cleanUp: [] };
-  const plan = await planRestoreFromSources(request, ctx);
-  return { ...plan, streams: plan.streams.map(rejectRemoval) };
-}
-
-/**
- * Rejects the replace of an unused stream that will have messages by then, because it sources a stream of the same run.
- * A mirror is replaced, because it has only copies and fetches them again.
- */
-function rejectRemoval(planned: PlannedStream): PlannedStream {
-  const { name, action, emptyOriginal, upload } = planned;
-  if (action !== 'replace' || emptyOriginal !== undefined || upload?.config.mirror !== undefined) return planned;
-  const text = `Stream ${name} is not replaced, because it receives messages as soon as its sources are restored.`;
-  return rejectPlannedStream(planned, new BackupError('streamNotEmpty', text));
+  return await planRestoreFromSources(request, ctx);
 }

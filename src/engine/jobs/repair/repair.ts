@@ -1,7 +1,7 @@
 import { toLiveAccount } from '../../catalog/liveState';
 import { describeIgnoredSets } from '../../catalog/queries/explainRestorePoints';
 import type { ContextBackups } from '../../catalog/readLocation';
-import { messageOf, type ErrorCode } from '../../errors';
+import { messageOf } from '../../errors';
 import type { RepairAction, StreamRepair } from '../../results/recoveryResults';
 import type { RepairResult } from '../../results/repairResults';
 import type { StreamRestoreResult } from '../../results/runResults';
@@ -20,6 +20,7 @@ import { deploymentOf, identifyServer } from '../run/knownServer';
 import type { OperationContext } from '../run/operationContext';
 import { reportUnmatchedSelection } from '../run/reportUnmatchedSelection';
 import { describeRepairPlan } from './describeRepairPlan';
+import { isOvertaken } from './plan/isOvertaken';
 import { planRepair } from './plan/planRepair';
 import { planRepairRestore, type RepairTarget } from './planRepairRestore';
 
@@ -47,9 +48,6 @@ type Comparison = Pick<RepairResult, 'plan' | 'gaps'>;
 
 /** The actions in the order in which a running application makes them necessary. */
 const escalation: readonly RepairAction[] = ['restore', 'replaceEmpty', 'merge'];
-
-/** Codes of the errors that leave a stream unchanged, because it is no longer as it was planned. */
-const overtakenCodes: readonly (ErrorCode | undefined)[] = ['streamExists', 'streamNotEmpty', 'changedMeanwhile'];
 
 /**
  * Compares a server with its backups, brings the lost messages back, and compares again. Removes no message.
@@ -93,7 +91,7 @@ async function compareWithBackups(
     ([name]) => isStreamSelected(name, request),
   );
   const { streams, exclude = [] } = request;
-  const busy = operations.flatMap(([name]) => (streams?.includes(name) ? [] : name));
+  const busy = operations.map(([name]) => name);
   const plan = await planRepair(catalog, live, { streams, exclude: [...exclude, ...busy] });
   const known = [...catalog.histories.keys()];
   reportUnmatchedSelection({ exclude }, [...known, ...catalog.listFailedStreams(), ...live.streams.keys()], emit);
@@ -143,7 +141,9 @@ async function approveAndRestore(comparison: Comparison, request: RepairRequest,
 
 /** Adds the losses that remain to a result, and repairs the streams that an application created or used first. */
 async function followUp(result: RepairResult, request: RepairRequest, ctx: OperationContext): Promise<void> {
-  const { plan } = await compareWithBackups(request, ctx);
+  const { plan, gaps, unfinished } = await compareWithBackups(request, ctx);
+  result.gaps = [...new Set([...result.gaps, ...gaps])];
+  result.unfinished = unfinished;
   result.remaining = selectRemaining(plan, request, result.streams);
   const overtaken = plan.filter((current) => wasOvertaken(current, result));
   if (overtaken.length === 0) return;
@@ -157,7 +157,7 @@ async function followUp(result: RepairResult, request: RepairRequest, ctx: Opera
 function wasOvertaken({ name, action }: StreamRepair, { plan, streams }: RepairResult): boolean {
   const tried = plan.find((each) => each.name === name)?.action ?? 'none';
   const error = streams.find((each) => each.name === name)?.error;
-  return overtakenCodes.includes(error?.code) && escalation.indexOf(action) > escalation.indexOf(tried);
+  return isOvertaken({ error }) && escalation.indexOf(action) > escalation.indexOf(tried);
 }
 
 /** Returns the streams that have an open loss, that could not be checked, or that were named but not repaired. */

@@ -1,5 +1,6 @@
-import { stepsFieldOf, type NextStep } from '../../nextStep';
+import { stepsFieldOf, type NextStep, createRepairStep } from '../../nextStep';
 import type { AccountBackup, BackupResult, StreamBackupResult } from '../../results/runResults';
+import { restrictNames, type StreamSelection } from '../../util/streamSelection';
 import { countOf } from '../../util/text/countOf';
 import { formatBytes } from '../../util/text/formatBytes';
 import { groupBy } from '../../util/groupBy';
@@ -21,12 +22,12 @@ interface BackupAssessment extends Assessment {
 }
 
 /** Assesses a backup. The status is `ok` only if a set was kept for every account and every stream is complete. */
-export function assessBackup(result: BackupResult): BackupAssessment {
+export function assessBackup(result: BackupResult, selection: StreamSelection = {}): BackupAssessment {
   const { accounts = [], streams, seconds } = result;
   const sets: AccountResult[] = [result, ...accounts];
   const directories = sets.flatMap(({ directory }) => directory ?? []);
   const findings = [
-    ...sets.flatMap(findLosses),
+    ...sets.flatMap((account) => findLosses(account, selection)),
     ...streams.flatMap(findStreamProblems),
     ...toFindings('note', describeFullBackups(streams)),
     ...sets.flatMap(({ context, mayLackStreams }) => toFindings('error', [mayLackStreams], { context })),
@@ -59,7 +60,7 @@ export function assessBackup(result: BackupResult): BackupAssessment {
 
 type AccountResult = Partial<AccountBackup>;
 
-function findLosses(account: AccountResult): Finding[] {
+function findLosses(account: AccountResult, selection: StreamSelection): Finding[] {
   const { context, resets, expectedResets } = account;
   const accepted = expectedResets && `Accepted the expected data loss of ${joinFirstNames(expectedResets, 5)}.`;
   return [
@@ -67,7 +68,7 @@ function findLosses(account: AccountResult): Finding[] {
       kind: 'loss',
       context,
       isAboutResets: true,
-      steps: [{ kind: 'repair' }],
+      steps: [createRepairStep(restrictNames(selection, resets?.map(({ stream }) => stream) ?? []))],
     }),
     ...toFindings('urgent', describeOtherLosses(account), { kind: 'loss', context }),
     ...toFindings('warning', describeDeletedConsumers(account.deletedConsumers), {

@@ -5,7 +5,12 @@ import type { RepairResult } from '../../results/repairResults';
 import { groupBy } from '../../util/groupBy';
 import { countOf } from '../../util/text/countOf';
 import { joinFirstNames } from '../../util/text/joinNames';
-import { listAlternativesToMerge, listOfferSteps, listRepairSteps } from '../repair/plan/listRepairSteps';
+import {
+  listAcceptanceSteps,
+  listAlternativesToMerge,
+  listOfferSteps,
+  listRepairSteps,
+} from '../repair/plan/listRepairSteps';
 import { createAssessment, toFindings, type Assessment, type Finding } from './assessment';
 import { assessRestore } from './assessRestore';
 import type { RunStatus } from './report';
@@ -70,15 +75,6 @@ function listKeySteps({ plan, streams }: RepairResult): NextStep[] {
   );
 }
 
-function listAcceptanceSteps(remaining: readonly StreamRepair[]): NextStep[] {
-  const streams = remaining.flatMap(({ name, loss }) => (loss === undefined ? [] : name));
-  if (streams.length === 0) return [];
-  const goal = 'accept the loss instead';
-  // Only a loss that a backup has recorded can be accepted without a server.
-  const needsBackup = remaining.some(({ loss }) => loss?.isUnrecorded);
-  return [...(needsBackup ? [{ kind: 'backUp' as const, goal }] : []), { kind: 'acceptLoss', streams, goal }];
-}
-
 /** A repair whose every restore failed still has a result: the losses that remain. */
 function statusOf(restoreStatus: RunStatus, isComplete: boolean): RunStatus {
   return restoreStatus === 'failed' || (restoreStatus === 'ok' && !isComplete) ? 'incomplete' : restoreStatus;
@@ -102,7 +98,7 @@ function findOffers(repair: StreamRepair): Finding[] {
   return [{ severity: 'warning', stream, text: `${stream}: ${texts.join(' ')}`, steps: listOfferSteps(repair) }];
 }
 
-/** Explains a loss that remains. Its steps never repeat an attempt that would end in the same way. */
+/** Explains a loss that remains. */
 function findRemainingLoss(repair: StreamRepair, { plan, streams }: RepairResult): Finding {
   const { name: stream, backup, why, actionIfNamed, offers } = repair;
   const report = (text: string, steps: NextStep[]): Finding => ({
@@ -125,8 +121,12 @@ function findRemainingLoss(repair: StreamRepair, { plan, streams }: RepairResult
   // A read-only location cannot record the damage, so the next plan would choose the same backup.
   if (isSameBackup && isDamageCode(error.code)) {
     const goal = `repair ${stream} from the backup before the damaged one`;
-    return report(text, [{ kind: 'restore', streams: [stream], before: backup.takenAt, existing: 'merge', goal }]);
+    const existing = repair.isUnmergeable ? 'replace-empty' : 'merge';
+    return report(text, [{ kind: 'restore', streams: [stream], before: backup.takenAt, existing, goal }]);
   }
   const isMergeRejected = tried?.action === 'merge' && actionIfNamed === 'merge' && error.code === 'notSupported';
-  return report(text, isMergeRejected ? listAlternativesToMerge(stream, backup) : listRepairSteps(repair));
+  if (isMergeRejected) return report(text, listAlternativesToMerge(stream, backup));
+  const isRepetition = isSameBackup && tried?.action === actionIfNamed;
+  const goal = `repair ${stream} once you have removed the cause of its error`;
+  return report(text, isRepetition ? [{ kind: 'repair', streams: [stream], goal }] : listRepairSteps(repair));
 }

@@ -23,6 +23,7 @@ import {
   selectStreams,
   type StreamSelection,
 } from '../../util/streamSelection';
+import { copyStoreAdvice } from '../repair/plan/listCautions';
 import { readLastFailedRun, type FailedRun } from '../schedule/failedRuns';
 import { assessStream } from './assessStream';
 import type { BackupStatus, StreamStatus, HeldSet } from './backupStatus';
@@ -111,6 +112,8 @@ export async function assessLocation(
   for (const { directory } of catalog.input.sets.filter((set) => catalog.isFuture(set)))
     notes.push(`${directory} is ignored because its date is in the future. Check the clocks.`);
   notes.push(...describeUndecryptedBackups(catalog, streams));
+  if (streams.some(({ name, hasOpenReset }) => hasOpenReset && catalog.histories.get(name)?.missingSince !== undefined))
+    notes.push(copyStoreAdvice);
   notes.push(...describeQuietLosses(catalog, (name) => isStreamSelected(name, request)));
   const warnings = describeUnmatchedPatterns(request, names);
   const lastDrill = drills.at(-1);

@@ -1,7 +1,7 @@
 import { basename } from 'node:path';
 import { describeThawing } from '../../catalog/setHealth';
 import { createRepairStep, type NextStep } from '../../nextStep';
-import type { StreamSelection } from '../../util/streamSelection';
+import { restrictNames, type StreamSelection } from '../../util/streamSelection';
 import { countOf } from '../../util/text/countOf';
 import { formatBytes } from '../../util/text/formatBytes';
 import { formatAge } from '../../util/text/formatDuration';
@@ -79,7 +79,10 @@ export function reportStatus(status: BackupStatus, selection: StreamSelection = 
 /** A status has no live state, so it leaves the choice of backups and actions to the repair. */
 function listLossSteps({ streams }: BackupStatus, selection: StreamSelection): NextStep[] {
   const lost = streams.flatMap(({ name, hasOpenReset }) => (hasOpenReset ? name : []));
-  return lost.length === 0 ? [] : [createRepairStep(selection), { kind: 'acceptLoss', streams: lost }];
+  // A repair would also bring back a named stream that was deleted on purpose.
+  return lost.length === 0
+    ? []
+    : [createRepairStep(restrictNames(selection, lost)), { kind: 'acceptLoss', streams: lost }];
 }
 
 function describeHeldSets(sets: readonly HeldSet[]): string[] {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { acceptResets } from '../../../../src/engine/catalog/acceptResets';
 import { readCatalog } from '../../../../src/engine/catalog/catalogReader';
-import { fingerprintLosses } from '../../../../src/engine/catalog/queries/findLostStreams';
+import { fingerprintLosses } from '../../../../src/engine/catalog/queries/fingerprintLosses';
 import { toLiveAccount } from '../../../../src/engine/catalog/liveState';
 import { recordObservations } from '../../../../src/engine/catalog/recordObservations';
 import { encodeLiveSample } from '../../../../src/engine/catalog/streamSample';

@@ -110,7 +110,7 @@ async function backUpScope(
   const needsListing = hasPatternsOrExclusions(selection);
   const choice = needsListing ? { selection } : selection;
   const result = await backup({ ...request, settings, ...choice }, ctx);
-  const report = { ...assessBackup(result), result };
+  const report = { ...assessBackup(result, selection), result };
   if (needsListing && result.streams.length === 0)
     return { ...report, summary: 'No stream matches --stream and --exclude. No backup was created.' };
   return report;

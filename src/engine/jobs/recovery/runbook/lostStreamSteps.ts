@@ -62,7 +62,7 @@ export const replaceResetStreamsRule: StepRule = {
 
 function describeUnmergeable(names: readonly string[]): string {
   if (names.length === 0) return '';
-  return ` ${formatNamesOrCount(names)} cannot be merged. A replace moves the current messages to a safety backup.`;
+  return ` ${formatNamesOrCount(names)} cannot be merged. Choose between a copy under a new name and a replace, which moves the current messages to a safety backup.`;
 }
 
 /** Step that replaces the leftover of a failed restore from a backup, or deletes it if there is no backup. */

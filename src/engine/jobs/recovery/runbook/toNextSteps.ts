@@ -1,7 +1,7 @@
-import { findOpenResets } from '../../../catalog/queries/recoveryBackups';
 import type { NextStep } from '../../../nextStep';
-import type { RecoveryReport } from '../../../results/recoveryResults';
+import type { RecoveryReport, StreamRepair } from '../../../results/recoveryResults';
 import { groupBy } from '../../../util/groupBy';
+import { listAcceptanceSteps, listRepairSteps } from '../../repair/plan/listRepairSteps';
 import type { RunbookCommand } from './step';
 
 /** Maximum number of steps for one command. The next assessment shows more. */
@@ -17,9 +17,12 @@ export function toNextSteps({ id, targets, elsewhere, isRepair }: RunbookCommand
     case 'backupStream':
       return [{ kind: 'backUp', ...(targets.length <= maxSteps && { streams: namesOf(targets) }) }];
     case 'acceptReset':
-      return toAcceptance(namesOf(targets), report);
+      // A runbook shows a command without its goal, so it cannot state a condition.
+      return listAcceptanceSteps(findRepairs(namesOf(targets), report).filter(({ loss }) => !loss?.isUnrecorded));
     case 'restoreStream':
       if (isRepair) return [{ kind: 'repair', streams: namesOf(targets) }];
+      if (namesOf(targets).every((name) => findStream(name)?.verdict === 'behindBackup'))
+        return findRepairs(namesOf(first), report).flatMap(listRepairSteps);
       return [...groupBy(targets, ({ source = '' }) => source)]
         .slice(0, maxSteps)
         .map(([source, group]) => ({ kind: 'restore', source, streams: namesOf(group), existing: 'replace' }));
@@ -49,10 +52,7 @@ export function toNextSteps({ id, targets, elsewhere, isRepair }: RunbookCommand
   }
 }
 
-/** Leaves out the losses that only the live state shows, because the tool accepts a loss without a server. */
-function toAcceptance(names: readonly string[], report: RecoveryReport): NextStep[] {
-  const streams = findOpenResets(report).flatMap(({ name, lastVerifiedBackup: { reset } }) =>
-    reset?.seenAt !== undefined && names.includes(name) ? name : [],
-  );
-  return streams.length === 0 ? [] : [{ kind: 'acceptLoss', streams }];
+function findRepairs(names: readonly string[], { streams, onlyInBackups = [] }: RecoveryReport): StreamRepair[] {
+  const selected = new Set(names);
+  return [...streams, ...onlyInBackups].flatMap(({ name, repair }) => (repair && selected.has(name) ? repair : []));
 }

@@ -14,7 +14,7 @@ export function listCautions(
   catalog: Catalog,
   history: StreamHistory,
   { point, base }: RepairChoice,
-  action: RepairAction,
+  { action, foreignSet }: { action: RepairAction; foreignSet: string | undefined },
 ): RepairCaution[] {
   if (point === undefined || base === undefined) return [];
   const createsStream = action === 'restore' || action === 'replaceEmpty';
@@ -23,7 +23,7 @@ export function listCautions(
     .findLast((text) => text !== undefined);
   const texts: [RepairCaution['kind'], string | false | undefined][] = [
     ['copyStore', action === 'restore' && !point.sample.isInMemory && copyStoreAdvice],
-    ['otherServer', serverChange],
+    ['otherServer', serverChange ?? foreignSet],
     ['olderBackup', describeUnusableBackup(catalog, history, base, point)],
     ['noConsumers', createsStream && point.consumers === undefined && 'The backup was taken without consumers.'],
   ];

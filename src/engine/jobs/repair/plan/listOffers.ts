@@ -1,7 +1,7 @@
 import type { Catalog } from '../../../catalog/catalog';
 import { findPointWithNewerMessages } from '../../../catalog/judgement/findPointWithNewerMessages';
 import type { StreamHistory } from '../../../catalog/judgement/streamHistory';
-import { findNewerSafetyBackup } from '../../../catalog/queries/findOtherBackups';
+import { findNewerSafetyBackup } from '../../../catalog/queries/findNewerSafetyBackup';
 import { isDataRestorePoint, toVerifiedBackup, type DataRestorePoint } from '../../../catalog/restorePoint';
 import type { RepairOffer } from '../../../results/recoveryResults';
 import { countOf } from '../../../util/text/countOf';

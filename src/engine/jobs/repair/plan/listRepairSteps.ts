@@ -23,15 +23,20 @@ export function listAlternativesToMerge(stream: string, { directory }: VerifiedB
   ];
 }
 
-/** Returns a merge for each offered backup that has further messages. */
-export function listOfferSteps({ name, offers }: StreamRepair): NextStep[] {
+/** Returns a merge, or else a copy, for each offered backup that has further messages. */
+export function listOfferSteps({ name, offers, isUnmergeable }: StreamRepair): NextStep[] {
   return offers
     .filter(({ kind }) => kind !== 'regular')
-    .map(({ backup: { directory, takenAt } }) => ({
-      kind: 'restore',
-      source: directory,
-      streams: [name],
-      existing: 'merge',
-      goal: `add the messages of ${name} from the set of ${takenAt}`,
-    }));
+    .flatMap(({ backup }): NextStep[] => {
+      if (isUnmergeable) return listAlternativesToMerge(name, backup).slice(0, 1);
+      const goal = `add the messages of ${name} from the set of ${backup.takenAt}`;
+      return [{ kind: 'restore', source: backup.directory, streams: [name], existing: 'merge', goal }];
+    });
+}
+
+/** Returns the step that accepts the open losses. The tool does that without a server, so a backup must have found them. */
+export function listAcceptanceSteps(repairs: readonly StreamRepair[]): NextStep[] {
+  const streams = repairs.flatMap(({ name, loss }) => (loss === undefined ? [] : name));
+  const condition = repairs.some(({ loss }) => loss?.isUnrecorded) ? ', once the next backup has reported it' : '';
+  return streams.length === 0 ? [] : [{ kind: 'acceptLoss', streams, goal: `accept the loss instead${condition}` }];
 }

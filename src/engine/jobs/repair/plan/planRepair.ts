@@ -1,8 +1,11 @@
 import type { Catalog } from '../../../catalog/catalog';
+import { hasLimitsRetention } from '../../../catalog/streamSample';
 import type { StreamHistory } from '../../../catalog/judgement/streamHistory';
 import { addLiveFindings, type LiveAccount } from '../../../catalog/liveState';
 import { describeForeignSet } from '../../../catalog/queries/describeServerChange';
-import { isSalvaged, toVerifiedBackup } from '../../../catalog/restorePoint';
+import { isDataRestorePoint, isSalvaged, toVerifiedBackup } from '../../../catalog/restorePoint';
+import { originStreamNamesOf } from '../../../config/names/origins';
+import type { StreamConfig } from '../../../model';
 import { compareNames } from '../../../nats/api/jetstreamApi';
 import type { OpenLoss, StreamRepair } from '../../../results/recoveryResults';
 import { mapYielding } from '../../../util/async/eventLoopYielder';
@@ -53,6 +56,8 @@ export async function planRepair(
     const choice = selectRepairPoint(history, isAvailable);
     const remedy = isIntact ? intact : chooseRemedy(presence, choice.point !== undefined);
     const restraint = isIntact ? undefined : findRestraint(history, presence, loss);
+    const config = live?.streams.get(name)?.config;
+    const foreignSet = describeForeignSet(choice.base?.set, live?.deployment);
     const isHeldBack = restraint !== undefined && !named.has(name);
     const advice =
       isHeldBack && remedy.action !== 'none' ? 'It is repaired only if you select it by name.' : remedy.why;
@@ -63,17 +68,44 @@ export async function planRepair(
         action: isHeldBack ? 'none' : remedy.action,
         actionIfNamed: remedy.action,
         reason: isHeldBack ? restraint.reason : remedy.reason,
-        why: [evidence, restraint && describeForeignSet(choice.point?.set, live?.deployment), advice]
-          .filter(Boolean)
-          .join(' '),
+        why: [evidence, isHeldBack && foreignSet, advice].filter(Boolean).join(' '),
         ...(choice.point && { backup: toVerifiedBackup(choice.point) }),
         ...(loss && { loss }),
-        cautions: isIntact ? [] : listCautions(catalog, history, choice, remedy.action),
+        ...(config && findMergeObstacle(config) !== undefined && { isUnmergeable: true }),
+        cautions: isIntact ? [] : listCautions(catalog, history, choice, { action: remedy.action, foreignSet }),
         offers: listOffers(catalog, history, choice),
       },
     ];
   });
-  return repairs.flat().sort((a, b) => compareNames(a.name, b.name));
+  const plan = repairs.flat().sort((a, b) => compareNames(a.name, b.name));
+  const refilled = new Set(
+    plan.flatMap(({ name, action, backup }) => (action !== 'none' && backup?.messages ? name : [])),
+  );
+  return plan.map((repair) => {
+    const config = repair.actionIfNamed === 'replaceEmpty' ? live?.streams.get(repair.name)?.config : undefined;
+    return config !== undefined && mayLoseMessages(config, refilled, catalog) ? { ...repair, ...filledFirst } : repair;
+  });
+}
+
+const filledFirst: Remedy & Pick<StreamRepair, 'actionIfNamed'> = {
+  action: 'none',
+  actionIfNamed: 'none',
+  reason: 'unmergeable',
+  why: 'The stream lost data. It receives messages as soon as its origins are repaired, and cannot be merged.',
+};
+
+/**
+ * Returns whether the replace of an unused stream could remove a message. A stream that reads a repaired one is no longer
+ * empty when its turn comes. That is harmless only if it holds nothing but copies that it can fetch again.
+ */
+function mayLoseMessages(config: StreamConfig, refilled: ReadonlySet<string>, { histories }: Catalog): boolean {
+  const origins = originStreamNamesOf(config);
+  const keepsMessages = (origin: string) => {
+    const point = histories.get(origin)?.points.findLast(isDataRestorePoint);
+    return point !== undefined && hasLimitsRetention(point.sample);
+  };
+  const hasOnlyCopies = (config.subjects ?? []).length === 0 && origins.every(keepsMessages);
+  return !hasOnlyCopies && origins.some((origin) => refilled.has(origin));
 }
 
 function findLivePresence(stream: string, { streams, isComplete }: LiveAccount): Presence {
@@ -114,10 +146,13 @@ function findOpenLoss(
 
 /** Returns the reason why a stream is repaired only if the user names it, if there is one. */
 function findRestraint(
-  { onlyCopy, partialLosses }: StreamHistory,
+  { onlyCopy, partialLosses, resets }: StreamHistory,
   { kind }: Presence,
   loss: OpenLoss | undefined,
 ): Omit<Remedy, 'action'> | undefined {
+  const last = resets.at(-1);
+  if (kind === 'used' && last?.hadMessages && last.before === undefined && resets.some(({ before }) => before))
+    return { reason: 'oldLoss', why: `The stream lost data: ${last.reason}. Only an earlier loss has a good backup.` };
   if (kind === 'unresponsive' || loss?.isOld === false) return undefined;
   if (loss !== undefined)
     return { reason: 'oldLoss', why: `It has an earlier data loss, from ${loss.seenAt}: ${loss.reason}.` };

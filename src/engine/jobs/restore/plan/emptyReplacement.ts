@@ -27,7 +27,8 @@ export function streamNotEmptyError({ config, state }: StreamInfo): BackupError 
 export function isFilledByRun({ config }: StreamInfo, run: readonly PlannedStream[]): boolean {
   return originStreamNamesOf(config).some((origin) =>
     run.some(
-      ({ name, action, expected }) => name === origin && /^(restore|replace)$/.test(action) && expected.messages > 0,
+      ({ name, action, expected }) =>
+        name === origin && /^(restore|replace|merge)$/.test(action) && expected.messages > 0,
     ),
   );
 }
