@@ -58,7 +58,7 @@ export function printOutcome(outcome: Outcome, asJson: boolean): void {
     const codeNote = code === 'invalidOption' || code === 'cancelled' ? '' : ` [${code}]`;
     printLines(process.stderr, [
       ...outcome.details,
-      ...(hasPrintedPlan ? [] : unlogged),
+      ...(hasPrintedPlan ? [] : [...planNotes, ...unlogged]),
       outcome.summary + codeNote,
       ...(outcome.nextSteps ?? []),
     ]);

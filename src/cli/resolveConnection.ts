@@ -168,12 +168,20 @@ function reportIgnoredCredentials(invocation: Invocation, { name, path }: Contex
 async function resolveFields(
   { name, isContext }: { name: string; isContext: boolean },
   file: ContextFile,
-  { allowPrograms }: Invocation,
+  invocation: Invocation,
   signal: AbortSignal,
 ): Promise<ConnectionSettings> {
+  const { allowPrograms } = invocation;
+  const warn = (text: string) => warnOfResult(invocation, text);
   registerContextSecrets(name, file);
   try {
-    return await resolveContext(name, file, { allowPrograms, allowPipes: true, allowRelativePaths: true, signal });
+    return await resolveContext(name, file, {
+      allowPrograms,
+      allowPipes: true,
+      allowRelativePaths: true,
+      signal,
+      warn,
+    });
   } catch (error) {
     if (!isBackupError(error)) throw error;
     if (!isContext && error.code === 'invalidContext') throw usageError(describeFlagProblem(error.message));

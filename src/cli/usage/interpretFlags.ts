@@ -6,11 +6,12 @@ import { quote } from '../formatNextStep';
 import { addPlanNote, printLog, warnOfResult } from '../output';
 import type { Invocation } from '../readArguments';
 
-/**
- * Matches the start of a location of scp, rclone or restic: `user@host:`, `sftp:` or `remote:`. Neither a drive letter nor
- * a time of day, as in `nightly-02:30`, matches.
- */
-const remotePrefixPattern = /^(?:[^/\\:@]+@(?:[\w.-]+|\[[\da-f:]+\]):|(?:sftp|rclone):|\w[\w.-]+:(?!\d))/i;
+/** Matches the start of a location of scp or restic, such as `user@host:`, `host:/` or `sftp:`, but not a drive letter. */
+export const remotePrefixPattern =
+  /^(?:(?:[^/\\:@]+@)?\[[\da-f:]+\]:|[^/\\:@]+@[\w.-]+:|(?:sftp|rclone|rest|b2):|(?!s3:)\w[\w.-]+:(?=[/~]))/i;
+
+/** Matches `name:`, which can be a remote of rclone or part of a local name, but not a time as in `nightly-02:30`. */
+const doubtfulPrefixPattern = /^\w[\w.-]+(?!(?<=\d):\d\d):/;
 
 const commandsThatCreateLocations: readonly string[] = ['backup', 'export', 'salvage', 'restore', 'repair', 'apply'];
 
@@ -48,14 +49,14 @@ function checkLocations(invocation: Invocation): void {
   ];
   for (const location of locations) {
     const { label, path = '' } = location;
-    const [prefix] = remotePrefixPattern.exec(path) ?? [];
+    const [prefix] = remotePrefixPattern.exec(path) ?? doubtfulPrefixPattern.exec(path) ?? [];
     if (prefix === undefined || parseAddress(path) !== undefined) continue;
     // The rest of the path is not quoted, because the location of another tool can contain a password.
     const problem = `${label} starts with "${prefix}" like a remote location, but is a local folder in ${resolve()}.`;
     const advice =
       'To keep backups on another machine, use an s3://bucket/prefix address or a mounted file system, or copy a local ' +
       'folder with rsync or rclone. If you mean a local folder, start its path with "./".';
-    if (location.mayCreate && !existsSync(path.split(/[/\\]/)[0] ?? ''))
+    if (location.mayCreate && remotePrefixPattern.test(path) && !existsSync(path.split(/[/\\]/)[0] ?? ''))
       throw new BackupError('invalidOption', `${problem} It was not created. ${advice}`);
     warnOfResult(invocation, `${problem} ${advice}`);
   }

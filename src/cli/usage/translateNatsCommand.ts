@@ -8,6 +8,7 @@ import { findContext } from '../findContext';
 import { flags, type FlagValues } from '../flags';
 import { hideSecrets, quote, repeatFlags } from '../formatNextStep';
 import { unnamedServer } from '../resolveConnection';
+import { remotePrefixPattern } from './interpretFlags';
 
 /** Flags of the NATS CLI that ask for what this tool does by default. */
 const impliedFlags = {
@@ -46,7 +47,9 @@ interface Translation {
 export async function translateNatsCommand(args: string[]): Promise<string[] | undefined> {
   const parsed = parseNatsCommand(args[0] === 'nats' ? args.slice(1) : args);
   if (parsed === undefined) return undefined;
-  const { command, source, values } = translate(parsed.operation, parsed.operands, parsed.values);
+  // The location of another tool would be rejected, and can contain a password.
+  const operands = parsed.operands.map((word) => (remotePrefixPattern.test(word) ? '<FOLDER>' : word));
+  const { command, source, values } = translate(parsed.operation, operands, parsed.values);
   const context = await findContext({ context: values.context, flags: values }).catch(() => undefined);
   if (command === 'backup' && context === undefined) values.name ??= unnamedServer;
   const accepted = listAcceptedFlags(command);

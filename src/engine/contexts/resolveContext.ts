@@ -26,6 +26,8 @@ interface ResolveOptions {
   /** Folder that `~` expands to. Default: the user's home folder. */
   home?: string;
   signal?: AbortSignal;
+  /** Receives a warning for each setting that is not used. */
+  warn?: (text: string) => void;
 }
 
 /**
@@ -53,6 +55,14 @@ export async function resolveContext(
   const fileCredentials = await readCredentials(context, { ...file, ...nscCredsOverride(file, nsc) }, secretOptions);
   const tls = await readTls(context, file, addresses, secretOptions);
   const usable = selectAddressesWithSameCredentials(addresses);
+  // The hosts are not named, because a password with a comma is parsed as several addresses.
+  const unused = addresses.flatMap((address, index) => (usable.includes(address) ? [] : index + 1));
+  if (unused.length > 0)
+    options.warn?.(
+      `Some addresses of "${context}" are not used (number ${unused.join(', ')}), because their credentials differ. Put the same credentials in all addresses or in none.`,
+    );
+  if (!saved.cert !== !saved.key)
+    options.warn?.(`Context "${context}" sends no client certificate, because that needs both "cert" and "key".`);
   const credentials = withUrlCredentials(fileCredentials, usable);
   return {
     context,

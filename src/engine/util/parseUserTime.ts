@@ -9,11 +9,12 @@ const timePattern = new RegExp(`^(?:${datePattern}(?:T| +|$))?(?:${clockPattern}
 
 /** The units of a relative time. Months and years have no fixed length, and are not accepted. */
 const units: readonly [names: RegExp, milliseconds: number][] = [
-  [/^(s|secs?|seconds?)$/, 1000],
+  [/^(s|secs?|seconds?)$/i, 1000],
+  // In the NATS CLI, `M` is a month.
   [/^(m|mins?|minutes?)$/, 60_000],
-  [/^(h|hrs?|hours?)$/, 3_600_000],
-  [/^(d|days?)$/, dayMs],
-  [/^(w|weeks?)$/, 7 * dayMs],
+  [/^(h|hrs?|hours?)$/i, 3_600_000],
+  [/^(d|days?)$/i, dayMs],
+  [/^(w|weeks?)$/i, 7 * dayMs],
 ];
 
 /**
@@ -24,8 +25,11 @@ const units: readonly [names: RegExp, milliseconds: number][] = [
  */
 export function parseUserTime(text: string, now = new Date()): string | undefined {
   const trimmed = text.trim();
-  if (trimmed.endsWith(' ago')) return subtractAge(now, trimmed.slice(0, -'ago'.length));
+  if (/ ago$/i.test(trimmed)) return subtractAge(now, trimmed.slice(0, -'ago'.length));
+  // `10:00-11:00` is more likely a range than a time with an offset.
+  if (/^\d+:[\d:.]+-/.test(trimmed)) return undefined;
   const bare = trimmed
+    .replace(/(?:UTC|GMT)([+-])(\d\d?)/i, (_, sign: string, hours: string) => sign + hours.padStart(2, '0'))
     .replace(/^\[\d+\] | \[(?:INF|WRN|ERR|FTL|DBG|TRC)\].*/g, '')
     .replace(/T(\d\d)-(\d\d)-([\d.]+Z)$/, 'T$1:$2:$3');
   return parseAbsoluteTime(bare, now);
@@ -51,7 +55,7 @@ function parseAbsoluteTime(text: string, now: Date): string | undefined {
 }
 
 function subtractAge(now: Date, age: string): string | undefined {
-  const parts = [...age.matchAll(/(\d+(?:\.\d+)?) *([a-z]+) */gy)];
+  const parts = [...age.matchAll(/(\d+(?:\.\d+)?) *([a-z]+) */giy)];
   if (parts.map(([part]) => part).join('') !== age) return undefined;
   let time = now.getTime();
   for (const [, count, unit = ''] of parts)

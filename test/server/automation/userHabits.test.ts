@@ -76,13 +76,20 @@ describe('the command-line tool with the habits of the NATS CLI and restic', () 
   it('creates no folder that is named like a remote location, but uses an existing one', async function () {
     if (process.platform === 'win32') this.skip();
     const before = readdirSync(folder());
-    for (const location of ['user@host:/srv/backups', 'sftp:user@host:/srv', 'rclone:remote:nats', 'nas:/srv'])
+    for (const location of [
+      'user@host:/srv/backups',
+      'sftp:user@host:/srv',
+      'rclone:remote:nats',
+      'nas:/srv',
+      '[::1]:/x',
+    ])
       assert.match((await run(2, 'backup', '--directory', location)).log, /not created.*s3:\/\/.*rsync/);
     assert.match((await run(2, 'copy', 'set', 'user@host:/srv')).log, /not created/);
     assert.deepEqual(readdirSync(folder()), before);
     for (const location of ['./nas:/srv', 'nightly-02:30'])
       assert.doesNotMatch((await run(0, 'backup', '--directory', location)).out, /Warning/);
-    assert.match((await run(0, 'backup', '-q', '--directory', 'nas:/srv')).out, /Warning: .* is a local folder/);
+    for (const location of ['nas:/srv', 'prod:nightly', 'box:2026/nats'])
+      assert.match((await run(0, 'backup', '-q', '--directory', location)).out, /Warning: .* is a local folder/);
   });
 
   it('lists what a backup would save, and writes nothing', async () => {
@@ -104,6 +111,7 @@ describe('the command-line tool with the habits of the NATS CLI and restic', () 
       /is 2999-01-01T00:30:00Z/,
     );
     assert.match((await run(2, 'restore', '--before', 'last night')).log, /not "last night"/);
+    assert.match((await run(2, 'list', '--as-of', '2999/01/01 9:30')).log, /'2999.01.01 9:30' is[^]*in the future/);
   });
 
   it("translates the NATS CLI's backup and restore to commands that work together", async () => {

@@ -33,6 +33,7 @@ describe('suggestCorrection', () => {
     'str restore ORDERS dir': 'restore dir --stream ORDERS --context p',
     'account restore dir --update-streams': 'restore dir --existing update --context p',
     'backup restore account dir --user u --password s': "restore dir --context p --user u --password '<PASSWORD>'",
+    'account backup rest:https://u:secret@host/': "backup --context p --directory '<FOLDER>'",
     'backup validate dir': 'verify dir --context p',
   };
   for (const [line, ours] of Object.entries(translations)) {

@@ -189,6 +189,12 @@ describe('resolveContext', () => {
     assert.deepEqual([servers, credentials], [['b:4222', 'd:4222'], { user: 'u', password: 'p' }]);
   });
 
+  it('warns of unused addresses and of a certificate without its key', async () => {
+    const warnings: string[] = [];
+    await resolveContext('prod', { url: 'u:p@a,b,c', cert: '/c' }, { warn: (text) => warnings.push(text) });
+    assert.match(warnings.join(), /not used \(number 2, 3\).*needs both "cert" and "key"/);
+  });
+
   it('does not run nsc if the context already has a URL and credentials', async () => {
     const file = { nsc: 'nsc://o/a/u', url: 'nats://a', user: 'anna', password: 'x' };
     assert.deepEqual((await resolve(file)).servers, ['a:4222']);

@@ -99,7 +99,7 @@ export function classifyEntries(path: string, entries: FolderEntries): FolderLis
 function hasForeignLayout(listing: FolderListing): boolean {
   const name = basename(listing.path);
   const folders = [...listing.folders, ...listing.linkedFolders].filter((folder) => !isSystemFolderName(folder));
-  const hasSetFolder = folders.some((folder) => [dataFolder, configFolder].includes(folder.toLowerCase()));
+  const hasSetFolder = folders.includes(dataFolder) || folders.includes(configFolder);
   if (hasSetFolder || isSetFolderName(name) || isPartialFolderName(name)) return false;
   return folders.length > 0 || isStreamFolder(listing) || listing.files.some(streamNameOfStandaloneArchive);
 }

@@ -1,6 +1,7 @@
 import { joinPath } from '../../storage/address';
 import { readStoredJson } from '../../storage/storageOf';
 import { toFileProblem } from '../../storage/storedFiles';
+import { isObject } from '../../util/isObject';
 import { backupJsonName, isSystemFolderName } from '../layout/layout';
 import { isIncrementFolder, isStreamFolder, type FolderListing } from '../layout/listFolder';
 import { maxBackupJsonBytes } from './backupJson';
@@ -18,5 +19,7 @@ export async function holdsStream(listing: FolderListing): Promise<boolean> {
     (error: unknown) => void toFileProblem(error),
   );
   // An unreadable file may be the remains of a stream's backup, which has no subfolders.
-  return json === undefined ? listing.folders.every(isSystemFolderName) : 'config' in json || 'state' in json;
+  return json === undefined
+    ? listing.folders.every(isSystemFolderName)
+    : isObject(json['config']) && 'name' in json['config'];
 }

@@ -68,15 +68,13 @@ async function inspectFolder(listing: FolderListing, options?: InspectOptions): 
   const { path } = listing;
   const set = listing.hasManifest ? await readSet(path, options) : undefined;
   if (set !== undefined) return set;
-  if (countFlatFolderArchives(listing) > 0) return await inspectFlatFolder(listing);
-  if (await holdsStream(listing)) return await inspectStreamFolder(path, options?.manifests);
+  if (countFlatFolderArchives(listing) > 0) return await addAccountStreams(await readFlatFolder(listing), listing);
+  if (await holdsStream(listing))
+    return await addAccountStreams(await inspectStreamFolder(path, options?.manifests), listing);
   const parentListing = basename(path) === dataFolder ? await listFolder(parentOf(path)) : undefined;
   const enclosingSet = parentListing?.hasManifest === true ? await readSet(parentListing.path, options) : undefined;
   if (enclosingSet !== undefined) return enclosingSet;
   const streams = await readAccountFolder(path);
-  // A damaged stream still counts, so that its problem is reported under its name.
-  const isStream = ({ archivePath, config, problem }: SourceStream) =>
-    archivePath !== undefined || config !== undefined || problem?.code === 'archiveDamaged';
   if (streams.some(isStream)) {
     return { kind: 'accountFolder', path, streams };
   }
@@ -87,13 +85,26 @@ async function inspectFolder(listing: FolderListing, options?: InspectOptions): 
   throw new BackupError('notABackup', `${path} does not contain a stream backup: ${describeContents(listing)}`);
 }
 
-/** Reads a flat folder. A file that is named like an archive must not hide the stream folders of an account backup. */
-async function inspectFlatFolder(listing: FolderListing): Promise<BackupSource> {
-  const flat = await readFlatFolder(listing);
-  if (flat.streams.some(({ config }) => config !== undefined)) return flat;
-  const inFolders = (await readAccountFolder(listing.path)).filter(({ config }) => config !== undefined);
-  const others = flat.streams.filter(({ name }) => !inFolders.some((stream) => stream.name === name));
-  return { ...flat, streams: [...inFolders, ...others] };
+/**
+ * Adds the stream folders of an account backup that shares its folder with another backup, or with a file that is named
+ * like one. If both have a stream, the backup at the top applies, because no other source could select it.
+ */
+async function addAccountStreams(source: BackupSource, listing: FolderListing): Promise<BackupSource> {
+  if (source.manifest !== undefined || listing.folders.length + listing.linkedFolders.length === 0) return source;
+  const ownNames = new Set(source.streams.flatMap(({ name, config }) => (config === undefined ? [] : name)));
+  const nested = (await readAccountFolder(listing.path)).filter(({ name }) => !ownNames.has(name));
+  if (!nested.some(isStream)) return source;
+  const own = source.streams.filter(({ name }) => !nested.some((each) => each.name === name && isStream(each)));
+  return {
+    ...source,
+    kind: source.kind === 'flatFolder' ? source.kind : 'accountFolder',
+    streams: [...nested, ...own],
+  };
+}
+
+/** A damaged stream still counts, so that its problem is reported under its name. */
+function isStream({ archivePath, config, problem }: SourceStream): boolean {
+  return archivePath !== undefined || config !== undefined || problem?.code === 'archiveDamaged';
 }
 
 /** Inspects the backup in an unpacked copy. Problems name the packed file instead of the temporary folder. */

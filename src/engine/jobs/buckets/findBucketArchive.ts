@@ -50,7 +50,7 @@ export async function findBucketStream(
   const found = (await backup.inspect([stream], signal)).streams.find(({ name }) => name === stream);
   if (found?.manifestEntry !== undefined && isPartial(found.manifestEntry)) {
     const text = `The backup of bucket ${bucket.name} in ${source} is incomplete, so entries may be missing from it.`;
-    emit({ kind: 'message', level: 'warning', text });
+    emit({ kind: 'message', level: 'warning', text, affectsResult: true });
   }
   if (found !== undefined) return found;
   const text = `${source} contains no data of bucket ${bucket.name} (stream ${stream}). Choose another backup.`;

@@ -136,6 +136,26 @@ describe('inspectSource', () => {
     ]);
   });
 
+  it('lists intact and damaged stream folders next to a backup at the top', async () => {
+    createStreamFolder(temp(), 'TOP');
+    for (const name of ['A', 'CUT', 'TOP']) createStreamFolder(temp(name), name);
+    writeFileSync(temp('CUT', 'backup.json'), '{');
+    const { streams } = await inspectSource(temp());
+    assert.deepEqual(namesAndProblemCodes(streams), [
+      ['A', undefined],
+      ['CUT', 'archiveDamaged'],
+      ['TOP', undefined],
+    ]);
+    assert.equal(streams[2]?.folder, temp());
+  });
+
+  it("ignores a script's backup.json and manifest.json next to a stream named CONFIG", async () => {
+    createStreamFolder(temp('CONFIG'), 'CONFIG');
+    writeFileSync(temp('backup.json'), '{"state":"done"}');
+    writeFileSync(temp('manifest.json'), '[]');
+    assert.deepEqual(namesAndProblemCodes((await inspectSource(temp())).streams), [['CONFIG', undefined]]);
+  });
+
   it('reports a problem for each stream whose files do not match the manifest', async () => {
     const path = await createTestSet('CUT', 'LONG', 'SWAPPED', 'LOST', 'RENAMED', 'EDITED', 'LAST');
     const dataPath = (...parts: string[]) => join(path, 'data', ...parts);
