@@ -631,7 +631,7 @@ export const incidents: Incident[] = [
   {
     title: 'a wipe after which the application recreated an aggregate of copies',
     arrange: (site) => wipeWithAggregate(site, []),
-    start: 'assess',
+    start: 'backup',
     paste: [{ exits: 0 }],
     contents: { ALL: '1-40' },
   },

@@ -144,7 +144,9 @@ async function followUp(result: RepairResult, request: RepairRequest, ctx: Opera
   const { plan, gaps, unfinished } = await compareWithBackups(request, ctx);
   result.gaps = [...new Set([...result.gaps, ...gaps])];
   result.unfinished = unfinished;
-  result.remaining = selectRemaining(plan, request, result.streams);
+  // A stream can still look unused, because it takes a while to reconnect to a repaired origin.
+  const unmergeable = result.plan.filter(({ reason }) => reason === 'unmergeable');
+  result.remaining = selectRemaining(replaceByName(plan, unmergeable), request, result.streams);
   const overtaken = plan.filter((current) => wasOvertaken(current, result));
   if (overtaken.length === 0) return;
   const { streams, seconds } = await approveAndRestore({ plan: overtaken, gaps: [] }, request, ctx);
