@@ -35,6 +35,8 @@ export interface RecordedConsumer {
   ackPending: number;
   /** Stream sequence of its ack floor. */
   ackFloor: number;
+  /** Last delivered stream sequence. Undefined if the consumer has a filter, so that it does not need every message. */
+  unfilteredSeq: number | undefined;
   /** Creation time in milliseconds since 1970. 0 if it is unknown. */
   created: number;
 }
@@ -114,9 +116,15 @@ function encodeConsumers(
   listed: readonly Pick<ConsumerInfo, 'name' | 'created'>[],
 ): string[] {
   const creationTimes = new Map(listed.map(({ name, created }) => [name, Date.parse(created)]));
-  return consumers.map(({ name, position: { delivered, ackPending, ackFloor } }) =>
-    [delivered.consumer, ackPending, ackFloor.stream, creationTimes.get(name) ?? 0, name].join(' '),
-  );
+  return consumers.map(({ name, config, position: { delivered, ackPending, ackFloor } }) => {
+    const isFiltered = [config['filter_subject'], ...listOf(config['filter_subjects'])].some(
+      (each) => each && each !== '>',
+    );
+    const created = creationTimes.get(name) ?? 0;
+    return [delivered.consumer, ackPending, ackFloor.stream, isFiltered ? -1 : delivered.stream, created, name].join(
+      ' ',
+    );
+  });
 }
 
 /** Returns the consumers of a work queue or an interest stream by name, or undefined if the state does not record them. */
@@ -125,8 +133,13 @@ export function decodeConsumers({ config }: StreamSample): Map<string, RecordedC
   return new Map(
     listOf(config['consumers']).map((text) => {
       const fields = textOf(text).split(' ');
-      const [deliveries = 0, ackPending = 0, ackFloor = 0, created = 0] = fields.map((field) => Number(field) || 0);
-      return [fields.slice(4).join(' '), { deliveries, ackPending, ackFloor, created }];
+      const [deliveries = 0, ackPending = 0, ackFloor = 0, seq = -1, created = 0] = fields.map(
+        (field) => Number(field) || 0,
+      );
+      return [
+        fields.slice(5).join(' '),
+        { deliveries, ackPending, ackFloor, unfilteredSeq: seq < 0 ? undefined : seq, created },
+      ];
     }),
   );
 }

@@ -40,7 +40,7 @@ for (const version of natsServerVersions) {
       await site.backUp();
       await site.run(0, 'prune', '--keep-last', '1', '--yes');
       assert.equal(site.listSets()[0], backup);
-      await site.runPrinted(0, report, 'merge');
+      await site.runPrinted(0, report, 'merge', '--confirm', 'ORDERS');
       assert.deepEqual(await site.countMessages(), { ORDERS: 101 });
       await site.backUp();
       await site.run(0, 'prune', '--keep-last', '1', '--yes');

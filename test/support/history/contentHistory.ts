@@ -91,8 +91,9 @@ export class ContentHistory {
     const replaced = random.intBelow(Math.floor(this.keys.length / 4));
     await this.deleteKeys(this.keys.slice(0, replaced));
     await this.addKeys(replaced);
+    // Updating every key before a compaction would look like a purge.
     if (random.oneIn(3)) await this.changeContent({ kind: 'putKeys', stream: bucket, keys: this.keys });
-    if (random.oneIn(2)) await this.changeContent({ kind: 'compact', stream: bucket });
+    else if (random.oneIn(2)) await this.changeContent({ kind: 'compact', stream: bucket });
     else await this.deleteKeys(await this.addKeys(300));
   }
 

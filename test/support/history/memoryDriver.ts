@@ -1,5 +1,4 @@
 import { basename } from 'node:path';
-import { EntryTally } from '../../../src/engine/archive/bytes/entryTally';
 import { formatSetFolderName } from '../../../src/engine/backupSet/layout/layout';
 import { toAcceptance } from '../../../src/engine/catalog/acceptResets';
 import { Catalog } from '../../../src/engine/catalog/catalog';
@@ -11,18 +10,16 @@ import { applyRetention } from '../../../src/engine/catalog/retention/applyReten
 import { isLogNeeded } from '../../../src/engine/catalog/retention/isLogNeeded';
 import type { RetentionRule } from '../../../src/engine/catalog/retention/retentionSlots';
 import { selectDefaultRestorePoints } from '../../../src/engine/catalog/queries/selectDefaultRestorePoints';
-import { decodeSample, encodeArchiveSample, encodeSample } from '../../../src/engine/catalog/streamSample';
+import { decodeSample } from '../../../src/engine/catalog/streamSample';
 import { isBackupError } from '../../../src/engine/errors';
 import { planRepair } from '../../../src/engine/jobs/repair/plan/planRepair';
 import { exitCodes } from '../../../src/engine/jobs/report/report';
 import { listForgottenDeletions } from '../../../src/engine/jobs/sets/cleanUpAfterPrune';
 import { assessLocation } from '../../../src/engine/jobs/status/readStatus';
 import { reportStatus } from '../../../src/engine/jobs/status/reportStatus';
-import type { JsonObject, SequenceRange } from '../../../src/engine/model';
 import { toStreamInfo } from '../../../src/engine/nats/api/replies';
 import type { NextStep } from '../../../src/engine/nextStep';
 import type { StreamRepair } from '../../../src/engine/results/recoveryResults';
-import { appendRange } from '../../../src/engine/util/sequenceRanges';
 import { isStreamSelected } from '../../../src/engine/util/streamSelection';
 import type {
   BackupJob,
@@ -32,29 +29,10 @@ import type {
   RestoreOptions,
   RestoreOutcome,
   ServerChange,
-  StreamKind,
 } from './historyDriver';
+import { configs, encodeArchive, encodeState, formatTime, listRanges, merge, type MemoryStream } from './memoryStream';
 
 const dayMs = 24 * 60 * 60 * 1000;
-
-const configs: Record<StreamKind, JsonObject> = {
-  log: { retention: 'limits' },
-  outbox: { retention: 'limits' },
-  queue: { retention: 'workqueue' },
-  interest: { retention: 'interest' },
-  bucket: { retention: 'limits', max_msgs_per_subject: 1, allow_rollup_hdrs: true },
-  ttl: { retention: 'limits', max_age: 3600e9, max_msgs_per_subject: 1, allow_rollup_hdrs: true },
-};
-
-interface MemoryStream {
-  config: JsonObject;
-  created: number;
-  messages: readonly { seq: number; time: number; key?: string; isMarker?: boolean }[];
-  /** The consumer's progress. Default: it is as old as the stream, and has received nothing. */
-  consumer?: { created: number; deliveries: number; ackFloor: number };
-  lastSeq: number;
-  lastTime: number;
-}
 
 class MemoryLocation {
   sets: CatalogSet[] = [];
@@ -449,60 +427,6 @@ export class MemoryDriver implements HistoryDriver {
   private tick(): number {
     return (this.now += 1000);
   }
-}
-
-function encodeState({ config, messages, lastSeq, lastTime }: MemoryStream): JsonObject {
-  const [first] = messages;
-  return encodeSample(config, {
-    messages: messages.length,
-    bytes: 100 * messages.length,
-    first_seq: first?.seq ?? (lastSeq === 0 ? 0 : lastSeq + 1),
-    first_ts: first && formatTime(first.time),
-    last_seq: lastSeq,
-    last_ts: lastSeq === 0 ? undefined : formatTime(lastTime),
-  });
-}
-
-/** Encodes a state with the entries and consumers that only the verification of an archive shows. */
-function encodeArchive(stream: MemoryStream): JsonObject {
-  const { config, messages, lastSeq } = stream;
-  const tally = config === configs.bucket ? new EntryTally('kv') : undefined;
-  for (const { seq, key, isMarker } of messages) {
-    if (key === undefined) continue;
-    const bytes = Buffer.from(isMarker === true ? `${key}NATS/1.0\r\nKV-Operation: DEL\r\n\r\n` : key);
-    tally?.add(seq, bytes, 0, key.length, bytes.length, bytes.length);
-  }
-  const { created = stream.created, deliveries = 0, ackFloor = 0 } = stream.consumer ?? {};
-  const floor = { consumer: BigInt(deliveries), stream: BigInt(ackFloor) };
-  const position = { delivered: floor, ackFloor: floor, ackPending: 0, redelivered: 0 };
-  const consumers = [{ name: 'worker', config: {}, position, created: formatTime(created) }];
-  const archive = {
-    messages: messages.length,
-    lastSeq: BigInt(lastSeq),
-    consumers,
-    ...(tally && { entries: tally.summarize() }),
-  };
-  return encodeArchiveSample(config, encodeState(stream), archive, consumers);
-}
-
-function listRanges({ messages }: MemoryStream): SequenceRange[] {
-  const ranges: SequenceRange[] = [];
-  for (const { seq } of messages) appendRange(ranges, seq);
-  return ranges;
-}
-
-/** Formats a time as the server does, without trailing zeros. */
-function formatTime(time: number): string {
-  return new Date(time).toISOString().replace(/(\.000|0{0,2})Z$/, 'Z');
-}
-
-/** Returns a stream with the messages of both. The newer ones are renumbered if they reuse a sequence of the backup. */
-function merge(live: MemoryStream, backup: MemoryStream): MemoryStream {
-  const known = new Set(backup.messages.map(({ time }) => time));
-  const added = live.messages.filter(({ time }) => !known.has(time));
-  const shift = Math.max(0, backup.lastSeq + 1 - (added[0]?.seq ?? live.lastSeq + 1));
-  const messages = [...backup.messages, ...added.map(({ seq, time }) => ({ seq: seq + shift, time }))];
-  return { ...live, messages, lastSeq: live.lastSeq + shift, lastTime: Math.max(live.lastTime, backup.lastTime) };
 }
 
 function formatCommand(step: NextStep): string {

@@ -15,7 +15,7 @@ const holding = (first: number, last: number) => ({
 });
 const empty = holding(1001, 1000);
 const consumer = (name: string, deliveries: number, age = 50) =>
-  `${deliveries} 0 ${deliveries} ${now - age * dayMs} ${name}`;
+  `${deliveries} 0 ${deliveries} ${deliveries} ${now - age * dayMs} ${name}`;
 const interest = (...consumers: string[]) => ({ retention: 'interest', consumers });
 const bucket = { max_msgs_per_subject: 1, allow_rollup_hdrs: true };
 
@@ -34,6 +34,21 @@ describe('findContentLoss', () => {
     'has lost 20 of 21 messages': [holding(1, 21), holding(21, 21)],
     'has lost its only message': [holding(1, 1), holding(2, 1)],
     'is empty although only its oldest messages have expired': [maxAge(30), empty],
+    'was purged after it had reached its max_age': [maxAge(30), { ...holding(991, 1000), first_ts: daysAgo(1.3) }],
+    'did not allow rollups before': [{}, { ...holding(1001, 1001), allow_rollup_hdrs: true }],
+    'is a work queue far below its limit that has delivered only new messages': [
+      { retention: 'workqueue', max_bytes: 1e10, consumers: [consumer('a', 0)] },
+      { ...holding(3001, 3000), consumers: [consumer('a', 2000)] },
+    ],
+    'has delivered its backlog to only one of two consumers': [
+      interest(consumer('a', 0), consumer('b', 0)),
+      { ...empty, ...interest(consumer('a', 1000), consumer('b', 0)) },
+    ],
+    'is a bucket without an earlier count that was purged and partly refilled': [
+      bucket,
+      { ...holding(1001, 1600), entries: { count: 600 } },
+      { stream: 'KV_A' },
+    ],
     'has a lower max_age': [maxAge(30), { ...holding(950, 1000), ...maxAge(2) }],
     'has lost more than the earlier max_msgs explains': [{ max_msgs: 1000 }, { ...holding(1591, 1600), max_msgs: 10 }],
     'has a limit that only rejects messages': [{ max_msgs: 1000, discard: 'new' }, holding(3001, 3000)],
@@ -69,7 +84,7 @@ describe('findContentLoss', () => {
     'has half of its bytes': [{}, { ...holding(991, 1000), bytes: 50_000 }],
     'has lost 19 of 20 messages': [holding(1, 20), holding(20, 20)],
     'has expired': [maxAge(0.5), empty],
-    'may have had a burst that has expired': [maxAge(30), holding(991, 1000)],
+    'may have had a burst that has expired': [maxAge(30), { ...holding(991, 1000), first_ts: daysAgo(28) }],
     'would have lost them to the earlier max_msgs too': [{ max_msgs: 1000 }, { ...holding(2991, 3000), max_msgs: 10 }],
     'has lost messages with a TTL': [{ allow_msg_ttl: true, without_ttl: 100 }, holding(901, 1000)],
     'was rolled up': [{ allow_rollup_hdrs: true }, holding(1001, 1001)],

@@ -160,6 +160,29 @@ describe('the losses that only a set with a verdict reports', () => {
   });
 });
 
+describe('a bucket that has lost nearly all of its messages', () => {
+  const toBucket = (first: number, last: number, fingerprints?: string) =>
+    decodeSample({
+      ...encodeSample({ max_msgs_per_subject: 1 }, buildStreamState({ first, last })),
+      ...(fingerprints !== undefined && { entries: { count: 3, fingerprints } }),
+    });
+  const classify = (older: StreamSample, sample: StreamSample) =>
+    findLoss('KV_A', older, { sample, time: comparisonTime })?.kind;
+  const keys = 'AAEAAgAD';
+
+  it('has no loss if its keys have survived', () =>
+    assert.equal(classify(toBucket(1, 300, keys), toBucket(298, 300, keys)), undefined));
+
+  it('has a reset if it has other keys', () =>
+    assert.equal(classify(toBucket(1, 300, keys), toBucket(301, 303, 'AAQABQAG')), 'reset'));
+
+  it('has a partial loss if its keys were all written again', () =>
+    assert.equal(classify(toBucket(1, 300, keys), toBucket(301, 303, keys)), 'partialLoss'));
+
+  it('has a partial loss if the earlier backup has no count', () =>
+    assert.equal(classify(toBucket(1, 300), toBucket(298, 300, keys)), 'partialLoss'));
+});
+
 describe('findRewind', () => {
   const noon = '2026-12-01T12:00:00.5Z';
   const backup = { messages: 10, firstSeq: '1', lastSeq: '10', lastTime: noon };

@@ -41,8 +41,8 @@ export function compareEntries(stream: string, older: StreamSample, newer: Strea
   const remaining = Math.min(total, after?.count ?? countSubjects(newer));
   const lostSubjects = countSubjects(older) - countSubjects(newer);
   const newMarkers = after === undefined ? 0 : Math.max(0, (total - after.count) * subjectsPerEntry - lostSubjects);
-  const share = before && after ? estimateSurvivingShare(before, after) : 1;
-  // The sample of a bucket that has grown manyfold may cover none of the earlier entries.
+  const share = before && after ? estimateSurvivingShare(before, after) : !before && lostSubjects > 0 ? undefined : 1;
+  // The share is unknown without an earlier sample, or if a bucket has grown so much that the samples do not overlap.
   const estimate =
     share === undefined ? Math.min(countSharedSequences(older, newer), total - newMarkers) : Math.round(share * total);
   // Each lost entry takes a new message or reduces the number of subjects.

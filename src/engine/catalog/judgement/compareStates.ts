@@ -211,12 +211,14 @@ function classifyLoss(
 /** Classifies the loss of nearly all messages of a bucket by its entries, because a compaction removes only markers. */
 function classifyBucketLoss(stream: string, older: StreamSample, newer: StreamSample): Loss['kind'] | undefined {
   const entries = decodeEntries(older);
-  if (entries === undefined) return 'reset';
+  const shared = countSharedSequences(older, newer);
+  if (entries === undefined) return shared === 0 ? 'reset' : 'partialLoss';
   const { total, survivors } = compareEntries(stream, older, newer);
   // An estimate can miss a few entries among very many markers.
   if (total === 0) return entries.limit === Infinity ? undefined : 'partialLoss';
   if (total - survivors >= total * minLostShare.reset) return 'reset';
-  return 2 * survivors < total ? 'partialLoss' : undefined;
+  // A purged bucket whose keys were written again looks like one whose keys were all updated before a compaction.
+  return 2 * Math.min(survivors, shared) < total ? 'partialLoss' : undefined;
 }
 
 /** Returns the number of sequences that the newer state lacks, from its first one to the last one of `older`. */

@@ -8,11 +8,11 @@ import { countOf } from '../../util/text/countOf';
 import { groupDigits } from '../../util/text/groupDigits';
 import {
   countNewSequences,
-  countSharedSequences,
   countTrimmedSequences,
   decodeConsumers,
   decodeEntries,
   hasLimitsRetention,
+  overwritesMessages,
   type RecordedConsumer,
   type StreamSample,
 } from '../streamSample';
@@ -21,11 +21,13 @@ import type { TimedState } from './compareStates';
 
 /** Number of entries or messages below which a loss is ignored, unless none remains. */
 const minLostContent = 20;
-/** Share of a work queue's new messages that must have been delivered. A snapshot reads consumers and messages at different times. */
+/** Share of the new messages that must have been delivered. A snapshot reads consumers and messages at different times. */
 const minDeliveredShare = 0.99;
 
 const limitFields = ['max_age', 'max_msgs', 'max_bytes', 'max_msgs_per_subject'] as const;
 type LimitField = (typeof limitFields)[number];
+
+type Consumers = ReadonlyMap<string, RecordedConsumer>;
 
 /** The state of a stream's previous backup, or the result of a later restore. */
 export interface ContentBaseline extends TimedState {
@@ -40,6 +42,7 @@ interface ContentLoss {
   content: number;
   /** Clause that describes the evidence. */
   reason: string;
+  isEstimate?: true;
 }
 
 /** Returns the loss if a stream has less than half of its earlier content, and nothing excuses that. */
@@ -56,9 +59,10 @@ function findEntryLoss(stream: string, baseline: ContentBaseline, state: TimedSt
   // A full bucket rejects writes, so its size limits remove nothing.
   const excused = baseline.confirmedRemovals + countExpired(baseline.sample, state, total, newMarkers);
   if (!isHalved(total - excused, survivors)) return undefined;
-  const share =
-    (decodeEntries(state.sample)?.count ?? state.sample.messages) === 0 ? 'has none' : 'seems to have less than half';
-  return { content: total, reason: `it ${share} of the ${countOf(total, noun)} that it had` };
+  const entries = `the ${countOf(total, noun)} that it had`;
+  return (decodeEntries(state.sample)?.count ?? state.sample.messages) === 0
+    ? { content: total, reason: `it has none of ${entries}` }
+    : { content: total, reason: `it seems to have less than half of ${entries}`, isEstimate: true };
 }
 
 function findMessageLoss(baseline: ContentBaseline, state: TimedState): ContentLoss | undefined {
@@ -95,7 +99,7 @@ function listLoweredLimits(older: StreamSample, newer: StreamSample): LimitField
 }
 
 function mayBeRolledUp(older: StreamSample, newer: StreamSample): boolean {
-  const allowsRollups = [older, newer].some(({ config }) => config['allow_rollup_hdrs'] === true);
+  const allowsRollups = older.config['allow_rollup_hdrs'] === true;
   return allowsRollups && countNewSequences(older, newer) > 0 && listLoweredLimits(older, newer).length === 0;
 }
 
@@ -117,9 +121,10 @@ function countExpired(
   const last = Date.parse(older.lastTime ?? '') || first;
   if (cutoff < first) return withTtl;
   if (cutoff >= last) return content;
-  // The times of the messages in between are unknown. If the last one is gone or a limit was lowered, expiry is not the
-  // only cause, and gets the share that an even rate would give it.
-  const mayBeOnlyCause = countSharedSequences(older, newer) > 0 && listLoweredLimits(older, newer).length === 0;
+  // The times of the messages in between are unknown. Expiry can be the only cause if the stream now begins near the
+  // cutoff. Otherwise it gets the share that an even rate would give it.
+  const beginsNearCutoff = Date.parse(newer.firstTime ?? '') < (cutoff + last) / 2;
+  const mayBeOnlyCause = beginsNearCutoff && listLoweredLimits(older, newer).length === 0;
   const atEvenRate = Math.floor((content * (cutoff - first)) / (last - first));
   const trimmed = countTrimmedSequences(older, newer);
   return withTtl + Math.min(trimmed, Math.max(atEvenRate, mayBeOnlyCause ? content - deleted : 0));
@@ -147,6 +152,11 @@ function countConsumed({ sample: older, time, consumers }: ContentBaseline, newe
       : 0;
   }
   if (before.size === 0 || [...before].some(([name, each]) => !isSameConsumer(each, after.get(name), time))) return 0;
+  return Math.min(countDelivered(older, newer, before, after), countPassedBySlowest(older, newer, before, after));
+}
+
+/** Returns how many earlier messages all consumers together can have received. */
+function countDelivered(older: StreamSample, newer: StreamSample, before: Consumers, after: Consumers): number {
   let deliveries = 0;
   let ofBacklog = 0;
   for (const [name, now] of after) {
@@ -158,22 +168,36 @@ function countConsumed({ sample: older, time, consumers }: ContentBaseline, newe
   // A busy snapshot has messages that its consumers had acknowledged by the time that their positions were read.
   const floor = [...before.values()].reduce((lowest, { ackFloor }) => Math.min(lowest, ackFloor), Infinity);
   const acknowledged = Math.max(0, floor + 1 - numberOf(older.config['first_seq']));
-  return acknowledged + Math.max(0, Math.min(ofBacklog, deliveries - countNewConsumed(older, newer)));
+  // An interest stream also assigns sequences to messages that no consumer receives.
+  const ofNew = older.config['retention'] === 'workqueue' ? countNewConsumed(older, newer) : 0;
+  return acknowledged + Math.max(0, Math.min(ofBacklog, deliveries - ofNew));
 }
 
-/** @param time Time of the earlier state. The replicas of a consumer can report slightly different creation times. */
+/** Returns how many earlier messages every unfiltered consumer can have received. The stream keeps the others. */
+function countPassedBySlowest(older: StreamSample, newer: StreamSample, before: Consumers, after: Consumers): number {
+  let passed = Infinity;
+  for (const [name, then] of before) {
+    const now = after.get(name);
+    if (then.unfilteredSeq === undefined || now?.unfilteredSeq === undefined) continue;
+    const earlier = Math.max(0, then.unfilteredSeq + 1 - numberOf(older.config['first_seq']));
+    passed = Math.min(passed, earlier + Math.max(0, now.deliveries - then.deliveries - countNewConsumed(older, newer)));
+  }
+  return passed;
+}
+
+/** @param time Time of the earlier state. */
 function isSameConsumer(then: RecordedConsumer, now: RecordedConsumer | undefined, time: number): boolean {
   if (now === undefined || now.deliveries < then.deliveries) return false;
-  return then.created === 0 || now.created <= Math.max(then.created, time - clockSkewMs);
+  // After a restart, server 2.9 reports the time at which it stored the consumer, which is slightly later.
+  return then.created === 0 || now.created <= Math.max(then.created, Math.min(time, then.created + clockSkewMs));
 }
 
 /**
- * Returns how many deliveries the new messages must have taken. Only a work queue stores a message for every sequence, and
- * only one without limits keeps each until it is delivered.
+ * Returns how many deliveries the new messages must have taken. Limits of age and size do not matter here, because they
+ * remove a new message only after all earlier ones.
  */
 function countNewConsumed(older: StreamSample, newer: StreamSample): number {
-  const { retention, allow_msg_ttl: allowsTtl } = older.config;
-  const hasLimits = allowsTtl === true || limitFields.some((field) => limitOf(older, field) < Infinity);
-  if (retention !== 'workqueue' || older.isMirror || hasLimits) return 0;
+  const removesAnyMessage = older.config['allow_msg_ttl'] === true || overwritesMessages(older);
+  if (older.isMirror || removesAnyMessage) return 0;
   return Math.floor(minDeliveredShare * Math.max(0, countNewSequences(older, newer) - newer.messages));
 }

@@ -8,7 +8,7 @@ import type { Finding } from './records';
 export const partialLossPeriodMs = 30 * dayMs;
 
 /** A loss of content that raises no alarm, but protects a restore point. */
-export interface PartialLoss extends Pick<Finding, 'seenAt' | 'reason'> {
+export interface PartialLoss extends Pick<Finding, 'seenAt' | 'reason' | 'isEstimate'> {
   /** The last good restore point before the loss. */
   before: DataRestorePoint;
   /** Time at which that restore point was restored or merged. */
@@ -47,9 +47,9 @@ export function listPartialLosses(
   now: number,
 ): PartialLoss[] {
   const losses: PartialLoss[] = [];
-  for (const { lastSeen, seenAt, reason, restoredAt } of selectCurrentFindings(findings, now)) {
+  for (const { lastSeen, seenAt, reason, isEstimate, restoredAt } of selectCurrentFindings(findings, now)) {
     const before = listBackups().findLast(({ time }) => time <= lastSeen);
-    if (before !== undefined) losses.push({ seenAt, reason, before, restoredAt });
+    if (before !== undefined) losses.push({ seenAt, reason, before, restoredAt, ...(isEstimate && { isEstimate }) });
   }
   for (const salvaged of salvagedPoints.filter(({ time }) => now - time < partialLossPeriodMs)) {
     // A backup that ran after the damage has the same hole.

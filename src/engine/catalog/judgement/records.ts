@@ -24,6 +24,8 @@ export type Finding = {
   reason: string;
   /** Number of keys, objects or messages before the loss. Present if a partial loss shows only that they have halved. */
   content?: number;
+  /** Present if only an estimate shows the loss. */
+  isEstimate?: true;
   /** Time at which the stream had the lost messages again. */
   restoredAt?: number;
   isAccepted?: true;
@@ -112,7 +114,7 @@ export function decodeStreamVerdict({ survivedSince, hadMessages }: JsonObject):
 /** Decodes the member `findings`. Skips the kinds that a later release has added. */
 export function decodeFindings(json: JsonObject): Finding[] {
   return entriesOf(json, 'findings').flatMap((entry) => {
-    const { stream, lastSeen, seenAt, reason, content, restoredAt, isAccepted, deployment } = entry;
+    const { stream, lastSeen, seenAt, reason, content, isEstimate, restoredAt, isAccepted, deployment } = entry;
     const kind = findingKinds.find((each) => each === entry['kind']);
     if (kind === undefined) return [];
     return {
@@ -122,6 +124,7 @@ export function decodeFindings(json: JsonObject): Finding[] {
       seenAt: numberOf(seenAt),
       reason: textOf(reason),
       ...(content !== undefined && { content: numberOf(content) }),
+      ...(isEstimate === true && { isEstimate }),
       ...(restoredAt !== undefined && { restoredAt: numberOf(restoredAt) }),
       ...(isAccepted === true && { isAccepted }),
       ...(deployment !== undefined && { deployment: decodeDeployment(deployment) }),

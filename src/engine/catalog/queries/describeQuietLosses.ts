@@ -36,8 +36,8 @@ function describePartialLosses({ histories }: Catalog, stream: string): string[]
     .filter(({ salvaged }) => salvaged === undefined)
     .slice(-maxNamedLosses)
     .map(
-      ({ seenAt, reason, before }) =>
-        `${stream}: It lost messages before ${new Date(seenAt).toISOString()}: ${reason}. They are in ${before.set.directory}`,
+      ({ seenAt, reason, isEstimate, before }) =>
+        `${stream}: It ${isEstimate ? 'may have lost' : 'lost'} messages before ${new Date(seenAt).toISOString()}: ${reason}. They are in ${before.set.directory}`,
     );
 }
 
