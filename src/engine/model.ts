@@ -375,6 +375,8 @@ export interface ConnectionSettings {
   readOnly?: boolean;
   /** Whether a read-only connection may still create, read and delete the temporary consumer of a backup. */
   allowsBackupConsumer?: boolean;
+  /** Whether flags have changed the settings of the context, which alone may then lead to another account. */
+  overridesContext?: boolean;
 }
 
 /** One replica of a Raft group, as reported by the group's leader. */
