@@ -32,7 +32,7 @@ interface Command {
   archives?: 'reads' | 'writes';
   /** The backups that determine the keys. Default: those of the invocation. */
   backups?: Parameters<typeof findKeyNeeds>[0];
-  /** What the command saves in the safety location. Only `records` may go to a new default folder. */
+  /** The data that the command saves in the safety location. Only `records` may go to a new default folder. */
   saves?: 'messages' | 'records';
 }
 

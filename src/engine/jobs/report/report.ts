@@ -36,7 +36,7 @@ export interface RunReport {
   /** One line for each problem or notable fact. */
   details: string[];
   summary: string;
-  /** What the user can do next, most useful first. */
+  /** The actions that the user can take next, most useful first. */
   steps?: NextStep[];
 }
 

@@ -18,7 +18,7 @@ import {
   type ConsumerRestorePlan,
   type RestoreConsumersResult,
 } from '../../../engine';
-import { escapeInvisible } from '../../../engine/helpers';
+import { escapeInvisible, withOptionNames } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { ContextAccess } from '../../services/runs/contextAccess';
 import { summarizeJudgement } from '../../ui/describeFindings';
@@ -42,6 +42,12 @@ export interface ConsumerServices {
 
 /** Number of consumers that the confirmation describes. */
 const maxDescribedConsumers = 8;
+
+/** The choices of the prompts that correspond to the options in the engine's messages. */
+const optionLabels = new Map([
+  ['until', `"${t('Enter a time or sequence…')}"`],
+  ['startSequence', `"${t('Use a Start Sequence')}"`],
+]);
 
 /** The durable consumers of a stream on the server and in its recent backups. */
 interface Candidates {
@@ -149,7 +155,7 @@ export class ConsumerPrompts {
 
   private async confirmAndRun(choice: ConsumerChoice): Promise<void> {
     const { context } = choice;
-    const plan = await this.createPlan(choice);
+    const plan = await withOptionNames(optionLabels, () => this.createPlan(choice));
     const { preview } = plan;
     if (countChangedConsumers(preview) === 0) return this.report(choice, preview);
     const stream = escapeInvisible(preview.stream);
