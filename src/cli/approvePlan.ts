@@ -1,6 +1,7 @@
 import { createInterface } from 'node:readline/promises';
 import { BackupError } from '../engine';
 import { countOf } from '../engine/helpers';
+import { formatFlag, quote } from './formatFlags';
 import { clearProgress, printPlan, toTerminalText } from './output';
 import type { Invocation } from './readArguments';
 
@@ -28,7 +29,7 @@ export async function approvePlan(invocation: Invocation, plan: PlanToApprove, s
   else if (!invocation.quiet) printPlan(process.stderr, plan.lines);
   const unconfirmed = (plan.destroyed ?? []).filter((name) => !confirm.includes(name));
   if (isInteractive) return await promptForApproval(plan, unconfirmed, signal);
-  const missing = [...(yes ? [] : ['--yes']), ...unconfirmed.map((name) => `--confirm ${name}`)];
+  const missing = [...(yes ? [] : ['--yes']), ...formatFlag('confirm', unconfirmed).map(quote)];
   if (missing.length === 0) return;
   const losing = unconfirmed.filter((name) => !plan.merged?.includes(name));
   const lossNote = losing.length === 0 ? '' : ` The plan deletes messages of ${countOf(losing.length, 'stream')}.`;

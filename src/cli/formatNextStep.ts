@@ -1,17 +1,18 @@
 import { basename } from 'node:path';
 import {
   collectSteps,
-  findKeyNeeds,
+  findCommandNeeds,
   identifySource,
   type IdentifiedSource,
-  type KeyNeeds,
+  type CommandNeeds,
   type NextStep,
   type RestoreStep,
 } from '../engine';
-import { countOf, descriptorOf, joinNames } from '../engine/helpers';
+import { asOfTimeOf, countOf, joinNames } from '../engine/helpers';
 import { commandTable, placement, recipients, type CommandSpec } from './commandTable';
 import { findContext } from './findContext';
-import { connectionFlags, storageFlags, type FlagName } from './flags';
+import { connectionFlags, storageFlags } from './flags';
+import { formatFlag, hasConnectionFlags, hideSecrets, namesOf, quote, repeatFlags } from './formatFlags';
 import { assertUsableSafetyLocation, findBackupLocation, findSafetyLocation } from './locations';
 import type { Outcome } from './output';
 import type { Invocation } from './readArguments';
@@ -31,7 +32,7 @@ interface Command {
   /** Whether the command reads archives or only writes them. */
   archives?: 'reads' | 'writes';
   /** The backups that determine the keys. Default: those of the invocation. */
-  backups?: Parameters<typeof findKeyNeeds>[0];
+  backups?: Parameters<typeof findCommandNeeds>[0];
   /** The data that the command saves in the safety location. Only `records` may go to a new default folder. */
   saves?: 'messages' | 'records';
 }
@@ -42,13 +43,17 @@ interface Scope {
   source: IdentifiedSource | undefined;
   /** Value of `--context`. Undefined if the invocation used no context. */
   context: string | undefined;
+  /** False if the invocation has examined only backups, which may have been taken with other connection flags. */
+  hasConnected: boolean;
   location: string;
   /** Name of the backups in the location. */
   name: string;
-  findKeyNeeds(backups: Command['backups']): Promise<KeyNeeds | undefined>;
+  findCommandNeeds(backups: Command['backups']): Promise<CommandNeeds | undefined>;
 }
 
 const maxPrintedSteps = 10;
+
+const targetFlags = [...placement, 'next-sequence'] as const;
 
 /** The options that an alternative to a restore keeps, because it would otherwise write something else. */
 const alternativeFlags = ['rename-to', 'until', 'subject', 'keep-outputs', ...placement, 'dry-run'] as const;
@@ -122,20 +127,23 @@ async function findScope(invocation: Invocation, signal: AbortSignal | undefined
     invocation.source === undefined ? undefined : await identifySource(invocation.source).catch(() => undefined);
   const location = findBackupLocation(invocation, source);
   const name = flags.name ?? context?.name ?? source?.set?.context ?? unnamedServer;
-  const find = (backups: NonNullable<Command['backups']>) => findKeyNeeds(backups, signal).catch(() => undefined);
-  let ownNeeds: Promise<KeyNeeds | undefined> | undefined;
+  const find = (backups: NonNullable<Command['backups']>) => findCommandNeeds(backups, signal).catch(() => undefined);
+  let ownNeeds: Promise<CommandNeeds | undefined> | undefined;
   return {
     invocation,
     source,
     context: context?.path ?? context?.name,
+    hasConnected: spec.connects === true,
     location,
     name,
-    findKeyNeeds: (backups) =>
+    findCommandNeeds: (backups) =>
       backups === undefined ? (ownNeeds ??= find({ location, context: name })) : find(backups),
   };
 }
 
-function toCommand(step: NextStep, { invocation, name }: Scope): Command | undefined {
+function toCommand(step: NextStep, { invocation, location: ownLocation, name }: Scope): Command | undefined {
+  // Nothing can be written to the earlier versions of a bucket.
+  if (asOfTimeOf(ownLocation) !== undefined && (step.kind === 'backUp' || step.kind === 'acceptLoss')) return undefined;
   switch (step.kind) {
     case 'repair':
       return {
@@ -144,7 +152,7 @@ function toCommand(step: NextStep, { invocation, name }: Scope): Command | undef
           'repair',
           ...formatFlag('stream', step.streams),
           ...formatFlag('exclude', step.exclude),
-          ...formatTargetFlags(invocation),
+          ...repeatFlags(selectTargetFlags(invocation), targetFlags),
         ],
         archives: 'reads',
         saves: 'messages',
@@ -226,10 +234,11 @@ function toCommand(step: NextStep, { invocation, name }: Scope): Command | undef
       };
     case 'saveConfiguration':
       return { goal: "save the server's configuration", words: ['export', '<FOLDER>'], isLocal: true };
+    case 'showMessages':
     case 'addBackupLocation':
     case 'addPrivateKey':
     case 'updateStorageCredentials':
-      // The error names the flags to add to the same command.
+      // Only VS Code has these commands.
       return undefined;
   }
 }
@@ -243,14 +252,14 @@ function restoreFrom(source: string | undefined, options: string[]): Pick<Comman
   return { words: ['restore', source, ...options], archives: 'reads', backups: { source } };
 }
 
-/** Returns the options that a repair takes from a restore or repair of the same streams. */
-function formatTargetFlags({ command, flags }: Invocation): string[] {
+/** Returns the options that a step takes from a restore or repair of the same streams. */
+function selectTargetFlags({ command, flags }: Invocation): Invocation['flags'] {
   const isSameTarget = command === 'repair' || (command === 'restore' && flags['rename-to'] === undefined);
-  return isSameTarget ? repeatFlags(flags, placement) : [];
+  return isSameTarget ? Object.fromEntries(targetFlags.map((name) => [name, flags[name]])) : {};
 }
 
 function formatRestoreFlags(step: RestoreStep, invocation: Invocation): string[] {
-  const kept = step.isAlternative ? invocation.flags : {};
+  const kept = step.isAlternative ? invocation.flags : selectTargetFlags(invocation);
   // The step's choice is about the original stream, not about a copy.
   const existing = (kept['rename-to'] === undefined ? step.existing : undefined) ?? kept.existing;
   // A suggested replace never reuses sequences.
@@ -267,7 +276,6 @@ function formatRestoreFlags(step: RestoreStep, invocation: Invocation): string[]
     ...formatFlag('exclude', exclude),
     ...formatFlag('existing', existing),
     ...formatFlag('next-sequence', nextSequence),
-    ...formatFlag('assume-lost', step.assumeLost && step.streams),
     ...repeatFlags(options, alternativeFlags),
   ];
 }
@@ -282,14 +290,16 @@ async function formatToolCommand(command: Command, scope: Scope): Promise<string
     ...formatLocationFlags(command, scope),
     ...(command.isLocal ? [] : repeatFlags(flags, namesOf(storageFlags))),
   ];
-  const connection = command.isOffline ? formatFlag('context', scope.context).map(quote) : formatConnection(scope);
+  const connection = command.isOffline
+    ? formatFlag('context', scope.context).map(quote)
+    : await formatConnection(scope);
   return ['jetstream-backup', ...words.map(quote), ...connection].join(' ');
 }
 
 /** Formats a command of the NATS CLI, which combines connection flags with a context in a different way. */
 function formatNatsCommand({ words }: Command, { invocation: { flags }, context }: Scope): string {
   const named = flags.server === undefined ? context : undefined;
-  const isComplete = named !== undefined && namesOf(connectionFlags).every((name) => flags[name] === undefined);
+  const isComplete = named !== undefined && !hasConnectionFlags(flags);
   return [
     'nats',
     ...[...words, ...formatFlag('context', named)].map(quote),
@@ -315,12 +325,12 @@ async function formatKeyFlags({ archives, backups }: Command, scope: Scope): Pro
   const publicKeys = repeatFlags(flags, recipients);
   if (archives === 'writes') {
     // The keys in a manifest are not suggested, because anyone who can write to the location can change them.
-    const isMissing = publicKeys.length === 0 && (await scope.findKeyNeeds(backups))?.needsRecipients;
+    const isMissing = publicKeys.length === 0 && (await scope.findCommandNeeds(backups))?.needsRecipients;
     return isMissing ? ['--recipient', '<PUBLIC KEY>'] : publicKeys;
   }
   // A safety backup that is encrypted to the recipients needs the private key too.
   const isMissing =
-    flags.identity === undefined && (publicKeys.length > 0 || (await scope.findKeyNeeds(backups))?.needsIdentity);
+    flags.identity === undefined && (publicKeys.length > 0 || (await scope.findCommandNeeds(backups))?.needsIdentity);
   return [...(isMissing ? ['--identity', '<KEY FILE>'] : repeatFlags(flags, ['identity'])), ...publicKeys];
 }
 
@@ -334,52 +344,13 @@ function formatLocationFlags({ backups }: Command, { invocation, context, locati
 }
 
 /** Returns the quoted flags that lead to the same server and account, with placeholders for secrets. */
-function formatConnection({ invocation: { flags }, context }: Scope): string[] {
+async function formatConnection(scope: Scope): Promise<string[]> {
+  const { context, hasConnected } = scope;
+  const { flags } = scope.invocation;
   const shown = hideSecrets(flags);
   const words = [...formatFlag('context', context), ...repeatFlags(shown, ['no-context', ...namesOf(connectionFlags)])];
   const isServerKnown = context !== undefined || flags.server !== undefined;
-  return [...words.map(quote), ...(isServerKnown ? [] : ['<CONNECTION OPTIONS>'])];
-}
-
-/** Replaces the secrets among the flags with placeholders. */
-export function hideSecrets(flags: Invocation['flags']): Partial<Record<FlagName, FlagValue>> {
-  const hide = (value: string | undefined, placeholder: string) => value && placeholder;
-  const hideUserInfo = (url: string | undefined, placeholder: string) => (url?.includes('@') ? placeholder : url);
-  const hasPassword = Boolean(flags.password ?? flags['password-file'] ?? process.env['NATS_PASSWORD']);
-  return {
-    ...flags,
-    server: hideUserInfo(flags.server, '<SERVER URL>'),
-    'socks-proxy': hideUserInfo(flags['socks-proxy'], '<PROXY URL>'),
-    // A user name without a password is a token.
-    user: hasPassword ? flags.user : hide(flags.user, '<TOKEN>'),
-    password: hide(flags.password, '<PASSWORD>'),
-    token: hide(flags.token, '<TOKEN>'),
-    jwt: hide(flags.jwt, '<JWT>'),
-    seed: hide(flags.seed, '<SEED>'),
-  };
-}
-
-type FlagValue = string | boolean | readonly string[] | undefined;
-
-function namesOf<Name extends FlagName>(group: Record<Name, unknown>): Name[] {
-  return Object.keys(group) as Name[];
-}
-
-/** Repeats flags. No other command can read the path that a shell gave to `<(…)`, so it becomes a placeholder. */
-export function repeatFlags(values: Partial<Record<FlagName, FlagValue>>, names: readonly FlagName[]): string[] {
-  return names.flatMap((name) => {
-    const placeholder = name === 'identity' ? '<KEY FILE>' : '<FILE>';
-    return formatFlag(name, values[name]).map((word) => ((descriptorOf(word) ?? 0) > 0 ? placeholder : word));
-  });
-}
-
-function formatFlag(name: string, value: FlagValue): string[] {
-  if (typeof value === 'boolean') return value ? [`--${name}`] : [];
-  // The parser would take a separate value that starts with a dash for another flag.
-  return [value ?? []].flat().flatMap((each) => (each.startsWith('-') ? [`--${name}=${each}`] : [`--${name}`, each]));
-}
-
-/** Quotes a word for a POSIX shell, because names come from servers. */
-export function quote(word: string): string {
-  return /^[\w./:-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
+  const isComplete =
+    isServerKnown && (hasConnected || !(await scope.findCommandNeeds(undefined))?.needsConnectionOptions);
+  return [...words.map(quote), ...(isComplete ? [] : ['<CONNECTION OPTIONS>'])];
 }

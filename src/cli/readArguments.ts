@@ -68,6 +68,9 @@ export function readArguments(args: string[]): Invocation {
   const nameProblem = values.name === undefined ? undefined : findContextNameProblem(values.name);
   if (nameProblem !== undefined) throw usageError(`--name ${nameProblem}.`);
   const [source, target] = paths;
+  // These paths are created if they are missing, so nothing else would reject a suggested command's placeholder.
+  const placeholder = [source, values['safety-directory']].find((path = '') => /^<[A-Z ]+>$/.test(path));
+  if (placeholder !== undefined) throw usageError(`${placeholder} is a placeholder. Replace it with a path.`);
   return {
     command,
     flags: values,

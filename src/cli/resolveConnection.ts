@@ -14,6 +14,7 @@ import { joinNames } from '../engine/helpers';
 import { commandTable, type CommandSpec } from './commandTable';
 import { describeFlagProblem, findIgnoredCredentials, mergeConnectionFields } from './connectionFields';
 import { findContext, parseContextReference, readContext, type ContextReference } from './findContext';
+import { quote } from './formatFlags';
 import { printLog, warnOfResult } from './output';
 import type { Invocation } from './readArguments';
 import { usageError } from './usageError';
@@ -47,7 +48,7 @@ export async function describeBackupNames(location: string, requested?: string):
   const owner = names.find((name) => contextFolderName(name) === basename(location));
   const hasOwnSets = owner !== undefined && [...(sets.get(owner) ?? [])].some((set) => dirname(set) === location);
   if (hasOwnSets)
-    return ` ${location} is the folder of one context. Pass its parent: --directory ${dirname(location)} --name ${owner}`;
+    return ` ${location} is the folder of one context. Pass its parent: --directory ${quote(dirname(location))} --name ${quote(owner)}`;
   const others = names.filter((name) => name !== requested);
   return others.length === 0 ? '' : ` ${location} has backups of: ${others.sort().join(', ')}.`;
 }

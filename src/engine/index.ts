@@ -1,7 +1,7 @@
 /** The engine's operations and their types. Front ends import only this file and `helpers.ts`. */
 export * from './errors';
 export { collectSteps, createRepairStep, type NextStep, type RestoreStep } from './nextStep';
-export { findKeyNeeds, type KeyNeeds } from './catalog/queries/findKeyNeeds';
+export { findCommandNeeds, type CommandNeeds } from './catalog/queries/findCommandNeeds';
 export * from './lazyLoading/operations';
 export * from './model';
 export * from './progress';

@@ -29,6 +29,7 @@ type StepAction =
   /** Turns a store directory into a backup set. Without `source`, the user specifies the directory. */
   | { kind: 'salvage'; source?: string }
   | { kind: 'saveConfiguration' }
+  | { kind: 'showMessages' }
   | { kind: 'addBackupLocation' }
   | { kind: 'addPrivateKey' }
   | { kind: 'updateStorageCredentials' };
@@ -46,8 +47,6 @@ export interface RestoreStep {
   renameTo?: string;
   /** True if the user must give the renamed stream other subjects, because its original exists. */
   needsSubjects?: boolean;
-  /** True if the streams do not respond, so that a replace cannot take a safety backup. */
-  assumeLost?: true;
   /** True if the step is an alternative to the restore that returned it, and keeps its selection and other options. */
   isAlternative?: true;
 }

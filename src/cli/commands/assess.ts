@@ -14,7 +14,7 @@ import {
   type VerifiedBackup,
 } from '../../engine';
 import { findContextArgument } from '../findContext';
-import { connectionFlags } from '../flags';
+import { hasConnectionFlags } from '../formatFlags';
 import { formatNextSteps, type FormattedStep } from '../formatNextStep';
 import { formatTable } from '../formatTable';
 import { type Outcome } from '../output';
@@ -31,8 +31,7 @@ export async function runAssess(invocation: Invocation, ctx: OperationContext): 
   const catalog = await readCatalog(invocation.directory, settings.context, { signal: ctx.signal });
   const report = await assessRecovery({ settings, catalog, ...system }, ctx);
   // Command lines for the NATS CLI must name the real context, which `--name` and the connection flags override.
-  const hasConnectionFlags = Object.keys(connectionFlags).some((name) => name in invocation.flags);
-  const context = hasConnectionFlags ? undefined : await findContextArgument(invocation);
+  const context = hasConnectionFlags(invocation.flags) ? undefined : await findContextArgument(invocation);
   const { steps } = await buildRunbook({ ...report, context: context ?? '' });
 
   const commands = await Promise.all(

@@ -1,4 +1,6 @@
 import { parseSize, previewBackup, runBackupJob, type OperationContext } from '../../engine';
+import { findContext } from '../findContext';
+import { hasConnectionFlags } from '../formatFlags';
 import { readVersion } from '../installation';
 import { warnOfResult, type Outcome } from '../output';
 import { resolveLocalPath, type Invocation } from '../readArguments';
@@ -24,6 +26,7 @@ export async function runBackup(invocation: Invocation, ctx: OperationContext): 
     return {
       ...(await resolveReadOnlySettings(invocation, ctx.signal)),
       allowsBackupConsumer: incremental || memoryStreams,
+      overridesContext: hasConnectionFlags(flags) && (await findContext(invocation)) !== undefined,
     };
   };
   const request = {

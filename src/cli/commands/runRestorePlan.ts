@@ -40,6 +40,9 @@ export interface AnnotatedPlan {
   steps?: NextStep[];
 }
 
+const existingStreamHint =
+  'Choose what happens to an existing stream with --existing, or use --rename-to. With --existing merge, it keeps its messages.';
+
 const emptyStreamHint =
   'To replace the streams that have never held a message, use --existing replace-empty --next-sequence auto.';
 
@@ -96,7 +99,7 @@ export async function runRestorePlan(
       : []),
     ...report.details,
     ...(result.streams.some(({ expired }) => expired !== undefined) ? [expiryHint] : []),
-    ...(hasExistingStreams ? ['Choose what happens to an existing stream with --existing, or use --rename-to.'] : []),
+    ...(hasExistingStreams ? [existingStreamHint] : []),
     ...(mayHaveEmptyStreams ? [emptyStreamHint] : []),
   ];
   const isRefused = hasExistingStreams || result.streams.some(({ error }) => error?.code === 'streamNotEmpty');

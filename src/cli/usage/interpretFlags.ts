@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { BackupError, parseDuration } from '../../engine';
 import { dayMs, parseAddress, parseUserTime, spellDuration, toUtcTime } from '../../engine/helpers';
-import { quote } from '../formatNextStep';
+import { quote } from '../formatFlags';
 import { addPlanNote, printLog, warnOfResult } from '../output';
 import type { Invocation } from '../readArguments';
 

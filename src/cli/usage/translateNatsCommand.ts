@@ -6,7 +6,7 @@ import { joinNames } from '../../engine/helpers';
 import { listAcceptedFlags, type CommandName } from '../commandTable';
 import { findContext } from '../findContext';
 import { flags, type FlagValues } from '../flags';
-import { hideSecrets, quote, repeatFlags } from '../formatNextStep';
+import { hideSecrets, quote, repeatFlags } from '../formatFlags';
 import { unnamedServer } from '../resolveConnection';
 import { remotePrefixPattern } from './interpretFlags';
 

@@ -3,8 +3,9 @@ import { commandId, type MessagesCommandName } from '../ids';
 import type { MessagePages, ShownMessages } from '../services/documents/messagePages';
 import { createCommandTarget } from '../ui/commandTarget';
 import { t } from '../ui/l10n';
+import { toStepButtons } from '../ui/stepButtons';
 import { renderMessagesDocument, type MessageButtons } from './messagesText';
-import type { PageButton } from './page/pageLine';
+import { arrangeButtons, type PageButton } from './page/pageLine';
 import type { PageProvider } from './page/pageTexts';
 
 /** Creates the provider that shows messages. They are shown as stored, without redacting secrets. */
@@ -15,7 +16,7 @@ export function createMessagesProvider(pages: MessagePages): PageProvider {
     render: (uri) => {
       const page = pages.find(uri);
       return page === undefined
-        ? [t('These messages are no longer cached. Run JetStream: Show Messages to load them again.')]
+        ? [t('These messages are no longer cached.'), '', ...arrangeButtons(toStepButtons([{ kind: 'showMessages' }]))]
         : renderMessagesDocument(page, buildButtons(page));
     },
   };

@@ -2,7 +2,7 @@ import { describeExpiredMessages, type StreamRestoreResult } from '../../engine'
 import { mapYielding } from '../../engine/helpers';
 import type { RestoredStream } from '../services/documents/restoredStreams';
 import type { ResultPage } from '../services/documents/resultPages';
-import { countOf, describeTime, formatStreamCount, withLocalTimes } from '../ui/format';
+import { countMerged, countOf, describeTime, formatStreamCount, withLocalTimes } from '../ui/format';
 import { alignLabels, renderStreamInformation, type LabeledLine } from '../ui/texts/informationText';
 import { t } from '../ui/l10n';
 import { escapeLine, styled, type PageLine } from './page/pageLine';
@@ -44,10 +44,13 @@ async function renderOverview({ streams, lacking }: ResultPage): Promise<PageLin
     ),
   );
   const matchingCountText = formatStreamCount(restored.length - unmatchedStreams.length, totalCount);
+  const success = restored.some(({ merged }) => merged !== undefined)
+    ? t('Read back and verified: {0}.', matchingCountText)
+    : t('Matches the backup: {0}.', matchingCountText);
   return [
     '',
     unmatchedStreams.length + lacking.length === 0
-      ? styled('success', t('Matches the backup: {0}.', matchingCountText))
+      ? styled('success', success)
       : styled('error', t('Restored and verified against the backup: only {0}.', matchingCountText)),
     ...(unmatchedStreams.length === 0
       ? []
@@ -108,7 +111,7 @@ function describeComparison(result: StreamRestoreResult): PageLine[] {
 
 function describeMatch({ explained, expected, changedConsumers, merged }: StreamRestoreResult): string {
   if (merged !== undefined)
-    return t('Merged and read back: {0} returned from the backup.', countOf(merged.returned, merged.unit));
+    return t('Merged and read back: {0} returned from the backup.', countMerged(merged.returned, merged.unit));
   if (changedConsumers !== undefined) return t('Matches the backup, except for the changes below.');
   if (explained.length > 0) return t('Matches the backup, except for the expected differences below.');
   if (expected.consumers === 0)

@@ -1,6 +1,7 @@
 import {
   findDataLosses,
   hasLostData,
+  toNextSteps,
   unknownServersPlaceholder,
   type RecoveryReport,
   type RecoveryVerdict,
@@ -70,12 +71,10 @@ function renderPhases({ context, runbook, offline }: RunbookPage): PageLine[] {
   const steps = offline?.steps ?? runbook?.steps ?? [];
   const deleted = offline === undefined && runbook !== undefined ? renderDeletedStreams(runbook.report) : [];
   if (steps.length === 0 && deleted.length === 0) return ['', styled('success', t('No action is needed.'))];
-  const lost = runbook === undefined ? [] : findDataLosses(runbook.report);
-  const repairedByDefault = new Set(lost.flatMap(({ name, repair }) => (repair?.action === 'none' ? [] : name)));
   const stepLines = phases.flatMap((phase) => {
     const lines = steps.flatMap((step, index) =>
       step.phase === phase
-        ? ['', ...renderStep(step, index + 1), ...renderStepButtons(step, context, repairedByDefault)]
+        ? ['', ...renderStep(step, index + 1), ...renderStepButtons(step, context, runbook?.report)]
         : [],
     );
     return lines.length === 0 ? [] : ['', styled('heading', formatPhaseTitle(phase, steps)), ...lines];
@@ -104,13 +103,18 @@ function renderDeletedStreams({ context, onlyInBackups = [] }: RecoveryReport): 
 function renderStepButtons(
   { kind, state, commands = [] }: RunbookStep,
   context: string,
-  repairedByDefault: ReadonlySet<string>,
+  report: RecoveryReport | undefined,
 ): PageLine[] {
   if (state !== 'open') return [];
   const buttons = commands.flatMap((command) => {
+    // A stream that cannot be merged has several alternatives.
+    if (report && kind === 'replaceEmptied' && command.id === 'restoreStream' && !command.isRepair)
+      return toStepButtons(toNextSteps(command, report), context);
     if (!command.isRepair)
       return toRunbookButton(command, context, replacingStepKinds.includes(kind) ? 'replace' : undefined);
     const streams = command.targets.flatMap(({ stream }) => stream ?? []);
+    const lost = report === undefined ? [] : findDataLosses(report);
+    const repairedByDefault = new Set(lost.flatMap(({ name, repair }) => (repair?.action === 'none' ? [] : name)));
     // The steps for emptied and for missing streams belong to one loss, which one review repairs.
     const isDefault = streams.every((name) => repairedByDefault.has(name));
     return toStepButtons([{ kind: 'repair', ...(!isDefault && { streams }) }], context);

@@ -13,6 +13,11 @@ export function countOf(count: number | bigint, noun: string): string {
   return t(englishText.replace(number, '{0}'), number);
 }
 
+/** Counts the messages, keys or objects of a merge. */
+export function countMerged(count: number, unit: 'message' | 'key' | 'object'): string {
+  return unit === 'message' ? countOf(count, 'message') : countOf(count, unit === 'key' ? 'key' : 'object');
+}
+
 /** Joins names as `A`, `A and B` or `A, B and C`. */
 export function joinNames(names: readonly string[]): string {
   return joinWithAnd(names.length < 3 ? names : [names.slice(0, -1).join(', '), ...names.slice(-1)]);

@@ -1,3 +1,4 @@
+import { basename } from 'node:path';
 import type { NextStep, RestoreStep, RunbookCommand } from '../../engine';
 import type { RowAction } from '../../webview/protocol/restoreReview';
 import { commandId, type CommandId, type CommandTarget } from '../ids';
@@ -23,8 +24,11 @@ interface StepCommand {
     | 'resolveOperation'
     | 'restoreLostStreams'
     | 'salvageStore'
+    | 'showMessages'
     | 'updateLocationCredentials';
   targets: Parameters<typeof createCommandTarget>[0][];
+  /** Default: a title that names the command and its targets. */
+  title?: string | undefined;
 }
 
 const reviewActions = {
@@ -67,7 +71,7 @@ export function toRunbookButton(
 
 function toButton(command: StepCommand, context: string | undefined): StepButton {
   const targets = command.targets.map((target) => createCommandTarget({ ...target, context }));
-  return { title: formatTitle(command), command: commandId(command.id), targets };
+  return { title: command.title ?? formatTitle(command), command: commandId(command.id), targets };
 }
 
 function toCommand(step: NextStep): StepCommand {
@@ -80,7 +84,11 @@ function toCommand(step: NextStep): StepCommand {
     case 'restore': {
       const { source, streams, existing = 'fail', renameTo } = step;
       const restoreAction = renameTo === undefined ? reviewActions[existing] : 'rename';
-      return { id: 'restoreStream', targets: select(streams).map((each) => ({ ...each, source, restoreAction })) };
+      return {
+        id: 'restoreStream',
+        title: formatRestoreTitle(step),
+        targets: select(streams).map((each) => ({ ...each, source, restoreAction })),
+      };
     }
     case 'restoreConsumer':
       return {
@@ -103,6 +111,7 @@ function toCommand(step: NextStep): StepCommand {
       return { id: 'assessRecovery', targets: [{}] };
     case 'saveConfiguration':
       return { id: 'backupConfiguration', targets: [{}] };
+    case 'showMessages':
     case 'addBackupLocation':
     case 'addPrivateKey':
       return { id: step.kind, targets: [] };
@@ -112,13 +121,12 @@ function toCommand(step: NextStep): StepCommand {
 }
 
 function formatTitle({ id, targets }: StepCommand): string {
-  const [{ server = '', consumer = '', restoreAction } = {}] = targets;
+  const [{ server = '', consumer = '' } = {}] = targets;
   const streams = targets.flatMap(({ stream }) => stream ?? []);
-  const streamsLabel = streams.length > 1 ? countOf(streams.length, 'Stream') : (streams[0] ?? t('Streams'));
+  const streamsLabel = labelOf(streams);
   switch (id) {
     case 'restoreStream':
-      if (restoreAction === 'merge') return t('Merge a Backup into {0}…', streamsLabel);
-      return restoreAction === 'rename' ? t('Restore a Copy of {0}…', streamsLabel) : t('Restore {0}…', streamsLabel);
+      return t('Restore {0}…', streamsLabel);
     case 'restoreLostStreams':
       return streams.length === 0 ? t('Restore Lost Streams…') : t('Restore Lost Messages of {0}…', streamsLabel);
     case 'compareBucket':
@@ -127,6 +135,8 @@ function formatTitle({ id, targets }: StepCommand): string {
       return t('Resolve Unfinished Operation…');
     case 'assessRecovery':
       return t('Assess Recovery…');
+    case 'showMessages':
+      return t('Show Messages');
     case 'salvageStore':
       return t('Salvage Store Directory…');
     case 'backupConfiguration':
@@ -162,4 +172,16 @@ function formatTitle({ id, targets }: StepCommand): string {
     case 'openBackupFolder':
       return t('Open Backup Folder…');
   }
+}
+
+function formatRestoreTitle({ source, streams = [], existing, renameTo }: RestoreStep): string | undefined {
+  if (renameTo !== undefined) return t('Restore a Copy of {0}…', labelOf(streams));
+  if (existing === 'replace') return t('Replace {0}…', labelOf(streams));
+  // Several backups can be offered for one stream.
+  if (existing === 'merge' && source !== undefined) return t('Merge {0} from {1}…', labelOf(streams), basename(source));
+  return undefined;
+}
+
+function labelOf(streams: readonly string[]): string {
+  return streams.length > 1 ? countOf(streams.length, 'Stream') : (streams[0] ?? t('Streams'));
 }

@@ -167,6 +167,23 @@ describe('Restore Lost Streams in the workbench', () => {
     await vscode.screenshot('lost-drill');
   });
 
+  it('follows a new plan after a refresh, and then offers the loss that remains', async () => {
+    const { url, vscode, create, wipe } = await startScenario(false);
+    await wipe();
+    await vscode.clickNotification(headline, 'Restore Lost Streams…');
+    await vscode.review.waitFor(/6 streams will be restored: 357 messages/);
+    await create('ORDERS', 30);
+    await createBackup(url, 'shop', temp('workspace', 'jetstream-backups'));
+    await withClient(url, (_, jsm) => jsm.streams.delete('ORDERS'));
+    await vscode.review.press('Refresh');
+    await vscode.review.waitFor(/6 streams will be restored: 187 messages/);
+    await vscode.review.press('Restore');
+    await vscode.waitForNotification(/Another data loss is still open.*200 messages/);
+    await vscode.screenshot('lost-remaining');
+    await vscode.clickNotification(/Another data loss/, 'Restore Lost Messages of ORDERS…');
+    await vscode.review.waitFor(/200 messages to bring back/);
+  });
+
   it('plans a merge for a stream that receives a message during the review', async () => {
     const { url, vscode, create, wipe } = await startScenario(false);
     await wipe();

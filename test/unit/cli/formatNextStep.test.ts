@@ -35,7 +35,7 @@ describe('the command line of a next step', () => {
     const options = ['--context', 'prod', '--creds', 'a.creds', '--identity', 'key', '--recipients-file', 'keys'];
     for (const step of steps) {
       const line = await format(step, 'restore', ...options, '--safety-directory', temp(), '--s3-region', 'eu');
-      const { flags } = parse(line);
+      const { flags } = parse(line.replace(/<[A-Z ]+>/g, 'filled'));
       assert.equal(flags.context, 'prod', line);
       assert.equal(Object.values(flags).flat().includes(stream), Object.values(step).flat().includes(stream), line);
     }
@@ -52,6 +52,20 @@ describe('the command line of a next step', () => {
     ] as const) {
       const line = await format({ kind: 'backUp' }, 'assess', '--context', 'prod', ...flags.split(' '));
       assert.ok(line.endsWith(`--context prod ${expected}`), line);
+    }
+  });
+
+  it('is rejected until the placeholder of a folder is replaced', async () => {
+    const line = await format({ kind: 'saveConfiguration' }, 'drift', '--context', 'prod');
+    assert.throws(() => parse(line), /<FOLDER> is a placeholder/);
+  });
+
+  it('keeps the placement and the next sequence of a repair', async () => {
+    for (const step of [{ kind: 'repair' }, { kind: 'restore', existing: 'replace' }] as const) {
+      const { flags } = parse(
+        await format(step, 'repair', '--context', 'prod', '--replicas', '1', '--next-sequence', '900'),
+      );
+      assert.deepEqual([flags.replicas, flags['next-sequence']], ['1', '900']);
     }
   });
 

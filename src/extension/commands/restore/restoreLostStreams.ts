@@ -1,6 +1,7 @@
-import { BackupError, isOvertaken, type StreamRepair } from '../../../engine';
+import { assessRepair, BackupError, isOvertaken, type RepairResult, type StreamRepair } from '../../../engine';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { DataLossCheck, DataLosses } from '../../services/backups/dataLosses';
+import { summarizeJudgement } from '../../ui/describeFindings';
 import { formatFirstNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { createCommandAction, createStepActions, type Notifier } from '../../ui/notify';
@@ -59,8 +60,40 @@ async function reviewRepair(
     warnings: [...doubts, ...unrestorable],
     catalog,
   });
-  const overtaken = result?.streams.filter(isOvertaken).map(({ name }) => name) ?? [];
+  if (result === undefined) return;
+  const overtaken = result.streams.filter(isOvertaken).map(({ name }) => name);
+  reportRemainder(notifier, context, { ...result, plan }, await repair.planAgain());
   if (overtaken.length > 0) await reviewRepair(services, restores, context, overtaken);
+}
+
+/** Reports what the repaired streams still lack. The restore has already reported its own failures. */
+function reportRemainder(
+  notifier: Notifier,
+  context: string,
+  result: Pick<RepairResult, 'plan' | 'streams' | 'seconds'>,
+  planAfterward: readonly StreamRepair[],
+): void {
+  const streams = result.streams.filter(({ name, restoredAs, error }) => name === restoredAs && error === undefined);
+  const repaired = new Set(streams.map(({ name }) => name));
+  const remaining = planAfterward.filter(({ name, loss }) => loss !== undefined && repaired.has(name));
+  const {
+    status,
+    findings,
+    steps = [],
+  } = assessRepair(context, { ...result, streams, remaining, gaps: [], unfinished: [] });
+  const losses = findings.filter(
+    ({ severity, stream }) => severity === 'error' && remaining.some(({ name }) => name === stream),
+  );
+  if (losses.length > 0)
+    notifier.report(summarizeJudgement({ status, findings: losses }), ...createStepActions(losses, context));
+  const entrySteps = steps.filter((step) => step.kind === 'restoreEntries');
+  if (entrySteps.length === 0) return;
+  const buckets = formatFirstNames(
+    entrySteps.map(({ stream }) => stream),
+    maxNames,
+  );
+  const text = t('The entries of {0} that have a delete or purge marker were not restored.', buckets);
+  notifier.info(text, ...createStepActions([{ steps: entrySteps }], context));
 }
 
 function reportNoRepair(

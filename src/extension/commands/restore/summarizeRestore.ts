@@ -2,7 +2,7 @@ import { dirname } from 'node:path';
 import { assessRestore, needsAttention, type Finding, type RestoreResult } from '../../../engine';
 import { groupBy } from '../../../engine/helpers';
 import { buildHeadline, describeFindings, joinSentences, type Summary } from '../../ui/describeFindings';
-import { countOf, formatStreamCount, formatStreamNameOrCount, joinWithAnd } from '../../ui/format';
+import { countMerged, countOf, formatStreamCount, formatStreamNameOrCount, joinWithAnd } from '../../ui/format';
 import { t } from '../../ui/l10n';
 
 const groupableKinds: readonly Finding['kind'][] = ['canceled', 'replacedEmpty', 'replaced'];
@@ -105,7 +105,7 @@ function countReturned(streams: RestoreResult['streams']): string {
   );
   return joinWithAnd(
     [...byUnit].map(([unit, reports]) =>
-      countOf(
+      countMerged(
         reports.reduce((sum, { returned }) => sum + returned, 0),
         unit,
       ),

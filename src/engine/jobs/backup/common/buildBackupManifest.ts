@@ -69,6 +69,7 @@ export function buildBackupManifest(
       checkMessages,
       ...(streams === undefined ? {} : { streams }),
       ...(selection && { selection }),
+      ...(request.settings.overridesContext && { overridesContext: true }),
     },
     ...(safety && { safety }),
     ...(encryption && hasArchives && { encryption: { format: 'age', recipients: [...encryption.recipients] } }),

@@ -8,7 +8,11 @@ const shellSafeWordPattern = /^[\w.][\w.:@%+=/-]*$/;
  *
  * @param name Stream name, or an empty string if the command takes none.
  */
-export function buildShellCommand(command: string, name: string, context: string, placeholder = '<CONTEXT>'): string {
+export function buildShellCommand(command: string, name: string, context: string, placeholder?: string): string {
   const words = [command, ...(shellSafeWordPattern.test(name) ? [name] : [])];
-  return [...words, `--context ${shellSafeWordPattern.test(context) ? context : placeholder}`].join(' ');
+  // Without a context, flags specified the connection.
+  if (context === '' && placeholder === undefined) return [...words, '<CONNECTION OPTIONS>'].join(' ');
+  return [...words, `--context ${shellSafeWordPattern.test(context) ? context : (placeholder ?? '<CONTEXT>')}`].join(
+    ' ',
+  );
 }

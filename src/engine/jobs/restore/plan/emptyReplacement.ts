@@ -16,7 +16,7 @@ export function streamNotEmptyError({ config, state }: StreamInfo): BackupError 
     state.messages > 0
       ? `has ${countOf(state.messages, 'message')}`
       : `has held messages up to sequence ${state.lastSeq}`;
-  const text = `Stream ${config.name} was not replaced, because it ${reason}. Replace it with a safety backup, or restore it under a new name.`;
+  const text = `Stream ${config.name} was not replaced, because it ${reason}. Merge the backup into it, replace it with a safety backup, or restore it under a new name.`;
   return new BackupError('streamNotEmpty', text, { option: 'existing' });
 }
 

@@ -2,7 +2,7 @@ import { describeSkippedEmptyStream, type PlannedStream } from '../../../../engi
 import { formatBytes, groupDigits } from '../../../../engine/helpers';
 import type { Note } from '../../../../webview/protocol/note';
 import type { Cell, RowAction, RowView } from '../../../../webview/protocol/restoreReview';
-import { countOf } from '../../../ui/format';
+import { countMerged, countOf } from '../../../ui/format';
 import { t } from '../../../ui/l10n';
 import { sanitizeName } from '../../../ui/sanitize';
 import { describeRowFields, findPlanFieldError } from './describeFields';
@@ -117,7 +117,7 @@ function describeBackup({ row: { backedUp } }: RowChoice, planned: PlannedStream
       : { text: t('Unknown') };
   if (planned?.merge !== undefined) {
     const { returned, unit } = planned.merge.report;
-    return { ...size, detail: t('{0} to bring back', countOf(returned, unit)) };
+    return { ...size, detail: t('{0} to bring back', countMerged(returned, unit)) };
   }
   if (planned?.filtered !== undefined) {
     const { kept, dropped } = planned.filtered;

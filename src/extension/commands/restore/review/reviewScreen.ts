@@ -95,11 +95,13 @@ export class ReviewScreen {
         // The user may have repaired the backup too.
         backups.reload();
         const current = await this.readTarget(context);
-        return { ...current, repairs: await request.repair?.planAgain() };
+        const repairs = await request.repair?.planAgain();
+        await this.followPlan(review, backups, repairs ?? []);
+        return { ...current, repairs };
       },
       onChange: () => panel.render(),
     };
-    const review = new RestoreReview(context, rows, target, services, request.warnings);
+    const review: RestoreReview = new RestoreReview(context, rows, target, services, request.warnings);
     let isOpen = true;
     let settle: (approved: ApprovedRestore | undefined) => void = () => undefined;
     const panel = openWebviewPanel({
@@ -145,23 +147,45 @@ export class ReviewScreen {
       const { link } = message;
       const followed =
         row &&
-        (typeof link === 'number' ? this.switchBackup(review, backups, row, link) : followLink(review, row, link));
+        (typeof link === 'number'
+          ? this.switchBackup(review, backups, row, row.sources?.[link])
+          : followLink(review, row, link));
       followed?.catch((error) => this.notifier.error('restoreStream', error));
     }
     return undefined;
+  }
+
+  /** Gives the rows the backups and offers of a new repair plan. A backup that the user has chosen is kept. */
+  private async followPlan(
+    review: RestoreReview,
+    backups: ReviewBackups,
+    repairs: readonly StreamRepair[],
+  ): Promise<void> {
+    const rows = new Map(review.rows.map((row) => [row.stream, row]));
+    for (const repair of repairs) {
+      const row = rows.get(repair.name);
+      if (row === undefined || repair.backup === undefined) continue;
+      const from = toReviewSource(repair.backup);
+      const { sources = [] } = row;
+      const offered = [from, ...repair.offers.map(({ backup }) => toReviewSource(backup))];
+      row.sources = [...sources, ...offered.filter(({ source }) => sources.every((each) => each.source !== source))];
+      if (row.from.source === from.source) row.offers = repair.offers;
+      else if (row.from.source === row.repair?.backup?.directory)
+        await this.switchBackup(review, backups, row, from, repair);
+    }
   }
 
   private async switchBackup(
     review: RestoreReview,
     backups: ReviewBackups,
     row: ReviewRow,
-    index: number,
+    from: ReviewSource | undefined,
+    repair = row.repair,
   ): Promise<void> {
-    const from = row.sources?.[index];
     if (from === undefined) return;
     const { encryption, describe } = await withWaitingIndicator(t('Reading the backup'), backups.read(from));
     if (encryption === undefined || (await ensurePrivateKey(this.keys, encryption)))
-      review.switchBackup(row, describe(row.stream, row.repair));
+      review.switchBackup(row, describe(row.stream, repair));
   }
 
   private async plan(request: ContextRequest<PlanRequest>, signal: AbortSignal): Promise<RestorePlan> {
