@@ -315,6 +315,10 @@ export interface MergeReport {
   omitted: { filtered: number; superseded: number; expired: number };
   /** Number of a bucket's superseded entries that have a delete or purge marker. */
   behindMarkers?: number;
+  /** Names of the first ten superseded entries of a bucket. */
+  supersededNames?: string[];
+  /** The sequences between the end of the backup and the next live message, if neither has them. */
+  gap?: { first: string; last: string };
   /** Absolute path of the folder with the older or damaged values that the merge of a bucket has overwritten. */
   savedIn?: string;
   /** Present if live messages had reused the backup's sequences: their number, and the amount that is added to each. */

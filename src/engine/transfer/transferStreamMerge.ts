@@ -59,12 +59,19 @@ export async function transferStreamMerge(
   });
   const isChanged = returning.count + backupOnly.restored.length > 0 || (task.isDeletedOriginal && shifts.newer > 0);
   const isRenumbered = isChanged && shifts.newer > 0 && history.firstNewerSeq <= live.lastSeq;
+  // Other streams have gaps wherever consumers have finished.
+  const hasGap =
+    isChanged &&
+    (sent.retention ?? 'limits') === 'limits' &&
+    shifts.returning === 0 &&
+    history.firstNewerSeq > backup.lastSeq + 1;
   const report: MergeReport = {
     unit: 'message',
     returned: returning.count,
     kept: live.archive.summary.messages,
     omitted,
     redelivered: effects.reduce((sum, { repeated }) => sum + repeated, 0),
+    ...(hasGap && { gap: { first: String(backup.lastSeq + 1), last: String(history.firstNewerSeq - 1) } }),
     ...(isRenumbered && { renumbered: { messages: history.newerCount, by: shifts.newer } }),
     ...(isChanged && shifts.returning > 0 && { appendedAt: String(returning.first + shifts.returning) }),
   };

@@ -18,7 +18,8 @@ eachServerTiered('a merged bucket', (server) => {
     const planned = await site.plan(backup, { cleanUp: [] });
     assert.deepEqual([planned.merge?.report.returned, planned.merge?.report.behindMarkers], [2, 1]);
     await kv.put('raced', 'new');
-    const { outcome, merged, replaced, error } = await planned.run();
+    const { outcome, merged, replaced, error, steps } = await planned.run();
+    assert.deepEqual([merged?.supersededNames, steps?.[0]?.kind], [['changed', 'deleted'], 'restoreEntries']);
     assert.deepEqual([outcome, merged?.returned, replaced], ['restored', 1, undefined], error?.message);
     const values = await Promise.all(keys.map(async (key) => (await kv.get(key))?.string()));
     assert.deepEqual(values, ['old', 'new', '', 'new']);

@@ -40,7 +40,7 @@ describe('restore --existing merge', () => {
     await site.publish('ORDERS', 20);
     await site.backUp();
     await site.purge('ORDERS');
-    await merge(older);
+    assert.match(await merge(older), /Sequences 101 to 120 are in neither/);
     assert.equal(await isLossOpen(), true);
   });
 

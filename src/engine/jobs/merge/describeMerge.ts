@@ -20,15 +20,30 @@ export function describeMerge({ unit, returned, kept }: MergeReport): string {
   return `brings back ${countOf(returned, unit)} and keeps ${remainder}`;
 }
 
-/** Returns a sentence for each reason why a stream still lacks messages or entries of its backup. */
-export function describeMergeOmissions({ unit, omitted, behindMarkers = 0 }: MergeReport): string[] {
+/** Returns a sentence for each reason why a stream still lacks messages or entries. */
+export function describeMergeOmissions({
+  unit,
+  omitted,
+  behindMarkers = 0,
+  supersededNames = [],
+  gap,
+}: MergeReport): string[] {
   const describe = (count: number, reason: string) =>
     count === 0 ? [] : [`The merge leaves out ${countOf(count, unit)} ${reason}.`];
   return [
     ...describe(omitted.filtered, 'because of the filter, so a data loss stays open'),
     ...describe(omitted.expired, "that the stream's limits or retention would have removed by now"),
     ...describe(omitted.superseded - behindMarkers, 'in favor of newer values'),
-    ...describe(behindMarkers, `with a delete or purge marker. To undo a deletion, restore the ${unit} by its name`),
+    ...describe(behindMarkers, 'with a delete or purge marker'),
+    ...listAfter(
+      `The ${unit}s that differ from the backup include`,
+      supersededNames.map((name) => JSON.stringify(name)),
+    ),
+    ...(gap
+      ? [
+          `Sequences ${gap.first} to ${gap.last} are in neither the backup nor the stream, so any messages that they had do not return.`,
+        ]
+      : []),
   ];
 }
 

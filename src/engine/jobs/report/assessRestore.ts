@@ -1,6 +1,12 @@
 import { isDamageCode, type ErrorCode, type PlainError } from '../../errors';
 import { collectSteps, stepsFieldOf, type NextStep } from '../../nextStep';
-import type { Difference, ReplacedStream, RestoreResult, StreamRestoreResult } from '../../results/runResults';
+import type {
+  Difference,
+  Explained,
+  ReplacedStream,
+  RestoreResult,
+  StreamRestoreResult,
+} from '../../results/runResults';
 import { countOf } from '../../util/text/countOf';
 import { formatBytes } from '../../util/text/formatBytes';
 import { groupDigits } from '../../util/text/groupDigits';
@@ -187,6 +193,10 @@ function findStreamProblems(result: StreamRestoreResult, formatPath: (path: stri
   const { restoredAs: stream, outcome, error, differences, explained, replaced, leftBehind, actual } = result;
   const describeDifference = (each: Difference) =>
     `${stream}: ${each.what} is ${each.actual} instead of ${each.expected}`;
+  const describeExplained = (each: Explained) =>
+    result.merged
+      ? `${stream} has changed since the merge: ${each.because}.`
+      : `${describeDifference(each)}: ${each.because}.`;
   const notCompared =
     outcome === 'restored' && result.compared === 'notCompared'
       ? `${stream} was not compared with its backup. ${result.notComparedBecause ?? ''}`
@@ -202,7 +212,7 @@ function findStreamProblems(result: StreamRestoreResult, formatPath: (path: stri
       ...stepsFieldOf([error]),
     }),
     ...differences.flatMap((each) => toFindings('error', [`${describeDifference(each)}.`])),
-    ...explained.flatMap((each) => toFindings('note', [`${describeDifference(each)}: ${each.because}.`])),
+    ...toFindings('note', [...new Set(explained.map(describeExplained))]),
     ...toFindings('note', [
       ...describeExpiredMessages(result),
       ...(outcome === 'skipped' ? (result.warnings ?? []) : []),
@@ -217,20 +227,24 @@ function findStreamProblems(result: StreamRestoreResult, formatPath: (path: stri
   return findings.map((finding) => ({ ...finding, stream }));
 }
 
-function findMergeEffects({ restoredAs: stream, outcome, merged }: StreamRestoreResult): Finding[] {
+function findMergeEffects({ restoredAs: stream, outcome, merged, steps }: StreamRestoreResult): Finding[] {
   if (merged === undefined) return [];
-  if (outcome === 'skipped')
-    return toFindings('note', [`${stream} is unchanged, because the backup has nothing to bring back.`]);
   const { unit, returned, kept, omitted } = merged;
   const remainder = unit === 'message' ? `, which kept its own ${groupDigits(kept)}` : '';
   const withName = (texts: string[]) => texts.map((text) => `${stream}: ${text}`);
   return [
     ...toFindings('note', [
-      `Merged ${countOf(returned, unit)} into ${stream}${remainder}.`,
+      outcome === 'skipped'
+        ? `${stream} is unchanged, because the merge had nothing to add.`
+        : `Merged ${countOf(returned, unit)} into ${stream}${remainder}.`,
       merged.savedIn && `The values that were overwritten in ${stream} are in ${merged.savedIn}`,
     ]),
     ...toFindings('warning', withName(describeRenumbering(merged))),
-    ...toFindings(omitted.filtered > 0 ? 'warning' : 'note', withName(describeMergeOmissions(merged))),
+    ...toFindings(
+      omitted.filtered + omitted.superseded > 0 ? 'warning' : 'note',
+      withName(describeMergeOmissions(merged)),
+      stepsFieldOf([{ steps }]),
+    ),
   ];
 }
 

@@ -29,16 +29,25 @@ export async function runMerge(
   assertWritable(request.settings);
   if (planned.upload !== undefined) return await mergeStream(request, plan, planned, merge, ctx);
   const bucket = bucketOf(planned.name);
+  const offer = offerSupersededEntries(planned.name, merge);
   if (planned.action === 'merge' && bucket !== undefined)
-    return await mergeBucket(request, plan, { ...planned, merge }, bucket, ctx);
+    return { ...(await mergeBucket(request, plan, { ...planned, merge }, bucket, ctx)), ...offer };
   // A loss of messages that have all expired or been superseded needs no repair.
   const unchanged = { before: merge.live, after: encodeLiveSample(merge.live), time: merge.plannedAt, isIntact: true };
   await recordStreamChanges(request, plan, buildMergeObservations(merge, unchanged));
   return {
     ...createNotRestoredResult(planned),
     merged: merge.report,
+    ...offer,
     ...(planned.warnings.length > 0 && { warnings: planned.warnings }),
   };
+}
+
+/** Offers the backup's values, because the newer ones may only be the defaults that an application wrote after the loss. */
+function offerSupersededEntries(stream: string, { report, options }: PlannedMerge): Pick<StreamRestoreResult, 'steps'> {
+  if (report.unit === 'message' || report.omitted.superseded === 0) return {};
+  const goal = `bring back a changed or deleted ${report.unit} of ${stream}`;
+  return { steps: [{ kind: 'restoreEntries', stream, source: options.source.path, goal }] };
 }
 
 /** Replaces a stream with a merge of its safety backup, which has the messages that arrived after the plan too. */

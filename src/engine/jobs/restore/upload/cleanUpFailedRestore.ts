@@ -74,7 +74,7 @@ async function deleteIfExists(api: JetStreamApi, stream: string): Promise<void> 
 export function describeLeftBehind(stream: string, leftover: LeftBehind): string {
   switch (leftover) {
     case 'nothing':
-      return 'This restore left nothing on the server.';
+      return 'The upload left no partial stream on the server.';
     case 'partial':
       return `The server has an incomplete copy of stream ${stream}. Delete it before you restore it again.`;
     case 'name':

@@ -14,6 +14,7 @@ import type { WritableBucket } from './writableBucket';
 
 /** Number of entries that are requested from the server together. */
 const batchSize = 2048;
+const maxListedNames = 10;
 
 interface MergeOptions {
   /** The bucket's configuration in the backup. */
@@ -35,6 +36,7 @@ export async function planBucketMerge(
   const isSelected = createRevisionFilter(backup, options.filter);
   const omitted = { filtered: 0, superseded: 0, expired: 0 };
   let behindMarkers = 0;
+  const supersededNames: string[] = [];
   /** The server's revision of each entry to check, by name. */
   const candidates = new Map<string, bigint | undefined>();
   const classify = (saved: Revision, live: Revision | undefined) => {
@@ -42,7 +44,7 @@ export async function planBucketMerge(
     if (hasExpired(saved, options.config) && hasExpired(saved, server.info.config)) {
       omitted.expired++;
     } else if (live !== undefined && !isSame && live.entry.time >= saved.entry.time) {
-      omitted.superseded++;
+      if (omitted.superseded++ < maxListedNames) supersededNames.push(saved.entry.name);
       if (live.entry.state !== 'present') behindMarkers++;
     } else if (!isSame || saved.object !== undefined) {
       if (isSelected(saved)) candidates.set(saved.entry.name, live?.entry.revision);
@@ -76,6 +78,7 @@ export async function planBucketMerge(
     kept: server.info.state.messages,
     omitted,
     behindMarkers,
+    supersededNames,
     redelivered: 0,
   };
   return { entries, warnings: plan.warnings, report };
