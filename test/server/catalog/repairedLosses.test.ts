@@ -49,6 +49,25 @@ describe('the backups of a stream whose loss is repaired', () => {
     await site.run(7, 'status');
   });
 
+  for (const successor of ['a default', 'a marker'])
+    it(`keep a value that a merge has left out in favor of ${successor}`, async () => {
+      await site.changeKeys('KV_B', 'put', ['a']);
+      const full = await site.backUp();
+      if (successor === 'a marker') await site.changeKeys('KV_B', 'delete', ['a']);
+      else {
+        await site.delete('KV_B');
+        await withClient(site.server.url, async (connection) =>
+          (await connection.jetstream().views.kv('B')).put('a', 'default'),
+        );
+      }
+      await site.backUp();
+      await merge(full, 'KV_B');
+      const newest = await site.backUp();
+      await prune();
+      assert.deepEqual(site.listSets(), [full, newest]);
+      assert.ok((await site.run(0, 'status')).includes(`The lost messages are in ${full}`));
+    });
+
   it('keep the newer keys of a merged bucket that is lost again before its next backup', async () => {
     await site.changeKeys('KV_B', 'put', ['a', 'b', 'c']);
     const full = await site.backUp();

@@ -135,7 +135,7 @@ export class ToolDriver implements HistoryDriver {
     return parent === undefined || (await this.isIntact(location, parent, stream));
   }
 
-  async prune(location: LocationName, { keepLast, keepDeletedDays = 0 }: RetentionRule): Promise<void> {
+  async prune(location: LocationName, { keepLast, keepDeletedDays = 1 }: RetentionRule): Promise<void> {
     const age = `${Math.ceil(keepDeletedDays / ToolDriver.keepDeletedDays)}ms`;
     const rule = ['--keep-last', String(keepLast), '--keep-deleted', age];
     await this.site.run(0, 'prune', '--directory', locations[location], ...rule, '--yes');

@@ -77,6 +77,12 @@ export class PartialLossTracker {
     });
   }
 
+  /** Adds the loss of the values that a merge left out. The newer ones may be defaults that an application wrote after a wipe. */
+  addSuperseded(point: DataRestorePoint | undefined, seenAt: number): void {
+    const reason = 'a merge kept newer values or deletions instead of those from before a data loss';
+    if (point !== undefined) this.add({ lastSeen: point.time, seenAt, reason });
+  }
+
   add(loss: Omit<Finding, 'stream' | 'kind'>): void {
     this.findings.push({ ...loss, stream: this.stream, kind: 'partialLoss' });
   }

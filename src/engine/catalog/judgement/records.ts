@@ -58,9 +58,9 @@ export type StreamObservation = {
   isRestored?: true;
   /**
    * Present if the state is the result of a merge. `backup` is the state of the merged backup, and is present only if each
-   * of its messages is now in the stream, was superseded or had expired.
+   * of its messages is now in the stream, was superseded or had expired. `hasSuperseded` is present if any was superseded.
    */
-  merge?: { backup?: JsonObject };
+  merge?: { backup?: JsonObject; hasSuperseded?: true };
   /** The deployment that was changed. If absent, the observation is about the deployment that was backed up. */
   target?: Deployment;
 };
@@ -158,8 +158,8 @@ export function decodeObservations(json: JsonObject): StreamObservation[] {
   );
 }
 
-function decodeMerge({ backup }: JsonObject): { backup?: JsonObject } {
-  return backup === undefined ? {} : { backup: objectOf(backup) };
+function decodeMerge({ backup, hasSuperseded }: JsonObject): NonNullable<StreamObservation['merge']> {
+  return backup === undefined ? {} : { backup: objectOf(backup), ...(hasSuperseded === true && { hasSuperseded }) };
 }
 
 function entriesOf(json: JsonObject, member: string): JsonObject[] {

@@ -209,7 +209,7 @@ export class StreamReplay {
     const { time, sample: stored, isConfirmed, isAccepted, isRestored, merge, target } = observation;
     const state = { sample: decodeSample(stored ?? {}), time };
     const before = this.current;
-    if (merge !== undefined) this.applyMerge(merge.backup && !isJudged ? decodeSample(merge.backup) : undefined, state);
+    if (merge !== undefined) this.applyMerge(isJudged ? {} : merge, state);
     else if (!isJudged) {
       const isMissing = stored === undefined;
       const run = { started: time, deployment: target, expectResets: isMissing ? [] : this.expectResets };
@@ -236,10 +236,11 @@ export class StreamReplay {
    * Closes the losses whose last good state a merged backup covers. The result of a merge does not show that, because it has
    * newer messages, and the entries of a bucket get new times.
    */
-  private applyMerge(backup: StreamSample | undefined, result: TimedState): void {
+  private applyMerge(merge: NonNullable<StreamObservation['merge']>, result: TimedState): void {
     const { stream, tracker } = this;
     const { time } = result;
-    if (backup !== undefined) tracker.closeByMerge(backup, time);
+    const backup = merge.backup && decodeSample(merge.backup);
+    if (backup !== undefined && !merge.hasSuperseded) tracker.closeByMerge(backup, time);
     const repaired = this.endings.filter(({ era, restoredAt }) => {
       const lost = this.findLastGoodPoint(era)?.sample;
       if (restoredAt !== undefined || lost === undefined || backup === undefined) return restoredAt === time;
@@ -247,7 +248,10 @@ export class StreamReplay {
       return continues && findLoss(stream, lost, { sample: backup, time }) === undefined;
     });
     if (repaired.length === 0) return;
-    for (const ending of repaired) this.resume(ending, time);
+    for (const ending of repaired) {
+      this.resume(ending, time);
+      if (merge.hasSuperseded) tracker.addSuperseded(this.findLastDataPoint(), time);
+    }
     const point = this.findLastDataPoint();
     this.merged = tracker.lastPoint === point ? undefined : tracker.lastPoint;
     tracker.startFrom(point, result);

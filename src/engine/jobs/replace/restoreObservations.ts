@@ -45,7 +45,8 @@ export function buildMergeObservations(
 ): StreamObservation[] {
   const { before, after, time, isIntact } = change;
   const stream = before.config.name;
-  const merge = isIntact && report.omitted.filtered === 0 ? { backup: sample } : {};
+  const superseded = report.omitted.superseded > 0 && ({ hasSuperseded: true } as const);
+  const merge = isIntact && report.omitted.filtered === 0 ? { backup: sample, ...superseded } : {};
   return [
     { stream, time, sample: encodeLiveSample(before), isConfirmed: false },
     { stream, time, sample: after, isConfirmed: true, merge },
