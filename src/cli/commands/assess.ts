@@ -85,7 +85,14 @@ function describeSteps(steps: readonly RunbookStep[], commands: readonly Formatt
     ...(steps[index - 1]?.phase === phase ? [] : ['', headings[phase]]),
     `${index + 1}. ${text}`,
     ...(why === undefined ? [] : [`   ${why}`]),
-    ...[...(commands[index] ?? []).map(({ command }) => command), ...typed].map((line) => `     ${line}`),
+    ...[...labelAlternatives(commands[index] ?? []), ...typed].map((line) => `     ${line}`),
     ...(index === steps.length - 1 ? [''] : []),
   ]);
+}
+
+/** Puts its goal above each of several commands, so that alternatives do not look like one script. */
+function labelAlternatives(steps: readonly FormattedStep[]): string[] {
+  const hasAlternatives =
+    steps.length > 1 && steps.some(({ kind }) => kind === 'acceptLoss' || kind === 'restore' || kind === 'repair');
+  return steps.flatMap(({ goal, command }) => (hasAlternatives ? [`To ${goal}:`, `  ${command}`] : [command]));
 }

@@ -21,6 +21,7 @@ export async function runRepair(invocation: Invocation, ctx: OperationContext): 
   const { flags, directory, streams, exclude, parallel } = invocation;
   const safetyFolder = findSafetyLocation(invocation);
   const reader = new CatalogReader();
+  const shown = new Set<string>();
   const approve = async ({ lines, restorePlan, toConfirm }: RepairProposal) => {
     await assertCanSaveOriginals(invocation, safetyFolder, restorePlan);
     const question = `Repair ${countOf(listChangedStreams(restorePlan).length, 'stream')} in ${restorePlan.context}?`;
@@ -29,6 +30,7 @@ export async function runRepair(invocation: Invocation, ctx: OperationContext): 
       { lines, question, destroyed: toConfirm, merged: listMergedNames(restorePlan) },
       ctx.signal,
     );
+    if (!flags.json) for (const line of lines) shown.add(line);
   };
   const request = {
     streams,
@@ -45,5 +47,6 @@ export async function runRepair(invocation: Invocation, ctx: OperationContext): 
     approve,
   };
   const result = await repair(request, ctx);
-  return { ...assessRepair(request.settings.context, result), result };
+  const assessment = assessRepair(request.settings.context, result);
+  return { ...assessment, details: assessment.details.filter((line) => !shown.has(line)), result };
 }

@@ -1,10 +1,14 @@
 import assert from 'node:assert/strict';
 import type { BackupStatus } from '../../../src/engine';
 import { useTempDir } from '../../support/disk/tempDir';
-import { incidents, type Incident } from '../../support/incidents/incidents';
+import type { Incident } from '../../support/incidents/incident';
 import { IncidentSite, type SiteOptions } from '../../support/incidents/incidentSite';
+import { serverIncidents } from '../../support/incidents/serverIncidents';
+import { streamIncidents } from '../../support/incidents/streamIncidents';
 import { natsServerVersions } from '../../support/servers/tools';
 import { useS3Server } from '../../support/storage/s3Server';
+
+const incidents = [...serverIncidents, ...streamIncidents];
 
 describe('the printed commands, with backups in a folder,', () => {
   const selected = incidents.filter(({ setup }) => !setup?.includes('s3'));

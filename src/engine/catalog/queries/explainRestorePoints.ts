@@ -132,8 +132,10 @@ export function explainChoice(choice: Choice, { notes, omissions, alternatives }
       `A safety backup has newer messages of stream ${stream}, up to sequence ${safety.sample.lastSeq}, and is not restored: ${describePoint(safety)}.`,
     );
   for (const { reason, before: last, salvaged } of history.partialLosses)
-    if (salvaged === undefined && last.time < time)
+    if (salvaged === undefined && last.time < time) {
       notes.push(`Stream ${stream} lost messages before this backup: ${reason}. They are in ${last.set.directory}`);
+      alternatives.push(toMergeStep(last));
+    }
   if (point.consumers === undefined) notes.push(describeOmittedConsumers(choice));
 }
 

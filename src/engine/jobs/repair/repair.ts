@@ -66,6 +66,11 @@ export async function repair(request: RepairRequest, ctx: OperationContext): Pro
   if (request.dryRun) return { ...result, ...(await preview(comparison, request, ctx)) };
 
   Object.assign(result, await approveAndRestore(comparison, request, ctx));
+  if (result.streams.some(({ outcome }) => outcome === 'cancelled')) {
+    const repaired = new Set(result.streams.flatMap(({ name, error }) => (error === undefined ? name : [])));
+    const unrepaired = result.plan.filter((each) => !repaired.has(each.name) || hasOtherLoss(each));
+    return { ...result, remaining: selectRemaining(unrepaired, request, result.streams) };
+  }
   try {
     await followUp(result, request, ctx);
   } catch (error) {

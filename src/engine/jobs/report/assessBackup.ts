@@ -9,6 +9,7 @@ import { describeComparison } from '../backup/describeComparison';
 import { describeDeletedConsumers, describeOtherLosses, describeResets } from '../backup/describeLosses';
 import { describeConsumersAhead, listRewindSteps } from '../run/consumersAhead';
 import { describeRolledBackConsumers } from '../run/describeRolledBackConsumers';
+import { listPartialLossSteps } from '../repair/plan/listRepairSteps';
 import { createAssessment, toFindings, type Assessment, type Finding } from './assessment';
 import type { RunStatus } from './report';
 
@@ -70,7 +71,11 @@ function findLosses(account: AccountResult, selection: StreamSelection): Finding
       isAboutResets: true,
       steps: [createRepairStep(restrictNames(selection, resets?.map(({ stream }) => stream) ?? []))],
     }),
-    ...toFindings('urgent', describeOtherLosses(account), { kind: 'loss', context }),
+    ...toFindings('urgent', describeOtherLosses(account), {
+      kind: 'loss',
+      context,
+      steps: listPartialLossSteps(account.partialLosses?.map(({ stream }) => stream) ?? []),
+    }),
     ...toFindings('warning', describeDeletedConsumers(account.deletedConsumers), {
       context,
       steps: listConsumerSteps(account),

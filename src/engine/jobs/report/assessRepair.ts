@@ -24,17 +24,17 @@ export function assessRepair(context: string, result: RepairResult): Assessment 
   const open = new Set(remaining.map(({ name }) => name));
   const others = plan.filter(({ name }) => !open.has(name));
   const leftOut = others.filter(({ action }) => action === 'none');
-  const fallbacks = plan.flatMap(findFallback);
+  const shortfalls = [...findUnchangedBuckets(result), ...plan.flatMap(findFallback)];
   const findings = [
+    ...shortfalls,
     ...(restored?.findings ?? []),
     ...unfinished.map((advice): Finding => ({ severity: 'urgent', ...advice })),
-    ...fallbacks,
     ...others.flatMap(findOffers),
     ...toFindings('note', describeLeftOut(leftOut)),
     ...remaining.map((repair) => findRemainingLoss(repair, result)),
     ...toFindings('error', gaps),
   ];
-  const isComplete = remaining.length + gaps.length + unfinished.length + fallbacks.length === 0;
+  const isComplete = remaining.length + gaps.length + unfinished.length + shortfalls.length === 0;
   const status = statusOf(restored?.status ?? 'ok', isComplete);
   const conclusion =
     open.size > 0
@@ -42,11 +42,10 @@ export function assessRepair(context: string, result: RepairResult): Assessment 
       : !isComplete && 'Some messages may still be missing.';
   const work = preview === undefined ? restored?.summary : summarizeDryRun(result);
   const idle = isComplete
-    ? `Nothing was changed, because no selected stream in ${context} needs a repair.`
+    ? `Nothing was changed, because no selected stream in ${context} needs a repair${leftOut.some(({ reason }) => reason !== 'intact') ? ' by default' : ''}.`
     : 'Nothing was changed.';
   const assessment = createAssessment(status, [work ?? idle, conclusion].filter(Boolean).join(' '), findings);
   const furtherSteps = [
-    ...listKeySteps(result),
     ...leftOut.slice(0, maxListedStreams).flatMap(listRepairSteps),
     ...listAcceptanceSteps(remaining),
   ];
@@ -65,14 +64,18 @@ export function describeLeftOut(repairs: readonly StreamRepair[]): string[] {
   });
 }
 
-/** Offers the entries that a merge leaves out, because they have a delete or purge marker. */
-function listKeySteps({ plan, streams }: RepairResult): NextStep[] {
-  const marked = new Set(streams.flatMap(({ name, merged }) => (merged?.behindMarkers ? name : [])));
-  return plan.flatMap(({ name: stream, backup }) =>
-    backup !== undefined && marked.has(stream)
-      ? { kind: 'restoreEntries', stream, source: backup.directory, goal: `undo a deletion in ${stream}` }
-      : [],
-  );
+/** Reports the buckets to which nothing returned, because every lost entry has a newer value or a marker. */
+function findUnchangedBuckets({ plan, streams }: RepairResult): Finding[] {
+  return streams.flatMap(({ name: stream, merged }): Finding[] => {
+    const source = plan.find(({ name }) => name === stream)?.backup?.directory;
+    if (merged === undefined || merged.unit === 'message' || source === undefined) return [];
+    if (merged.returned > 0 || merged.omitted.superseded === 0) return [];
+    const text = `${stream} was not repaired, because a merge never overrides a newer value or a deletion.`;
+    const goal = `give every ${merged.unit} of ${stream} its backed-up value, which overwrites newer ones`;
+    return [
+      { severity: 'error', stream, text, steps: [{ kind: 'restoreEntries', stream, source, keys: ['*'], goal }] },
+    ];
+  });
 }
 
 /** A repair whose every restore failed still has a result: the losses that remain. */
@@ -126,7 +129,7 @@ function findRemainingLoss(repair: StreamRepair, { plan, streams }: RepairResult
   }
   const isMergeRejected = tried?.action === 'merge' && actionIfNamed === 'merge' && error.code === 'notSupported';
   if (isMergeRejected) return report(text, listAlternativesToMerge(stream, backup));
-  const isRepetition = isSameBackup && tried?.action === actionIfNamed;
+  const isRepetition = isSameBackup && tried?.action === actionIfNamed && error.code !== 'cancelled';
   const goal = `repair ${stream} once you have removed the cause of its error`;
   return report(text, isRepetition ? [{ kind: 'repair', streams: [stream], goal }] : listRepairSteps(repair));
 }

@@ -3,6 +3,7 @@ import { stepsFieldOf } from '../../nextStep';
 import type { RecoveryReport, RecoveryVerdict, SavedStream, StreamRecovery } from '../../results/recoveryResults';
 import { countOf } from '../../util/text/countOf';
 import { describeReset } from '../recovery/describeResetBackups';
+import { listPartialLossSteps } from '../repair/plan/listRepairSteps';
 import { createAssessment, type Assessment, type Finding, type Severity } from './assessment';
 
 const severityByVerdict: Readonly<Record<RecoveryVerdict, Severity | undefined>> = {
@@ -37,7 +38,7 @@ export function listStreamsNeedingAction({ streams, onlyInBackups = [] }: Recove
 }
 
 /**
- * Assesses a recovery report. There is one finding for each stream at risk.
+ * Assesses a recovery report. There is one finding for each stream at risk, and a note for each partial loss.
  *
  * @param hasSystemContext Whether the user specified a system context, so that the report must cover all servers.
  */
@@ -49,6 +50,14 @@ export function assessRisks(report: RecoveryReport, hasSystemContext = false): A
     const pause = 'verdict' in stream && stream.isPaused ? createPlaceholderSubjectError(stream.name) : undefined;
     return [{ severity, stream: stream.name, text: `${stream.name}: ${why}`, ...stepsFieldOf([pause]) }];
   });
+  for (const { name: stream, repair } of report.streams)
+    if (repair?.reason === 'partialLoss')
+      findings.push({
+        severity: 'note',
+        stream,
+        text: `${stream}: ${repair.why}`,
+        steps: listPartialLossSteps([stream]),
+      });
   const needingAction = listStreamsNeedingAction(report);
   const lacksQuorum = report.quorumOfMeta?.held === false;
   if (needingAction.length > 0 || lacksQuorum) {

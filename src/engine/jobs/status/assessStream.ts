@@ -29,6 +29,7 @@ export function assessStream(
     points = [],
     resets = [],
     salvaged = [],
+    partialLosses = [],
     latest: latestWithData,
     missingSince,
   } = catalog.histories.get(name) ?? {};
@@ -44,6 +45,8 @@ export function assessStream(
     ...(latest && { directory: latest.set.directory, takenAt: latest.takenAt }),
     ...(latest?.sample && { messages: latest.sample.messages }),
     hasOpenReset: resets.length > 0,
+    ...(missingSince === undefined &&
+      partialLosses.some((loss) => loss.salvaged === undefined) && { hasPartialLoss: true as const }),
   };
   const findings: [StreamBackupState, string][] = [];
   const isNewerThanLatest = (time: number) => time > (latest?.time ?? 0);
@@ -96,11 +99,13 @@ function describeLostSet({ scope, lastSet }: JobRecord): string {
   return `The job "${job}" saved it at ${time}, but that set is missing or unreadable. Run the job again.`;
 }
 
-function describeReset({ reason, before, after }: Reset): string {
+function describeReset({ reason, before, after, seenAt }: Reset): string {
   const backup =
     before === undefined
       ? 'It has no good backup from before the loss.'
       : `Its last good backup before the loss has ${countOf(before.sample.messages, 'message')}: ${before.set.directory}`;
   const serverChange = describeServerChange(before?.set, after?.set.verdict?.deployment);
-  return [`It lost data: ${reason}.`, serverChange, backup].filter(Boolean).join(' ');
+  return [`It lost data: ${reason} (as of ${new Date(seenAt).toISOString()}).`, serverChange, backup]
+    .filter(Boolean)
+    .join(' ');
 }

@@ -15,6 +15,8 @@ export interface StreamStatus {
   /** Number of messages in that restore point. Absent if it has only the configuration. */
   messages?: number;
   hasOpenReset: boolean;
+  /** Present if the stream has a recent loss that raises no alarm. */
+  hasPartialLoss?: true;
   /** One or more sentences for each problem. */
   problems: string[];
 }

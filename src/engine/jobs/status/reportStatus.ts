@@ -6,6 +6,7 @@ import { countOf } from '../../util/text/countOf';
 import { formatBytes } from '../../util/text/formatBytes';
 import { formatAge } from '../../util/text/formatDuration';
 import { groupBy } from '../../util/groupBy';
+import { listPartialLossSteps } from '../repair/plan/listRepairSteps';
 import type { RunReport } from '../report/report';
 import type { BackupStatus, HeldSet, OpenFailure, StreamBackupState } from './backupStatus';
 
@@ -61,10 +62,14 @@ export function reportStatus(status: BackupStatus, selection: StreamSelection = 
     ['incomplete', status.isDiskFull && 'full disk'],
   ];
   const findings = candidates.filter(([, text]) => text !== undefined);
+  const partlyLost = streams.flatMap(({ name, hasPartialLoss, hasOpenReset }) =>
+    hasPartialLoss && !hasOpenReset ? name : [],
+  );
+  const steps = [...listLossSteps(status, selection), ...listPartialLossSteps(partlyLost)];
   const [worst] = findings;
   if (worst !== undefined) {
     const summary = `The backups need attention (${findings.map(([, text]) => text).join(', ')}): ${directory}`;
-    return { status: worst[0], details, summary, steps: listLossSteps(status, selection) };
+    return { status: worst[0], details, summary, steps };
   }
   const oldest = current.reduce((time, { takenAt = '' }) => Math.min(time, Date.parse(takenAt)), Infinity);
   const withoutData = current.filter(({ messages }) => messages === undefined).length;
@@ -73,7 +78,7 @@ export function reportStatus(status: BackupStatus, selection: StreamSelection = 
     ...(withoutData === 0 ? [] : [`${withoutData} with configuration only`]),
     `at most ${formatAge(Date.now() - oldest)} old`,
   ];
-  return { status: 'ok', details, summary: `The backups are good (${facts.join(', ')}): ${directory}` };
+  return { status: 'ok', details, steps, summary: `The backups are good (${facts.join(', ')}): ${directory}` };
 }
 
 /** A status has no live state, so it leaves the choice of backups and actions to the repair. */

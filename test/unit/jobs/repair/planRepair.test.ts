@@ -78,6 +78,14 @@ describe('the streams that have lost data', () => {
     ]);
   });
 
+  it('are offered a safety backup only if the server lacks its messages', async () => {
+    await writeSet(temp(), daysAgo(30), { A: full });
+    await writeSet(temp(), daysAgo(1), { A: { first: 501, last: 550 } }, { safety: 'replace' });
+    const listOffers = async (A: FakeStream) =>
+      (await planRepair(await read(), await toLive({ A })))[0]?.offers.map(({ kind }) => kind);
+    assert.deepEqual([await listOffers({ first: 501, last: 560 }), await listOffers(empty)], [[], ['safety']]);
+  });
+
   it('do not count as missing if the listing is unreliable', async () => {
     await writeSet(temp(), daysAgo(30), { A: full });
     const [repair] = await planRepair(await read(), { ...(await toLive({})), isComplete: false }, { streams: ['A'] });

@@ -1,8 +1,11 @@
 import type { Catalog } from '../../../catalog/catalog';
+import { findLoss, hasMessageOf } from '../../../catalog/judgement/compareStates';
 import { findPointWithNewerMessages } from '../../../catalog/judgement/findPointWithNewerMessages';
 import type { StreamHistory } from '../../../catalog/judgement/streamHistory';
 import { findNewerSafetyBackup } from '../../../catalog/queries/findNewerSafetyBackup';
 import { isDataRestorePoint, toVerifiedBackup, type DataRestorePoint } from '../../../catalog/restorePoint';
+import { toLiveSample } from '../../../catalog/streamSample';
+import type { StreamInfo } from '../../../model';
 import type { RepairOffer } from '../../../results/recoveryResults';
 import { countOf } from '../../../util/text/countOf';
 import type { RepairChoice } from './selectRepairPoint';
@@ -15,14 +18,20 @@ export function listRepairOffers(catalog: Catalog, stream: string, directory: st
 }
 
 /** Returns the backups that a choice passes over, starting with those from before the stream's other losses. */
-export function listOffers(catalog: Catalog, history: StreamHistory, { point, base }: RepairChoice): RepairOffer[] {
+export function listOffers(
+  catalog: Catalog,
+  history: StreamHistory,
+  { point, base }: RepairChoice,
+  live?: StreamInfo,
+): RepairOffer[] {
   const offers: RepairOffer[] = [];
   const offer = (kind: RepairOffer['kind'], other: DataRestorePoint, text: string) =>
     offers.push({ kind, backup: toVerifiedBackup(other), text });
   if (base !== undefined) {
     for (const other of listBeforeOtherLosses(history, base)) offer('otherLoss', other, describeOtherLoss(other, base));
     const safety = findNewerSafetyBackup(catalog, history, base);
-    if (safety !== undefined) offer('safety', safety, `The safety backup from ${describeNewerMessages(safety)}`);
+    if (safety !== undefined && !isStillLive(safety, base, live, catalog.input.now))
+      offer('safety', safety, `The safety backup from ${describeNewerMessages(safety)}`);
     if (base !== point) {
       const text = `A salvaged set is used, because it continues the backup from ${base.takenAt}, which has only ${countMessages(base)}.`;
       offer('regular', base, text);
@@ -32,6 +41,18 @@ export function listOffers(catalog: Catalog, history: StreamHistory, { point, ba
   if (salvaged !== undefined)
     offer('salvaged', salvaged, `The set that was salvaged at ${describeNewerMessages(salvaged)}`);
   return offers;
+}
+
+/** Returns whether a stream continues its safety backup instead of the lost state, as after a repair that was rolled back. */
+function isStillLive(
+  safety: DataRestorePoint,
+  lost: DataRestorePoint,
+  live: StreamInfo | undefined,
+  time: number,
+): boolean {
+  if (live === undefined) return false;
+  const sample = toLiveSample(live);
+  return !hasMessageOf(lost.sample, sample) && findLoss(safety.stream, safety.sample, { sample, time }) === undefined;
 }
 
 /** Returns the last good restore point before each loss that `chosen` does not repair, newest first. */

@@ -1,6 +1,9 @@
+import { basename } from 'node:path';
 import type { NextStep } from '../../../nextStep';
 import type { StreamRepair, VerifiedBackup } from '../../../results/recoveryResults';
 import { bucketOf } from '../../../util/bucketNames';
+
+const maxPartialLossSteps = 5;
 
 /** Returns the ways to repair one stream, whether or not the plan does so by default. */
 export function listRepairSteps({ name, actionIfNamed, reason, backup }: StreamRepair): NextStep[] {
@@ -29,7 +32,7 @@ export function listOfferSteps({ name, offers, isUnmergeable }: StreamRepair): N
     .filter(({ kind }) => kind !== 'regular')
     .flatMap(({ backup }): NextStep[] => {
       if (isUnmergeable) return listAlternativesToMerge(name, backup).slice(0, 1);
-      const goal = `add the messages of ${name} from the set of ${backup.takenAt}`;
+      const goal = `add the messages of ${name} from ${basename(backup.directory)}`;
       return [{ kind: 'restore', source: backup.directory, streams: [name], existing: 'merge', goal }];
     });
 }
@@ -39,4 +42,13 @@ export function listAcceptanceSteps(repairs: readonly StreamRepair[]): NextStep[
   const streams = repairs.flatMap(({ name, loss }) => (loss === undefined ? [] : name));
   const condition = repairs.some(({ loss }) => loss?.isUnrecorded) ? ', once the next backup has reported it' : '';
   return streams.length === 0 ? [] : [{ kind: 'acceptLoss', streams, goal: `accept the loss instead${condition}` }];
+}
+
+/** Returns a repair for each of the first few streams with a partial loss. Each is a decision of its own. */
+export function listPartialLossSteps(streams: readonly string[]): NextStep[] {
+  return streams.slice(0, maxPartialLossSteps).map((stream) => ({
+    kind: 'repair',
+    streams: [stream],
+    goal: `repair ${stream}, unless its messages were removed on purpose`,
+  }));
 }

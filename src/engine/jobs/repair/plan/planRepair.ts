@@ -61,7 +61,9 @@ export async function planRepair(
     const isHeldBack = restraint !== undefined && !named.has(name);
     const advice =
       isHeldBack && remedy.action !== 'none' ? 'It is repaired only if you select it by name.' : remedy.why;
-    const evidence = restraint?.why ?? (loss && `The stream lost data: ${loss.reason}.`);
+    const evidence =
+      restraint?.why ??
+      (loss && `The stream lost data: ${loss.reason}${loss.isUnrecorded ? '' : ` (as of ${loss.seenAt})`}.`);
     return [
       {
         name,
@@ -73,7 +75,7 @@ export async function planRepair(
         ...(loss && { loss }),
         ...(config && findMergeObstacle(config) !== undefined && { isUnmergeable: true }),
         cautions: isIntact ? [] : listCautions(catalog, history, choice, { action: remedy.action, foreignSet }),
-        offers: listOffers(catalog, history, choice),
+        offers: listOffers(catalog, history, choice, live?.streams.get(name)),
       },
     ];
   });
@@ -156,8 +158,7 @@ function findRestraint(
   if (kind === 'unresponsive' || loss?.isOld === false) return undefined;
   if (loss !== undefined)
     return { reason: 'oldLoss', why: `It has an earlier data loss, from ${loss.seenAt}: ${loss.reason}.` };
-  if (kind !== 'missing')
-    return { reason: 'partialLoss', why: `It lost some messages: ${partialLosses.at(-1)?.reason}.` };
+  if (kind !== 'missing') return { reason: 'partialLoss', why: `It lost messages: ${partialLosses.at(-1)?.reason}.` };
   if (onlyCopy === undefined)
     return { reason: 'deleted', why: 'It no longer exists, and seems to have been deleted on purpose.' };
   const copy = isSalvaged(onlyCopy) ? 'was salvaged from a store directory' : 'is a safety backup';

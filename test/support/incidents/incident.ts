@@ -1,0 +1,21 @@
+import type { IncidentSite } from './incidentSite';
+
+/** Each incident starts with the messages 1 to 40 in ORDERS and 1 to 30 in EVENTS, and without a backup. */
+export interface Incident {
+  title: string;
+  /** Default: a plain folder, a context and the newest server. */
+  setup?: ('s3' | 'encrypted' | 'flags' | 'otherUser' | 'oldest')[];
+  /** May return the source of the command `start`. */
+  arrange(site: IncidentSite): Promise<{ source: string }> | Promise<void>;
+  /** The only command that the operator types. */
+  start: string;
+  /** The commands that the operator pastes, each from the previous output. Without `matching`, it is the first one. */
+  paste: { matching?: string; exits: number }[];
+  /** The final messages of the streams that differ from the start. */
+  contents?: Record<string, string>;
+  /** Number of messages that the consumer `billing` has yet to acknowledge in the end. */
+  pending?: number;
+  /** The streams whose loss `status` still reports after the next backup. */
+  open?: string[];
+  prints?: RegExp[];
+}
