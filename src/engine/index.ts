@@ -109,6 +109,7 @@ export {
   isEntryWrite,
   predictEntryRestore,
 } from './jobs/report/assessEntryRestore';
+export { suggestEarlierBackup } from './jobs/buckets/suggestEarlierBackup';
 export { findBucketByName } from './jobs/buckets/findBucketArchive';
 export type { BackupConfigurationRequest } from './jobs/configuration/backupConfiguration';
 export type { BackupComparison, CompareBackupsRequest } from './jobs/configuration/compare/compareBackups';

@@ -10,6 +10,7 @@ import {
   readLocation,
   selectDefaultRestorePoints,
   selectSetsBefore,
+  suggestEarlierBackup,
   type Bucket,
   type Catalog,
   type EntryRestorePlan,
@@ -36,27 +37,36 @@ export async function runEntryRestore(invocation: Invocation, ctx: OperationCont
     ctx.signal,
     identified && (identified.set?.context ?? unnamedServer),
   );
-  const { source, cautions } = await chooseBackup(invocation, streamNameOf(bucket), ctx.signal);
+  const { source, cautions, catalog } = await chooseBackup(invocation, streamNameOf(bucket), ctx.signal);
   const client = new BucketClient();
   try {
-    const { names, notes } = await client.findMatching({ source, bucket }, flags.key ?? [], ctx);
+    const matching = await client.findMatching({ source, bucket }, flags.key ?? [], ctx);
+    const { names, notes } = matching;
     if (revision !== undefined && names.length > 1)
       throw usageError('--revision needs exactly one key or object. Name it with --key.');
     const entries = names.map((name) => ({ name, ...(revision !== undefined && { revision }) }));
     const plan = await client.planRestore({ settings, source, bucket, entries }, ctx);
     const warnings = [...cautions, ...notes, ...plan.warnings];
-    return await runPlan(invocation, client, { ...plan, warnings }, findSafetyLocation(invocation, identified), ctx);
+    const outcome = await runPlan(
+      invocation,
+      client,
+      { ...plan, warnings },
+      findSafetyLocation(invocation, identified),
+      ctx,
+    );
+    const steps = [...(catalog ? suggestEarlierBackup(catalog, plan, matching) : []), ...(outcome.steps ?? [])];
+    return { ...outcome, ...(steps.length > 0 && { steps }) };
   } finally {
     await client.dispose();
   }
 }
 
 function readBucket(invocation: Invocation): Bucket {
-  const bucket = bucketOf(onlyNamedStreamOf(invocation) ?? '');
+  const stream = onlyNamedStreamOf(invocation) ?? '<name>';
+  const bucket = bucketOf(stream);
   if (bucket !== undefined) return bucket;
-  throw usageError(
-    '--key needs the stream of exactly one bucket. Specify it as --stream KV_<name> or --stream OBJ_<name>.',
-  );
+  const advice = `Specify --stream KV_${stream} for a KV bucket, or --stream OBJ_${stream} for an object store.`;
+  throw usageError(`--key needs the stream of exactly one bucket. ${advice}`);
 }
 
 /** Returns the source, or else the backup that a restore of the whole stream would use, with what that choice omits. */
@@ -64,7 +74,7 @@ async function chooseBackup(
   invocation: Invocation,
   stream: string,
   signal: AbortSignal,
-): Promise<{ source: string; cautions: string[] }> {
+): Promise<{ source: string; cautions: string[]; catalog?: Catalog }> {
   const { source, directory } = invocation;
   const before = readBeforeTime(invocation);
   if (source !== undefined) return { source, cautions: [] };
@@ -74,7 +84,7 @@ async function chooseBackup(
   const point = points.get(stream);
   if (point === undefined)
     throw unavailable.get(stream) ?? new BackupError('internal', `No backup of stream ${stream} was selected.`);
-  return { source: point.directory, cautions: [...omissions, ...gaps] };
+  return { source: point.directory, cautions: [...omissions, ...gaps], catalog: backups.catalog };
 }
 
 /** Prints a plan, and runs it if the user approves. */

@@ -20,7 +20,7 @@ eachServer('the get command', (server) => {
     assert.equal((await run(0, ...get, 'a', '--revision', '1')).out, 'first');
     assert.match((await run(0, ...get, 'a', '--history')).out, /^REVISION.*\n2 .*present.*\n1 .*present/);
     const missing = await run(1, ...get, 'b');
-    assert.deepEqual([missing.out, /does not exist.*\[entryNotFound\]/.test(missing.log)], ['', true]);
+    assert.deepEqual([missing.out, /There is no key "b".*\[entryNotFound\]/.test(missing.log)], ['', true]);
     for (const flags of [['--json'], ['--revision', '0'], ['--history', '--output', 'x']])
       await run(2, ...get, 'a', ...flags);
   });

@@ -83,7 +83,7 @@ eachServerTiered('the names of objects', (server, version) => {
   it('does not mistake an object for one whose name an old client would have encoded alike', async () => {
     const bucket = await create('object');
     await putObject(bucket, 'a_b1', 'other');
-    await assert.rejects(read(live(bucket), 'a.b1'), { code: 'entryNotFound', message: /does not exist/ });
+    await assert.rejects(read(live(bucket), 'a.b1'), { code: 'entryNotFound', message: /There is no object/ });
     await putObject(bucket, 'a.b1', 'requested');
     await putObject(bucket, 'a_b1', 'other and later');
     assert.equal(String(await read(live(bucket), 'a.b1')), 'requested');

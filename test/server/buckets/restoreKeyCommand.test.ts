@@ -35,7 +35,10 @@ eachServerTiered('restore --key', (server) => {
   it('restores only the matching keys, after saving the values that it overwrites @quick', async () => {
     const bucket = await createDamagedBucket();
     const { result, summary } = await restore(0, bucket, '--key', 'db.*');
-    assert.equal(summary, `Restored 2 keys of bucket ${bucket.name}. Already equal to the backup: 1.`);
+    assert.equal(
+      summary,
+      `Restored 2 keys of bucket ${bucket.name}. The server already had the backed-up content of 1 other key.`,
+    );
     assert.deepEqual(await getKeys(bucket, 'db.url', 'db.user', 'db.pool', 'old.db.url'), [
       'good',
       'shop',
@@ -74,10 +77,27 @@ eachServerTiered('restore --key', (server) => {
     const { summary, details } = await restore(0, bucket, '--key', 'db.*');
     assert.match(summary, /^Nothing was changed.*choose an earlier backup/);
     assert.match(details.join(), /only the deletion of 1 matching key \("db.user"\)/);
-    assert.match((await restore(1, bucket, '--key', '*.user')).summary, /already deleted/);
+    assert.match((await restore(1, bucket, '--key', '*.user')).details.join(), /was deleted at/);
     await restore(0, bucket, '--key', 'db.url', '--before', before);
     await restore(0, bucket, '--key', 'db.user', '--revision', '2');
     assert.deepEqual(await getKeys(bucket, 'db.url', 'db.user'), ['good', 'shop']);
+  });
+
+  it('suggests a backup from before a change or a deletion', async () => {
+    const bucket = await createDamagedBucket();
+    await backUp(bucket);
+    await backUp(bucket);
+    for (const [key, exitCode, value] of [
+      ['db.url', 0, 'good'],
+      ['db.user', 1, 'shop'],
+    ] as const) {
+      const { steps: [step] = [] } = await restore(exitCode, bucket, '--key', key);
+      assert.ok(step?.kind === 'restoreEntries' && step.source);
+      assert.deepEqual(step.keys, [key]);
+      await restore(0, bucket, step.source, '--key', key);
+      assert.equal(await getKey(bucket, key), value);
+    }
+    assert.equal((await restore(0, bucket, '--key', 'db.port')).steps, undefined);
   });
 
   it('is incomplete if the backup lacks one of the named keys', async () => {

@@ -84,7 +84,8 @@ export function selectSetsBefore(catalog: Catalog, before: number): CatalogSet[]
   return [...catalog.histories.values()].flatMap((history) => selectPoint(catalog, history, before)?.set ?? []);
 }
 
-function selectPoint(catalog: Catalog, history: StreamHistory, before = Infinity): DataRestorePoint | undefined {
+/** Returns a stream's default restore point, or its last good one before a time in milliseconds since 1970. */
+export function selectPoint(catalog: Catalog, history: StreamHistory, before = Infinity): DataRestorePoint | undefined {
   if (before === Infinity) return selectReset(history)?.before ?? history.latest;
   const earlier = listRegularPoints(history).filter((point) => point.time < before && catalog.isGood(point));
   return selectLatestPoint(earlier.filter(({ isComplete }) => isComplete));

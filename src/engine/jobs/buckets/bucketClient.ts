@@ -62,7 +62,7 @@ export class BucketClient {
    * Finds the keys or objects of a backup by names and patterns, in which `*` matches any text. A name is returned even
    * if the backup lacks it, so that a plan reports the reason.
    *
-   * @throws BackupError `entryNotFound` if a pattern matches no entry that has content
+   * @throws BackupError `entryNotFound` if a pattern matches no entry
    */
   findMatching(
     location: BackedUpBucket,

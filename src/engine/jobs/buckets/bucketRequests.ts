@@ -1,5 +1,5 @@
 import type { Bucket, ConnectionSettings } from '../../model';
-import type { EntrySelector, PlannedEntry } from '../../results/bucketResults';
+import type { BucketEntry, EntrySelector, PlannedEntry } from '../../results/bucketResults';
 import type { KnownServer } from '../run/knownServer';
 
 /** A bucket on a server. */
@@ -38,8 +38,12 @@ export interface CompareBucketRequest extends LiveBucket, BackedUpBucket {
 
 /** The keys or objects that names and patterns select in a backup. */
 export interface MatchingEntries {
+  /** The names and patterns. */
+  selection: readonly string[];
   names: string[];
-  /** Sentences about matching entries that are omitted, because the backup has no content of them. */
+  /** The matching entries that are omitted from `names`, because the backup has only their deletion. */
+  deleted: BucketEntry[];
+  /** Sentences about the omitted entries. */
   notes: string[];
 }
 

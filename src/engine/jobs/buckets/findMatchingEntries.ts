@@ -22,7 +22,7 @@ export async function findMatchingEntries(
   const { bucket, source } = location;
   const noun = entryNounOf(bucket);
   const names = new Set<string>();
-  const deleted = new Set<string>();
+  const matchesByName = new Map<string, BucketEntry>();
   for (const text of selection) {
     const pattern = toPattern(bucket, text);
     if (!isStreamPattern(pattern)) {
@@ -30,18 +30,19 @@ export async function findMatchingEntries(
       continue;
     }
     const matches = await listMatches(location, pattern, run);
-    for (const { name, state } of matches) (state === 'present' ? names : deleted).add(name);
-    if (matches.some(({ state }) => state === 'present')) continue;
-    const subject = `${noun} of bucket ${bucket.name} that matches ${JSON.stringify(text)}`;
-    const problem =
-      matches.length === 0
-        ? `The backup ${source} has no ${subject}. Check the pattern, or choose another backup.`
-        : `Every ${subject} was already deleted when the backup ${source} was taken. Choose an earlier backup.`;
-    throw new BackupError('entryNotFound', problem);
+    if (matches.length === 0) {
+      const problem = `The backup ${source} has no ${noun} of bucket ${bucket.name} that matches ${JSON.stringify(text)}.`;
+      throw new BackupError('entryNotFound', `${problem} Check the pattern, or choose another backup.`);
+    }
+    for (const entry of matches) matchesByName.set(entry.name, entry);
+    const present = matches.filter(({ state }) => state === 'present');
+    // A pattern that matches only deletions must not succeed, so the plan gets to reject them.
+    for (const { name } of present.length > 0 ? present : matches) names.add(name);
   }
-  const quoted = [...deleted].map((name) => JSON.stringify(name));
+  const deleted = [...matchesByName.values()].filter(({ name }) => !names.has(name));
+  const quoted = deleted.map(({ name }) => JSON.stringify(name));
   const note = `This backup has only the deletion of ${countOf(quoted.length, `matching ${noun}`)} (${joinFirstNames(quoted, maxListedNames)}). An earlier backup may have the content.`;
-  return { names: [...names], notes: quoted.length === 0 ? [] : [note] };
+  return { selection, names: [...names], deleted, notes: quoted.length === 0 ? [] : [note] };
 }
 
 /** Converts a final `>`, with which NATS selects all keys below a prefix. No key can contain that token. */

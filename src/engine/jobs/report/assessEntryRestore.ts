@@ -48,7 +48,7 @@ export function assessEntryRestore({ bucket, entries, savedIn }: Omit<EntryResto
   const summary =
     differing === 0
       ? `Nothing was changed, because every selected ${noun} already has the content of the backup. If that content is wrong, choose an earlier backup.`
-      : `Restored ${share} of bucket ${bucket.name}.${unchanged === 0 ? '' : ` Already equal to the backup: ${unchanged}.`}`;
+      : `Restored ${share} of bucket ${bucket.name}.${unchanged === 0 ? '' : ` The server already had the backed-up content of ${countOf(unchanged, `other ${noun}`)}.`}`;
   return createAssessment(statusOf(entries), summary, findings);
 }
 
@@ -56,7 +56,8 @@ function describeSavedValues(bucket: Bucket, source: string, entries: readonly R
   const finding: Finding = { severity: 'note', text: `The previous values are saved in ${source}` };
   // The folder can also have the value of an entry that another client changed first. An undo would overwrite that change.
   if (statusOf(entries) !== 'ok') return finding;
-  const goal = 'put the previous values back';
+  const hasCreated = entries.some(({ outcome, overwritten }) => outcome === 'restored' && overwritten === undefined);
+  const goal = `put the previous values back${hasCreated ? ` and keep the recreated ${entryNounOf(bucket)}s` : ''}`;
   return { ...finding, steps: [{ kind: 'restoreEntries', goal, stream: streamNameOf(bucket), source, keys: ['*'] }] };
 }
 

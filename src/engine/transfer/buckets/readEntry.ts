@@ -64,7 +64,10 @@ export async function findUnusableRevisionError(
   if (found?.state === 'present') return undefined;
   const description = `The ${describeEntry(source, name)}`;
   if (found === undefined && revision === undefined)
-    return new BackupError('entryNotFound', `${description} does not exist. Check the name, or choose another backup.`);
+    return new BackupError(
+      'entryNotFound',
+      `There is no ${describeEntry(source, name)}. Check the name, or choose another backup.`,
+    );
   const cause =
     found === undefined
       ? `has no revision ${revision}`
