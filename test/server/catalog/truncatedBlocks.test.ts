@@ -49,6 +49,6 @@ describe(`the command-line tool after nats-server ${version} has lost a part of 
     assert.deepEqual(site.listSets(), [complete, latest]);
     assert.match(await site.run(0, 'status'), /ORDERS: It lost messages before[^]*Prune 30 days after the loss/);
     await site.wipe();
-    assert.ok((await site.run(0, 'restore', '--yes')).includes(`They are in ${complete}`));
+    assert.ok((await site.run(0, 'restore', '--yes')).includes(`The lost messages are in ${complete}`));
   });
 });

@@ -316,11 +316,12 @@ export const streamIncidents: Incident[] = [
     contents: { KV_CONFIG: '1-25' },
   },
   {
-    title: 'a purged work queue',
+    title: 'a purged work queue that a backup has found',
     async arrange(site) {
       await site.create('JOBS', 25, workQueue);
       await site.backUp();
       await site.purge('JOBS');
+      await site.backUp();
     },
     start: 'assess',
     paste: [{ exits: 0 }],

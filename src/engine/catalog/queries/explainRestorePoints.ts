@@ -133,7 +133,9 @@ export function explainChoice(choice: Choice, { notes, omissions, alternatives }
     );
   for (const { reason, before: last, salvaged } of history.partialLosses)
     if (salvaged === undefined && last.time < time) {
-      notes.push(`Stream ${stream} lost messages before this backup: ${reason}. They are in ${last.set.directory}`);
+      notes.push(
+        `Stream ${stream} lost messages before this backup: ${reason}. The lost messages are in ${last.set.directory}`,
+      );
       alternatives.push(toMergeStep(last));
     }
   if (point.consumers === undefined) notes.push(describeOmittedConsumers(choice));

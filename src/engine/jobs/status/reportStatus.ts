@@ -20,14 +20,14 @@ export function reportStatus(status: BackupStatus, selection: StreamSelection = 
   const countIn = (state: StreamBackupState) => streams.filter((stream) => stream.state === state).length;
   const current = streams.filter(({ state }) => state !== 'missing');
   const details = [
-    ...notes,
-    ...describeHeldSets(status.heldSets ?? []),
     ...(lastDrill === undefined ? [] : [`Last drill, at ${lastDrill.ended}: ${lastDrill.summary}`]),
     ...streams.flatMap(({ name, state, problems }) =>
       state === 'missing'
         ? `${name}: The stream no longer exists. Its last backup is kept.`
         : problems.map((problem) => `${name}: ${problem}`),
     ),
+    ...notes,
+    ...describeHeldSets(status.heldSets ?? []),
     ...archivedSets.filter((set) => !unreadableSets.some(({ directory }) => directory === set)).map(describeThawing),
     ...unreadableSets.map(({ problem }) => problem),
     ...(archivedSets.length + archivedCount > 0
