@@ -100,7 +100,7 @@ export const flags = {
   'metrics-file': text('file', 'Write Prometheus metrics to this file'),
   'dry-run': toggle('Print the plan and change nothing'),
   yes: { ...toggle('Do not prompt; required without a terminal'), short: 'y' },
-  confirm: list('name', 'Allow the deletion of messages of this stream'),
+  confirm: list('name', 'Allow a merge or message deletion in this stream'),
   existing: choice(
     'mode',
     ['fail', 'skip', 'update', 'merge', 'replace', 'replace-empty'],

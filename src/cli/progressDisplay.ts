@@ -6,6 +6,13 @@ const logIntervalMs = 5000;
 const barWidth = 12;
 const eraseLine = '\r\u001b[K';
 
+/** Labels of the phases whose names mean little to a user. */
+const phaseLabels: Partial<Record<RunProgress['phase'], string>> = {
+  flush: 'write',
+  store: 'upload',
+  recover: 'finish',
+};
+
 type Output = Pick<NodeJS.WriteStream, 'isTTY' | 'columns'> & { write: (text: string) => unknown };
 
 /** Shows progress as a bar that is redrawn on a terminal, and as an occasional line elsewhere. It contains no names. */
@@ -46,15 +53,17 @@ export class ProgressDisplay {
 /** Formats the bar with as many figures as fit, the most useful first. */
 function formatBar(progress: RunProgress, width: number): string {
   const { phase, bytes, total, streamsDone, streamsTotal, bytesPerSecond, secondsLeft = 0 } = progress;
-  const fraction = Math.min(1, total > 0 ? bytes / total : streamsDone / Math.max(1, streamsTotal));
+  // A stream is still being checked after its last byte.
+  const maxFraction = streamsDone < streamsTotal ? 0.99 : 1;
+  const fraction = Math.min(maxFraction, total > 0 ? bytes / total : streamsDone / Math.max(1, streamsTotal));
   const bar = '#'.repeat(Math.floor(fraction * barWidth)).padEnd(barWidth, '-');
   const figures = [
-    secondsLeft > 0 && `${formatClock(secondsLeft)} left`,
+    secondsLeft > 0 && fraction < 1 && `${formatClock(secondsLeft)} left`,
     `${streamsDone}/${streamsTotal} streams`,
     total > 0 && formatBytes(bytes),
     bytesPerSecond > 0 && `${formatBytes(Math.round(bytesPerSecond))}/s`,
   ];
-  let line = `${phase} [${bar}] ${String(Math.floor(fraction * 100)).padStart(3)}%`;
+  let line = `${phaseLabels[phase] ?? phase} [${bar}] ${String(Math.floor(fraction * 100)).padStart(3)}%`;
   for (const figure of figures) if (figure && line.length + 2 + figure.length <= width) line += `  ${figure}`;
   return line.slice(0, width);
 }

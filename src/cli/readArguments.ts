@@ -51,7 +51,7 @@ export interface Invocation {
 export function readArguments(args: string[]): Invocation {
   const { values, positionals, tokens } = parseCommandLine(args);
   const [command = '', ...paths] = positionals;
-  if (!isCommand(command)) throw usageError(`The command must be one of: ${Object.keys(commandTable).join(', ')}.`);
+  if (!isCommand(command)) throw usageError(describeUnknownCommand(command));
   checkFlags(
     command,
     tokens.filter((token) => token.kind === 'option'),
@@ -92,6 +92,12 @@ export function readArguments(args: string[]): Invocation {
     allowPrograms: values['allow-programs'] === true,
     quiet: values.quiet === true,
   };
+}
+
+function describeUnknownCommand(word: string): string {
+  // Any other word may be a misplaced secret.
+  const problem = /^[a-z]{1,12}$/i.test(word) ? `Unknown command '${word}'. ` : '';
+  return `${problem}The command must be one of: ${[...Object.keys(commandTable), 'completion', 'help'].join(', ')}.`;
 }
 
 function checkFlags(command: CommandName, specified: readonly { name: string; value: string | undefined }[]): void {

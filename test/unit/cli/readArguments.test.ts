@@ -12,7 +12,7 @@ describe('readArguments', () => {
   const temp = useTempDir();
   const invalidCases: [string[], RegExp][] = [
     [[], /must be one of: backup, restore/],
-    [['constructor'], /must be one of/],
+    [['constructor'], /Unknown command 'constructor'. The command must be one of/],
     [['backup', 'ORDERS'], /--stream/],
     [['backup', '--steam', 'A'], /--steam/],
     [['backup', '--context', ''], /--context must not be empty/],
