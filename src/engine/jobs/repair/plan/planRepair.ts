@@ -158,7 +158,8 @@ function findRestraint(
   if (kind === 'unresponsive' || loss?.isOld === false) return undefined;
   if (loss !== undefined)
     return { reason: 'oldLoss', why: `It has an earlier data loss, from ${loss.seenAt}: ${loss.reason}.` };
-  if (kind !== 'missing') return { reason: 'partialLoss', why: `It lost messages: ${partialLosses.at(-1)?.reason}.` };
+  if (kind !== 'missing')
+    return { reason: 'partialLoss', why: `A check found a partial loss (${partialLosses.at(-1)?.reason}).` };
   if (onlyCopy === undefined)
     return { reason: 'deleted', why: 'It no longer exists, and seems to have been deleted on purpose.' };
   const copy = isSalvaged(onlyCopy) ? 'was salvaged from a store directory' : 'is a safety backup';
