@@ -192,7 +192,7 @@ describe('Restore Lost Streams in the workbench', () => {
     await vscode.review.waitFor(/6 streams will be restored/);
     await withClient(url, (nc) => nc.jetstream().publish('ORDERS.new', 'new'));
     await vscode.review.press('Delete and Replace');
-    await vscode.waitForNotification(/Restored 5 of 6 streams/);
+    await vscode.waitForNotification(/The restore is incomplete\. Stream ORDERS was not replaced/);
     await vscode.review.waitFor(/ORDERS will be merged/);
     await vscode.screenshot('lost-overtaken');
     await vscode.runCommand('Notifications: Clear All Notifications');

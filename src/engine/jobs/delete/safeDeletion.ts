@@ -222,7 +222,7 @@ function unconfirmedRiskError(risks: string): BackupError {
 function emptyStreamChangedError(planned: StreamInfo, current: StreamInfo): BackupError {
   const prefix = `Stream ${planned.config.name} was not replaced, because`;
   const text = !isUnusedStream(current)
-    ? `${prefix} it has received a message since the plan was created. Replace it with a safety backup.`
+    ? `${prefix} it has received a message since the plan was created. Merge the backup into it, or replace it with a safety backup.`
     : planned.created === current.created
       ? `${prefix} its settings or consumers have changed since the plan was created. ${stopCreatorAdvice}`
       : `${prefix} another client has recreated it since the plan was created. ${stopCreatorAdvice}`;

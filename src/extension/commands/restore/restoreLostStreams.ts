@@ -54,7 +54,9 @@ async function reviewRepair(
     const showHistory = createCommandAction(t('Show Backup History'), 'showBackupHistory', { context });
     return notifier.error('restoreLostStreams', new BackupError('archiveDamaged', unrestorable.join(' ')), showHistory);
   }
-  const repair = { plan, planAgain: async () => (await losses.check(context, streams)).plan };
+  const planAgain = async () => (await losses.check(context, streams)).plan;
+  let reviewed = plan;
+  const repair = { plan, planAgain: async () => (reviewed = await planAgain()) };
   const result = await restores.restoreInto(context, sources, {
     repair,
     warnings: [...doubts, ...unrestorable],
@@ -62,7 +64,7 @@ async function reviewRepair(
   });
   if (result === undefined) return;
   const overtaken = result.streams.filter(isOvertaken).map(({ name }) => name);
-  reportRemainder(notifier, context, { ...result, plan }, await repair.planAgain());
+  reportRemainder(notifier, context, { ...result, plan: reviewed }, await planAgain());
   if (overtaken.length > 0) await reviewRepair(services, restores, context, overtaken);
 }
 
