@@ -1,14 +1,17 @@
+import { isDeepStrictEqual } from 'node:util';
 import type { ArchivedConsumer } from '../archive/bytes/consumerState';
 import { highestSequence } from '../archive/bytes/limits';
+import { SequenceSet } from '../archive/bytes/sequenceSet';
 import { MessageIndexer } from '../archive/messages/messageIndex';
 import type { MessageBatches, SequenceBounds } from '../archive/messages/messageSource';
 import { readMessages, readSections } from '../archive/messages/readSections';
 import { findReusableBlocks, type ReusableBlock } from '../archive/messages/reusableBlocks';
-import type { ArchiveSummary } from '../model';
+import { readFileIdentity } from '../disk/archiveFile';
 import type { TransferProgress } from '../progress';
 import { throwIfAborted } from '../util/async/abort';
 import { EventLoopYielder } from '../util/async/eventLoopYielder';
 import { openArchiveBytes } from './archiveStream';
+import type { IndexedArchive, MergedArchive } from './threads/streamMergeTask';
 import type { VerifyTask } from './threads/transferTasks';
 import { transferVerify } from './transferVerify';
 import { countPasses } from './writeVerifiedCopy';
@@ -17,9 +20,7 @@ import { countPasses } from './writeVerifiedCopy';
 const verificationShare = 0.25;
 
 /** A verified archive whose messages can be read repeatedly. */
-export interface OriginalArchive {
-  summary: ArchiveSummary;
-  consumers: ArchivedConsumer[];
+export interface OriginalArchive extends IndexedArchive {
   reusableBlocks: ReusableBlock[];
   /** Time of the newest message in nanoseconds since the Unix epoch (rounded), or 0 if there is none. */
   newestTimestamp: number;
@@ -38,9 +39,8 @@ export interface OriginalArchive {
 class ContentIndexer extends MessageIndexer {
   readonly consumers: ArchivedConsumer[] = [];
 
-  override subject(): void {
-    // A rewrite reads every section, so it needs no Bloom filters to skip some.
-  }
+  /** A rewrite reads every section, so it needs no filters to skip some. */
+  protected override readonly hasBloomFilters = false;
 
   consumer(consumer: ArchivedConsumer): void {
     this.consumers.push(consumer);
@@ -54,7 +54,7 @@ class ContentIndexer extends MessageIndexer {
  * @throws The same errors as {@link transferVerify}.
  */
 export async function openOriginal(
-  task: Omit<VerifyTask, 'kind'>,
+  task: Omit<VerifyTask, 'kind'> & Pick<MergedArchive, 'verified'>,
   emit: (progress: TransferProgress) => void,
   signal: AbortSignal,
   workerFile: string,
@@ -64,14 +64,18 @@ export async function openOriginal(
     const bytes = Math.round(share * total);
     emit({ stream, phase: 'verify', bytes, total, archiveBytes: bytes, chunks: 0 });
   };
-  const observer = new ContentIndexer();
-  const { summary, identity } = await transferVerify(
-    { ...task, kind: 'verify' },
-    ({ bytes, total }) => report((verificationShare * bytes) / Math.max(1, total), total),
-    signal,
-    { observer, workerFile, needsHash: false },
-  );
-  const index = observer.end(summary);
+  const verify = async (): Promise<IndexedArchive> => {
+    const observer = new ContentIndexer();
+    const { summary, identity } = await transferVerify(
+      { ...task, kind: 'verify' },
+      ({ bytes, total }) => report((verificationShare * bytes) / Math.max(1, total), total),
+      signal,
+      { observer, workerFile, needsHash: false },
+    );
+    return { summary, identity, index: observer.end(summary), consumers: observer.consumers };
+  };
+  const indexed = (await reuseVerification(archivePath, task.verified)) ?? (await verify());
+  const { summary, identity, index } = indexed;
   const archive = await openArchiveBytes(archivePath, identity, signal);
   const messageCount = summary.messages + (summary.uncounted ?? 0);
   const yielder = new EventLoopYielder();
@@ -95,8 +99,7 @@ export async function openOriginal(
     },
   });
   return {
-    summary,
-    consumers: observer.consumers,
+    ...indexed,
     newestTimestamp: index.sections.reduce((newest, section) => Math.max(newest, section.newestTimestamp), 0),
     reusableBlocks: findReusableBlocks(index, archive).map(withProgress),
     async *readMessages(passCount, { firstSeq, lastSeq } = { firstSeq: 0n, lastSeq: highestSequence }) {
@@ -115,4 +118,16 @@ export async function openOriginal(
       return timestamp;
     },
   };
+}
+
+/** Returns the result of a verification in another thread, unless the file has changed since. */
+async function reuseVerification(
+  path: string,
+  verified: IndexedArchive | undefined,
+): Promise<IndexedArchive | undefined> {
+  if (verified === undefined || !isDeepStrictEqual(verified.identity, await readFileIdentity(path))) return undefined;
+  const { index } = verified;
+  // An object keeps only its fields when it crosses threads.
+  const liveSequences = index.liveSequences && Object.assign(new SequenceSet(), index.liveSequences);
+  return { ...verified, index: { ...index, liveSequences } };
 }

@@ -76,8 +76,9 @@ export async function transferStreamMerge(
     ...(isChanged && shifts.returning > 0 && { appendedAt: String(returning.first + shifts.returning) }),
   };
   const archived = consumers.filter(({ isOmitted }) => !isOmitted);
+  const { summary, identity, index, consumers: saved } = backup.archive;
   return {
-    original: backup.archive.summary,
+    original: { summary, identity, index, consumers: saved },
     report,
     effects,
     backupOnly,

@@ -59,6 +59,7 @@ function sectionBytesAt(position: number): number {
 
 /** Builds the message index of an archive from the verifier's callbacks. */
 export class MessageIndexer implements MessageObserver {
+  protected readonly hasBloomFilters: boolean = true;
   private readonly sections: Section[] = [];
   private readonly points: SeekPoint[] = [];
   private currentSection: Section | undefined;
@@ -119,7 +120,8 @@ export class MessageIndexer implements MessageObserver {
   }
 
   private createSection(begin: number, firstSeq: bigint): Section {
-    const subjects = this.sections.length < maxBloomFilters ? new SubjectBloomFilter() : undefined;
+    const subjects =
+      this.hasBloomFilters && this.sections.length < maxBloomFilters ? new SubjectBloomFilter() : undefined;
     return {
       begin,
       end: begin,

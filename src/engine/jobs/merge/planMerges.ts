@@ -91,8 +91,13 @@ async function planStream(
     );
   });
   const { original, report, written, file, config, omittedConsumers } = result;
-  const merge = buildPlannedMerge(checkSource(source, original), original, { report, live }, planning);
-  const warnings = [...describeMergeSource(source, original), ...describeStreamMerge(result)];
+  const merge = buildPlannedMerge(
+    checkSource(source, original.summary),
+    original.summary,
+    { report, live, verified: original },
+    planning,
+  );
+  const warnings = [...describeMergeSource(source, original.summary), ...describeStreamMerge(result)];
   if (written === undefined) return withoutUpload('skip', merge, warnings);
   const { copy, state } = written;
   const upload: PlannedUpload = {
@@ -145,7 +150,7 @@ async function verifyBackup(
 function buildPlannedMerge(
   source: ReadableSource,
   summary: ArchiveSummary,
-  found: Pick<PlannedMerge, 'report' | 'live' | 'entries'>,
+  found: Pick<PlannedMerge, 'report' | 'live' | 'entries' | 'verified'>,
   { request: { overrides, filter, nextSequence, isDeletedOriginal = false }, backup, plannedAt }: MergePlanning,
 ): PlannedMerge {
   const options = { source: backup, overrides, nextSequence, isDeletedOriginal, ...(filter && { filter }) };

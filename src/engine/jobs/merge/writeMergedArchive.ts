@@ -46,7 +46,7 @@ export async function writeMergedArchive(
     const task: StreamMergeTask = {
       kind: 'mergeStream',
       stream: name,
-      backup: saved,
+      backup: { ...saved, verified: request.verifiedSource },
       live: toMergedArchive(current),
       created: live.created,
       sent: withOverrides(config, request.overrides),

@@ -55,7 +55,7 @@ async function mergeStream(
   request: ReplaceRequest,
   plan: RestorePlan,
   planned: PlannedStream,
-  { options }: PlannedMerge,
+  { options, verified }: PlannedMerge,
   ctx: OperationContext,
 ): Promise<StreamRestoreResult> {
   const { settings, parallel } = request;
@@ -65,7 +65,10 @@ async function mergeStream(
     await discardRestorePlan({ streams: [latest] });
     // The server has validated the configuration for the reviewed plan.
     const again = { ...options, settings, parallel, streams: [stream], cleanUp: [], askServer: false };
-    const current = await planRestore({ ...again, existing: 'merge', liveBackup: folder }, ctx);
+    const current = await planRestore(
+      { ...again, existing: 'merge', liveBackup: folder, verifiedSource: verified },
+      ctx,
+    );
     latest = current.streams[0]!;
     if (latest.error !== undefined) throw fromPlainError(latest.error);
     if (latest.action === 'merge') return { plan: current, planned: latest };

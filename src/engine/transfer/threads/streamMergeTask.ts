@@ -1,4 +1,7 @@
+import type { ArchivedConsumer } from '../../archive/bytes/consumerState';
 import type { MergedConsumers } from '../../archive/merge/mergeConsumers';
+import type { MessageIndex } from '../../archive/messages/messageIndex';
+import type { FileIdentity } from '../../disk/archiveFile';
 import type {
   ArchiveSummary,
   ConsumerSnapshot,
@@ -10,12 +13,22 @@ import type {
 import type { MergeReport } from '../../results/runResults';
 import type { RewriteTask, RewriteTaskResult } from './rewriteTask';
 
+/** The result of verifying and indexing an archive. */
+export interface IndexedArchive {
+  summary: ArchiveSummary;
+  identity: FileIdentity;
+  index: MessageIndex;
+  consumers: ArchivedConsumer[];
+}
+
 /** An archive to merge, and the facts that its backup set records about it. */
 export interface MergedArchive extends Pick<RewriteTask, 'archivePath' | 'stream' | 'anyStream' | 'sha256'> {
   config: StreamConfig | undefined;
   state: JsonObject | undefined;
   omittedConsumers: readonly ConsumerSnapshot[];
   consumersAhead: readonly string[];
+  /** An earlier verification of the archive, so that publishers do not wait for another one. */
+  verified?: IndexedArchive | undefined;
 }
 
 /** A task that verifies a backup and a snapshot of the live stream, and writes and verifies an archive with the messages of both. */
@@ -41,8 +54,8 @@ export interface StreamMergeTask {
 }
 
 export interface StreamMergeTaskResult extends Pick<MergedConsumers, 'effects' | 'backupOnly'> {
-  /** Contents of the backup's archive. */
-  original: ArchiveSummary;
+  /** The backup's archive. */
+  original: IndexedArchive;
   report: MergeReport;
   /** The first ranges of the returning messages, by their sequences in the backup. */
   ranges: SequenceRange[];

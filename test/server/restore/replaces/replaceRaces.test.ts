@@ -70,8 +70,8 @@ describe('a stream with concurrent events during a replace', () => {
       });
       const { now, savedIn, steps = [] } = result?.replaced ?? {};
       assert.deepEqual(
-        [result?.error?.code, now, savedIn, steps.length],
-        ['changedMeanwhile', 'asItWas', undefined, 6],
+        [result?.error?.code, now, savedIn, steps.map(({ step }) => step).join()],
+        ['changedMeanwhile', 'asItWas', undefined, 'backUp,backUp,delete,backUp,delete'],
       );
     });
     assert.equal(existsSync(folder('safe', 'test')), false);

@@ -27,7 +27,7 @@ describe('checkStatus', () => {
     await writeSet(temp(), daysAgo(-1), { A: stream });
     const { status, details } = await check();
     assert.equal(status, 'overdue');
-    assert.match(details.join('\n'), /in the future.*\nA: Its latest good backup is 3 d old/);
+    assert.match(details.join('\n'), /A: Its latest good backup is 3 d old.*\n.*in the future/);
     assert.equal((await check({ maxAgeMs: 4 * dayMs })).status, 'ok');
   });
 
@@ -35,7 +35,7 @@ describe('checkStatus', () => {
     await writeSet(temp(), daysAgo(0.1), { A: stream });
     await writeSet(temp(), daysAgo(-1), { B: stream });
     const { status, details } = await check();
-    assert.deepEqual([status, details.at(-1)], ['overdue', 'B: It has no good backup.']);
+    assert.deepEqual([status, details[0]], ['overdue', 'B: It has no good backup.']);
   });
 
   it('counts a configuration backup only for a stream whose messages were never backed up', async () => {

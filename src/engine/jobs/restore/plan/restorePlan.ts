@@ -17,6 +17,7 @@ import { toStreamState } from '../../../nats/api/replies';
 import type { NextStep } from '../../../nextStep';
 import type { PlannedEntry } from '../../../results/bucketResults';
 import type { MergeReport, StreamFigures, StreamRestoreResult } from '../../../results/runResults';
+import type { IndexedArchive } from '../../../transfer/threads/streamMergeTask';
 import type { RestoreOverrides } from '../../configuration/plan/overrides';
 import type { ConfigurationPlan } from '../../configuration/plan/plan';
 import type { StreamFingerprint } from '../../delete/intake/streamFingerprint';
@@ -97,6 +98,8 @@ export interface RestoreRequest {
   followsDeletion?: boolean;
   /** Absolute path of a current backup of the only stream to merge. Default: the plan takes a temporary one. */
   liveBackup?: string;
+  /** `PlannedMerge.verified` from an earlier plan for that stream. */
+  verifiedSource?: IndexedArchive | undefined;
   /**
    * Whether the source is the safety backup of an interrupted merge. Merging it also brings back its configuration, its
    * durable consumers and its last sequence. Default: false.
@@ -193,6 +196,8 @@ export interface PlannedMerge {
   options: Pick<RestoreRequest, 'overrides' | 'filter' | 'nextSequence' | 'isDeletedOriginal'> & {
     source: OpenedBackup;
   };
+  /** The verification of the backup's archive. Present for a stream. */
+  verified?: IndexedArchive;
   /** The entries to write. Present for a bucket, which has no upload and is not deleted. */
   entries?: PlannedEntry[];
 }
