@@ -37,6 +37,15 @@ eachServerTiered('a merged bucket', (server) => {
     assert.equal((await kv.get('key'))?.string(), 'second');
   });
 
+  it('is merged as a stream if only its name is that of a bucket', async () => {
+    await site.create({ name: 'KV_EVENTS' });
+    await site.publish(['one', 'two']);
+    const backup = await site.backUp('KV_EVENTS');
+    await site.jsm().streams.purge('KV_EVENTS');
+    const { unit, returned } = await site.merge(backup, { cleanUp: ['KV_EVENTS'] });
+    assert.deepEqual([unit, returned], ['message', 2]);
+  });
+
   it('gets only the keys that a filter selects', async () => {
     const kv = await site.js().views.kv('CONFIG');
     for (const key of ['a.1', 'b.1', 'a.2']) await kv.put(key, 'old');

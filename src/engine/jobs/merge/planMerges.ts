@@ -2,9 +2,10 @@ import { mergeRefusedError } from '../../archive/merge/mergeInput';
 import type { SourceStream } from '../../backupSet/read/source';
 import { encodeArchiveSample } from '../../catalog/streamSample';
 import { createPlaceholderSubjectError, hasPlaceholderSubject } from '../../config/names/pausedSubject';
+import { subjectsOverlap } from '../../config/names/subjects';
 import { BackupError, isCancelled, isDamageCode, toBackupError } from '../../errors';
 import type { ArchiveSummary, Bucket, StreamConfig, StreamInfo } from '../../model';
-import { bucketOf } from '../../util/bucketNames';
+import { bucketOf, bucketSubjectsOf } from '../../util/bucketNames';
 import { canStopIntake } from '../delete/intake/intakeWarnings';
 import { buildRestoreConfig } from '../restore/checks/buildRestoreConfig';
 import type { TargetServer } from '../restore/checks/targetServer';
@@ -58,7 +59,7 @@ export async function planMerges(
     if (live === undefined) continue;
     merges.names.add(name);
     try {
-      const bucket = bucketOf(name);
+      const bucket = findBucket(live.config);
       const planned = await (bucket
         ? planBucket(source, live, bucket, planning, ctx)
         : planStream(source, live, planning, ctx));
@@ -71,6 +72,13 @@ export async function planMerges(
     }
   }
   return merges;
+}
+
+/** Returns the bucket that a stream holds. A stream that is only named like one is merged like any other. */
+function findBucket({ name, subjects = [] }: StreamConfig): Bucket | undefined {
+  const bucket = bucketOf(name);
+  const own = bucket === undefined ? [] : bucketSubjectsOf(bucket);
+  return subjects.some((subject) => own.some((each) => subjectsOverlap(subject, each))) ? bucket : undefined;
 }
 
 async function planStream(
