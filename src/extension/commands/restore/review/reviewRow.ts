@@ -84,8 +84,8 @@ export function listActions(row: ReviewRow, existing: ExistingStreams): [RowActi
   if (found.isLost) return ['skip', 'rename', 'replace'];
   const { config, state } = found;
   if (config !== undefined && state !== undefined && isUnusedStream({ config, state }))
-    return ['skip', 'replaceEmpty', 'merge', 'rename', 'replace', 'update'];
-  return ['skip', 'merge', 'rename', 'replace', 'update'];
+    return ['skip', 'replaceEmpty', 'rename', 'merge', 'replace', 'update'];
+  return ['skip', 'rename', 'merge', 'replace', 'update'];
 }
 
 /** Returns the chosen action, or else that of the repair plan, provided that it suits the stream's current state. */
