@@ -51,7 +51,10 @@ describe('backup jobs of the command-line tool', () => {
     assert.deepEqual((await backUp('--stream', 'EU_*')).missingStreams, ['EU_USERS']);
     assert.equal((await backUp('--stream', 'EU_*')).missingStreams, undefined);
     assert.deepEqual(await listMissing(), ['EU_USERS']);
-    assert.match((await run(0, 'status')).out, /^EU_USERS: The stream no longer exists.*\n.*good \(2 streams,/m);
+    assert.match(
+      (await run(0, 'status')).out,
+      /^EU_USERS: The stream no longer exists.*\nPrune keeps.*\n.*\n.*good \(2 streams,/m,
+    );
   });
 
   it("do not let one job's success hide another job's failure", async () => {
@@ -80,7 +83,10 @@ describe('backup jobs of the command-line tool', () => {
     assert.match(out, /^NOPE: the stream does not exist\. Check its name/);
     assert.match(log, /--stream X\* selects no stream/);
     assert.match((await run(3, 'status')).out, /NOPE: the stream does not exist/);
-    assert.match((await run(1, 'backup', '--stream', 'X*')).out, /^No stream matches/);
+    assert.match(
+      (await run(1, 'backup', '--stream', 'X*')).out,
+      /^Warning: --stream X\* selects no stream.\nNo stream matches/,
+    );
   });
 
   it('treat the loss of all streams of a job as a reset, which prune respects until it is accepted', async () => {

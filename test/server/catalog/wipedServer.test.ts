@@ -162,8 +162,9 @@ describe('the command-line tool after a server has lost its disk', () => {
     const status = await site.run(7, 'status');
     assert.deepEqual(await listOpenResets(), ['ORDERS', 'PAYMENTS']);
     await site.wipe();
-    await site.runPrinted(0, status, 'repair');
+    // The first repair brings back the latest state, and prints the command for the earlier loss.
+    await site.runPrinted(0, await site.runPrinted(3, status, 'repair'), 'repair', '--confirm', 'ORDERS');
     const { ORDERS, PAYMENTS } = await site.countMessages();
-    assert.deepEqual([ORDERS, PAYMENTS], [30, 20]);
+    assert.deepEqual([ORDERS, PAYMENTS], [33, 20]);
   });
 });
