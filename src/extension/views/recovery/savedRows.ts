@@ -1,5 +1,5 @@
 import { ThemeIcon, TreeItem, TreeItemCollapsibleState, type MarkdownString } from 'vscode';
-import type { SavedStream } from '../../../engine';
+import { restorableBackupOf, type SavedStream } from '../../../engine';
 import { formatBackupAge } from '../../ui/texts/formatBackupAge';
 import { countOf, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
@@ -52,7 +52,7 @@ export class BackupOnlyStreamRow extends Row {
   ) {
     super(parent);
     this.stream = saved.name;
-    const backup = saved.repair?.backup;
+    const backup = saved.repair?.backup ?? restorableBackupOf(saved.lastVerifiedBackup);
     if (backup !== undefined) Object.assign(this, { source: backup.directory });
   }
 
