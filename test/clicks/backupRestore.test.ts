@@ -28,11 +28,11 @@ describe('backup and restore in the workbench', () => {
     const events = await readStream(url, 'EVENTS');
     const vscode = cleanUp(await openWithContexts(temp(), { local: { url }, other: { url } }), (each) => each.close());
     const beginRestore = async () => {
-      await vscode.runCommand('JetStream: Restore Streams…');
+      await vscode.runCommand('NATS JetStream: Restore Streams…');
       await vscode.pickNewestBackup();
     };
 
-    await vscode.runCommand('JetStream: Back Up Account');
+    await vscode.runCommand('NATS JetStream: Back Up Account');
     await vscode.pickQuickPick('local');
     await vscode.waitForNotification(/Backed up and verified 3 streams/);
     await vscode.screenshotInBothThemes('backup-done');
@@ -77,7 +77,7 @@ describe('backup and restore in the workbench', () => {
     const vscode = await openWithContexts(temp(), { slow: { url: relay.url } }, { settings });
     cleanUp(vscode, (each) => each.close());
     const beginBackup = async (stream: string) => {
-      await vscode.runCommand('JetStream: Back Up Streams…');
+      await vscode.runCommand('NATS JetStream: Back Up Streams…');
       await vscode.pickMany([stream]);
     };
     const statusBarItem = (stream: string) =>

@@ -70,7 +70,7 @@ describe('a draft of a stream change', () => {
     }
     await vscode.screenshot('no-folder');
 
-    await vscode.runCommand('JetStream: Edit Stream Configuration…');
+    await vscode.runCommand('NATS JetStream: Edit Stream Configuration…');
     await vscode.pickMany(['EVENTS', 'ORDERS']);
     await maxMsgsLine().click();
     await vscode.page.keyboard.press('Control+/');

@@ -116,7 +116,7 @@ describe('the configuration folders of staging and prod', () => {
     assert.ok(existsSync(folder('ops', 'staging', 'stream_ORDERS.json')));
     assert.ok(!existsSync(folder('workspace', '.vscode')));
 
-    await vscode.runCommand('JetStream: Choose Configuration Folder…');
+    await vscode.runCommand('NATS JetStream: Choose Configuration Folder…');
     for (const answer of ['prod', 'Enter a Path…', 'workspace']) await vscode.pickQuickPick(answer);
     await vscode.waitForInputPrompt(/Path of the folder/);
     await vscode.typeInput('live');

@@ -38,7 +38,7 @@ describe('configuration drift', () => {
   });
 
   async function backUpConfiguration(): Promise<void> {
-    await vscode.runCommand('JetStream: Save Configuration…');
+    await vscode.runCommand('NATS JetStream: Save Configuration…');
     await vscode.pickQuickPick('jetstream-backups/local/config');
     await vscode.waitForNotification(/Configuration of local: 5 files written/);
     await vscode.treeRow('Backups', /^Configuration files3 streams, 2 consumers/);

@@ -77,7 +77,7 @@ describe('the steps of the README in a new profile', () => {
 
   async function setUpEncryption(): Promise<void> {
     const keyFile = temp('home', 'jetstream-backup-key.txt');
-    await vscode.runCommand('JetStream: Set Up Encryption…');
+    await vscode.runCommand('NATS JetStream: Set Up Encryption…');
     await vscode.pickQuickPick('Create a new key…');
     await eventually(async () => assert.equal(await vscode.quickInput.locator('input.input').inputValue(), keyFile));
     await vscode.quickInput.getByRole('button', { name: 'OK' }).click();
@@ -87,7 +87,7 @@ describe('the steps of the README in a new profile', () => {
   }
 
   async function addLocation(location: string): Promise<void> {
-    await vscode.runCommand('JetStream: Add Backup Location…');
+    await vscode.runCommand('NATS JetStream: Add Backup Location…');
     await vscode.pickQuickPick('Bucket…');
     await answer(/Address of the bucket/, location);
     await answer(/URL of the S3-compatible service/, s3.endpoint);
@@ -102,7 +102,7 @@ describe('the steps of the README in a new profile', () => {
   async function scheduleNightlyBackups(location: string): Promise<void> {
     // Choose a time that cannot start a second backup during the test.
     const time = `${String((new Date().getHours() + 12) % 24).padStart(2, '0')}:30`;
-    await vscode.runCommand('JetStream: Schedule Backups…');
+    await vscode.runCommand('NATS JetStream: Schedule Backups…');
     await vscode.pickQuickPick('Every 24 hours');
     await answer(/^Local time/, time);
     await vscode.pickQuickPick('Configuration and data');
@@ -127,7 +127,7 @@ describe('the steps of the README in a new profile', () => {
 
   async function runDrill(): Promise<void> {
     const report = vscode.page.frameLocator('iframe.webview.ready:visible').frameLocator('#active-frame');
-    await vscode.runCommand('JetStream: Run Restore Drill…');
+    await vscode.runCommand('NATS JetStream: Run Restore Drill…');
     await vscode.pickNewestBackup();
     await vscode.pickQuickPick('The version that wrote the backup');
     await vscode.waitForNotification(/The drill passed.*561 messages compared/);

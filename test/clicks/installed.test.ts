@@ -27,7 +27,7 @@ describe('a new installation', () => {
     assert.equal(await row.count(), 1);
 
     // A command that needs a context offers to add the first one.
-    await vscode.runCommand('JetStream: Back Up Account');
+    await vscode.runCommand('NATS JetStream: Back Up Account');
     await vscode.clickNotification('There are no contexts yet', 'Add Context');
     await vscode.waitForInputPrompt(/^Server URLs/);
     await vscode.page.keyboard.press('Escape');
@@ -83,7 +83,7 @@ describe('a new installation', () => {
     await returnToWalkthrough(5);
 
     // With a single server, the simulation does not prompt for the server to remove.
-    await vscode.runCommand('JetStream: Simulate Server Loss…');
+    await vscode.runCommand('NATS JetStream: Simulate Server Loss…');
     await vscode.treeRow('Recovery', /^ORDERS_restoredunrecoverable/);
     await vscode.screenshot('walkthrough-done');
   });

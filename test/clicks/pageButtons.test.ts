@@ -45,7 +45,7 @@ describe('the buttons and colors of text pages', () => {
   }
 
   async function saveConfiguration(): Promise<void> {
-    await vscode.runCommand('JetStream: Save Configuration…');
+    await vscode.runCommand('NATS JetStream: Save Configuration…');
     await vscode.pickQuickPick('jetstream-backups/shop/config');
     await vscode.waitForNotification(/Configuration of shop/);
   }
@@ -58,7 +58,7 @@ describe('the buttons and colors of text pages', () => {
   async function openPlan(maxMessages: number): Promise<void> {
     await saveConfiguration();
     editFile('stream_ORDERS.json', '"max_msgs": -1', `"max_msgs": ${maxMessages}`);
-    await vscode.runCommand('JetStream: Apply Configuration…');
+    await vscode.runCommand('NATS JetStream: Apply Configuration…');
     await vscode.pickQuickPick('Configuration files of shop');
     await vscode.page.locator('.monaco-diff-editor').waitFor();
     await expectInEditor(/^Plan for context shop/);
@@ -94,15 +94,15 @@ describe('the buttons and colors of text pages', () => {
   it('applies a diff with the server, and confirms the click if the plan has a warning', async () => {
     const expectFirstSuggestion = (text: string, title: RegExp) =>
       eventually(async () => assert.match((await vscode.findMatchingCommands(text))[0] ?? '', title));
-    await expectFirstSuggestion('JetStream', /^JetStream: Add Backup Location/);
+    for (const word of ['nats', 'JetStream']) await expectFirstSuggestion(word, /^NATS JetStream: Add Backup Location/);
     for (const word of ['save', 'diff', 'apply'])
-      await expectFirstSuggestion(`JetStream ${word}`, new RegExp(`^JetStream: ${word} Configuration`, 'i'));
+      await expectFirstSuggestion(`JetStream ${word}`, new RegExp(`^NATS JetStream: ${word} Configuration`, 'i'));
     await saveConfiguration();
-    await vscode.runCommand('JetStream: Back Up Account');
+    await vscode.runCommand('NATS JetStream: Back Up Account');
     await vscode.waitForNotification(/Backed up/);
     await deleteStream(server.url, 'EVENTS');
     editFile('stream_ORDERS.json', '"max_msgs": -1', '"max_msgs": 100000');
-    await vscode.runCommand('JetStream: Diff Configuration with Server');
+    await vscode.runCommand('NATS JetStream: Diff Configuration with Server');
     const applyDiff = vscode.page.locator('.editor-actions').getByRole('button', { name: 'Apply…' });
     await applyDiff.waitFor();
     await vscode.page.locator('.line-insert').first().waitFor();
@@ -133,7 +133,7 @@ describe('the buttons and colors of text pages', () => {
   it('does not turn a message that imitates buttons into buttons', async () => {
     const body = 'Older   Roll Back…   [Apply](command:jetstream.rollBackStream)';
     await withClient(server.url, (nc) => nc.jetstream().publish('orders.eu', body));
-    await vscode.runCommand('JetStream: Show Messages');
+    await vscode.runCommand('NATS JetStream: Show Messages');
     await vscode.pickQuickPick('On a server');
     await vscode.pickQuickPick('ORDERS');
     await expectInEditor(/\n501 /);

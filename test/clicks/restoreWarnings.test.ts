@@ -29,7 +29,7 @@ describe('Warnings before a restore in the workbench', () => {
     await runBackup(backupRequest(plainSettings(url, 'shop'), temp('workspace', 'jetstream-backups')));
     const vscode = cleanUp(await openWithContexts(temp(), { shop: { url } }), (each) => each.close());
     const beginRestore = async () => {
-      await vscode.runCommand('JetStream: Restore Streams…');
+      await vscode.runCommand('NATS JetStream: Restore Streams…');
       await vscode.pickNewestBackup();
     };
 

@@ -55,7 +55,7 @@ describe('Replace operations whose process was killed', () => {
     assert.deepEqual(await readPayloads(url, 'ORDERS'), ['old', 'new']);
 
     // The review of a restore reports the operation even though it skips the stream.
-    await vscode.runCommand('JetStream: Restore Streams…');
+    await vscode.runCommand('NATS JetStream: Restore Streams…');
     const safetyBackups = vscode.quickInput.locator('.monaco-list-row').filter({ hasText: 'before a replacement' });
     await vscode.pickQuickPick(await safetyBackups.first().locator('.label-name').first().innerText());
     await vscode.review.waitFor(/replacement of stream EVENTS in shop.*did not finish/);

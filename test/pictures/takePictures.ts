@@ -81,7 +81,7 @@ async function showRecovery(vscode: VscodePage, cluster: Cluster): Promise<void>
   });
   await vscode.runCommand('View: Close All Editors');
   await vscode.page.setViewportSize({ width: 1100, height: 760 });
-  await vscode.runCommand('JetStream: Assess Recovery…');
+  await vscode.runCommand('NATS JetStream: Assess Recovery…');
   const map = new RecoveryMapPage(vscode.page);
   await map.server(lostServer).waitFor();
   await vscode.runCommand('View: Close Primary Side Bar');
@@ -125,7 +125,7 @@ async function showHistory(vscode: VscodePage, location: string): Promise<void> 
   await vscode.runCommand('View: Close All Editors');
   await hideSideBar(vscode);
   await vscode.page.setViewportSize({ width: 1100, height: 760 });
-  await vscode.runCommand('JetStream: Show Backup History');
+  await vscode.runCommand('NATS JetStream: Show Backup History');
   await vscode.pickQuickPick(context);
   await new HistoryPage(vscode.page).waitForHeadline(/^The last backup succeeded/);
 }

@@ -13,7 +13,7 @@ import { openWithContexts } from '../../support/vscode/openWithContexts';
 import { writeSet, type FakeStream } from '../../unit/catalog/catalogSets';
 import { daysAgo, recordDrill, recordRun, truncateArchive } from '../../unit/jobs/history/historyFixtures';
 
-const command = 'JetStream: Show Backup History';
+const command = 'NATS JetStream: Show Backup History';
 
 describe('the backup history screen', () => {
   // Register cleanup first. Hooks run in registration order, so VS Code closes before its folder is removed.

@@ -29,7 +29,7 @@ async function addLocation(
   url: string,
   { endpoint, credentials }: Pick<S3Server, 'endpoint' | 'credentials'>,
 ) {
-  await vscode.runCommand('JetStream: Add Backup Location…');
+  await vscode.runCommand('NATS JetStream: Add Backup Location…');
   await vscode.pickQuickPick('Bucket…');
   await answer(vscode, /Address of the bucket/, url);
   await answer(vscode, /URL of the S3-compatible service/, endpoint);

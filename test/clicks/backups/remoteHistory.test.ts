@@ -35,7 +35,7 @@ describe('the backup history of a bucket', () => {
       await vscode.typeInput(text);
     };
     await vscode.openContainer('JetStream');
-    await vscode.runCommand('JetStream: Add Backup Location…');
+    await vscode.runCommand('NATS JetStream: Add Backup Location…');
     await vscode.pickQuickPick('Bucket…');
     await answer(/Address of the bucket/, url);
     await answer(/URL of the S3-compatible service/, `http://${new URL(relay.url).host}`);
@@ -44,7 +44,7 @@ describe('the backup history of a bucket', () => {
     await answer(/Secret access key/, s3.credentials.secretAccessKey);
     await vscode.waitForNotification(/Connected to s3:/);
 
-    await vscode.runCommand('JetStream: Show Backup History');
+    await vscode.runCommand('NATS JetStream: Show Backup History');
     await history.waitForHeadline(/^The last backup succeeded[^,]*$/);
     await history.waitForDetails(/encrypted · in a bucket/);
 

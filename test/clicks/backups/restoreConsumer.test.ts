@@ -50,7 +50,7 @@ describe('Restore Consumer by clicks', () => {
     const vscode = cleanUp(await openWithContexts(temp(), { shop: { url } }), (each) => each.close());
     await vscode.openContainer('JetStream');
     await vscode.expandTreeRow('Contexts', /^shop/);
-    await vscode.runCommand('JetStream: Back Up Account');
+    await vscode.runCommand('NATS JetStream: Back Up Account');
     await vscode.waitForNotification(/Backed up and verified/);
     await deleteConsumer(url, 'ORDERS', 'billing');
 

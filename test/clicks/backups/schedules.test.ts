@@ -54,7 +54,7 @@ describe('a failed scheduled backup', () => {
     await vscode.treeRow('Contexts', /^prod.*next backup .*02:30/);
     await Promise.all([icon.waitFor({ state: 'hidden' }), badge.waitFor({ state: 'hidden' })]);
 
-    await vscode.runCommand('JetStream: Show Backup History');
+    await vscode.runCommand('NATS JetStream: Show Backup History');
     await new HistoryPage(vscode.page).frame.getByRole('button', { name: /Next run.*02:30 · unencrypted/ }).waitFor();
     await vscode.screenshot('schedule-history');
   });

@@ -55,7 +55,7 @@ describe('the context form', () => {
   }
 
   it('saves nothing until a wrong password is corrected, when adding and when editing', async () => {
-    await vscode.runCommand('JetStream: Add Context…');
+    await vscode.runCommand('NATS JetStream: Add Context…');
     await answer(/^Server URLs/, server.url);
     await vscode.quickPickRow('More Options…').waitFor();
     await vscode.screenshotInBothThemes('context-form-method');
@@ -77,7 +77,7 @@ describe('the context form', () => {
     await vscode.waitForNotification(/Context "local" was saved and works: nats-server/);
     assert.equal(readContext().password, password);
 
-    await vscode.runCommand('JetStream: Edit Context…');
+    await vscode.runCommand('NATS JetStream: Edit Context…');
     await answer(/^Server URLs/, server.url);
     await enterCredentials(wrongPassword);
     await vscode.waitForDialog(/the server rejected the user name or password/);
@@ -93,7 +93,7 @@ describe('the context form', () => {
 
   it('saves a protected context with its secret in VS Code on request, although the server is down', async () => {
     await server.stop();
-    await vscode.runCommand('JetStream: Add Context…');
+    await vscode.runCommand('NATS JetStream: Add Context…');
     await answer(/^Server URLs/, server.url);
     await vscode.pickQuickPick('More Options…');
     await vscode.quickPickRow('Protected').waitFor();
@@ -118,7 +118,7 @@ describe('the context form', () => {
     if (process.platform === 'win32') this.skip();
     writeFileSync(temp('bin', 'op'), `#!/bin/sh\ntouch '${temp('ran')}'\necho ${wrongPassword}\n`, { mode: 0o755 });
     const addContext = async () => {
-      await vscode.runCommand('JetStream: Add Context…');
+      await vscode.runCommand('NATS JetStream: Add Context…');
       await answer(/^Server URLs/, server.url);
       await enterCredentials('op://vault/nats/password');
       await acceptSuggestedName();

@@ -61,7 +61,7 @@ describe('Contexts view in the workbench', () => {
     await vscode.waitForInputPrompt(/Server URLs/);
     await vscode.page.keyboard.press('Escape');
 
-    await vscode.runCommand('JetStream: Add Context…');
+    await vscode.runCommand('NATS JetStream: Add Context…');
     await vscode.waitForInputPrompt(/Server URLs/);
     await vscode.typeInput('http://x');
     await vscode.waitForInputPrompt(/has a scheme other than nats/);
@@ -166,7 +166,7 @@ describe('Contexts view in the workbench', () => {
 
     await vscode.runContextMenuEntry('Contexts', /^ORDERS1/, 'Show Messages');
     await vscode.page.locator('.editor-instance .view-line').filter({ hasText: /^1199/ }).click();
-    await vscode.runCommand('JetStream: Delete Message…');
+    await vscode.runCommand('NATS JetStream: Delete Message…');
     await vscode.page.locator('.quick-input-list .monaco-list-row.focused').filter({ hasText: '1199' }).waitFor();
     await vscode.screenshot('delete-message-choice');
     await vscode.pickQuickPick('1199');
@@ -175,13 +175,13 @@ describe('Contexts view in the workbench', () => {
     await vscode.typeInput('ORDERS');
     await vscode.waitForNotification(/Deleted message 1199 from ORDERS\./);
     await expectInEditor(/^(?![^]*\b1199 )[^]*1198 /);
-    await vscode.runCommand('JetStream: Show Messages');
+    await vscode.runCommand('NATS JetStream: Show Messages');
     await vscode.pickQuickPick('In a backup');
     await vscode.quickPickRow('There are only safety backups.').waitFor();
     await vscode.quickInput.locator('.monaco-list-row', { hasText: 'before deleting a message' }).click();
     await expectInEditor(/ORDERS in Backup [^]*1199 /);
     await eventually(async () => {
-      const offered = (await vscode.findMatchingCommands('JetStream: Message')).join();
+      const offered = (await vscode.findMatchingCommands('NATS JetStream: Message')).join();
       assert.match(offered, /Go to Message/);
       assert.doesNotMatch(offered, /Delete Message/);
     });

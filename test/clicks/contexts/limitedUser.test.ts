@@ -31,14 +31,14 @@ describe('a user who may not list streams, in the workbench', () => {
     const contexts = { limited: { url: server.url, user: 'limited', password: 'secret' } };
     const vscode = cleanUp(await openWithContexts(temp(), contexts), (each) => each.close());
 
-    await vscode.runCommand('JetStream: Back Up Streams…');
+    await vscode.runCommand('NATS JetStream: Back Up Streams…');
     await vscode.waitForInputPrompt(/may not list streams/);
     await vscode.screenshot('limited-name');
     await vscode.typeInput(stream);
     await vscode.waitForNotification(/Backed up and verified/);
 
     await deleteStream(server.url, stream);
-    await vscode.runCommand('JetStream: Restore Streams…');
+    await vscode.runCommand('NATS JetStream: Restore Streams…');
     await vscode.pickNewestBackup();
     await vscode.review.waitFor(/Restart the server[^]*limits were not checked/);
     await vscode.screenshot('limited-plan');

@@ -20,7 +20,7 @@ describe('a context with a proxy in the workbench', () => {
     const vscode = routes.cleanUp(await openVscode({ workspace, env, theme: 'dark' }), (each) => each.close());
     await vscode.openContainer('JetStream');
 
-    await vscode.runCommand('JetStream: Add Context…');
+    await vscode.runCommand('NATS JetStream: Add Context…');
     await vscode.waitForInputPrompt(/^Server URLs/);
     await vscode.typeInput(`wss://127.0.0.1:${webSocketPortOf(server)}/nats`);
     await vscode.pickQuickPick('More Options…');
@@ -41,7 +41,7 @@ describe('a context with a proxy in the workbench', () => {
     ) as ContextFile;
     assert.equal(saved.socks_proxy, proxyUrl);
 
-    await vscode.runCommand('JetStream: Back Up Account');
+    await vscode.runCommand('NATS JetStream: Back Up Account');
     await vscode.waitForNotification(/Backed up and verified 3 streams/);
     // One connection is from the extension host, and the others are from its workers.
     assert.ok(proxy.log().split('connected to').length > 2, proxy.log());

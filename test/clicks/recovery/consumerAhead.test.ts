@@ -29,10 +29,10 @@ describe('A consumer that is ahead of its stream, by clicks', () => {
     const vscode = cleanUp(await openWithContexts(temp(), { shop: { url } }), (each) => each.close());
     await vscode.openContainer('JetStream');
     await vscode.expandTreeRow('Contexts', /^shop/);
-    await vscode.runCommand('JetStream: Back Up Account');
+    await vscode.runCommand('NATS JetStream: Back Up Account');
     await vscode.waitForNotification(/Consumer worker of JOBS skips new messages/);
 
-    await vscode.runCommand('JetStream: Assess Recovery');
+    await vscode.runCommand('NATS JetStream: Assess Recovery');
     await vscode.expandTreeRow('Recovery', /^JOBS.*consumer skips messages/);
     await vscode.runContextMenuEntry('Recovery', /^worker.*skips up to sequence 100/, 'Restore Consumer…');
     await vscode.quickPickRow('First message').waitFor();

@@ -29,7 +29,7 @@ describe('Leftovers of failed restores in the workbench', () => {
     await vscode.treeRow('Recovery', /^EMPTYpossibly left by a failed restore/);
     await vscode.screenshotInBothThemes('left-by-restore-recovery');
 
-    await vscode.runCommand('JetStream: Clean Up Failed Restore…');
+    await vscode.runCommand('NATS JetStream: Clean Up Failed Restore…');
     await vscode.pickMany(['EMPTY', 'NAME']);
     await vscode.waitForInputPrompt(/^EMPTY is empty, and n\d never received its replica\. Type its name to delete it/);
     await vscode.screenshot('left-by-restore-clean-up');

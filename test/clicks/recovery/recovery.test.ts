@@ -75,7 +75,7 @@ describe('Recovery view in the workbench', () => {
       // SAVED is the only stream with a backup.
       assert.match((await vscode.treeRows('Recovery')).at(-1) ?? '', /^SAVED/);
     });
-    await vscode.runCommand('JetStream: Sort Streams By…');
+    await vscode.runCommand('NATS JetStream: Sort Streams By…');
     await vscode.pickQuickPick('Severity');
 
     await vscode.clickRowButton('Recovery', /^shop/, 'Simulate Server Loss…');
@@ -84,7 +84,7 @@ describe('Recovery view in the workbench', () => {
     await vscode.treeRow('Recovery', /^SAVEDrestore from backup/);
     await vscode.screenshotInBothThemes('recovery-supposed');
 
-    await vscode.runCommand('JetStream: Stop Simulation');
+    await vscode.runCommand('NATS JetStream: Stop Simulation');
     await vscode.treeRow('Recovery', /^UNSAVEDsingle copy/);
 
     await stopN3();

@@ -101,7 +101,7 @@ describe('the Recovery map', () => {
     await (await vscode.treeRow('Recovery', /^shop/)).locator('.label-name').click();
     await map.waitForRows(degradedRows);
     assert.equal(await page.getByRole('tab', { name: /^Recovery: shop/ }).count(), 1);
-    await vscode.runCommand('JetStream: Stop Simulation');
+    await vscode.runCommand('NATS JetStream: Stop Simulation');
     await map.waitForRows(healthyRows);
     assert.equal(await map.server(markupServer).isChecked(), false);
   });
@@ -110,7 +110,7 @@ describe('the Recovery map', () => {
     const { cluster, contexts } = await startShop();
     const settings = { 'jetstream.systemContexts': { shop: 'system' } };
     const { vscode, map } = await open(contexts, { settings, theme: 'highContrast' });
-    await vscode.runCommand('JetStream: Assess Recovery…');
+    await vscode.runCommand('NATS JetStream: Assess Recovery…');
     await vscode.pickQuickPick('shop');
     await map.waitFor(/The meta group \(3 servers, 2 required\) has quorum/);
     // Collapse the Recovery view, so that only the map causes the refreshes.

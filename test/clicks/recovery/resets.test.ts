@@ -66,12 +66,17 @@ describe('Stream resets and pruning in the workbench', () => {
     assert.equal((await readPayloads(url, 'ORDERS')).length, 500);
     await vscode.treeRow('Backups', /^Safety backups1/);
 
-    await vscode.clickRowButton('Recovery', /^EVENTS/, 'Accept Data Loss…');
+    await vscode.runCommand('NATS JetStream: Accept Data Loss…');
     await vscode.waitForDialog(/Accept the data loss of EVENTS\?.*20 messages/);
     await vscode.screenshot('reset-accept');
     await vscode.answerDialog('Accept Data Loss');
     await vscode.treeRow('Recovery', /^EVENTS.*healthy/);
     await vscode.waitForTreeRowRemoval('Contexts', /data loss|lost data/);
+    await eventually(async () => {
+      const listed = (await vscode.findMatchingCommands('nats')).join();
+      assert.match(listed, /Add Context/);
+      assert.doesNotMatch(listed, /Accept Data Loss/);
+    });
 
     await vscode.runContextMenuEntry('Contexts', /^ORDERS/, 'Restore Streams…');
     await eventually(async () => {
@@ -131,7 +136,7 @@ describe('Stream resets and pruning in the workbench', () => {
     );
     flipBit(damaged, 'ORDERS');
     const vscode = await openWorkbench();
-    await vscode.runCommand('JetStream: Verify Backup…');
+    await vscode.runCommand('NATS JetStream: Verify Backup…');
     await vscode.page.locator('.quick-input-list .monaco-list-row', { hasText: damaged }).last().click();
     await vscode.waitForNotification(/damaged/);
     await vscode.open();
@@ -139,7 +144,7 @@ describe('Stream resets and pruning in the workbench', () => {
     await vscode.expandTreeRow('Contexts', /^shop/);
     await eventually(async () => assert.ok((await vscode.readRowTooltip('Contexts', /^ORDERS/)).includes(intact)));
 
-    await vscode.runCommand('JetStream: Prune Backups…');
+    await vscode.runCommand('NATS JetStream: Prune Backups…');
     await vscode.pickQuickPick('Other…');
     await vscode.typeInput('last 1');
     await vscode.page.getByText('Its date is in the future').waitFor();

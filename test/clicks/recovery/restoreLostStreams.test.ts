@@ -150,7 +150,7 @@ describe('Restore Lost Streams in the workbench', () => {
     await vscode.review.waitFor(/6 streams will be restored: 357 messages/);
     await vscode.review.close();
 
-    await vscode.runCommand('JetStream: Open Runbook');
+    await vscode.runCommand('NATS JetStream: Open Runbook');
     await eventually(async () => assert.match(await vscode.editorText(), headline));
     await vscode.screenshot('lost-runbook');
     await locatePageButton(vscode, 'Restore Lost Streams…').first().click();
@@ -162,7 +162,7 @@ describe('Restore Lost Streams in the workbench', () => {
     await vscode.runContextMenuEntry('Contexts', /^shop/, 'Show Backup History');
     await history.waitForHeadline(/before the lost data was restored/);
     await history.waitForDetails(/6 streams · 357 messages/);
-    await vscode.runCommand('JetStream: Run Restore Drill');
+    await vscode.runCommand('NATS JetStream: Run Restore Drill');
     await vscode.page.locator('.quick-input-list .monaco-list-row.focused', { hasText: 'shop · 6 streams' }).waitFor();
     await vscode.screenshot('lost-drill');
   });

@@ -10,7 +10,7 @@ import { inputTimeoutMs, VscodeWindow } from './vscodeWindow';
 export class VscodePrompts extends VscodeWindow {
   readonly review = new ReviewPage(this.page);
 
-  /** Runs a command by its title in the palette, e.g. `JetStream: Add Context…`. */
+  /** Runs a command by its title in the palette, e.g. `NATS JetStream: Add Context…`. */
   async runCommand(title: string): Promise<void> {
     const row = this.quickPickRow(title);
     // Reopen the palette on each attempt, because an open palette does not list the commands of an extension that

@@ -70,7 +70,7 @@ export class MessagePages implements Disposable {
   requirePage(uri = window.activeTextEditor?.document.uri.toString()): ShownMessages {
     const shown = uri === undefined ? undefined : this.find(uri);
     if (shown !== undefined) return shown;
-    throw new BackupError('invalidOption', t('No messages are open. Run JetStream: Show Messages first.'), {
+    throw new BackupError('invalidOption', t('No messages are open. Run NATS JetStream: Show Messages first.'), {
       steps: [{ kind: 'showMessages' }],
     });
   }

@@ -67,13 +67,20 @@ describe('the Command Palette', () => {
     apply: 'restoreConfiguration',
   })) {
     it(`finds only ${name} for "JetStream ${word}"`, () => {
-      const matches = listed.filter(({ label }) => new RegExp(`^JetStream\\b.*\\b${word}`, 'i').test(label));
+      const matches = listed.filter(({ label }) => new RegExp(`^NATS JetStream\\b.*\\b${word}`, 'i').test(label));
       assert.deepEqual(
         matches.map((each) => [each.name, each.when]),
         [[name, undefined]],
       );
     });
   }
+
+  it('finds every command for "nats"', () => {
+    assert.deepEqual(
+      listed.filter(({ label }) => !/^nats /i.test(label)),
+      [],
+    );
+  });
 
   it('never lists a command that deletes a stream', () => {
     assert.deepEqual(
