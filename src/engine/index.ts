@@ -77,7 +77,7 @@ export { canonicalConsumerConfig, canonicalStreamConfig } from './config/text/ca
 export { detectConfigurationKind } from './config/text/detectConfigurationKind';
 export { firstUnacknowledgedSequence, isAheadOfStream } from './config/fields/consumerSettings';
 export { isServerOwnedConsumer, isUsersDurableConsumer } from './config/names/serverOwned';
-export { hasNoConsumers } from './jobs/run/hasNoConsumers';
+export { hasNoConsumers } from './jobs/server/hasNoConsumers';
 export { findMissingUrlWarning } from './contexts/contextFile';
 export { looksLikeConfiguration } from './config/text/looksLikeConfiguration';
 export { withStreamName } from './config/text/streamFieldEdits';
@@ -99,24 +99,24 @@ export { registerContextSecrets } from './contexts/registerContextSecrets';
 export { resolveContext } from './contexts/resolveContext';
 export { formatProxyForDisplay } from './contexts/socksProxy';
 export { formatUrlForDisplay } from './contexts/serverAddresses';
-export type { BackupRequest } from './jobs/backup/common/backupRequest';
-export { BucketClient } from './jobs/buckets/bucketClient';
-export type * from './jobs/buckets/bucketRequests';
-export { mergeRevisions, type KnownRevision } from './jobs/buckets/mergeRevisions';
+export type { BackupRequest } from './jobs/backup/backupRequest';
+export { BucketClient } from './jobs/entries/bucketClient';
+export type * from './jobs/entries/bucketRequests';
+export { mergeRevisions, type KnownRevision } from './jobs/entries/mergeRevisions';
 export {
   assessEntryRestore,
   describePlannedEntries,
   isEntryWrite,
   predictEntryRestore,
-} from './jobs/report/assessEntryRestore';
-export { suggestEarlierBackup } from './jobs/buckets/suggestEarlierBackup';
-export { findBucketByName } from './jobs/buckets/findBucketArchive';
+} from './jobs/entries/assessEntryRestore';
+export { suggestEarlierBackup } from './jobs/entries/suggestEarlierBackup';
+export { findBucketByName } from './jobs/entries/findBucketArchive';
 export type { BackupConfigurationRequest } from './jobs/configuration/backupConfiguration';
 export type { BackupComparison, CompareBackupsRequest } from './jobs/configuration/compare/compareBackups';
 export type { CompareConfigurationRequest, LiveComparison } from './jobs/configuration/compare/compareLive';
 export type { NamedConfiguration } from './jobs/configuration/compare/comparison';
 export { readServerDefaults } from './jobs/configuration/compare/readServerDefaults';
-export type { RestoreOverrides } from './jobs/configuration/plan/overrides';
+export type { RestoreOverrides } from './config/fields/overrides';
 export {
   createsEmptyStream,
   withUpdateStreams,
@@ -128,44 +128,44 @@ export {
 } from './jobs/configuration/plan/plan';
 export type { StreamChangeRequest } from './jobs/configuration/plan/planStreamChange';
 export { expandStreamSelection } from './jobs/configuration/read/expandStreamSelection';
-export type { CopyStreamsRequest } from './jobs/copy/copyStreams';
-export { consumeTemporaryBackup, temporaryBackupOptions } from './jobs/copy/temporaryBackup';
+export type { CopyStreamsRequest } from './jobs/restore/copyStreams';
+export { consumeTemporaryBackup, temporaryBackupOptions } from './jobs/restore/temporaryBackup';
 export { planRemoval, type RemovalPlan } from './jobs/delete/planRemoval';
 export type { Removal, RemoveRequest } from './jobs/delete/removeFromStreams';
 export type { DrillRequest } from './jobs/drill/drillRequest';
-export { formatDrillReport } from './jobs/report/formatDrillReport';
+export { formatDrillReport } from './jobs/drill/formatDrillReport';
 export {
   assessConsumerRestore,
   describeConsumerMove,
   describeOtherPosition,
-} from './jobs/report/assessConsumerRestore';
-export { assessDrill } from './jobs/report/assessDrill';
-export type { ExportTgzRequest, ExtractToStoreRequest } from './jobs/extract/extractRequest';
-export type * from './jobs/history/backupHistory';
-export { HistoryReader, type HistoryLocation, type HistoryRequest } from './jobs/history/historyReader';
+} from './jobs/restore/consumers/assessConsumerRestore';
+export { assessDrill } from './jobs/drill/assessDrill';
+export type { ExportTgzRequest, ExtractToStoreRequest } from './jobs/restore/extract/extractRequest';
+export type * from './jobs/unattended/history/backupHistory';
+export { HistoryReader, type HistoryLocation, type HistoryRequest } from './jobs/unattended/history/historyReader';
 export { BackupMessageReader, type BackedUpStream } from './jobs/messages/backupMessageReader';
 export { readLiveMessages } from './jobs/messages/liveMessages';
-export { dismissOperation } from './jobs/operations/dismissOperation';
-export type { ResolutionPlan } from './jobs/operations/planResolution';
-export { resolutionsOf, type Resolution } from './jobs/operations/record/resolutionsOf';
-export { findOperations, type UnfinishedOperation } from './jobs/operations/record/findOperations';
-export { describeOperation } from './jobs/operations/record/operationWarnings';
-export type { ResolutionResult } from './jobs/operations/resolveOperation';
-export { listOtherContextsAtRisk } from './jobs/peers/listOtherContextsAtRisk';
-export { planStreamRemoval, type StreamRemoval } from './jobs/peers/planStreamRemoval';
-export { readServerAccounts } from './jobs/peers/readServerAccounts';
-export { removeServer } from './jobs/peers/removeServer';
-export { stepDown, type StepDownRequest } from './jobs/peers/stepDown';
-export type { PointInTimePlan } from './jobs/pointInTime/planPointInTime';
-export { assertCanRollBack } from './jobs/pointInTime/assertCanRollBack';
-export type { RollBackRequest, RollBackResult } from './jobs/pointInTime/rollBackToPoint';
-export type { MirrorOnServer } from './jobs/promote/inspectMirror';
+export { dismissOperation } from './jobs/recovery/interrupted/dismissOperation';
+export type { ResolutionPlan } from './jobs/recovery/interrupted/planResolution';
+export { resolutionsOf, type Resolution } from './jobs/journal/resolutionsOf';
+export { findOperations, type UnfinishedOperation } from './jobs/journal/findOperations';
+export { describeOperation } from './jobs/journal/operationWarnings';
+export type { ResolutionResult } from './jobs/recovery/interrupted/resolveOperation';
+export { listOtherContextsAtRisk } from './jobs/recovery/peers/listOtherContextsAtRisk';
+export { planStreamRemoval, type StreamRemoval } from './jobs/recovery/peers/planStreamRemoval';
+export { readServerAccounts } from './jobs/recovery/peers/readServerAccounts';
+export { removeServer } from './jobs/recovery/peers/removeServer';
+export { stepDown, type StepDownRequest } from './jobs/recovery/peers/stepDown';
+export type { PointInTimePlan } from './jobs/restore/planPointInTime';
+export { assertCanRollBack } from './jobs/restore/assertCanRollBack';
+export type { RollBackRequest, RollBackResult } from './jobs/restore/rollBackToPoint';
+export type { MirrorOnServer } from './jobs/recovery/promote/inspectMirror';
 export {
   assertPromotionPlanHolds,
   decidePromotion,
   listPromotedNameChoices,
   type MirrorPromotionOptions,
-} from './jobs/promote/promotion';
+} from './jobs/recovery/promote/promotion';
 export { describeRestoreLeftover } from './jobs/recovery/restoreLeftovers';
 export { buildFailbackSteps, buildPromotionSteps } from './jobs/recovery/promotionSteps';
 export type { RecoveryRequest } from './jobs/recovery/recoveryRequest';
@@ -176,24 +176,24 @@ export { unknownServersPlaceholder } from './jobs/recovery/runbook/serverSteps';
 export type { RunbookCommand, RunbookPhase, RunbookStep, RunbookTarget } from './jobs/recovery/runbook/step';
 export { describeReset } from './jobs/recovery/describeResetBackups';
 export { simulateServerLoss } from './jobs/recovery/simulateServerLoss';
-export { exitCodes, reportError, reportReadError, type RunReport, type RunStatus } from './jobs/report/report';
-export { needsAttention, sortBySeverity, type Finding, type Judgement } from './jobs/report/assessment';
-export { assessBackup, isCompleteBackup } from './jobs/report/assessBackup';
-export { assessRisks, listStreamsNeedingAction, riskOf } from './jobs/report/assessRisks';
-export { describePlannedChanges, assessApply, assessExport } from './jobs/report/assessConfiguration';
-export * from './jobs/report/assessChanges';
-export { assessDrift } from './jobs/report/assessDrift';
-export { describePruneExtent, describePrunePlan, assessPrune, reportPrunePlan } from './jobs/report/assessPrune';
+export { exitCodes, reportError, reportReadError, type RunReport, type RunStatus } from './jobs/run/report';
+export { needsAttention, sortBySeverity, type Finding, type Judgement } from './jobs/run/assessment';
+export { assessBackup, isCompleteBackup } from './jobs/backup/assessBackup';
+export { assessRisks, listStreamsNeedingAction, riskOf } from './jobs/recovery/assessRisks';
+export { describePlannedChanges, assessApply, assessExport } from './jobs/configuration/assessConfiguration';
+export * from './jobs/recovery/assessChanges';
+export { assessDrift } from './jobs/configuration/assessDrift';
+export { describePruneExtent, describePrunePlan, assessPrune, reportPrunePlan } from './jobs/sets/prune/assessPrune';
 export {
   describeExpiredMessages,
   describeRestorePlan,
   assessRestore,
   statusOfRestorePlan,
   stepsOfRestorePlan,
-} from './jobs/report/assessRestore';
-export { findDamage } from './jobs/verify/isInconclusive';
-export { assessVerification } from './jobs/report/assessVerification';
-export { describeSkippedEmptyStream, isUnusedStream } from './jobs/run/emptyStreams';
+} from './jobs/restore/assessRestore';
+export { findDamage } from './jobs/sets/verify/isInconclusive';
+export { assessVerification } from './jobs/sets/verify/assessVerification';
+export { describeSkippedEmptyStream, isUnusedStream } from './jobs/server/emptyStreams';
 export { needsConfirmation } from './jobs/restore/plan/restorePlan';
 export { mergeRestorePlans } from './jobs/restore/plan/mergeRestorePlans';
 export {
@@ -203,29 +203,34 @@ export {
   type RestorePlan,
   type RestoreRequest,
 } from './jobs/restore/plan/restorePlan';
-export { parseMessageFilter } from './jobs/restore/rewrite/messageFilter';
+export { parseMessageFilter } from './jobs/restore/rewrite/parseMessageFilter';
 export { autoNextSequence, parseNextSequence, parseNextSequenceOption } from './jobs/restore/rewrite/nextSequence';
-export { describeClientRestart } from './jobs/run/clientRestart';
+export { describeClientRestart } from './jobs/server/clientRestart';
 export { runOperation, type OperationContext } from './jobs/run/operationContext';
-export { deploymentOf, describeKnownServer, identifyServer } from './jobs/run/knownServer';
+export { deploymentOf, describeKnownServer, identifyServer } from './jobs/server/knownServer';
 export { reportUnmatchedSelection } from './jobs/run/reportUnmatchedSelection';
-export { computeNextBackup, minRetryDelayMs, type BackupSchedule } from './jobs/schedule/nextBackup';
-export { ScheduledBackup, type ScheduledReport } from './jobs/schedule/scheduledBackup';
-export { canHaveTimeOfDay, isTimeOfDay } from './jobs/schedule/timeOfDay';
+export { computeNextBackup, minRetryDelayMs, type BackupSchedule } from './jobs/unattended/schedule/nextBackup';
+export { ScheduledBackup, type ScheduledReport } from './jobs/unattended/schedule/scheduledBackup';
+export { canHaveTimeOfDay, isTimeOfDay } from './jobs/unattended/schedule/timeOfDay';
 export {
   assertSetDeletable,
   assessSetDeletion,
   sortForDeletion,
   type SetDeletionImpact,
-} from './jobs/sets/assessSetDeletion';
-export { deleteSet } from './jobs/sets/assessSetDeletion';
+} from './jobs/sets/prune/assessSetDeletion';
+export { deleteSet } from './jobs/sets/prune/assessSetDeletion';
 export { resolveRenameTarget, findSetNameProblem } from './jobs/sets/findSetNameProblem';
-export { createPrunePlan, planPruning, type PruneRequest } from './jobs/sets/planPruning';
-export { pruneSets } from './jobs/sets/pruneSets';
+export { createPrunePlan, planPruning, type PruneRequest } from './jobs/sets/prune/planPruning';
+export { pruneSets } from './jobs/sets/prune/pruneSets';
 export { removeLeftovers } from './jobs/sets/removeLeftovers';
-export type { BackupStatus } from './jobs/status/backupStatus';
-export { checkStatus } from './jobs/status/checkStatus';
-export { listBackups, type BackupListing, type ListedRestorePoint, type ListedSet } from './jobs/status/listBackups';
+export type { BackupStatus } from './jobs/unattended/status/backupStatus';
+export { checkStatus } from './jobs/unattended/status/checkStatus';
+export {
+  listBackups,
+  type BackupListing,
+  type ListedRestorePoint,
+  type ListedSet,
+} from './jobs/unattended/status/listBackups';
 export { compareNames, JetStreamApi, type FirstStreamPage } from './nats/api/jetstreamApi';
 export {
   mayBeRestoreLeftover,
@@ -245,32 +250,32 @@ export { findStore, type ServerStore } from './serverStore/findStore';
 export { type Keyring } from './encryption/keyring';
 export { parseIdentities, parseRecipients } from './encryption/parseKeys';
 export { readIdentityFile, readRecipientsFile } from './encryption/readKeyFile';
-export { generateKey, proveKey, recipientsOf } from './jobs/keys/keys';
+export { generateKey, proveKey, recipientsOf } from './jobs/safety/keys';
 export type { S3Credentials, S3Settings, StorageAccess } from './storage/s3Settings';
 export { testLocation, type LocationTestResult } from './jobs/sets/testLocation';
 export { configureStorage, storageOf } from './storage/storageOf';
 export type { Runtime } from './transfer/threads/workerPool';
 export { WorkerThreads } from './transfer/threads/workerThreads';
 
-export { openBackup, type OpenedBackup } from './jobs/run/source/openBackup';
+export { openBackup, type OpenedBackup } from './jobs/source/openBackup';
 export type { AssessedBackup, SetReader } from './catalog/setReader';
 export type { PlanRequest } from './jobs/restore/plan/planRestore';
 
 export { suggestAsOf } from './backupSet/read/listContextSets';
-export { assessSalvage } from './jobs/report/assessSalvage';
-export type { SalvageRequest } from './jobs/salvage/salvageRequest';
+export { assessSalvage } from './jobs/recovery/salvage/assessSalvage';
+export type { SalvageRequest } from './jobs/recovery/salvage/salvageRequest';
 export type { SalvagedStream, SalvageFindings, SalvageResult } from './results/salvageResults';
 export {
   countChangedConsumers,
   mayDeleteMessages,
   type ConsumerRestorePlan,
   type ConsumerRestoreRequest,
-} from './jobs/consumers/consumerRestorePlan';
-export { findSetBeforeLoss } from './jobs/repair/plan/findSetBeforeLoss';
-export { isOvertaken } from './jobs/repair/plan/isOvertaken';
-export { listRepairOffers } from './jobs/repair/plan/listOffers';
-export { assessRepair } from './jobs/report/assessRepair';
-export type { RepairProposal, RepairRequest } from './jobs/repair/repair';
-export { describeOverwriteRisk } from './jobs/report/describeOverwriteRisk';
-export { planRepair } from './jobs/repair/plan/planRepair';
-export { describeMerge } from './jobs/merge/describeMerge';
+} from './jobs/restore/consumers/consumerRestorePlan';
+export { findSetBeforeLoss } from './jobs/repairPlan/findSetBeforeLoss';
+export { isOvertaken } from './jobs/repairPlan/isOvertaken';
+export { listRepairOffers } from './jobs/repairPlan/listOffers';
+export { assessRepair } from './jobs/recovery/repair/assessRepair';
+export type { RepairProposal, RepairRequest } from './jobs/recovery/repair/repair';
+export { describeOverwriteRisk } from './jobs/restore/describeOverwriteRisk';
+export { planRepair } from './jobs/repairPlan/planRepair';
+export { describeMerge } from './jobs/restore/plan/merge/describeMerge';

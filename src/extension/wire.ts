@@ -3,7 +3,7 @@ import './ui/displayLanguage';
 import type { ExtensionContext } from 'vscode';
 import type { JetStreamBackupApi } from './api';
 import { registerTools } from './agents/registerTools';
-import { OperationPrompts } from './commands/operations/operationPrompts';
+import { OperationPrompts } from './commands/interrupted/operationPrompts';
 import { createApi, registerCommands, type LoadCommands } from './commands/register';
 import { trackPaletteConditions } from './commands/trackPaletteConditions';
 import { createServices, type Services } from './createServices';

@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { removeIdleArchives } from '../../src/engine/jobs/run/source/fetchArchives';
+import { removeIdleArchives } from '../../src/engine/jobs/source/fetchArchives';
 import { minorVersionOf } from '../../src/engine/util/serverVersion';
 import { deletedSetDirectories, runPrune } from '../support/engine/catalogRun';
 import { plainSettings, restoreRequest, runRestore } from '../support/engine/engineRun';

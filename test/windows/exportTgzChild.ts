@@ -1,5 +1,5 @@
 // Exports the set in the first argument into the folder in the second. The command-line tool has no such command.
-import { exportTgz } from '../../src/engine/jobs/extract/exportTgz';
+import { exportTgz } from '../../src/engine/jobs/restore/extract/exportTgz';
 import { finishRun } from '../support/engine/engineRun';
 
 const [source = '', target = ''] = process.argv.slice(2);

@@ -1,14 +1,14 @@
 import type { Hash } from 'node:crypto';
 import { adaptArchiveForServer } from '../archive/adaptArchiveForServer';
+import { rewriteArchiveV1, rewriteArchiveV2 } from '../archive/applyStreamChanges';
 import type { ArchiveBytes } from '../archive/messages/readSections';
-import { rewriteArchiveV1, rewriteArchiveV2 } from '../archive/rewriteArchive';
 import { gzipToS2 } from '../archive/s2/gzipToS2';
 import { prependConsumers } from '../archive/write/prependConsumers';
 import { adaptConsumer } from '../config/fields/adaptConsumer';
 import { suspendExpiry } from '../config/fields/consumerSettings';
 import { readChunks, type FileIdentity, type ReadOptions } from '../disk/archiveFile';
-import { withFileErrors } from '../disk/fileError';
 import { readCompressionFormat, detectCompressionFormat } from '../disk/compressionFormat';
+import { withFileErrors } from '../disk/fileError';
 import { statRegularFile } from '../disk/readJson';
 import { EncryptedFile } from '../encryption/encryptedFile';
 import type { ConsumerConfig } from '../model';

@@ -11,7 +11,7 @@ import type { TransferProgress } from '../progress';
 import { throwIfAborted } from '../util/async/abort';
 import { EventLoopYielder } from '../util/async/eventLoopYielder';
 import { openArchiveBytes } from './archiveStream';
-import type { IndexedArchive, MergedArchive } from './threads/streamMergeTask';
+import type { IndexedArchive, MergedArchive } from './threads/mergeTask';
 import type { VerifyTask } from './threads/transferTasks';
 import { transferVerify } from './transferVerify';
 import { countPasses } from './writeVerifiedCopy';

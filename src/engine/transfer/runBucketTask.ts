@@ -1,17 +1,17 @@
 import type { Bucket } from '../model';
 import { JetStreamApi } from '../nats/api/jetstreamApi';
 import { connectServer } from '../nats/connection/connect';
-import { ArchivedBucket } from './buckets/archivedBucket';
-import type { BucketSource } from './buckets/bucketSource';
-import { compareBucket } from './buckets/compareBucket';
-import { listEntries } from './buckets/listEntries';
-import { listRevisions, readEntry } from './buckets/readEntry';
-import { planBucketMerge } from './buckets/restore/planBucketMerge';
-import { planEntries } from './buckets/restore/planEntries';
-import { restoreEntries } from './buckets/restore/restoreEntries';
-import { WritableBucket } from './buckets/restore/writableBucket';
-import { ServerBucket } from './buckets/serverBucket';
-import type { TaskContext } from './buckets/taskContext';
+import { ArchivedBucket } from './entries/archivedBucket';
+import type { BucketSource } from './entries/bucketSource';
+import { compareBucket } from './entries/compareBucket';
+import { listEntries } from './entries/listEntries';
+import { listRevisions, readEntry } from './entries/readEntry';
+import { planBucketMerge } from './entries/restore/planBucketMerge';
+import { planEntries } from './entries/restore/planEntries';
+import { restoreEntries } from './entries/restore/restoreEntries';
+import { WritableBucket } from './entries/restore/writableBucket';
+import { ServerBucket } from './entries/serverBucket';
+import type { TaskContext } from './entries/taskContext';
 import type { BucketArchive, BucketServer, BucketTask } from './threads/bucketTasks';
 import type { TransferResult, VerifyTask } from './threads/transferTasks';
 

@@ -1,7 +1,7 @@
 import type { TransferProgress } from '../progress';
 import { receiveUnverifiedSnapshot } from './backup/receiveUnverifiedSnapshot';
-import type { TaskContext } from './buckets/taskContext';
 import { runDrillTask } from './drill/runDrillTask';
+import type { TaskContext } from './entries/taskContext';
 import { MessageReader } from './messageReader';
 import { runBucketTask } from './runBucketTask';
 import { runKeyTask } from './runKeyTask';
@@ -10,13 +10,13 @@ import { omitReaders } from './tail/omitReaders';
 import type { TransferConnectionPool } from './threads/transferConnectionPool';
 import type { TransferResult, TransferTask } from './threads/transferTasks';
 import type { WriteOutput } from './threads/workerPool';
+import { transferMerge } from './transferCombine';
 import { transferCopy } from './transferCopy';
 import { transferExport } from './transferExport';
 import { transferExtract } from './transferExtract';
 import { transferHash } from './transferHash';
-import { transferMerge } from './transferMerge';
+import { transferStreamMerge } from './transferMerge';
 import { transferRewrite } from './transferRewrite';
-import { transferStreamMerge } from './transferStreamMerge';
 
 type OccasionalTask = Exclude<TransferTask, { kind: 'backup' | 'readStream' | 'verify' | 'restore' }>;
 

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { adaptArchiveForServer } from '../archive/adaptArchiveForServer';
-import { convertToStoreTar } from '../archive/rewriteArchive';
+import { convertToStoreTar } from '../archive/applyStreamChanges';
 import { writeGzipFile } from '../disk/gzipFile';
 import { BackupError } from '../errors';
 import type { TransferProgress } from '../progress';

@@ -1,64 +1,198 @@
-import type { MessageBatches, SequenceBounds } from '../archive/messages/messageSource';
-import { selectRanges } from '../archive/messages/selectRanges';
-import { lastMessageOf, subjectCountOf, type StreamContent } from '../archive/write/streamContent';
-import { BackupError, isCancelled, toPlainError } from '../errors';
-import { toStreamState } from '../nats/api/replies';
+import { createFinishedTest, mergeConsumers } from '../archive/merge/mergeConsumers';
+import type { InputConsumer } from '../archive/merge/mergedConsumer';
+import { mergeRefusedError, type MergeInput } from '../archive/merge/mergeInput';
+import { layOutMerge, type MergeLayout } from '../archive/merge/mergeLayout';
+import { MergeLimits } from '../archive/merge/mergeLimits';
+import { createMessageFilter } from '../archive/messages/messageFilter';
+import type { MessageRecord } from '../archive/messages/messageRecord';
+import type { MessageBatches } from '../archive/messages/messageSource';
+import type { ReusableBlock } from '../archive/messages/reusableBlocks';
+import type { LastMessage, StreamContent } from '../archive/write/streamContent';
+import { findProcessedSequences } from '../config/fields/consumerSettings';
+import { BackupError } from '../errors';
+import type { ConsumerSnapshot, StreamConfig } from '../model';
+import { numberOf } from '../nats/api/replies';
 import type { TransferProgress } from '../progress';
-import { containsRange, countSequences } from '../util/sequenceRanges';
+import type { MergeReport } from '../results/runResults';
+import { countOf } from '../util/text/countOf';
+import { groupDigits } from '../util/text/groupDigits';
 import { openOriginal, type OriginalArchive } from './openOriginal';
-import type { MergeTask, MergeTaskResult } from './threads/incrementTasks';
-import { countPasses, temporaryEncryption, writeStreamCopy } from './writeVerifiedCopy';
+import type { MergedArchive, StreamMergeTask, StreamMergeTaskResult } from './threads/mergeTask';
+import { findLastMessage, shouldEncryptCopy } from './transferRewrite';
+import { temporaryEncryption, writeStreamCopy } from './writeVerifiedCopy';
+
+/** Typical number of passes that a merge makes over each archive, for progress reports. */
+const passCount = 3;
+/** Highest sequence that is still a safe integer after it is shifted. */
+const maxSequence = 2 ** 51;
+
+interface OpenInput extends MergeInput {
+  archive: OriginalArchive;
+  last: LastMessage;
+  consumers: InputConsumer[];
+}
 
 /**
- * Verifies the archives of a chain, and writes and verifies one archive with the messages of its last restore point.
+ * Writes one archive with the messages of a live stream and those of its backup that the stream lacks.
  *
- * @throws BackupError `cancelled`, `diskFull`, `fileAccess`, `limitExceeded`; `archiveMismatch` if the archives lack a
- * message
+ * @throws BackupError `notSupported` if the merge must not run; otherwise like `transferRewrite`
  */
-export async function transferMerge(
-  task: MergeTask,
+export async function transferStreamMerge(
+  task: StreamMergeTask,
   emit: (progress: TransferProgress) => void,
   signal: AbortSignal,
   workerFile: string,
-): Promise<MergeTaskResult> {
-  const { stream, links, config, created, format } = task;
-  const originals: OriginalArchive[] = [];
-  const bytesByLink = links.map(() => 0);
-  for (const [index, { archivePath, sha256 }] of links.entries()) {
-    const report = (progress: TransferProgress) => {
-      bytesByLink[index] = progress.bytes;
-      emit({ ...progress, bytes: bytesByLink.reduce((sum, bytes) => sum + bytes, 0) });
-    };
-    try {
-      originals.push(await openOriginal({ archivePath, sha256, stream }, report, signal, workerFile));
-    } catch (error) {
-      if (isCancelled(error)) throw error;
-      return { failedLink: index, error: toPlainError(error) };
-    }
-  }
-  async function* readMergedMessages(range?: SequenceBounds): MessageBatches {
-    for (const [index, original] of originals.entries())
-      yield* selectRanges(original.readMessages(countPasses(format), range), links[index]!.ranges);
-  }
-  const content: StreamContent = {
-    config,
-    created,
-    messages: readMergedMessages,
-    reusableBlocks: originals.flatMap(({ reusableBlocks }, index) =>
-      reusableBlocks.filter(({ firstSeq, lastSeq }) =>
-        containsRange(links[index]!.ranges, Number(firstSeq), Number(lastSeq)),
-      ),
-    ),
-    subjectCount: subjectCountOf(task.state),
-    last: lastMessageOf(toStreamState(task.state)),
-    consumers: originals.at(-1)!.consumers,
+): Promise<StreamMergeTaskResult> {
+  const { sent } = task;
+  const backup = await prepareInput(task.backup, await openOriginal(task.backup, emit, signal, workerFile), sent);
+  const live = await prepareInput(task.live, await openOriginal(task.live, () => undefined, signal, workerFile), sent);
+  const { layout, omitted } = await selectMessages(task, backup, live);
+  const { returning, history, shifts } = layout;
+  const hasOutlivedBackup = Date.parse(task.created) * 1e6 <= backup.endTime;
+  const isRecreated = (shifts.newer > 0 || !hasOutlivedBackup) && history.lastOlderSeq === 0;
+  // A consumer that is missing from the same stream may have been deleted on purpose.
+  const restoresMissing = task.isDeletedOriginal || (isRecreated && returning.count > 0);
+  const inputs = { backup: backup.consumers, live: live.consumers };
+  const { consumers, effects, backupOnly } = await mergeConsumers(layout, sent, inputs, {
+    restoresMissing,
+    hasOutlivedBackup,
+  });
+  const isChanged = returning.count + backupOnly.restored.length > 0 || (task.isDeletedOriginal && shifts.newer > 0);
+  const isRenumbered = isChanged && shifts.newer > 0 && history.firstNewerSeq <= live.lastSeq;
+  // Other streams have gaps wherever consumers have finished.
+  const hasGap =
+    isChanged &&
+    (sent.retention ?? 'limits') === 'limits' &&
+    shifts.returning === 0 &&
+    history.firstNewerSeq > backup.lastSeq + 1;
+  const report: MergeReport = {
+    unit: 'message',
+    returned: returning.count,
+    kept: live.archive.summary.messages,
+    omitted,
+    redelivered: effects.reduce((sum, { repeated }) => sum + repeated, 0),
+    ...(hasGap && { gap: { first: String(backup.lastSeq + 1), last: String(history.firstNewerSeq - 1) } }),
+    ...(isRenumbered && { renumbered: { messages: history.newerCount, by: shifts.newer } }),
+    ...(isChanged && shifts.returning > 0 && { appendedAt: String(returning.first + shifts.returning) }),
   };
-  const inputBytes = originals.reduce((sum, { summary }) => sum + summary.uncompressedBytes, 0);
-  const encryption = temporaryEncryption(task.isEncrypted);
-  const merged = await writeStreamCopy({ ...task, encryption, inputBytes }, content, workerFile);
-  const expected = countSequences(links.flatMap(({ ranges }) => ranges));
-  const actual = merged.copy.summary.messages;
-  if (actual === expected && actual === toStreamState(task.state).messages) return merged;
-  const text = `The increments of stream ${stream} and their base do not have all ${expected} messages of the backup.`;
-  throw new BackupError('archiveMismatch', `${text} Use another backup.`);
+  const archived = consumers.filter(({ isOmitted }) => !isOmitted);
+  const { summary, identity, index, consumers: saved } = backup.archive;
+  return {
+    original: { summary, identity, index, consumers: saved },
+    report,
+    effects,
+    backupOnly,
+    ranges: returning.firstRanges,
+    omittedConsumers: consumers.filter(({ isOmitted }) => isOmitted).map(toSnapshot),
+    written: isChanged ? await writeMerged(task, layout, { backup, live }, archived, workerFile) : undefined,
+  };
+}
+
+async function prepareInput(
+  described: MergedArchive,
+  archive: OriginalArchive,
+  sent: StreamConfig,
+): Promise<OpenInput> {
+  const { config = archive.summary.config ?? sent, state = {}, omittedConsumers, consumersAhead } = described;
+  const last = await findLastMessage({ state, changes: {} }, archive);
+  if (last.seq > maxSequence) throw mergeRefusedError(sent.name, `its sequences are above ${groupDigits(maxSequence)}`);
+  const lastSeq = Number(last.seq);
+  const omitted = omittedConsumers.map((each) => {
+    const processed = findProcessedSequences(each, last.seq);
+    const position = { delivered: processed, ackFloor: processed, pending: [], redelivered: [] };
+    return { name: each.name, config: each.config, state: position, isOmitted: true };
+  });
+  const consumers = [...archive.consumers, ...omitted].map((each) => ({
+    isOmitted: false,
+    ...each,
+    isAhead: consumersAhead.includes(each.name),
+  }));
+  async function* read(first = 0, until = Infinity): MessageBatches {
+    const end = Math.min(until, lastSeq);
+    if (first > end) return;
+    const bounds = { firstSeq: BigInt(first), lastSeq: BigInt(end) };
+    yield* archive.readMessages(passCount, bounds);
+  }
+  const endTime = Math.max(archive.newestTimestamp, Number(last.nanoseconds));
+  return { config, lastSeq, endTime, read, archive, last, consumers };
+}
+
+/** Decides which of the missing messages return, and counts the others by their reason. */
+async function selectMessages(
+  task: StreamMergeTask,
+  backup: OpenInput,
+  live: OpenInput,
+): Promise<{ layout: MergeLayout; omitted: MergeReport['omitted'] }> {
+  const configs = { merged: task.sent, backup: backup.config, live: live.config };
+  const limits = new MergeLimits(configs, Date.now() * 1e6, task.configOption);
+  const isSelected = createMessageFilter(task.filter);
+  const isFinished = createFinishedTest(task.sent.retention === 'interest' ? backup.consumers : []);
+  const omitted = { filtered: 0, superseded: 0, expired: 0 };
+  const mayReturn = (message: MessageRecord) => {
+    if (!isSelected(message)) omitted.filtered++;
+    else if (limits.hasExpired(message) || isFinished(message)) omitted.expired++;
+    else return true;
+    return false;
+  };
+  const missing = await layOutMerge(backup, live, mayReturn, task.nextSeq);
+  if (missing.returning.count === 0) return { layout: missing, omitted };
+  await limits.assertLiveMessagesLast(live);
+  const liveCount = Math.min(live.archive.summary.messages, numberOf(task.live.state?.['messages']));
+  const current = await limits.dropSuperseded(missing, liveCount);
+  const layout = await limits.dropDisplaced(current);
+  omitted.superseded = missing.returning.count - current.returning.count;
+  omitted.expired += current.returning.count - layout.returning.count;
+  return { layout, omitted };
+}
+
+async function writeMerged(
+  task: StreamMergeTask,
+  layout: MergeLayout,
+  { backup, live }: Record<'backup' | 'live', OpenInput>,
+  consumers: readonly InputConsumer[],
+  workerFile: string,
+): Promise<StreamMergeTaskResult['written']> {
+  const { sent, stream } = task;
+  const { summary } = live.archive;
+  // Only V1 keeps the creation time, and only V2 restores into memory. Clients recreate their ordered consumers.
+  const lasting = consumers.filter(
+    ({ config }) => config.mem_storage !== true || config.durable_name !== undefined || config['ack_policy'] !== 'none',
+  );
+  const usesMemory = sent.storage === 'memory' || lasting.some(({ config }) => config.mem_storage === true);
+  const format = usesMemory ? summary.format : 'v1';
+  const endsWithBackup = layout.shifts.returning > 0 || backup.endTime > live.endTime;
+  const content: StreamContent = {
+    config: { ...live.config, storage: sent.storage ?? 'file' },
+    created: task.created,
+    messages: (range) => layout.read(Number(range?.firstSeq ?? 0), Number(range?.lastSeq ?? Infinity)),
+    reusableBlocks: listUnchangedBlocks(layout, backup.archive, live.archive),
+    last: { ...(endsWithBackup ? backup : live).last, seq: BigInt(Math.max(layout.lastSeq, task.nextSeq - 1)) },
+    consumers: lasting,
+  };
+  const encryption = temporaryEncryption(await shouldEncryptCopy(task.backup));
+  const inputBytes = backup.archive.summary.uncompressedBytes + summary.uncompressedBytes;
+  const written = await writeStreamCopy({ ...task, format, encryption, inputBytes }, content, workerFile);
+  const merged = written.copy.summary;
+  const expected = layout.returning.count + summary.messages + (summary.uncounted ?? 0);
+  if (merged.messages !== expected) {
+    const text = `The merged archive of stream ${stream} has ${countOf(merged.messages, 'message')} instead of ${expected}.`;
+    throw new BackupError('internal', `${text} Report this error.`);
+  }
+  // A verifier cannot rule out removed messages in a V1 archive without an index, but only live ones were written.
+  merged.exact ||= summary.exact;
+  return written;
+}
+
+/** Returns the blocks whose messages are all in the result, with the same sequences. */
+function listUnchangedBlocks(layout: MergeLayout, backup: OriginalArchive, live: OriginalArchive): ReusableBlock[] {
+  const { returning, shifts } = layout;
+  const returnsEntirely = ({ firstSeq, lastSeq }: ReusableBlock) =>
+    shifts.returning === 0 && returning.sequences.countRange(firstSeq, lastSeq) > lastSeq - firstSeq;
+  const keepsSequences = ({ lastSeq }: ReusableBlock) => layout.toMergedSeq(Number(lastSeq)) === Number(lastSeq);
+  const blocks = [...backup.reusableBlocks.filter(returnsEntirely), ...live.reusableBlocks.filter(keepsSequences)];
+  return blocks.sort((a, b) => Number(a.firstSeq - b.firstSeq));
+}
+
+function toSnapshot({ name, config, state: { delivered, ackFloor } }: InputConsumer): ConsumerSnapshot {
+  return { name, config, position: { delivered, ackFloor, ackPending: 0, redelivered: 0 } };
 }

@@ -1,6 +1,6 @@
 import { highestSequence } from '../archive/bytes/limits';
-import { BucketRenamer } from '../archive/change/bucketRenamer';
-import { createMessageFilter, keepsEntireRange } from '../archive/change/messageFilter';
+import { BucketRenamer } from '../archive/messages/bucketRenamer';
+import { createMessageFilter, keepsEntireRange } from '../archive/messages/messageFilter';
 import type { MessageBatches, SequenceBounds } from '../archive/messages/messageSource';
 import { subjectCountOf, type LastMessage, type StreamContent } from '../archive/write/streamContent';
 import { readCompressionFormat } from '../disk/compressionFormat';
@@ -11,8 +11,8 @@ import { bigintOf, textOf } from '../nats/api/replies';
 import type { TransferProgress } from '../progress';
 import { maxBigint } from '../util/bigintBounds';
 import { isServerTime, parseTimeToNanoseconds } from '../util/serverTime';
-import type { RewriteTask, RewriteTaskResult } from './threads/rewriteTask';
 import { openOriginal, type OriginalArchive } from './openOriginal';
+import type { RewriteTask, RewriteTaskResult } from './threads/rewriteTask';
 import { countPasses, temporaryEncryption, writeStreamCopy } from './writeVerifiedCopy';
 
 /**

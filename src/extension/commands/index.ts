@@ -106,8 +106,8 @@ import { createStorageCommands } from './storage/storageCommands';
 import { createShowBackupHistoryCommand } from './history/showBackupHistory';
 import { createShowRecoveryMapCommand } from './recovery/map/showRecoveryMap';
 import { createShowLogCommand } from './showLog';
-import { createRunDrillCommand } from './backup/runDrill';
-import { createVerifyBackupCommand } from './backup/verifyBackup';
+import { createRunDrillCommand } from './verify/runDrill';
+import { createVerifyBackupCommand } from './verify/verifyBackup';
 import { WritePrompts } from './contexts/writePrompts';
 import { createConnectContextCommand } from './contexts/connectContext';
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { recordFailedRun } from '../../../src/engine/jobs/schedule/failedRuns';
+import { recordFailedRun } from '../../../src/engine/catalog/jobs/failedRuns';
 import { createBackup } from '../../support/disk/backupSetFixtures';
 import { useCleanUp } from '../../support/disk/cleanUp';
 import { useTempDir } from '../../support/disk/tempDir';

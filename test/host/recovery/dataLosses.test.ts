@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { EventEmitter, workspace } from 'vscode';
 import { BackupError, deploymentOf, identifyServer, readCatalog, type StreamListing } from '../../../src/engine';
-import { connectForRun } from '../../../src/engine/jobs/run/connectForRun';
+import { connectForRun } from '../../../src/engine/jobs/server/connectForRun';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import { neverAborted } from '../../../src/engine/util/async/abort';
 import { DataLosses } from '../../../src/extension/services/backups/dataLosses';

@@ -13,8 +13,8 @@ import {
   type KvOptions,
   type NatsConnection,
 } from 'nats';
-import { wereExpiredOrConsumed } from '../../../src/engine/jobs/backup/omittedSubjects';
-import { assessBackup } from '../../../src/engine/jobs/report/assessBackup';
+import { wereExpiredOrConsumed } from '../../../src/engine/jobs/backup/snapshot/omittedSubjects';
+import { assessBackup } from '../../../src/engine/jobs/backup/assessBackup';
 import { readRestorePoints } from '../../support/engine/catalogRun';
 import type { ConnectionSettings } from '../../../src/engine/model';
 import type { BackupResult } from '../../../src/engine/results/runResults';

@@ -4,8 +4,8 @@ import { cpSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, write
 import { join } from 'node:path';
 import { detectSetChanges } from '../../../src/engine/backupSet/check/detectSetChanges';
 import { readConfigurations } from '../../../src/engine/backupSet/sources/readConfigurations';
-import { copySet } from '../../../src/engine/jobs/sets/copy/copySet';
-import { verifyBackup } from '../../../src/engine/jobs/verify/verify';
+import { copySet } from '../../../src/engine/jobs/sets/copySet/copySet';
+import { verifyBackup } from '../../../src/engine/jobs/sets/verify/verify';
 import { createBackup } from '../../support/disk/backupSetFixtures';
 import { useSuiteTempDir, useTempDir } from '../../support/disk/tempDir';
 import { textEncodings } from '../../support/disk/textEncodings';

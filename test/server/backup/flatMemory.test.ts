@@ -11,7 +11,7 @@ import { deleteStream, withClient } from '../../support/streams/sampleStreams';
 import { findSlowDiskSkipReason, withSlowDisk, type SlowDisk } from '../../support/disk/slowDisk';
 import { useSuiteTempDir } from '../../support/disk/tempDir';
 import { hasArchiveV2, natsServerVersions } from '../../support/servers/tools';
-import type { BackupRequest } from '../../../src/engine/jobs/backup/common/backupRequest';
+import type { BackupRequest } from '../../../src/engine/jobs/backup/backupRequest';
 
 /** Maximum memory of the engine process in MiB, regardless of stream size. */
 const maxMemoryMiB = 360;

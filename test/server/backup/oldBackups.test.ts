@@ -5,7 +5,7 @@ import { gzipSync } from 'node:zlib';
 import { inspectSource } from '../../../src/engine/backupSet/read/inspectSource';
 import { applyConfiguration } from '../../../src/engine/jobs/configuration/apply';
 import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
-import { verifyBackup } from '../../../src/engine/jobs/verify/verify';
+import { verifyBackup } from '../../../src/engine/jobs/sets/verify/verify';
 import { readDecompressedTar } from '../../support/disk/readDecompressedTar';
 import { eachServer } from '../../support/servers/eachServer';
 import {

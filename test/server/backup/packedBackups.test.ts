@@ -4,7 +4,7 @@ import { cpSync, mkdirSync, readdirSync, rmSync, statSync, symlinkSync, truncate
 import { basename, dirname, join } from 'node:path';
 import { readConfigurations } from '../../../src/engine/backupSet/sources/readConfigurations';
 import { restore } from '../../../src/engine/jobs/restore/restore';
-import { verifyBackup } from '../../../src/engine/jobs/verify/verify';
+import { verifyBackup } from '../../../src/engine/jobs/sets/verify/verify';
 import { createBackup } from '../../support/disk/backupSetFixtures';
 import { useSuiteTempDir, useTempDir } from '../../support/disk/tempDir';
 import { finishRun } from '../../support/engine/engineRun';

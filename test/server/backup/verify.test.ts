@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { cpSync, mkdirSync, readFileSync, renameSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { verifyBackup } from '../../../src/engine/jobs/verify/verify';
+import { verifyBackup } from '../../../src/engine/jobs/sets/verify/verify';
 import type { VerifyResult } from '../../../src/engine/results/runResults';
 import { eachServerTiered } from '../../support/servers/eachServer';
 import { backupRequest, finishRun, plainSettings, runBackup, type CompletedRun } from '../../support/engine/engineRun';

@@ -6,7 +6,7 @@ import { dirname } from 'node:path';
 import { headers } from 'nats';
 import { findBackups, maxEntryBytesInMemory, type Bucket } from '../../../src/engine';
 import { chooseStreams } from '../../../src/engine/jobs/restore/plan/chooseStreams';
-import { openBackup } from '../../../src/engine/jobs/run/source/openBackup';
+import { openBackup } from '../../../src/engine/jobs/source/openBackup';
 import { flipBit } from '../../support/disk/flipBit';
 import { finishRun, plainSettings } from '../../support/engine/engineRun';
 import { useBuckets } from '../../support/engine/useBuckets';

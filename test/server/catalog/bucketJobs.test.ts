@@ -10,7 +10,7 @@ import {
   verifyBackup,
 } from '../../../src/engine';
 import { markRemoteRun } from '../../../src/engine/catalog/jobs/remoteRunMarker';
-import { writeUploadMarker } from '../../../src/engine/backupSet/location/bucket/uploadMarker';
+import { writeUploadMarker } from '../../../src/engine/backupSet/location/s3/uploadMarker';
 import { createKeyring, setKeyring } from '../../support/encryption/testKeys';
 import { useTempDir } from '../../support/disk/tempDir';
 import { deletedSetDirectories, runPrune } from '../../support/engine/catalogRun';

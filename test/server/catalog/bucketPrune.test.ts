@@ -11,10 +11,10 @@ import {
   resolveRenameTarget,
   toPlainError,
 } from '../../../src/engine';
-import { readUploadMarker, writeUploadMarker } from '../../../src/engine/backupSet/location/bucket/uploadMarker';
+import { readUploadMarker, writeUploadMarker } from '../../../src/engine/backupSet/location/s3/uploadMarker';
 import { VerificationLog } from '../../../src/engine/catalog/logs/verificationLog';
-import { serializeRecord } from '../../../src/engine/jobs/operations/record/operationRecord';
-import { recordFileName } from '../../../src/engine/jobs/operations/record/recordedOperation';
+import { serializeRecord } from '../../../src/engine/jobs/journal/operationRecord';
+import { recordFileName } from '../../../src/engine/jobs/journal/recordedOperation';
 import { useTempDir } from '../../support/disk/tempDir';
 import { deletedSetDirectories, readRestorePoints, runPrune } from '../../support/engine/catalogRun';
 import { refuseDeletes, useFaultyProxy, type FaultHook, type ProxiedRequest } from '../../support/storage/faultyProxy';

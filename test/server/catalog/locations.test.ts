@@ -5,9 +5,9 @@ import { assessSetDeletion, CatalogReader, checkStatus, deleteSet, listBackups }
 import { recordDecryption } from '../../../src/engine/catalog/logs/decryptionLog';
 import { recordJobRun } from '../../../src/engine/catalog/jobs/jobLog';
 import { VerificationLog } from '../../../src/engine/catalog/logs/verificationLog';
-import { assessPrune } from '../../../src/engine/jobs/report/assessPrune';
-import { recordFailedRun } from '../../../src/engine/jobs/schedule/failedRuns';
-import type { StatusRequest } from '../../../src/engine/jobs/status/readStatus';
+import { assessPrune } from '../../../src/engine/jobs/sets/prune/assessPrune';
+import { recordFailedRun } from '../../../src/engine/catalog/jobs/failedRuns';
+import type { StatusRequest } from '../../../src/engine/jobs/unattended/status/readStatus';
 import { joinPath } from '../../../src/engine/storage/address';
 import { useTempDir } from '../../support/disk/tempDir';
 import { deletedSetDirectories, readRestorePoints, runPrune } from '../../support/engine/catalogRun';

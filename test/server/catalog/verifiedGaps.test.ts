@@ -7,7 +7,7 @@ import type { BackupListing, VerifyResult } from '../../../src/engine';
 import type { ManifestStream } from '../../../src/engine/backupSet/manifest/manifest';
 import { readManifest, writeManifest } from '../../../src/engine/backupSet/manifest/manifestFile';
 import { CatalogReader } from '../../../src/engine/catalog/catalogReader';
-import { verifyBackup } from '../../../src/engine/jobs/verify/verify';
+import { verifyBackup } from '../../../src/engine/jobs/sets/verify/verify';
 import { readDecompressedTar } from '../../support/disk/readDecompressedTar';
 import { useTempDir } from '../../support/disk/tempDir';
 import { finishRun } from '../../support/engine/engineRun';

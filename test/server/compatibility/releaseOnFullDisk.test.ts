@@ -6,7 +6,7 @@ import { createCatalogFolder } from '../../../src/engine/catalog/logs/catalogFol
 import { markFailedRun } from '../../../src/engine/catalog/jobs/diskFullMarkers';
 import { GapLog } from '../../../src/engine/catalog/logs/gapLog';
 import { recordJobRun } from '../../../src/engine/catalog/jobs/jobLog';
-import { deleteSet } from '../../../src/engine/jobs/sets/assessSetDeletion';
+import { deleteSet } from '../../../src/engine/jobs/sets/prune/assessSetDeletion';
 import { buildRelease, type Release } from '../../releases/buildRelease';
 import { withFillableDisk } from '../../support/disk/fullDisk';
 import { useSuiteTempDir, useTempDir } from '../../support/disk/tempDir';

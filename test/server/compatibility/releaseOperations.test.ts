@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { cpSync, readdirSync, readFileSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { findOperations } from '../../../src/engine/jobs/operations/record/findOperations';
-import { deleteSet } from '../../../src/engine/jobs/sets/assessSetDeletion';
+import { findOperations } from '../../../src/engine/jobs/journal/findOperations';
+import { deleteSet } from '../../../src/engine/jobs/sets/prune/assessSetDeletion';
 import { readFixtures, storedFolderName, type StoredOperation } from '../../releases/fixtureRecord';
 import { readServerContents } from '../../releases/serverConfigurations';
 import { plainSettings, restoreRequest, runRestore } from '../../support/engine/engineRun';

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { cpSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { mock } from 'node:test';
-import { planPruning } from '../../../src/engine/jobs/sets/planPruning';
-import { checkStatus } from '../../../src/engine/jobs/status/checkStatus';
+import { planPruning } from '../../../src/engine/jobs/sets/prune/planPruning';
+import { checkStatus } from '../../../src/engine/jobs/unattended/status/checkStatus';
 import { readFixtures, storedFolderName } from '../../releases/fixtureRecord';
 import { useTempDir } from '../../support/disk/tempDir';
 

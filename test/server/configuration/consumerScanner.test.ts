@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { connectForRun } from '../../../src/engine/jobs/run/connectForRun';
+import { connectForRun } from '../../../src/engine/jobs/server/connectForRun';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import { ConsumerScanner } from '../../../src/extension/services/configuration/consumerScanner';
 import { useCleanUp } from '../../support/disk/cleanUp';

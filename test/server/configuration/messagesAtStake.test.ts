@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { setTimeout } from 'node:timers/promises';
-import { connectForRun } from '../../../src/engine/jobs/run/connectForRun';
+import { connectForRun } from '../../../src/engine/jobs/server/connectForRun';
 import { countMessagesAtRisk } from '../../../src/engine/jobs/configuration/plan/messagesAtRisk';
 import type { MessagesAtStake } from '../../../src/engine/results/configurationResults';
 import type { StreamConfig } from '../../../src/engine/model';

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { applyConfiguration } from '../../../src/engine/jobs/configuration/apply';
 import { backupConfiguration } from '../../../src/engine/jobs/configuration/backupConfiguration';
 import type { ConfigurationPlan } from '../../../src/engine/jobs/configuration/plan/plan';
-import { connectForRun } from '../../../src/engine/jobs/run/connectForRun';
+import { connectForRun } from '../../../src/engine/jobs/server/connectForRun';
 import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
 import { planStreamChange } from '../../../src/engine/jobs/configuration/plan/planStreamChange';
 import type { ConnectionSettings, JsonObject } from '../../../src/engine/model';

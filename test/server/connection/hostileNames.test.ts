@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { verifyBackup } from '../../../src/engine/jobs/verify/verify';
+import { verifyBackup } from '../../../src/engine/jobs/sets/verify/verify';
 import type { RestorePlan } from '../../../src/engine/jobs/restore/plan/restorePlan';
 import { eachServerTiered } from '../../support/servers/eachServer';
 import {

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { AckPolicy } from 'nats';
-import { createSafetyBackup } from '../../../src/engine/jobs/delete/createSafetyBackup';
+import { createSafetyBackup } from '../../../src/engine/jobs/safety/createSafetyBackup';
 import { removeFromStreams } from '../../../src/engine/jobs/delete/removeFromStreams';
-import { assessBackup } from '../../../src/engine/jobs/report/assessBackup';
-import { describeKnownServer } from '../../../src/engine/jobs/run/knownServer';
+import { assessBackup } from '../../../src/engine/jobs/backup/assessBackup';
+import { describeKnownServer } from '../../../src/engine/jobs/server/knownServer';
 import { useCleanUp } from '../../support/disk/cleanUp';
 import { useTempDir } from '../../support/disk/tempDir';
 import {

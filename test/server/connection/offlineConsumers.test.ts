@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { AckPolicy } from 'nats';
-import { connectForRun } from '../../../src/engine/jobs/run/connectForRun';
+import { connectForRun } from '../../../src/engine/jobs/server/connectForRun';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import { plainSettings } from '../../support/engine/engineRun';
 import { startCluster } from '../../support/servers/cluster';

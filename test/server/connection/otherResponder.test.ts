@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { assessBackup } from '../../../src/engine/jobs/report/assessBackup';
+import { assessBackup } from '../../../src/engine/jobs/backup/assessBackup';
 import { apiRequest } from '../../../src/engine/nats/api/apiRequest';
 import { collectReplies } from '../../../src/engine/nats/api/collectReplies';
 import { publishToStream } from '../../../src/engine/nats/messages/publishToStream';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import type { BackupResult, RecoveryReport } from '../../../src/engine';
-import { findConsumersAhead } from '../../../src/engine/jobs/run/consumersAhead';
-import { withApi } from '../../../src/engine/jobs/delete/withApi';
+import { findConsumersAhead } from '../../../src/engine/jobs/server/consumersAhead';
+import { withApi } from '../../../src/engine/jobs/server/withApi';
 import { serverRules } from '../../../src/engine/nats/api/serverRules';
 import { neverAborted } from '../../../src/engine/util/async/abort';
 import { useCleanUp } from '../../support/disk/cleanUp';

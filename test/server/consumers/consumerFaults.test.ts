@@ -3,7 +3,7 @@ import { mock } from 'node:test';
 import { ManifestCache } from '../../../src/engine/backupSet/manifest/manifestCache';
 import { readManifest } from '../../../src/engine/backupSet/manifest/manifestFile';
 import { BackupError } from '../../../src/engine/errors';
-import type { BackupRequest } from '../../../src/engine/jobs/backup/common/backupRequest';
+import type { BackupRequest } from '../../../src/engine/jobs/backup/backupRequest';
 import { ServerConnection } from '../../../src/engine/nats/connection/serverConnection';
 import { useTempDir } from '../../support/disk/tempDir';
 import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../../support/engine/engineRun';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { NatsConnection } from 'nats';
 import { assessConsumerRestore } from '../../../src/engine';
-import { withApi } from '../../../src/engine/jobs/delete/withApi';
+import { withApi } from '../../../src/engine/jobs/server/withApi';
 import { recreateConsumers } from '../../../src/engine/jobs/restore/upload/recreateConsumers';
 import { useCleanUp } from '../../support/disk/cleanUp';
 import { useTempDir } from '../../support/disk/tempDir';

@@ -6,9 +6,9 @@ import { assessRestore, type RestoreRequest } from '../../../src/engine';
 import { planRestore } from '../../../src/engine/jobs/restore/plan/planRestore';
 import { autoNextSequence } from '../../../src/engine/jobs/restore/rewrite/nextSequence';
 import { recreateConsumers } from '../../../src/engine/jobs/restore/upload/recreateConsumers';
-import { withApi } from '../../../src/engine/jobs/delete/withApi';
+import { withApi } from '../../../src/engine/jobs/server/withApi';
 import { neverAborted } from '../../../src/engine/util/async/abort';
-import { rollBackStream } from '../../../src/engine/jobs/delete/rollback';
+import { rollBackStream } from '../../../src/engine/jobs/restore/replace/rollback';
 import { serverRules } from '../../../src/engine/nats/api/serverRules';
 import { useTempDir } from '../../support/disk/tempDir';
 import {

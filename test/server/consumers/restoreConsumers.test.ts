@@ -8,7 +8,7 @@ import {
   planRestore,
   type ConsumerMove,
 } from '../../../src/engine';
-import type { BackupRequest } from '../../../src/engine/jobs/backup/common/backupRequest';
+import type { BackupRequest } from '../../../src/engine/jobs/backup/backupRequest';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import { useTempDir } from '../../support/disk/tempDir';
 import { planConsumerRun, runConsumerRun, type ConsumerRun } from '../../support/engine/consumerRun';

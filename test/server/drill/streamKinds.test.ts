@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { headers, type NatsConnection } from 'nats';
-import { assessDrill } from '../../../src/engine/jobs/report/assessDrill';
+import { assessDrill } from '../../../src/engine/jobs/drill/assessDrill';
 import type { DrillResult } from '../../../src/engine/results/drillResults';
 import { minorVersionOf } from '../../../src/engine/util/serverVersion';
 import { useSuiteTempDir } from '../../support/disk/tempDir';

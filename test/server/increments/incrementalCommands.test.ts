@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import type { BackupResult, CopyBackupResult, DrillResult, PruneBackupsResult } from '../../../src/engine';
-import { createRemoteSet } from '../../../src/engine/backupSet/location/bucket/writeRemoteSet';
+import { createRemoteSet } from '../../../src/engine/backupSet/location/s3/writeRemoteSet';
 import { natsServerPath } from '../../support/servers/tools';
 import { useS3Tool } from '../../support/storage/useS3Tool';
 import { deleteStream, readStream, withClient } from '../../support/streams/sampleStreams';

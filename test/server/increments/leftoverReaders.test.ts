@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { AckPolicy, nanos, type JetStreamManager } from 'nats';
 import type { BackupRequest } from '../../../src/engine';
-import type { ListedStream } from '../../../src/engine/jobs/backup/common/buildBackupManifest';
-import type { DataBackupRun } from '../../../src/engine/jobs/backup/common/dataBackupRun';
+import type { ListedStream } from '../../../src/engine/jobs/backup/buildBackupManifest';
+import type { DataBackupRun } from '../../../src/engine/jobs/backup/dataBackupRun';
 import { removeDeadReaders } from '../../../src/engine/jobs/backup/increments/removeDeadReaders';
 import { backupConfiguration } from '../../../src/engine/jobs/configuration/backupConfiguration';
-import { assessBackup } from '../../../src/engine/jobs/report/assessBackup';
-import { connectForRun } from '../../../src/engine/jobs/run/connectForRun';
+import { assessBackup } from '../../../src/engine/jobs/backup/assessBackup';
+import { connectForRun } from '../../../src/engine/jobs/server/connectForRun';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import { generateBackupConsumerName } from '../../../src/engine/nats/connection/readOnly';
 import { useSuiteTempDir } from '../../support/disk/tempDir';

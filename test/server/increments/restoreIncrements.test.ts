@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { AckPolicy, DeliverPolicy, headers } from 'nats';
-import { removeIdleArchives } from '../../../src/engine/jobs/run/source/fetchArchives';
+import { removeIdleArchives } from '../../../src/engine/jobs/source/fetchArchives';
 import { minorVersionOf } from '../../../src/engine/util/serverVersion';
 import { useChain } from '../../support/engine/useChain';
 import { eventually } from '../../support/eventually';

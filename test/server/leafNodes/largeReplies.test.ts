@@ -4,10 +4,10 @@ import { AckPolicy, type NatsConnection } from 'nats';
 import { countMessagesAtRisk } from '../../../src/engine/jobs/configuration/plan/messagesAtRisk';
 import { removeFromStreams } from '../../../src/engine/jobs/delete/removeFromStreams';
 import { readLiveMessages } from '../../../src/engine/jobs/messages/liveMessages';
-import { inspectMirror } from '../../../src/engine/jobs/promote/inspectMirror';
+import { inspectMirror } from '../../../src/engine/jobs/recovery/promote/inspectMirror';
 import { findRollup } from '../../../src/engine/jobs/restore/upload/findRollup';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
-import { connectForRun } from '../../../src/engine/jobs/run/connectForRun';
+import { connectForRun } from '../../../src/engine/jobs/server/connectForRun';
 import { inParallel } from '../../../src/engine/util/async/inParallel';
 import { useTempDir } from '../../support/disk/tempDir';
 import {

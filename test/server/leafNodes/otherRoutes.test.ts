@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { readLiveMessages } from '../../../src/engine/jobs/messages/liveMessages';
-import { connectForRun } from '../../../src/engine/jobs/run/connectForRun';
+import { connectForRun } from '../../../src/engine/jobs/server/connectForRun';
 import type { ConnectionSettings } from '../../../src/engine/model';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import { plainSettings } from '../../support/engine/engineRun';

@@ -12,7 +12,7 @@ import {
   type MessageQuery,
 } from '../../../src/engine';
 import { S2Decoder } from '../../../src/engine/archive/s2/s2Stream';
-import { connectForRun } from '../../../src/engine/jobs/run/connectForRun';
+import { connectForRun } from '../../../src/engine/jobs/server/connectForRun';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import { useSuiteTempDir } from '../../support/disk/tempDir';
 import { backupRequest, finishRun, plainSettings, runBackup } from '../../support/engine/engineRun';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { headers } from 'nats';
-import { connectForRun } from '../../../src/engine/jobs/run/connectForRun';
+import { connectForRun } from '../../../src/engine/jobs/server/connectForRun';
 import { readLiveMessages } from '../../../src/engine/jobs/messages/liveMessages';
 import { mostShownOfBody, type MessagePage, type MessageQuery } from '../../../src/engine/results/messageResults';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { stepDown } from '../../../src/engine/jobs/peers/stepDown';
+import { stepDown } from '../../../src/engine/jobs/recovery/peers/stepDown';
 import { useTempDir } from '../../support/disk/tempDir';
 import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../../support/engine/engineRun';
 import { eachCluster } from '../../support/servers/cluster';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { planStreamRemoval } from '../../../src/engine/jobs/peers/planStreamRemoval';
-import { removePeer } from '../../../src/engine/jobs/peers/removePeer';
+import { planStreamRemoval } from '../../../src/engine/jobs/recovery/peers/planStreamRemoval';
+import { removePeer } from '../../../src/engine/jobs/recovery/peers/removePeer';
 import { serverRules } from '../../../src/engine/nats/api/serverRules';
 import { finishRun } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';

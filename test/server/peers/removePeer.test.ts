@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { AckPolicy } from 'nats';
-import { planStreamRemoval } from '../../../src/engine/jobs/peers/planStreamRemoval';
-import { removePeer } from '../../../src/engine/jobs/peers/removePeer';
-import { removeServer } from '../../../src/engine/jobs/peers/removeServer';
-import { stepDown } from '../../../src/engine/jobs/peers/stepDown';
+import { planStreamRemoval } from '../../../src/engine/jobs/recovery/peers/planStreamRemoval';
+import { removePeer } from '../../../src/engine/jobs/recovery/peers/removePeer';
+import { removeServer } from '../../../src/engine/jobs/recovery/peers/removeServer';
+import { stepDown } from '../../../src/engine/jobs/recovery/peers/stepDown';
 import { serverRules } from '../../../src/engine/nats/api/serverRules';
 import { finishRun } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';

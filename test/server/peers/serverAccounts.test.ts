@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readServerAccounts } from '../../../src/engine/jobs/peers/readServerAccounts';
+import { readServerAccounts } from '../../../src/engine/jobs/recovery/peers/readServerAccounts';
 import type { ConnectionSettings } from '../../../src/engine/model';
 import { useCleanUp } from '../../support/disk/cleanUp';
 import { plainSettings } from '../../support/engine/engineRun';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { planStreamRemoval } from '../../../src/engine/jobs/peers/planStreamRemoval';
-import { removePeer } from '../../../src/engine/jobs/peers/removePeer';
-import { removeServer } from '../../../src/engine/jobs/peers/removeServer';
-import { stepDown } from '../../../src/engine/jobs/peers/stepDown';
+import { planStreamRemoval } from '../../../src/engine/jobs/recovery/peers/planStreamRemoval';
+import { removePeer } from '../../../src/engine/jobs/recovery/peers/removePeer';
+import { removeServer } from '../../../src/engine/jobs/recovery/peers/removeServer';
+import { stepDown } from '../../../src/engine/jobs/recovery/peers/stepDown';
 import { assessRecovery } from '../../../src/engine/jobs/recovery/assessRecovery';
 import type { ConnectionSettings } from '../../../src/engine/model';
 import { finishRun } from '../../support/engine/engineRun';

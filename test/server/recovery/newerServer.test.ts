@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { assessRecovery } from '../../../src/engine/jobs/recovery/assessRecovery';
-import { inspectMirror } from '../../../src/engine/jobs/promote/inspectMirror';
+import { inspectMirror } from '../../../src/engine/jobs/recovery/promote/inspectMirror';
 import type { OperationContext } from '../../../src/engine/jobs/run/operationContext';
 import { finishRun, plainSettings } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';

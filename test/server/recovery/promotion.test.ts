@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { AckPolicy, type StreamConfig } from 'nats';
 import { backupConfiguration } from '../../../src/engine/jobs/configuration/backupConfiguration';
 import { buildFailbackSteps, buildPromotionSteps } from '../../../src/engine/jobs/recovery/promotionSteps';
-import { inspectMirror } from '../../../src/engine/jobs/promote/inspectMirror';
+import { inspectMirror } from '../../../src/engine/jobs/recovery/promote/inspectMirror';
 import type { SeenMirror } from '../../../src/engine/results/recoveryResults';
 import { useTempDir } from '../../support/disk/tempDir';
 import { finishRun, plainSettings } from '../../support/engine/engineRun';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { readCatalog } from '../../../src/engine/catalog/catalogReader';
-import { readServerAccounts } from '../../../src/engine/jobs/peers/readServerAccounts';
+import { readServerAccounts } from '../../../src/engine/jobs/recovery/peers/readServerAccounts';
 import { buildRunbook } from '../../../src/engine/jobs/recovery/runbook/runbook';
 import { useTempDir } from '../../support/disk/tempDir';
 import { plainSettings } from '../../support/engine/engineRun';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { AckPolicy, StorageType, type StreamConfig } from 'nats';
-import { assessBackup } from '../../../src/engine/jobs/report/assessBackup';
+import { assessBackup } from '../../../src/engine/jobs/backup/assessBackup';
 import { planRestore } from '../../../src/engine/jobs/restore/plan/planRestore';
 import type { RestoreRequest } from '../../../src/engine/jobs/restore/plan/restorePlan';
 import { restore } from '../../../src/engine/jobs/restore/restore';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { AckPolicy, headers, nanos, RetentionPolicy, type StreamConfig } from 'nats';
-import { rollBackStream } from '../../../src/engine/jobs/delete/rollback';
+import { rollBackStream } from '../../../src/engine/jobs/restore/replace/rollback';
 import { isServerVersionAtLeast } from '../../../src/engine/util/serverVersion';
 import {
   backupRequest,

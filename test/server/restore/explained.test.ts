@@ -10,7 +10,7 @@ import {
 } from 'nats';
 import { planRestore } from '../../../src/engine/jobs/restore/plan/planRestore';
 import { uploadStreams } from '../../../src/engine/jobs/restore/upload/uploadStreams';
-import type { RestoreOverrides } from '../../../src/engine/jobs/configuration/plan/overrides';
+import type { RestoreOverrides } from '../../../src/engine/config/fields/overrides';
 import {
   backupRequest,
   finishRun,

@@ -4,7 +4,7 @@ import { BackupError } from '../../../src/engine/errors';
 import { planRestore } from '../../../src/engine/jobs/restore/plan/planRestore';
 import { uploadStreams } from '../../../src/engine/jobs/restore/upload/uploadStreams';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
-import { withApi } from '../../../src/engine/jobs/delete/withApi';
+import { withApi } from '../../../src/engine/jobs/server/withApi';
 import { neverAborted } from '../../../src/engine/util/async/abort';
 import { useTempDir } from '../../support/disk/tempDir';
 import { backupRequest, finishRun, plainSettings, restoreRequest, runBackup } from '../../support/engine/engineRun';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { AckPolicy, RetentionPolicy, type StreamConfig } from 'nats';
 import { compareRestoredStream } from '../../../src/engine/jobs/restore/upload/compareRestoredStream';
 import type { OperationContext } from '../../../src/engine/jobs/run/operationContext';
-import { verifyBackup } from '../../../src/engine/jobs/verify/verify';
+import { verifyBackup } from '../../../src/engine/jobs/sets/verify/verify';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import { connectServer } from '../../../src/engine/nats/connection/connect';
 import { isServerVersionAtLeast } from '../../../src/engine/util/serverVersion';

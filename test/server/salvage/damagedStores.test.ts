@@ -14,7 +14,7 @@ import { join } from 'node:path';
 import { AckPolicy } from 'nats';
 import { create as createTar } from 'tar';
 import { assessSalvage, verifyBackup, type SalvageResult } from '../../../src/engine';
-import { encodeConsumerState } from '../../../src/engine/archive/v1/consumerState';
+import { encodeConsumerState } from '../../../src/engine/archive/v1/consumerStateFile';
 import { runDrill } from '../../support/engine/drillRun';
 import { backupRequest, finishRun, plainSettings, runBackup } from '../../support/engine/engineRun';
 import { SeededRandom } from '../../support/mutation/seededRandom';

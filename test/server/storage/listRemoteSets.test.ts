@@ -9,7 +9,7 @@ import { inspectSource } from '../../../src/engine/backupSet/read/inspectSource'
 import { findNewestSet, listContextSets } from '../../../src/engine/backupSet/read/listContextSets';
 import { listStreamFiles } from '../../../src/engine/backupSet/read/listStreamFiles';
 import { outlineSet } from '../../../src/engine/backupSet/read/outlineSet';
-import { writeUploadMarker } from '../../../src/engine/backupSet/location/bucket/uploadMarker';
+import { writeUploadMarker } from '../../../src/engine/backupSet/location/s3/uploadMarker';
 import { readConfigurations } from '../../../src/engine/backupSet/sources/readConfigurations';
 import { useRemoteBackups } from '../../support/storage/useRemoteBackups';
 import { createBigStream } from '../../support/streams/bigStream';

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { generateKey, type BackupResult } from '../../../src/engine';
-import type { BackupListing } from '../../../src/engine/jobs/status/listBackups';
+import type { BackupListing } from '../../../src/engine/jobs/unattended/status/listBackups';
 import type { PruneBackupsResult } from '../../../src/engine/results/runResults';
 import { inParallel } from '../../../src/engine/util/async/inParallel';
 import { runtime } from '../../support/engine/engineRun';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
-import { listPrefixes } from '../../../src/engine/backupSet/location/bucket/listPrefixes';
+import { listPrefixes } from '../../../src/engine/backupSet/location/s3/listPrefixes';
 import { sha256Of } from '../../../src/engine/disk/privateFile';
 import { testLocation } from '../../../src/engine/jobs/sets/testLocation';
 import { isRemote, joinPath } from '../../../src/engine/storage/address';

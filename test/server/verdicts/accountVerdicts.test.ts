@@ -10,7 +10,7 @@ import {
 import type { FieldChange } from '../../../src/engine/results/configurationResults';
 import { isBackupError } from '../../../src/engine/errors';
 import { applyConfiguration } from '../../../src/engine/jobs/configuration/apply';
-import { connectForRun } from '../../../src/engine/jobs/run/connectForRun';
+import { connectForRun } from '../../../src/engine/jobs/server/connectForRun';
 import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
 import type { ConsumerConfig, JsonObject, StreamConfig } from '../../../src/engine/model';
 import { dryRunConsumer } from '../../../src/engine/nats/api/dryRun';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { AckPolicy } from 'nats';
 import { planStreamChange } from '../../../src/engine/jobs/configuration/plan/planStreamChange';
 import type { PlannedChange } from '../../../src/engine/results/configurationResults';
-import { connectForRun } from '../../../src/engine/jobs/run/connectForRun';
+import { connectForRun } from '../../../src/engine/jobs/server/connectForRun';
 import type { JsonObject } from '../../../src/engine/model';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import { startCluster } from '../../support/servers/cluster';

@@ -7,7 +7,7 @@ import {
 import { AccountStreams } from '../../../src/engine/config/verdict/server/accountStreams';
 import type { FieldChange } from '../../../src/engine/results/configurationResults';
 import { isBackupError } from '../../../src/engine/errors';
-import { connectForRun } from '../../../src/engine/jobs/run/connectForRun';
+import { connectForRun } from '../../../src/engine/jobs/server/connectForRun';
 import type { StreamConfig } from '../../../src/engine/model';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import { plainSettings } from '../../support/engine/engineRun';

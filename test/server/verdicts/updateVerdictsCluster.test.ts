@@ -10,7 +10,7 @@ import {
 import type { FieldChange } from '../../../src/engine/results/configurationResults';
 import { ServerValidator } from '../../../src/engine/jobs/configuration/plan/validateOnServer';
 import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
-import { connectForRun } from '../../../src/engine/jobs/run/connectForRun';
+import { connectForRun } from '../../../src/engine/jobs/server/connectForRun';
 import type { ConsumerConfig, JsonObject, StreamConfig } from '../../../src/engine/model';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import { useTempDir } from '../../support/disk/tempDir';

@@ -1,4 +1,4 @@
-import type { BackupRequest } from '../../../src/engine/jobs/backup/common/backupRequest';
+import type { BackupRequest } from '../../../src/engine/jobs/backup/backupRequest';
 import type { BackupResult } from '../../../src/engine/results/runResults';
 import { startRelay } from '../servers/network/relay';
 import { runBackup, type CompletedRun } from './engineRun';

@@ -1,6 +1,6 @@
 import { CatalogReader } from '../../../src/engine/catalog/catalogReader';
 import type { RetentionRule } from '../../../src/engine/catalog/retention/retentionSlots';
-import { pruneSets, type PruneSetsRequest } from '../../../src/engine/jobs/sets/pruneSets';
+import { pruneSets, type PruneSetsRequest } from '../../../src/engine/jobs/sets/prune/pruneSets';
 import type { VerifiedBackup } from '../../../src/engine/results/recoveryResults';
 import type { PrunedSet } from '../../../src/engine/results/runResults';
 import { finishRun } from './engineRun';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { applyConfiguration } from '../../../src/engine/jobs/configuration/apply';
 import type { ConfigurationPlan } from '../../../src/engine/jobs/configuration/plan/plan';
 import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
-import { connectForRun } from '../../../src/engine/jobs/run/connectForRun';
+import { connectForRun } from '../../../src/engine/jobs/server/connectForRun';
 import type { ConnectionSettings, ConsumerConfig, StreamConfig } from '../../../src/engine/model';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import type { RestoreConfigurationResult } from '../../../src/engine/results/configurationResults';

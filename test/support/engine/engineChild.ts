@@ -6,7 +6,7 @@ import { backup } from '../../../src/engine/jobs/backup/backup';
 import { restore } from '../../../src/engine/jobs/restore/restore';
 import { planRestore } from '../../../src/engine/jobs/restore/plan/planRestore';
 import { uploadStreams } from '../../../src/engine/jobs/restore/upload/uploadStreams';
-import { verifyBackup } from '../../../src/engine/jobs/verify/verify';
+import { verifyBackup } from '../../../src/engine/jobs/sets/verify/verify';
 import { toBackupError } from '../../../src/engine/errors';
 import type { RunEvent } from '../../../src/engine/progress';
 import { runConsumerRun } from './consumerRun';

@@ -2,12 +2,12 @@ import { fork, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import type { ErrorCode } from '../../../src/engine/errors';
-import type { ReplaceRequest } from '../../../src/engine/jobs/replace/replaceStream';
+import type { ReplaceRequest } from '../../../src/engine/jobs/restore/replace/replaceStream';
 import type { RestoreRequest } from '../../../src/engine/jobs/restore/plan/restorePlan';
 import type { RestoreConsumersResult } from '../../../src/engine/results/consumerResults';
 import type { BackupResult, RestoreResult, VerifyResult } from '../../../src/engine/results/runResults';
-import type { BackupRequest } from '../../../src/engine/jobs/backup/common/backupRequest';
-import type { VerifyRequest } from '../../../src/engine/jobs/verify/verifyRequest';
+import type { BackupRequest } from '../../../src/engine/jobs/backup/backupRequest';
+import type { VerifyRequest } from '../../../src/engine/jobs/sets/verify/verifyRequest';
 import type { ConsumerRun } from './consumerRun';
 
 export type EngineCommand =

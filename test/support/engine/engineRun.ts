@@ -12,7 +12,7 @@ import { WorkerThreads } from '../../../src/engine/transfer/threads/workerThread
 import { neverAborted } from '../../../src/engine/util/async/abort';
 import { testKeyring } from '../encryption/testKeys';
 import { repositoryRoot } from '../servers/tools';
-import type { BackupRequest } from '../../../src/engine/jobs/backup/common/backupRequest';
+import type { BackupRequest } from '../../../src/engine/jobs/backup/backupRequest';
 
 /** Path of the bundled worker, which users run too. It starts four times as fast as the compiled modules. */
 export const workerFile = join(repositoryRoot, 'dist', 'worker.js');

@@ -1,6 +1,6 @@
 /** The child process of `killDuring`. It runs one replace or delete and exits. */
 import { removeFromStreams, type RemoveRequest } from '../../../src/engine/jobs/delete/removeFromStreams';
-import { openBackup } from '../../../src/engine/jobs/run/source/openBackup';
+import { openBackup } from '../../../src/engine/jobs/source/openBackup';
 import { finishRun } from './engineRun';
 import { runReplace, type PlannedReplace } from './replaceRun';
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
-import type { ReplaceRequest } from '../../../src/engine/jobs/replace/replaceStream';
+import type { ReplaceRequest } from '../../../src/engine/jobs/restore/replace/replaceStream';
 import { restore } from '../../../src/engine/jobs/restore/restore';
 import type { RemoveRequest } from '../../../src/engine/jobs/delete/removeFromStreams';
 import { planRestore } from '../../../src/engine/jobs/restore/plan/planRestore';

@@ -3,10 +3,10 @@ import { applyConfiguration } from '../../../src/engine/jobs/configuration/apply
 import type { ConfigurationPlan } from '../../../src/engine/jobs/configuration/plan/plan';
 import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
 import { planStreamChange } from '../../../src/engine/jobs/configuration/plan/planStreamChange';
-import { inspectMirror } from '../../../src/engine/jobs/promote/inspectMirror';
-import { copyStreams } from '../../../src/engine/jobs/copy/copyStreams';
-import { promoteMirror } from '../../../src/engine/jobs/promote/promoteMirror';
-import { decidePromotion } from '../../../src/engine/jobs/promote/promotion';
+import { inspectMirror } from '../../../src/engine/jobs/recovery/promote/inspectMirror';
+import { copyStreams } from '../../../src/engine/jobs/restore/copyStreams';
+import { promoteMirror } from '../../../src/engine/jobs/recovery/promote/promoteMirror';
+import { decidePromotion } from '../../../src/engine/jobs/recovery/promote/promotion';
 import { restore } from '../../../src/engine/jobs/restore/restore';
 import { planRestore } from '../../../src/engine/jobs/restore/plan/planRestore';
 import type { OperationContext } from '../../../src/engine/jobs/run/operationContext';

@@ -3,7 +3,7 @@ import type { JetStreamManager, NatsConnection } from 'nats';
 import { restore, type BackupRequest, type RestoreRequest } from '../../../src/engine';
 import { planRestore } from '../../../src/engine/jobs/restore/plan/planRestore';
 import type { OperationContext } from '../../../src/engine/jobs/run/operationContext';
-import { verifyBackup } from '../../../src/engine/jobs/verify/verify';
+import { verifyBackup } from '../../../src/engine/jobs/sets/verify/verify';
 import { readObservedStream } from '../../model/observedStream';
 import { PlainClient } from '../../model/plainClient';
 import { useTempDir } from '../disk/tempDir';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { AckPolicy, headers, type JetStreamManager, type NatsConnection } from 'nats';
-import type { ReplaceRequest } from '../../../src/engine/jobs/replace/replaceStream';
+import type { ReplaceRequest } from '../../../src/engine/jobs/restore/replace/replaceStream';
 import { useTempDir } from '../disk/tempDir';
 import { connectTestClient } from '../servers/testClient';
 import { deleteStream } from '../streams/sampleStreams';

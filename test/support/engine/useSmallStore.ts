@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import type { StreamConfig } from 'nats';
-import { findOperations } from '../../../src/engine/jobs/operations/record/findOperations';
-import type { ReplaceRequest } from '../../../src/engine/jobs/replace/replaceStream';
+import { findOperations } from '../../../src/engine/jobs/journal/findOperations';
+import type { ReplaceRequest } from '../../../src/engine/jobs/restore/replace/replaceStream';
 import type { StreamRestoreResult } from '../../../src/engine/results/runResults';
 import { isServerVersionAtLeast } from '../../../src/engine/util/serverVersion';
 import { useTempDir } from '../disk/tempDir';

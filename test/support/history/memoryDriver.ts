@@ -12,11 +12,11 @@ import type { RetentionRule } from '../../../src/engine/catalog/retention/retent
 import { selectDefaultRestorePoints } from '../../../src/engine/catalog/queries/selectDefaultRestorePoints';
 import { decodeSample } from '../../../src/engine/catalog/streamSample';
 import { isBackupError } from '../../../src/engine/errors';
-import { planRepair } from '../../../src/engine/jobs/repair/plan/planRepair';
-import { exitCodes } from '../../../src/engine/jobs/report/report';
-import { listForgottenDeletions } from '../../../src/engine/jobs/sets/cleanUpAfterPrune';
-import { assessLocation } from '../../../src/engine/jobs/status/readStatus';
-import { reportStatus } from '../../../src/engine/jobs/status/reportStatus';
+import { planRepair } from '../../../src/engine/jobs/repairPlan/planRepair';
+import { exitCodes } from '../../../src/engine/jobs/run/report';
+import { listForgottenDeletions } from '../../../src/engine/jobs/sets/prune/cleanUpAfterPrune';
+import { assessLocation } from '../../../src/engine/jobs/unattended/status/readStatus';
+import { reportStatus } from '../../../src/engine/jobs/unattended/status/reportStatus';
 import { toStreamInfo } from '../../../src/engine/nats/api/replies';
 import type { NextStep } from '../../../src/engine/nextStep';
 import type { StreamRepair } from '../../../src/engine/results/recoveryResults';

@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
 import { connect, type StreamConfig } from 'nats';
-import { planServerRemoval, type ServerRemovalRequest } from '../../../src/engine/jobs/peers/planServerRemoval';
+import {
+  planServerRemoval,
+  type ServerRemovalRequest,
+} from '../../../src/engine/jobs/recovery/peers/planServerRemoval';
 import { assessRecovery } from '../../../src/engine/jobs/recovery/assessRecovery';
 import type { ConnectionSettings } from '../../../src/engine/model';
 import type { ServerRemovalPlan } from '../../../src/engine/results/peerResults';

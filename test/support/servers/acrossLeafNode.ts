@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { JetStreamManager, NatsConnection } from 'nats';
 import type { ConnectionSettings } from '../../../src/engine/model';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
-import { connectForRun } from '../../../src/engine/jobs/run/connectForRun';
+import { connectForRun } from '../../../src/engine/jobs/server/connectForRun';
 import { plainSettings } from '../engine/engineRun';
 import { eventually } from '../eventually';
 import { withClient } from '../streams/sampleStreams';

@@ -3,7 +3,7 @@ import type { Test } from 'mocha';
 import { fieldsOf } from '../../../src/engine/config/fields/knownFields';
 import { isFieldSupported } from '../../../src/engine/config/fields/serverFields';
 import type { ConfigurationKind } from '../../../src/engine/results/configurationResults';
-import { connectForRun } from '../../../src/engine/jobs/run/connectForRun';
+import { connectForRun } from '../../../src/engine/jobs/server/connectForRun';
 import type { ConnectionSettings } from '../../../src/engine/model';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import { inParallel } from '../../../src/engine/util/async/inParallel';

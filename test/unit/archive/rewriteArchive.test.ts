@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { rewriteArchiveV1, convertToStoreTar } from '../../../src/engine/archive/rewriteArchive';
+import { rewriteArchiveV1, convertToStoreTar } from '../../../src/engine/archive/applyStreamChanges';
 import type { AddedConsumer } from '../../../src/engine/archive/v1/tarRewriter';
 import { TarReader } from '../../../src/engine/archive/v1/tarReader';
 import type { ArchiveSummary, StreamConfig } from '../../../src/engine/model';

@@ -1,6 +1,6 @@
 import { writeBackupJson } from '../../../src/engine/backupSet/read/backupJson';
 import { openArchiveFile } from '../../../src/engine/backupSet/write/openArchiveFile';
-import { createRemoteSet } from '../../../src/engine/backupSet/location/bucket/writeRemoteSet';
+import { createRemoteSet } from '../../../src/engine/backupSet/location/s3/writeRemoteSet';
 import { createSet } from '../../../src/engine/backupSet/write/writeSet';
 import { encodeSample } from '../../../src/engine/catalog/streamSample';
 import type { JsonObject, StreamInfo } from '../../../src/engine/model';

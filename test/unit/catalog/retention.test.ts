@@ -3,7 +3,7 @@ import { cpSync, renameSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { updateDrillFailures } from '../../../src/engine/catalog/logs/drillLog';
 import type { RetentionRule } from '../../../src/engine/catalog/retention/retentionSlots';
-import { planPruning } from '../../../src/engine/jobs/sets/planPruning';
+import { planPruning } from '../../../src/engine/jobs/sets/prune/planPruning';
 import { useTempDir } from '../../support/disk/tempDir';
 import { writeSet, type FakeStream, type SetOptions } from './catalogSets';
 

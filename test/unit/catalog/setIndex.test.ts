@@ -5,7 +5,7 @@ import { gzipSync } from 'node:zlib';
 import { checkStatus, pruneSets } from '../../../src/engine';
 import { decodeCatalogSet, encodeCatalogSet, readSetIndex, writeSetIndex } from '../../../src/engine/catalog/setIndex';
 import { VerificationLog } from '../../../src/engine/catalog/logs/verificationLog';
-import { listBackups } from '../../../src/engine/jobs/status/listBackups';
+import { listBackups } from '../../../src/engine/jobs/unattended/status/listBackups';
 import { neverAborted } from '../../../src/engine/util/async/abort';
 import { useTempDir } from '../../support/disk/tempDir';
 import { createContext } from '../../support/engine/engineRun';

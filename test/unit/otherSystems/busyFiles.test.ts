@@ -8,8 +8,8 @@ import { moveIntoPlace } from '../../../src/engine/backupSet/write/moveIntoPlace
 import { VerificationLog } from '../../../src/engine/catalog/logs/verificationLog';
 import { acquireLock } from '../../../src/engine/disk/lock';
 import { replaceFile } from '../../../src/engine/disk/replaceFile';
-import { deleteSet } from '../../../src/engine/jobs/sets/assessSetDeletion';
-import { copySet } from '../../../src/engine/jobs/sets/copy/copySet';
+import { deleteSet } from '../../../src/engine/jobs/sets/prune/assessSetDeletion';
+import { copySet } from '../../../src/engine/jobs/sets/copySet/copySet';
 import { removeLeftovers } from '../../../src/engine/jobs/sets/removeLeftovers';
 import { wrapFileFunction, restoreFileFunctions } from '../../support/disk/imitateVolumes';
 import { useTempDir } from '../../support/disk/tempDir';

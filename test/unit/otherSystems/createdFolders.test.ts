@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { win32 } from 'node:path';
 import { removeWithEmptyParents } from '../../../src/engine/backupSet/write/moveIntoPlace';
 import { createPrivateFolder } from '../../../src/engine/disk/privateFile';
-import { copySet } from '../../../src/engine/jobs/sets/copy/copySet';
+import { copySet } from '../../../src/engine/jobs/sets/copySet/copySet';
 import { wrapFileFunction, restoreFileFunctions } from '../../support/disk/imitateVolumes';
 import { useTempDir } from '../../support/disk/tempDir';
 import { finishRun } from '../../support/engine/engineRun';

@@ -8,8 +8,8 @@ import { identifySource } from '../../../src/engine/backupSet/manifest/identifyS
 import { readConfigurations } from '../../../src/engine/backupSet/sources/readConfigurations';
 import { VerificationLog } from '../../../src/engine/catalog/logs/verificationLog';
 import { assertInsideFolder } from '../../../src/engine/disk/assertInsideFolder';
-import { deleteSet } from '../../../src/engine/jobs/sets/assessSetDeletion';
-import { copySet } from '../../../src/engine/jobs/sets/copy/copySet';
+import { deleteSet } from '../../../src/engine/jobs/sets/prune/assessSetDeletion';
+import { copySet } from '../../../src/engine/jobs/sets/copySet/copySet';
 import { resolveRenameTarget } from '../../../src/engine/jobs/sets/findSetNameProblem';
 import { isWithin } from '../../../src/engine/storage/address';
 import { imitateDriveRoot, wrapFileFunction, restoreFileFunctions } from '../../support/disk/imitateVolumes';

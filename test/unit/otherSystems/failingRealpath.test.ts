@@ -7,7 +7,7 @@ import { assertOutsideSets } from '../../../src/engine/backupSet/check/assertOut
 import { assertInsideFolder } from '../../../src/engine/disk/assertInsideFolder';
 import { replaceFile } from '../../../src/engine/disk/replaceFile';
 import { findStore } from '../../../src/engine/serverStore/findStore';
-import { saveToFile } from '../../../src/engine/transfer/buckets/saveToFile';
+import { saveToFile } from '../../../src/engine/transfer/entries/saveToFile';
 import { imitateFailingRealpath, restoreFileFunctions } from '../../support/disk/imitateVolumes';
 import { useTempDir } from '../../support/disk/tempDir';
 import { skipUnderWine } from '../../support/skipUnderWine';

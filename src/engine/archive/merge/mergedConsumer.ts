@@ -3,7 +3,7 @@ import { isSourcingConsumer } from '../../config/names/serverOwned';
 import type { ConsumerConfig } from '../../model';
 import { maxBigint } from '../../util/bigintBounds';
 import type { ArchivedConsumer, ConsumerState } from '../bytes/consumerState';
-import { createMessageFilter } from '../change/messageFilter';
+import { createMessageFilter } from '../messages/messageFilter';
 import { type MessageRecord, sequenceOf } from '../messages/messageRecord';
 import type { MergeLayout } from './mergeLayout';
 

@@ -12,7 +12,7 @@ import { hashKeys } from '../bytes/highwayHash';
 import { limits, requireWithinLimit } from '../bytes/limits';
 import { checkConsumerName, consumerFromMeta, MetaFile } from '../bytes/metaFile';
 import { splitIntoHalves } from '../bytes/uint64';
-import { decodeConsumerState, readConsumerState } from './consumerState';
+import { decodeConsumerState, readConsumerState } from './consumerStateFile';
 import { createBufferingSink } from './fileSinks';
 import type { StreamContents } from './streamContents';
 import type { FileSink } from './tarReader';

@@ -4,7 +4,7 @@ import { hash64, hashKeys } from '../bytes/highwayHash';
 import type { ReusableBlock } from '../messages/reusableBlocks';
 import type { S2Writer } from '../s2/writeS2';
 import { buildTarFileHeaders } from '../v1/buildTarFileHeaders';
-import { encodeConsumerState } from '../v1/consumerState';
+import { encodeConsumerState } from '../v1/consumerStateFile';
 import { appendBlock, createCompressor } from './compressor';
 import type { WriteBytes } from './streamContent';
 

@@ -1,8 +1,9 @@
 import { basename } from 'node:path';
+import { systemErrorCodeOf } from '../../disk/fileError';
 import type { BackupError } from '../../errors';
 import { toBackupError } from '../../errors';
-import { systemErrorCodeOf } from '../../disk/fileError';
-import { listEntries, type FolderEntries } from '../../storage/listEntries';
+import { joinPath } from '../../storage/address';
+import { listEntries, type FolderEntries } from '../../storage/listFolderEntries';
 import { isStorageFailure } from '../../storage/storage';
 import { pathExists, readStoredSize } from '../../storage/storedFiles';
 import { inParallel } from '../../util/async/inParallel';
@@ -20,7 +21,6 @@ import {
   streamNameOfStandaloneArchive,
   withoutDecryptedCopies,
 } from './layout';
-import { joinPath } from '../../storage/address';
 
 /** The entries of a folder, sorted and classified by name without reading any file. */
 export interface FolderListing extends FolderEntries {

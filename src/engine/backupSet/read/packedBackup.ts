@@ -27,7 +27,7 @@ import {
   resemblesSet,
   type FolderListing,
 } from '../layout/listFolder';
-import { assertDownloadSpace, downloadArchive, withAddress } from '../location/bucket/downloadArchive';
+import { assertDownloadSpace, downloadArchive, withAddress } from '../location/s3/downloadArchive';
 import { readManifest } from '../manifest/manifestFile';
 import { countFlatFolderArchives, listStandaloneArchives } from './flatFolder';
 import { holdsStream } from './holdsStream';

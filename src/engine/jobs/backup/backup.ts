@@ -10,22 +10,22 @@ import { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { type Emit } from '../../progress';
 import type { BackupResult, StreamBackupResult } from '../../results/runResults';
 import { assertNotAsOf } from '../../storage/address';
-import { checkStreamNames } from '../../util/existingName';
+import { withWorkers, type WorkerPool } from '../../transfer/threads/workerPool';
 import { abandonIfHungAfterAbort, throwIfAborted, raceWithAbort } from '../../util/async/abort';
-import { findTemporaryLimitWarnings } from '../operations/record/operationWarnings';
+import { checkStreamNames } from '../../util/existingName';
+import { findTemporaryLimitWarnings } from '../journal/operationWarnings';
 import type { OperationContext } from '../run/operationContext';
+import { ServerWatch } from '../server/serverWatch';
+import { contextFolderOf, type BackupRequest, type StartedBackupRequest } from './backupRequest';
 import { BackupScheduler } from './backupScheduler';
-import { buildBackupManifest, type StreamBackup } from './common/buildBackupManifest';
 import {
   createFailedStreamResult,
   getDurableConsumerConfigs,
   writeConfigurations,
   selectStreams,
   type SelectedStreams,
-} from './common/backupStreams';
-import { ServerWatch } from '../run/serverWatch';
-import { withWorkers, type WorkerPool } from '../../transfer/threads/workerPool';
-import { contextFolderOf, type BackupRequest, type StartedBackupRequest } from './common/backupRequest';
+} from './backupStreams';
+import { buildBackupManifest, type StreamBackup } from './buildBackupManifest';
 import { compareWithCatalog, recordFindings } from './compareWithCatalog';
 import {
   describeDeletedConsumers,

@@ -10,7 +10,7 @@ import { type Emit, type RunEvent } from '../../progress';
 import type { AccountBackup, BackupResult } from '../../results/runResults';
 import type { OperationContext } from '../run/operationContext';
 import { backup } from './backup';
-import type { BackupRequest } from './common/backupRequest';
+import type { BackupRequest } from './backupRequest';
 
 /**
  * Backs up accounts sequentially, each into its own set, as one run with one result. An account that fails is reported

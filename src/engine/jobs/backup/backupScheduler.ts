@@ -10,17 +10,17 @@ import { Semaphore } from '../../util/async/semaphore';
 import { optionName } from '../../util/userTerms';
 import { maxSmallStreamBytes } from '../run/inFlightLimiter';
 import { RunMeter } from '../run/runMeter';
-import { createEmptyStreamResult, createFailedStreamResult } from './common/backupStreams';
-import type { ListedStream, StreamBackup } from './common/buildBackupManifest';
-import type { DataBackupRun } from './common/dataBackupRun';
-import { mergeIntoErrorField } from './common/incompleteBackup';
+import { createEmptyStreamResult, createFailedStreamResult } from './backupStreams';
+import type { ListedStream, StreamBackup } from './buildBackupManifest';
+import type { DataBackupRun } from './dataBackupRun';
+import { mergeIntoErrorField } from './incompleteBackup';
 import { estimateNewBytes } from './increments/backUpThroughConsumer';
 import type { FindPredecessor } from './increments/findPredecessors';
 import { IncrementTaker } from './increments/incrementTaker';
 import { removeDeadReaders } from './increments/removeDeadReaders';
 import { runInReplicationOrder } from './runInReplicationOrder';
-import { diagnoseSnapshotError, mayRejectSnapshot } from './snapshotErrors';
-import { isSmallStream, SnapshotTaker } from './snapshotTaker';
+import { diagnoseSnapshotError, mayRejectSnapshot } from './snapshot/snapshotErrors';
+import { isSmallStream, SnapshotTaker } from './snapshot/snapshotTaker';
 
 /**
  * Schedules the data transfers of a backup. Streams run concurrently, largest first except as ordered by

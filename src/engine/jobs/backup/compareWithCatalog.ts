@@ -1,10 +1,10 @@
 import type { Catalog } from '../../catalog/catalog';
-import { appendToHistory } from '../../catalog/logs/historyLog';
 import { needsSequences } from '../../catalog/judgement/compareStates';
 import type { Deployment } from '../../catalog/judgement/deployment';
 import { deferJudgement, judgeRun, type Judgement } from '../../catalog/judgement/judgeRun';
 import type { Finding } from '../../catalog/judgement/records';
 import type { Sighting } from '../../catalog/judgement/streamReplay';
+import { appendToHistory } from '../../catalog/logs/historyLog';
 import { describeServerChange } from '../../catalog/queries/describeServerChange';
 import { isDataRestorePoint } from '../../catalog/restorePoint';
 import { decodeSample, toLiveSample } from '../../catalog/streamSample';
@@ -15,11 +15,11 @@ import type { BackupResult, FoundReset } from '../../results/runResults';
 import { raceWithAbort } from '../../util/async/abort';
 import { inParallel } from '../../util/async/inParallel';
 import type { StreamSelection } from '../../util/streamSelection';
-import { deploymentOf, identifyServer } from '../run/knownServer';
-import { contextFolderOf, type StartedBackupRequest } from './common/backupRequest';
-import type { SelectedStreams } from './common/backupStreams';
-import { storedSampleOf, type StreamBackup } from './common/buildBackupManifest';
-import { findDeletedConsumers } from './common/findDeletedConsumers';
+import { deploymentOf, identifyServer } from '../server/knownServer';
+import { contextFolderOf, type StartedBackupRequest } from './backupRequest';
+import type { SelectedStreams } from './backupStreams';
+import { storedSampleOf, type StreamBackup } from './buildBackupManifest';
+import { findDeletedConsumers } from './findDeletedConsumers';
 
 type CatalogFindings = Pick<
   BackupResult,

@@ -6,7 +6,7 @@ import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import type { Emit } from '../../progress';
 import { traitsOf } from '../../storage/traits';
 import { formatBytes } from '../../util/text/formatBytes';
-import type { BackupRequest } from './common/backupRequest';
+import type { BackupRequest } from './backupRequest';
 
 /**
  * Reports which operations a snapshot blocks on this server version, and warns if the disk may be too small. Runs

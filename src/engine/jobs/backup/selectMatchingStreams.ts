@@ -2,7 +2,7 @@ import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import type { Emit } from '../../progress';
 import { isStreamPattern, isStreamSelected, type StreamSelection } from '../../util/streamSelection';
 import { reportUnmatchedSelection } from '../run/reportUnmatchedSelection';
-import { selectStreams, type SelectedStreams } from './common/backupStreams';
+import { selectStreams, type SelectedStreams } from './backupStreams';
 
 /** Returns the account's streams that match a selection. A named stream that does not exist is reported as failed. */
 export async function selectMatchingStreams(

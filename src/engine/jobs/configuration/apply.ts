@@ -1,22 +1,22 @@
-import { findEffectiveChanges } from '../../config/verdict/formatToMatch';
-import { dropFieldsUnknownToCluster } from '../../config/verdict/evaluateConfiguration';
 import { saveConfigurations } from '../../backupSet/configuration/saveConfigurations';
-import type { AppliedChange, FailedChange, RestoreConfigurationResult } from '../../results/configurationResults';
 import { hasPlaceholderSubject } from '../../config/names/pausedSubject';
+import { dropFieldsUnknownToCluster } from '../../config/verdict/evaluateConfiguration';
+import { findEffectiveChanges } from '../../config/verdict/formatToMatch';
 import { BackupError, isCancelled, toBackupError, toPlainError } from '../../errors';
 import type { ConsumerConfig, JsonObject, StreamConfig } from '../../model';
 import { JetStreamApi, maxConcurrentApiRequests } from '../../nats/api/jetstreamApi';
 import { assertWritable } from '../../nats/connection/readOnly';
+import type { AppliedChange, FailedChange, RestoreConfigurationResult } from '../../results/configurationResults';
 import { throwIfAborted } from '../../util/async/abort';
 import { inParallel } from '../../util/async/inParallel';
 import { reportProgress, type OperationContext } from '../run/operationContext';
-import { ServerWatch } from '../run/serverWatch';
-import type { ApplyRequest, ConfigurationPlan, PlannedConfiguration } from './plan/plan';
 import { StreamCountMeter } from '../run/streamCountMeter';
-import { findPrerequisites, reservationDelta, type OutgoingConfiguration } from './plan/sendingOrder';
-import { assertSameServer } from '../run/knownServer';
-import { ServerLock } from '../run/serverLock';
+import { assertSameServer } from '../server/knownServer';
+import { ServerLock } from '../server/serverLock';
+import { ServerWatch } from '../server/serverWatch';
 import { assertStillAsPlanned, formatItemLabel } from './plan/assertStillAsPlanned';
+import type { ApplyRequest, ConfigurationPlan, PlannedConfiguration } from './plan/plan';
+import { findPrerequisites, reservationDelta, type OutgoingConfiguration } from './plan/sendingOrder';
 
 /**
  * Applies a plan's creations and updates. A failure does not stop the remaining changes, no stream or consumer is ever

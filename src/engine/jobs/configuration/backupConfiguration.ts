@@ -1,40 +1,40 @@
 import { basename, dirname, join } from 'node:path';
+import { assertOutsideSets } from '../../backupSet/check/assertOutsideSets';
 import { ConfigurationFiles, updateConfigurationFile } from '../../backupSet/configuration/configurationFolder';
-import { reportProgress, type OperationContext } from '../run/operationContext';
-import { ExistingFiles } from './existingFiles';
-import { renameConfigurationFiles } from '../../backupSet/configuration/renameConfigurationFiles';
+import type { ConsumerStreamChoices } from '../../backupSet/configuration/inferConsumerStreams';
 import {
   findOrphanedConfigurations,
   removeConfirmedOrphans,
   type LiveNames,
 } from '../../backupSet/configuration/orphanedConfigurations';
-import { ReplacedFiles } from './replacedFiles';
-import { assertOutsideSets } from '../../backupSet/check/assertOutsideSets';
+import { renameConfigurationFiles } from '../../backupSet/configuration/renameConfigurationFiles';
 import { undoFolderName } from '../../backupSet/layout/layout';
+import { relatedStreamName } from '../../config/names/origins';
 import { hasPlaceholderSubject, createPlaceholderSubjectError } from '../../config/names/pausedSubject';
+import { canonicalConsumerConfig } from '../../config/text/canonicalJson';
 import { ConfigurationError } from '../../config/text/configurationError';
-import type { BackupConfigurationResult, GoneFile } from '../../results/configurationResults';
+import { withStreamName } from '../../config/text/streamFieldEdits';
+import type { ServerDefaults } from '../../config/verdict/formatToMatch';
 import { isBackupError, toBackupError, toPlainError, type PlainError } from '../../errors';
 import type { ConnectionSettings, StreamConfig } from '../../model';
 import { JetStreamApi } from '../../nats/api/jetstreamApi';
+import type { BackupConfigurationResult, GoneFile } from '../../results/configurationResults';
 import type { StreamBackupResult } from '../../results/runResults';
-import { checkStreamNames } from '../../util/existingName';
-import { inParallel } from '../../util/async/inParallel';
-import { throwIfAborted } from '../../util/async/abort';
-import { selectStreams } from '../backup/common/backupStreams';
-import { ServerWatch } from '../run/serverWatch';
-import { StreamCountMeter } from '../run/streamCountMeter';
-import { confirmOrphans } from './confirmOrphans';
-import { readConsumers, type LiveStream } from './read/readConsumers';
-import { unavailableConsumerError } from '../run/streamAvailability';
-import type { ConsumerStreamChoices } from '../../backupSet/configuration/inferConsumerStreams';
-import { relatedStreamName } from '../../config/names/origins';
-import { canonicalConsumerConfig } from '../../config/text/canonicalJson';
-import { withStreamName } from '../../config/text/streamFieldEdits';
-import type { ServerDefaults } from '../../config/verdict/formatToMatch';
 import { isWithin } from '../../storage/address';
+import { throwIfAborted } from '../../util/async/abort';
+import { inParallel } from '../../util/async/inParallel';
+import { checkStreamNames } from '../../util/existingName';
+import { selectStreams } from '../backup/backupStreams';
+import { reportProgress, type OperationContext } from '../run/operationContext';
+import { StreamCountMeter } from '../run/streamCountMeter';
+import { ServerWatch } from '../server/serverWatch';
+import { unavailableConsumerError } from '../server/streamAvailability';
+import { confirmOrphans } from './confirmOrphans';
+import { ExistingFiles } from './existingFiles';
 import { createStreamHints } from './read/createStreamHints';
+import { readConsumers, type LiveStream } from './read/readConsumers';
 import { toSourceProblem } from './read/readSource';
+import { ReplacedFiles } from './replacedFiles';
 import { reviseFileText } from './reviseFileText';
 
 export interface BackupConfigurationRequest extends ConsumerStreamChoices {

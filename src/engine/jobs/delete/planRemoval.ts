@@ -1,9 +1,9 @@
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jetstreamApi';
 import { inParallel } from '../../util/async/inParallel';
-import { identifyServer, type KnownServer } from '../run/knownServer';
-import { planIntakeWarnings } from './intake/intakeWarnings';
-import { findOperationWarnings } from '../operations/record/operationWarnings';
+import { findOperationWarnings } from '../journal/operationWarnings';
 import { describeMqttDeletion } from '../restore/plan/effects/mqttWarnings';
+import { planIntakeWarnings } from '../safety/intakeWarnings';
+import { identifyServer, type KnownServer } from '../server/knownServer';
 import type { RemoveRequest } from './removeFromStreams';
 
 export interface RemovalPlan {

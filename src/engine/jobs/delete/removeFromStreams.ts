@@ -1,17 +1,17 @@
+import { createChangeObservations } from '../../catalog/recordObservations';
 import { toPlainError, type ErrorCode } from '../../errors';
+import type { StreamInfo } from '../../model';
 import type { RemovedFrom, RemoveResult } from '../../results/runResults';
 import { throwIfAborted } from '../../util/async/abort';
-import { assertSameStream, identifyServer, type KnownServer } from '../run/knownServer';
+import { backUpAndDelete } from '../restore/replace/backUpAndDelete';
 import type { OperationContext } from '../run/operationContext';
-import { withoutStreamIdentity, deleteStream, withDeleteLock } from './deleteStreamIfUnchanged';
-import { DeletionUnknownError } from './deletionErrors';
+import { recordStreamChanges, type SafetyBackupRequest } from '../safety/createSafetyBackup';
+import { withoutStreamIdentity, deleteStream, withDeleteLock } from '../safety/deleteStreamIfUnchanged';
+import { DeletionUnknownError } from '../safety/deletionErrors';
+import { SafeDeletion } from '../safety/safeDeletion';
+import { assertSameStream, identifyServer, type KnownServer } from '../server/knownServer';
+import { withApi } from '../server/withApi';
 import { removeWithinStream, type InStreamRemoval } from './removeWithinStream';
-import { backUpAndDelete } from './backUpAndDelete';
-import { SafeDeletion } from './safeDeletion';
-import { recordStreamChanges, type SafetyBackupRequest } from './createSafetyBackup';
-import { withApi } from './withApi';
-import { createChangeObservations } from '../../catalog/recordObservations';
-import type { StreamInfo } from '../../model';
 
 /** The data to delete: an entire stream, its messages, a single message, or a consumer. */
 export type Removal = { kind: 'stream' } | InStreamRemoval;

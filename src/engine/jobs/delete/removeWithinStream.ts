@@ -6,12 +6,12 @@ import { assertCanReadMessages, canReadMessages } from '../../nats/api/leafNodeL
 import { readNextMessage } from '../../nats/messages/storedMessages';
 import { throwIfAborted } from '../../util/async/abort';
 import { stringifyJson } from '../../util/json/losslessJson';
-import { identifyServer } from '../run/knownServer';
+import { assertRollbackPossible } from '../restore/replace/rollback';
 import type { OperationContext } from '../run/operationContext';
-import { DeletionUnknownError } from './deletionErrors';
-import { recordStreamChanges, createSafetyBackup, type SafetyBackupRequest } from './createSafetyBackup';
-import { assertRollbackPossible } from './rollback';
-import { withApi } from './withApi';
+import { recordStreamChanges, createSafetyBackup, type SafetyBackupRequest } from '../safety/createSafetyBackup';
+import { DeletionUnknownError } from '../safety/deletionErrors';
+import { identifyServer } from '../server/knownServer';
+import { withApi } from '../server/withApi';
 
 /** The data to delete from a stream that is itself kept. */
 export type InStreamRemoval =

@@ -6,7 +6,7 @@ import type { VerifyTask } from '../../transfer/threads/transferTasks';
 import { formatBytes } from '../../util/text/formatBytes';
 import { addedConsumersOf } from '../restore/plan/addOmittedConsumers';
 import type { PlannedUpload } from '../restore/plan/restorePlan';
-import { buildVerifyTask } from '../verify/archiveStatistics';
+import { buildVerifyTask } from '../sets/verify/archiveStatistics';
 import { evaluateComparison } from './evaluateComparison';
 import { probeWrite } from './probeWrite';
 import type { DrillServer } from './server/drillServer';

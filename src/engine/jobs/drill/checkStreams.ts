@@ -6,7 +6,7 @@ import { withWorkers } from '../../transfer/threads/workerPool';
 import { inParallel } from '../../util/async/inParallel';
 import type { RestorePlan } from '../restore/plan/restorePlan';
 import { RunMeter } from '../run/runMeter';
-import type { LocalArchives } from '../run/source/fetchArchives';
+import type { LocalArchives } from '../source/fetchArchives';
 import { checkStream } from './checkStream';
 import type { DrillRun } from './drillRequest';
 import type { DrillServer } from './server/drillServer';

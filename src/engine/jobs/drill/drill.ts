@@ -1,9 +1,9 @@
 import { serverVersionOf } from '../../backupSet/manifest/serverVersionOf';
-import type { DrillResult } from '../../results/drillResults';
 import { compareNames } from '../../nats/api/jetstreamApi';
+import type { DrillResult } from '../../results/drillResults';
 import { countOf } from '../../util/text/countOf';
 import type { OperationContext } from '../run/operationContext';
-import { openBackup } from '../run/source/openBackup';
+import { openBackup } from '../source/openBackup';
 import { drillBackup } from './drillBackup';
 import type { DrillRequest, DrillRun } from './drillRequest';
 import { recordDrill } from './recordDrill';

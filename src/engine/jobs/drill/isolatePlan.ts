@@ -1,9 +1,9 @@
 import { totalmem } from 'node:os';
 import { suspendExpiry } from '../../config/fields/consumerSettings';
+import type { RestoreOverrides } from '../../config/fields/overrides';
 import { subjectsOverlap } from '../../config/names/subjects';
 import type { ConsumerSnapshot, JsonObject, StreamConfig } from '../../model';
 import { objectOf } from '../../nats/api/replies';
-import type { RestoreOverrides } from '../configuration/plan/overrides';
 import type { PlannedStream, PlannedUpload, RestorePlan } from '../restore/plan/restorePlan';
 
 /** Overrides that fit a stream onto a standalone server and keep its messages from expiring during the comparison. */

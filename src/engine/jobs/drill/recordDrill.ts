@@ -5,8 +5,8 @@ import { appendDrillRecord, updateDrillFailures } from '../../catalog/logs/drill
 import { messageOf } from '../../errors';
 import type { DrillResult } from '../../results/drillResults';
 import { joinPath } from '../../storage/address';
-import { exitCodes } from '../report/report';
-import { describeDrillProblem, assessDrill } from '../report/assessDrill';
+import { exitCodes } from '../run/report';
+import { describeDrillProblem, assessDrill } from './assessDrill';
 import type { DrillRequest } from './drillRequest';
 import type { SelectedBackup } from './selectBackups';
 

@@ -3,15 +3,15 @@ import type { Manifest } from '../../backupSet/manifest/manifest';
 import { suggestAsOf } from '../../backupSet/read/listContextSets';
 import { backupSetFolderOf, type SourceStream } from '../../backupSet/read/source';
 import { CatalogReader } from '../../catalog/catalogReader';
-import { hasNoSoundSet, readLocation } from '../../catalog/readLocation';
 import { selectDefaultRestorePoints } from '../../catalog/queries/selectDefaultRestorePoints';
+import { hasNoSoundSet, readLocation } from '../../catalog/readLocation';
 import { BackupError, toPlainError } from '../../errors';
 import type { StreamDrillResult } from '../../results/drillResults';
 import { joinPath } from '../../storage/address';
 import { groupBy } from '../../util/groupBy';
 import { describeUnmatchedPatterns, isStreamSelected, type StreamSelection } from '../../util/streamSelection';
-import type { OpenedBackup } from '../run/source/openBackup';
-import { openBackup } from '../run/source/openBackup';
+import type { OpenedBackup } from '../source/openBackup';
+import { openBackup } from '../source/openBackup';
 import type { DrillRequest } from './drillRequest';
 import { createStreamResult } from './streamResult';
 

@@ -1,13 +1,13 @@
 import type { SourceStream } from '../../backupSet/read/source';
 import { BackupError } from '../../errors';
 import type { MessageQuery } from '../../results/messageResults';
+import { readStoredFingerprint } from '../../storage/storedFiles';
 import type { MessagesTask, MessagesTaskResult } from '../../transfer/threads/transferTasks';
 import { reportProgress, type OperationContext } from '../run/operationContext';
 import { RunMeter } from '../run/runMeter';
-import type { OpenedBackup } from '../run/source/openBackup';
-import { buildVerifyTask } from '../verify/archiveStatistics';
+import { buildVerifyTask } from '../sets/verify/archiveStatistics';
+import type { OpenedBackup } from '../source/openBackup';
 import { IdleWorkerPool } from './idleWorkerPool';
-import { readStoredFingerprint } from '../../storage/storedFiles';
 
 /** A stream in a backup. */
 export interface BackedUpStream {

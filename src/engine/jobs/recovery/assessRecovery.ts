@@ -1,8 +1,8 @@
 import { judgeLiveAccount } from '../../catalog/liveState';
 import { isBackupError, isCancelled } from '../../errors';
 import type { StreamInfo, StreamListing } from '../../model';
-import { findReachableServers } from '../../nats/cluster/contextAccount';
 import { compareNames, JetStreamApi } from '../../nats/api/jetstreamApi';
+import { findReachableServers } from '../../nats/cluster/contextAccount';
 import type { ServerReport } from '../../nats/cluster/serverReports';
 import type {
   LeftByRestore,
@@ -14,25 +14,25 @@ import type {
 } from '../../results/recoveryResults';
 import { throwIfAborted } from '../../util/async/abort';
 import { mapYielding } from '../../util/async/eventLoopYielder';
-import { planRepair } from '../repair/plan/planRepair';
-import { deploymentOf, identifyServer } from '../run/knownServer';
-import type { OperationContext } from '../run/operationContext';
-import { ServerWatch } from '../run/serverWatch';
-import { checkConsumers } from './checkConsumers';
-import { findDifferingReplicas } from './findDifferingReplicas';
-import { discoverStreams, listStreamsIfMetaLeader } from './discoverStreams';
-import { awaitElections, awaitMetaLeader } from './awaitElections';
-import { findRestoreLeftovers, type AccountObservation } from './restoreLeftovers';
-import { evaluateMetaQuorum, findUnmatchedServers, selectOwnAccount } from './metaGroup';
-import type { RecoveryRequest } from './recoveryRequest';
-import { ServerStatusTracker } from './serverStatusTracker';
-import { buildObservedStreams, selectCurrentStates } from './buildObservedStreams';
-import { querySystemAccount, type SystemAccount } from './systemAccount';
-import { addressedDomainOf } from './systemPairing';
-import { assessStreams } from './assessStreams';
-import { assignedStreamsOf } from '../run/streamAvailability';
 import { countOf } from '../../util/text/countOf';
 import { joinNames } from '../../util/text/joinNames';
+import { planRepair } from '../repairPlan/planRepair';
+import type { OperationContext } from '../run/operationContext';
+import { deploymentOf, identifyServer } from '../server/knownServer';
+import { ServerWatch } from '../server/serverWatch';
+import { assignedStreamsOf } from '../server/streamAvailability';
+import { assessStreams } from './assessStreams';
+import { awaitElections, awaitMetaLeader } from './awaitElections';
+import { buildObservedStreams, selectCurrentStates } from './buildObservedStreams';
+import { checkConsumers } from './checkConsumers';
+import { discoverStreams, listStreamsIfMetaLeader } from './discoverStreams';
+import { findDifferingReplicas } from './findDifferingReplicas';
+import { evaluateMetaQuorum, findUnmatchedServers, selectOwnAccount } from './metaGroup';
+import type { RecoveryRequest } from './recoveryRequest';
+import { findRestoreLeftovers, type AccountObservation } from './restoreLeftovers';
+import { ServerStatusTracker } from './serverStatusTracker';
+import { querySystemAccount, type SystemAccount } from './systemAccount';
+import { addressedDomainOf } from './systemPairing';
 
 /**
  * Determines for each stream of an account whether it would survive a failure and how to recover it. Changes nothing.

@@ -10,14 +10,14 @@ import type {
   StreamRecovery,
 } from '../../results/recoveryResults';
 import { mapYielding } from '../../util/async/eventLoopYielder';
-import { describeConsumersAhead } from '../run/consumersAhead';
+import { countOf } from '../../util/text/countOf';
+import { describeConsumersAhead } from '../server/consumersAhead';
 import { assessRestartedOrigin, assessUnreachable, describeMirrorAhead } from './assessUnreachable';
 import { evaluateRecoveryConditions } from './conditions';
 import { describeDamage, describeReset } from './describeResetBackups';
 import { describeSalvage } from './describeSalvage';
 import { formatServerNames, isOffline, quorumOf, type StreamVerdict } from './peerStates';
 import { describeRestoreLeftover } from './restoreLeftovers';
-import { countOf } from '../../util/text/countOf';
 
 /** Determines the recovery status of every stream of an account. The result depends only on the arguments. */
 export async function assessStreams(

@@ -6,7 +6,7 @@ import type { SeenStream } from '../../results/recoveryResults';
 import { throwIfAborted } from '../../util/async/abort';
 import { inParallel } from '../../util/async/inParallel';
 import { countOf } from '../../util/text/countOf';
-import { findConsumersAhead } from '../run/consumersAhead';
+import { findConsumersAhead } from '../server/consumersAhead';
 import { isOffline } from './peerStates';
 
 /** Time after which no more listings are started, so that a slow account cannot hold up the assessment. */

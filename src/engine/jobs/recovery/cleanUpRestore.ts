@@ -10,7 +10,7 @@ import type {
 } from '../../results/recoveryResults';
 import { throwIfAborted } from '../../util/async/abort';
 import type { OperationContext } from '../run/operationContext';
-import { ServerWatch } from '../run/serverWatch';
+import { ServerWatch } from '../server/serverWatch';
 import { describeRestoreLeftover, findRestoreLeftovers, observeAccount } from './restoreLeftovers';
 import { querySystemAccount, type SystemAccount } from './systemAccount';
 

@@ -6,7 +6,7 @@ import { toStreamInfo } from '../../nats/api/replies';
 import type { ServerReport } from '../../nats/cluster/serverReports';
 import { throwIfAborted } from '../../util/async/abort';
 import { inParallel } from '../../util/async/inParallel';
-import { assignedStreamsOf, isMetaLeaderMissing } from '../run/streamAvailability';
+import { assignedStreamsOf, isMetaLeaderMissing } from '../server/streamAvailability';
 
 /** Number of timeouts after which no further stream is queried individually. More would take minutes. */
 const maxTimeouts = 64;

@@ -6,16 +6,16 @@ import type { MergeReport, StreamRestoreResult } from '../../results/runResults'
 import { withWorkers } from '../../transfer/threads/workerPool';
 import { countOf } from '../../util/text/countOf';
 import { joinFirstNames } from '../../util/text/joinNames';
-import type { BucketRun } from '../buckets/bucketRun';
-import { runEntryRestore } from '../buckets/entryRestore';
-import { recordStreamChanges } from '../delete/createSafetyBackup';
-import { withApi } from '../delete/withApi';
-import { findMissingEntries, runMergeTask } from '../merge/mergePlanning';
-import type { ReplaceRequest } from '../replace/replaceStream';
-import { buildMergeObservations } from '../replace/restoreObservations';
+import type { BucketRun } from '../entries/bucketRun';
+import { runEntryRestore } from '../entries/entryRestore';
 import { withoutMessages, type OperationContext } from '../run/operationContext';
-import { statisticsOfState } from '../verify/archiveStatistics';
+import { recordStreamChanges } from '../safety/createSafetyBackup';
+import { withApi } from '../server/withApi';
+import { statisticsOfState } from '../sets/verify/archiveStatistics';
+import { findMissingEntries, runMergeTask } from './plan/merge/mergePlanning';
 import { createNotRestoredResult, type PlannedMerge, type PlannedStream, type RestorePlan } from './plan/restorePlan';
+import type { ReplaceRequest } from './replace/replaceStream';
+import { buildMergeObservations } from './replace/restoreObservations';
 
 /**
  * Writes the entries that a bucket lacks, while it stays in use. Then compares the bucket with the backup again, because an

@@ -1,14 +1,14 @@
 import { BackupError } from '../../errors';
 import type { RestoreResult, StreamRestoreResult } from '../../results/runResults';
 import { pathExists } from '../../storage/storedFiles';
-import { recordStreamChanges } from '../delete/createSafetyBackup';
-import { replaceStream, type ReplaceRequest } from '../replace/replaceStream';
-import { buildRestoreObservations } from '../replace/restoreObservations';
-import { omitStreamFromIdentity } from '../run/knownServer';
 import type { OperationContext } from '../run/operationContext';
-import type { LocalArchives } from '../run/source/fetchArchives';
-import type { OpenedBackup } from '../run/source/openBackup';
+import { recordStreamChanges } from '../safety/createSafetyBackup';
+import { omitStreamFromIdentity } from '../server/knownServer';
+import type { LocalArchives } from '../source/fetchArchives';
+import type { OpenedBackup } from '../source/openBackup';
 import { uploadsOf, type PlannedStream, type RestorePlan } from './plan/restorePlan';
+import { replaceStream, type ReplaceRequest } from './replace/replaceStream';
+import { buildRestoreObservations } from './replace/restoreObservations';
 import { runMerge } from './runMerge';
 import { uploadStreams } from './upload/uploadStreams';
 

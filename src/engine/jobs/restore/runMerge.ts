@@ -3,11 +3,8 @@ import { BackupError, fromPlainError } from '../../errors';
 import { assertWritable } from '../../nats/connection/readOnly';
 import type { StreamRestoreResult } from '../../results/runResults';
 import { bucketOf } from '../../util/bucketNames';
-import type { SavedStream } from '../delete/backUpAndDelete';
-import { recordStreamChanges } from '../delete/createSafetyBackup';
-import { DeclinedReplacementError, replaceWithArchive, type ReplaceRequest } from '../replace/replaceStream';
-import { buildMergeObservations } from '../replace/restoreObservations';
 import type { OperationContext } from '../run/operationContext';
+import { recordStreamChanges } from '../safety/createSafetyBackup';
 import { mergeBucket } from './mergeBucket';
 import { planRestore } from './plan/planRestore';
 import {
@@ -17,6 +14,9 @@ import {
   type PlannedStream,
   type RestorePlan,
 } from './plan/restorePlan';
+import type { SavedStream } from './replace/backUpAndDelete';
+import { DeclinedReplacementError, replaceWithArchive, type ReplaceRequest } from './replace/replaceStream';
+import { buildMergeObservations } from './replace/restoreObservations';
 
 /** Runs the planned merge of one stream or bucket. Call it while the plan's backups are in use. */
 export async function runMerge(

@@ -14,7 +14,7 @@ import { skippedFolderNames } from '../../backupSet/read/findBackups';
 import { isRenameTargetTaken } from '../../disk/replaceFile';
 import { BackupError } from '../../errors';
 import { traitsOf } from '../../storage/traits';
-import { assertSetNotInUse } from './assessSetDeletion';
+import { assertSetNotInUse } from './prune/assessSetDeletion';
 
 /** Names that are reserved in a backup folder. */
 const reservedNames: ReadonlySet<string> = new Set([

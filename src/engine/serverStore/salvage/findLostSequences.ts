@@ -1,7 +1,7 @@
 import type { SequenceBounds } from '../../archive/messages/messageSource';
 import type { StreamConfig } from '../../model';
 import { maxBigint } from '../../util/bigintBounds';
-import { limitsOf } from './applyRetention';
+import { limitsOf } from './applyLimits';
 import type { StoreIndexes } from './readIndexes';
 import type { BlockSurvey } from './surveyBlocks';
 

@@ -3,7 +3,7 @@ import { forEachMessage, type MessageSource } from '../../archive/messages/messa
 import { storedSizeOf } from '../../archive/v1/messageBlock';
 import type { StreamConfig } from '../../model';
 import { isSubjectFilter } from '../../util/subjectFilter';
-import { limitsOf, type StreamLimits } from './applyRetention';
+import { limitsOf, type StreamLimits } from './applyLimits';
 
 /** Number of subjects that a derived configuration lists. With more, it has a wildcard for each first token. */
 const maxListedSubjects = 100;

@@ -1,8 +1,8 @@
 import { HeadObjectCommand, type RestoreStatus } from '@aws-sdk/client-s3';
 import { BackupError } from '../../errors';
 import type { StoredFile } from '../storage';
-import type { S3Call } from './bucket';
 import { statusOf } from './diagnoseFailure';
+import type { S3Call } from './s3Bucket';
 
 /** Returns whether an object of a storage class must be thawed before it can be read. `GLACIER_IR` need not be. */
 export function isArchiveClass(storageClass: string | undefined): boolean {

@@ -4,11 +4,11 @@ import type { Readable } from 'node:stream';
 import { BackupError } from '../../errors';
 import type { TransferredFile } from '../storage';
 import { createArchivedError } from './archivedObjects';
-import type { S3Call } from './bucket';
 import { InvalidReplyError, serviceCodeOf, statusOf, type S3Action } from './diagnoseFailure';
 import { statObject } from './listObjects';
 import { ChecksumCheck, versionOf } from './objectChecksum';
 import { PartialDownload } from './partialDownload';
+import type { S3Call } from './s3Bucket';
 
 /** Bytes that a failed attempt must have added to restart the count of attempts. */
 const minProgressBytes = 1024 * 1024;

@@ -2,9 +2,9 @@ import { ListObjectsV2Command } from '@aws-sdk/client-s3';
 import { posix } from 'node:path';
 import { type ListOptions, type StorageListing, type StoredFile } from '../storage';
 import { confirmArchived } from './archivedObjects';
-import type { S3Call } from './bucket';
 import { captureHeaders, timeOf } from './commandHeaders';
 import { parseKey, parseObject, readPages, throwMalformed, type Page } from './listingPages';
+import type { S3Call } from './s3Bucket';
 
 /** Objects and common prefixes, named by their whole keys. */
 export interface Entries {

@@ -2,9 +2,9 @@ import type { _Object, S3Client } from '@aws-sdk/client-s3';
 import { isDeepStrictEqual } from 'node:util';
 import type { StoredFile } from '../storage';
 import { isArchiveClass, isThawed } from './archivedObjects';
-import type { S3Call } from './bucket';
 import { InvalidReplyError, statusOf, type S3Action } from './diagnoseFailure';
 import { versionOf } from './objectChecksum';
+import type { S3Call } from './s3Bucket';
 
 /** One reply to a request for a listing. */
 export interface Page<Entries> {

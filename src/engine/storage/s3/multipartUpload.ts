@@ -7,13 +7,13 @@ import {
 import { createHash, randomUUID } from 'node:crypto';
 import { BackupError } from '../../errors';
 import { onAbort, throwIfAborted } from '../../util/async/abort';
-import type { S3Call } from './bucket';
 import { withHeaders } from './commandHeaders';
 import { InvalidReplyError, serviceCodeOf } from './diagnoseFailure';
 import { statObject } from './listObjects';
 import { versionOf } from './objectChecksum';
 import { leaseBuffer, partBytesOf } from './partBuffers';
 import { abortUpload } from './removeObjects';
+import type { S3Call } from './s3Bucket';
 import { encryptionFieldsOf, sendInUpload } from './serverEncryption';
 
 /** Time in milliseconds for aborting a canceled upload. It is short, because the user is waiting. */

@@ -7,11 +7,11 @@ import {
 import { BackupError } from '../../errors';
 import { inParallel } from '../../util/async/inParallel';
 import type { FolderRemoval } from '../storage';
-import type { S3Call } from './bucket';
 import { captureHeaders, withMd5Checksum } from './commandHeaders';
 import { serviceCodeOf, statusOf } from './diagnoseFailure';
 import { decodeKey, throwMalformed } from './listingPages';
 import { listAll, statObject } from './listObjects';
+import type { S3Call } from './s3Bucket';
 
 const maxConcurrentDeletes = 16;
 const maxBatchSize = 1000;

@@ -4,10 +4,10 @@ import { BackupError, fromPlainError, isBackupError, messageOf, toPlainError, ty
 import { parseS3Address } from '../address';
 import type { S3Settings } from '../s3Settings';
 import type { FromStorageThread, StorageCall, ToStorageThread } from '../storageProtocol';
-import { Bucket, type S3Call } from './bucket';
 import { createMissingError, downloadObject, readObject } from './downloadObject';
 import { listFolder, statObject } from './listObjects';
 import { removeFolder, removeObject, removeObjects } from './removeObjects';
+import { Bucket, type S3Call } from './s3Bucket';
 import { uploadFile, writeObject } from './uploadObject';
 import { VersionHistory } from './versionHistory';
 

@@ -1,7 +1,7 @@
 import { BackupError } from '../../errors';
 import type { S3Settings, ServerSideEncryption } from '../s3Settings';
-import type { Bucket } from './bucket';
 import { serviceCodeOf, statusOf } from './diagnoseFailure';
+import type { Bucket } from './s3Bucket';
 
 /** The fields that request server-side encryption, in a request that creates an object. */
 export interface EncryptionFields {

@@ -6,11 +6,11 @@ import { statRegularFile } from '../../disk/readJson';
 import { BackupError } from '../../errors';
 import { retry } from '../../util/async/retry';
 import type { TransferredFile } from '../storage';
-import type { S3Call } from './bucket';
 import { InvalidReplyError } from './diagnoseFailure';
 import { UnknownUploadError, uploadInParts } from './multipartUpload';
 import { md5MetadataName, versionOf } from './objectChecksum';
 import { leaseBuffer, standardPartBytes } from './partBuffers';
+import type { S3Call } from './s3Bucket';
 import { assertEncrypted, encryptionFieldsOf } from './serverEncryption';
 
 export async function writeObject(call: S3Call, content: string | Uint8Array): Promise<void> {

@@ -4,11 +4,11 @@ import { BackupError, isCancelled } from '../../errors';
 import { raceWithAbort } from '../../util/async/abort';
 import type { StorageListing, StoredFile } from '../storage';
 import { confirmArchived } from './archivedObjects';
-import type { S3Call } from './bucket';
 import { captureHeaders, timeOf } from './commandHeaders';
 import { statusOf } from './diagnoseFailure';
 import { decodeKey, parseObject, readPages, throwMalformed, type Page } from './listingPages';
 import { folderPrefixOf, toListing, type Entries } from './listObjects';
+import type { S3Call } from './s3Bucket';
 
 /** A version of an object, or a delete marker. `name` is the whole key. */
 type Version = StoredFile & { id: string; isLatest: boolean };

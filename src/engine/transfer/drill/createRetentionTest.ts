@@ -4,7 +4,7 @@ import { createArchiveVerifier } from '../../archive/open';
 import { filterSubjectsOf } from '../../config/fields/consumerSettings';
 import type { ConsumerConfig } from '../../model';
 import { createSubjectMatcher } from '../../util/subjectFilter';
-import type { OpenArchive } from '../buckets/archivedBucket';
+import type { OpenArchive } from '../entries/archivedBucket';
 import type { DrillTask } from '../threads/drillTask';
 
 /** The messages that one consumer of a backup is responsible for. */

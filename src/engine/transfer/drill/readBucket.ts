@@ -1,7 +1,7 @@
-import type { ArchivedBucket } from '../buckets/archivedBucket';
-import { findObjectProblem } from '../buckets/readObject';
-import { readRevisions, toRevision, type Revision } from '../buckets/revisions';
-import type { ServerBucket } from '../buckets/serverBucket';
+import type { ArchivedBucket } from '../entries/archivedBucket';
+import { findObjectProblem } from '../entries/readObject';
+import { readRevisions, toRevision, type Revision } from '../entries/revisions';
+import type { ServerBucket } from '../entries/serverBucket';
 import type { BucketReading } from '../threads/drillTask';
 import { maxDifferences } from './compareMessages';
 

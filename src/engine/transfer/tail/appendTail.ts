@@ -1,6 +1,6 @@
 import { mergeMessages } from '../../archive/merge/mergeMessages';
-import { filterMessages, type MessageSource } from '../../archive/messages/messageSource';
 import { reconcileObjects } from '../../archive/merge/reconcileObjects';
+import { filterMessages, type MessageSource } from '../../archive/messages/messageSource';
 import { readEntries } from '../../archive/messages/readEntries';
 import { ContentTally } from '../../archive/write/contentTally';
 import { openArchiveFile } from '../../backupSet/write/openArchiveFile';
@@ -14,7 +14,7 @@ import { countOf } from '../../util/text/countOf';
 import type { TransferConnectionPool } from '../threads/transferConnectionPool';
 import type { TailTask, SnapshotRewriteResult } from '../threads/transferTasks';
 import { replaceSnapshot } from './replaceSnapshot';
-import { rewriteArchive, type RewrittenArchive } from './rewriteArchive';
+import { rewriteArchive, type RewrittenArchive } from './rewriteSnapshot';
 import { assertSameStream, spoolTail } from './spoolTail';
 
 /**

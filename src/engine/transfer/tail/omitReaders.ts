@@ -3,7 +3,7 @@ import { readEntries } from '../../archive/messages/readEntries';
 import { readOwnFile } from '../../encryption/encryptedFile';
 import type { OmitReadersTask, SnapshotRewriteResult } from '../threads/transferTasks';
 import { replaceSnapshot } from './replaceSnapshot';
-import { rewriteArchive } from './rewriteArchive';
+import { rewriteArchive } from './rewriteSnapshot';
 
 /**
  * Rewrites a V2 snapshot without the temporary consumers of other backups.

@@ -3,7 +3,7 @@ import { removeSnapshot } from '../../backupSet/write/removeSnapshot';
 import { toPlainError } from '../../errors';
 import { throwIfAborted } from '../../util/async/abort';
 import type { SnapshotRewriteResult, SnapshotToRewrite } from '../threads/transferTasks';
-import type { RewrittenArchive } from './rewriteArchive';
+import type { RewrittenArchive } from './rewriteSnapshot';
 
 /**
  * Replaces a snapshot's files with the archive that `build` returns, if any. A failure of `build` leaves the snapshot

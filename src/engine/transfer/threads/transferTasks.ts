@@ -21,9 +21,9 @@ import type { BucketResultsByKind, BucketTask } from './bucketTasks';
 import type { DrillTask, DrillTaskResult } from './drillTask';
 import type { MergeTask, MergeTaskResult, ReadStreamTask, ReadStreamTaskResult } from './incrementTasks';
 import type { KeyResultsByKind, KeyTask } from './keyTasks';
+import type { StreamMergeTask, StreamMergeTaskResult } from './mergeTask';
 import type { RewriteTask, RewriteTaskResult } from './rewriteTask';
 import type { SalvageTask, SalvageTaskResult } from './salvageTask';
-import type { StreamMergeTask, StreamMergeTaskResult } from './streamMergeTask';
 
 /** A task that writes one stream's snapshot to a folder. */
 export interface BackupTask extends SnapshotRequest {

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { RetentionPolicy } from 'nats';
-import type { BackupRequest } from '../../../../src/engine/jobs/backup/common/backupRequest';
-import { assessBackup } from '../../../../src/engine/jobs/report/assessBackup';
-import { assessVerification } from '../../../../src/engine/jobs/report/assessVerification';
+import type { BackupRequest } from '../../../../src/engine/jobs/backup/backupRequest';
+import { assessBackup } from '../../../../src/engine/jobs/backup/assessBackup';
+import { assessVerification } from '../../../../src/engine/jobs/sets/verify/assessVerification';
 import type { OperationContext } from '../../../../src/engine/jobs/run/operationContext';
-import { verifyBackup } from '../../../../src/engine/jobs/verify/verify';
+import { verifyBackup } from '../../../../src/engine/jobs/sets/verify/verify';
 import { useTempDir } from '../../../support/disk/tempDir';
 import {
   backupRequest,

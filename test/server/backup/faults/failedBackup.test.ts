@@ -12,7 +12,7 @@ import { createSampleStreams, withClient } from '../../../support/streams/sample
 import { useTempDir } from '../../../support/disk/tempDir';
 import { natsServerVersions } from '../../../support/servers/tools';
 import { canMount, withFullDisk } from '../../../support/disk/fullDisk';
-import type { BackupRequest } from '../../../../src/engine/jobs/backup/common/backupRequest';
+import type { BackupRequest } from '../../../../src/engine/jobs/backup/backupRequest';
 
 /** Relay throughput in bytes per second. Keeps the tests short, but lets a fault occur mid-transfer. */
 const relayBytesPerSecond = 8 * 1024 * 1024;

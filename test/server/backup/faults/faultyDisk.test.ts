@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
-import { verifyBackup } from '../../../../src/engine/jobs/verify/verify';
+import { verifyBackup } from '../../../../src/engine/jobs/sets/verify/verify';
 import { isBackupError, toPlainError, type PlainError } from '../../../../src/engine/errors';
 import type { BackupResult } from '../../../../src/engine/results/runResults';
 import { useTempDir } from '../../../support/disk/tempDir';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { BackupResult, RestoreRequest } from '../../../../src/engine';
-import { assessBackup } from '../../../../src/engine/jobs/report/assessBackup';
+import { assessBackup } from '../../../../src/engine/jobs/backup/assessBackup';
 import { PlainClient } from '../../../model/plainClient';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../../../support/engine/engineRun';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { AckPolicy, nanos } from 'nats';
 import { backupConfiguration } from '../../../../src/engine/jobs/configuration/backupConfiguration';
-import { assessBackup } from '../../../../src/engine/jobs/report/assessBackup';
+import { assessBackup } from '../../../../src/engine/jobs/backup/assessBackup';
 import { useSuiteTempDir } from '../../../support/disk/tempDir';
 import {
   backupRequest,

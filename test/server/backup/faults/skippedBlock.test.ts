@@ -3,10 +3,10 @@ import { randomBytes } from 'node:crypto';
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { RetentionPolicy, type JetStreamManager, type NatsConnection } from 'nats';
-import { assessBackup } from '../../../../src/engine/jobs/report/assessBackup';
-import { assessVerification } from '../../../../src/engine/jobs/report/assessVerification';
+import { assessBackup } from '../../../../src/engine/jobs/backup/assessBackup';
+import { assessVerification } from '../../../../src/engine/jobs/sets/verify/assessVerification';
 import type { OperationContext } from '../../../../src/engine/jobs/run/operationContext';
-import { verifyBackup } from '../../../../src/engine/jobs/verify/verify';
+import { verifyBackup } from '../../../../src/engine/jobs/sets/verify/verify';
 import { useTempDir } from '../../../support/disk/tempDir';
 import {
   backupRequest,

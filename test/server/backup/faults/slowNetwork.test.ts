@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import type { BackupRequest } from '../../../../src/engine/jobs/backup/common/backupRequest';
+import type { BackupRequest } from '../../../../src/engine/jobs/backup/backupRequest';
 import { backupRequest, plainSettings, runBackup } from '../../../support/engine/engineRun';
 import { useTool } from '../../../support/engine/useTool';
 import { withNatsServer } from '../../../support/servers/natsServer';

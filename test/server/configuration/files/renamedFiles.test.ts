@@ -9,7 +9,7 @@ import {
 } from '../../../../src/engine/jobs/configuration/backupConfiguration';
 import { compareConfiguration } from '../../../../src/engine/jobs/configuration/compare/compareLive';
 import { expandStreamSelection } from '../../../../src/engine/jobs/configuration/read/expandStreamSelection';
-import { assessDrift } from '../../../../src/engine/jobs/report/assessDrift';
+import { assessDrift } from '../../../../src/engine/jobs/configuration/assessDrift';
 import { eachServer } from '../../../support/servers/eachServer';
 import { backupRequest, finishRun, plainSettings, runBackup } from '../../../support/engine/engineRun';
 import { withClient } from '../../../support/streams/sampleStreams';

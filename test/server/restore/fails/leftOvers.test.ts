@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { connectForRun } from '../../../../src/engine/jobs/run/connectForRun';
+import { connectForRun } from '../../../../src/engine/jobs/server/connectForRun';
 import { cleanUpFailedRestore } from '../../../../src/engine/jobs/restore/upload/cleanUpFailedRestore';
 import { planRestore } from '../../../../src/engine/jobs/restore/plan/planRestore';
 import type { PossibleLeftover } from '../../../../src/engine/jobs/restore/upload/classifyLeftover';

@@ -7,7 +7,7 @@ import {
   type JetStreamManager,
   type NatsConnection,
 } from 'nats';
-import { verifyBackup } from '../../../../src/engine/jobs/verify/verify';
+import { verifyBackup } from '../../../../src/engine/jobs/sets/verify/verify';
 import { countOf } from '../../../../src/engine/util/text/countOf';
 import { useTempDir } from '../../../support/disk/tempDir';
 import {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { connectForRun } from '../../../../src/engine/jobs/run/connectForRun';
-import { ServerLock } from '../../../../src/engine/jobs/run/serverLock';
+import { connectForRun } from '../../../../src/engine/jobs/server/connectForRun';
+import { ServerLock } from '../../../../src/engine/jobs/server/serverLock';
 import { planRestore } from '../../../../src/engine/jobs/restore/plan/planRestore';
 import { uploadStreams } from '../../../../src/engine/jobs/restore/upload/uploadStreams';
 import { JetStreamApi } from '../../../../src/engine/nats/api/jetstreamApi';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout as delay } from 'node:timers/promises';
 import { headers } from 'nats';
-import type { RestoreOverrides } from '../../../../src/engine/jobs/configuration/plan/overrides';
+import type { RestoreOverrides } from '../../../../src/engine/config/fields/overrides';
 import type { ConsumerConfig, JsonObject } from '../../../../src/engine/model';
 import { isServerVersionAtLeast } from '../../../../src/engine/util/serverVersion';
 import { useTempDir } from '../../../support/disk/tempDir';

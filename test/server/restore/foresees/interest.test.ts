@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { AckPolicy, RetentionPolicy, StorageType, type JetStreamManager } from 'nats';
-import type { BackupRequest } from '../../../../src/engine/jobs/backup/common/backupRequest';
+import type { BackupRequest } from '../../../../src/engine/jobs/backup/backupRequest';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../../../support/engine/engineRun';
 import { waitTimeoutMs } from '../../../support/waitTimeout';

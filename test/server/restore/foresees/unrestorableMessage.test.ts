@@ -3,7 +3,7 @@ import { headers } from 'nats';
 import { restore } from '../../../../src/engine/jobs/restore/restore';
 import { planRestore } from '../../../../src/engine/jobs/restore/plan/planRestore';
 import type { RestoreRequest } from '../../../../src/engine/jobs/restore/plan/restorePlan';
-import { verifyBackup } from '../../../../src/engine/jobs/verify/verify';
+import { verifyBackup } from '../../../../src/engine/jobs/sets/verify/verify';
 import { useTempDir } from '../../../support/disk/tempDir';
 import {
   backupRequest,

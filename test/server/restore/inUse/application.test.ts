@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { rollBackToPoint } from '../../../../src/engine/jobs/pointInTime/rollBackToPoint';
-import { assessRestore } from '../../../../src/engine/jobs/report/assessRestore';
+import { rollBackToPoint } from '../../../../src/engine/jobs/restore/rollBackToPoint';
+import { assessRestore } from '../../../../src/engine/jobs/restore/assessRestore';
 import { TestApplication } from '../../../support/application/testApplication';
 import { readSafetyBackups, useApplicationTool } from '../../../support/application/useApplicationTool';
 import { finishRun } from '../../../support/engine/engineRun';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { RestoreResult } from '../../../../src/engine';
-import { findOperations } from '../../../../src/engine/jobs/operations/record/findOperations';
+import { findOperations } from '../../../../src/engine/jobs/journal/findOperations';
 import { TestApplication } from '../../../support/application/testApplication';
 import { readSafetyBackups, useApplicationTool } from '../../../support/application/useApplicationTool';
 import { readPayloads } from '../../../support/engine/replaceRun';

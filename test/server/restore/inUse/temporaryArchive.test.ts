@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { readFileIdentity } from '../../../../src/engine/disk/archiveFile';
-import { continueSequences } from '../../../../src/engine/jobs/replace/continueSequences';
+import { continueSequences } from '../../../../src/engine/jobs/restore/replace/continueSequences';
 import { discardRestorePlan } from '../../../../src/engine/jobs/restore/plan/restorePlan';
 import { autoNextSequence } from '../../../../src/engine/jobs/restore/rewrite/nextSequence';
 import { useTempDir } from '../../../support/disk/tempDir';

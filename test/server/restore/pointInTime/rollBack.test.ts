@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync } from 'node:fs';
 import { readCatalog } from '../../../../src/engine';
-import { findOperations } from '../../../../src/engine/jobs/operations/record/findOperations';
-import { planPointInTime } from '../../../../src/engine/jobs/pointInTime/planPointInTime';
-import { rollBackToPoint, type RollBackRequest } from '../../../../src/engine/jobs/pointInTime/rollBackToPoint';
+import { findOperations } from '../../../../src/engine/jobs/journal/findOperations';
+import { planPointInTime } from '../../../../src/engine/jobs/restore/planPointInTime';
+import { rollBackToPoint, type RollBackRequest } from '../../../../src/engine/jobs/restore/rollBackToPoint';
 import type { OperationContext } from '../../../../src/engine/jobs/run/operationContext';
 import { useTempDir } from '../../../support/disk/tempDir';
 import {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { planRemoval } from '../../../../src/engine/jobs/delete/planRemoval';
-import { findOperations } from '../../../../src/engine/jobs/operations/record/findOperations';
+import { findOperations } from '../../../../src/engine/jobs/journal/findOperations';
 import { removeFromStreams } from '../../../../src/engine/jobs/delete/removeFromStreams';
-import { withApi } from '../../../../src/engine/jobs/delete/withApi';
+import { withApi } from '../../../../src/engine/jobs/server/withApi';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { finishRun } from '../../../support/engine/engineRun';
 import { buildDeleteStreamRequest } from '../../../support/engine/replaceRun';

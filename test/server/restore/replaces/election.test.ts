@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
-import { deleteLostStream } from '../../../../src/engine/jobs/delete/deleteLostStream';
-import { promoteInPlace } from '../../../../src/engine/jobs/promote/promoteInPlace';
-import { connectForRun } from '../../../../src/engine/jobs/run/connectForRun';
-import { verifyBackup } from '../../../../src/engine/jobs/verify/verify';
+import { deleteLostStream } from '../../../../src/engine/jobs/safety/deleteLostStream';
+import { promoteInPlace } from '../../../../src/engine/jobs/recovery/promote/promoteInPlace';
+import { connectForRun } from '../../../../src/engine/jobs/server/connectForRun';
+import { verifyBackup } from '../../../../src/engine/jobs/sets/verify/verify';
 import { JetStreamApi } from '../../../../src/engine/nats/api/jetstreamApi';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { finishRun, plainSettings } from '../../../support/engine/engineRun';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { findOperations } from '../../../../src/engine/jobs/operations/record/findOperations';
+import { findOperations } from '../../../../src/engine/jobs/journal/findOperations';
 import type { StreamRestoreResult } from '../../../../src/engine/results/runResults';
 import { useCleanUp } from '../../../support/disk/cleanUp';
 import { useTempDir } from '../../../support/disk/tempDir';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { renameSync, rmSync } from 'node:fs';
-import { planResolution } from '../../../../src/engine/jobs/operations/planResolution';
-import { findOperations } from '../../../../src/engine/jobs/operations/record/findOperations';
-import { resolveOperation } from '../../../../src/engine/jobs/operations/resolveOperation';
+import { planResolution } from '../../../../src/engine/jobs/recovery/interrupted/planResolution';
+import { findOperations } from '../../../../src/engine/jobs/journal/findOperations';
+import { resolveOperation } from '../../../../src/engine/jobs/recovery/interrupted/resolveOperation';
 import type { OperationContext } from '../../../../src/engine/jobs/run/operationContext';
 import { useCleanUp } from '../../../support/disk/cleanUp';
 import { useTempDir } from '../../../support/disk/tempDir';

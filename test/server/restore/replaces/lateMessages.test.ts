@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { AckPolicy, RetentionPolicy, type StreamConfig } from 'nats';
-import { findOperations } from '../../../../src/engine/jobs/operations/record/findOperations';
+import { findOperations } from '../../../../src/engine/jobs/journal/findOperations';
 import { removeFromStreams } from '../../../../src/engine/jobs/delete/removeFromStreams';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { finishRun, plainSettings } from '../../../support/engine/engineRun';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { findOperations } from '../../../../src/engine/jobs/operations/record/findOperations';
+import { findOperations } from '../../../../src/engine/jobs/journal/findOperations';
 import { restore } from '../../../../src/engine/jobs/restore/restore';
 import { useCleanUp } from '../../../support/disk/cleanUp';
 import { useTempDir } from '../../../support/disk/tempDir';

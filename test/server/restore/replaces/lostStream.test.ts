@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { ConnectionSettings, StreamInfo } from '../../../../src/engine/model';
-import { connectForRun } from '../../../../src/engine/jobs/run/connectForRun';
+import { connectForRun } from '../../../../src/engine/jobs/server/connectForRun';
 import { JetStreamApi } from '../../../../src/engine/nats/api/jetstreamApi';
 import { planRestore } from '../../../../src/engine/jobs/restore/plan/planRestore';
 import { restore } from '../../../../src/engine/jobs/restore/restore';

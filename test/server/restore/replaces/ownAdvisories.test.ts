@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { hasOnlyOwnAdvisories } from '../../../../src/engine/jobs/delete/intake/ownAdvisories';
+import { hasOnlyOwnAdvisories } from '../../../../src/engine/jobs/safety/ownAdvisories';
 import { removeFromStreams } from '../../../../src/engine/jobs/delete/removeFromStreams';
 import { JetStreamApi } from '../../../../src/engine/nats/api/jetstreamApi';
 import { connectServer } from '../../../../src/engine/nats/connection/connect';

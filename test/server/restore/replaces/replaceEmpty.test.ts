@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { AckPolicy, nanos, type JetStreamManager, type StreamConfig } from 'nats';
-import { copyStreams } from '../../../../src/engine/jobs/copy/copyStreams';
-import { planResolution } from '../../../../src/engine/jobs/operations/planResolution';
-import { findOperations } from '../../../../src/engine/jobs/operations/record/findOperations';
-import type { Resolution } from '../../../../src/engine/jobs/operations/record/resolutionsOf';
-import { resolveOperation } from '../../../../src/engine/jobs/operations/resolveOperation';
-import type { ReplaceRequest } from '../../../../src/engine/jobs/replace/replaceStream';
+import { copyStreams } from '../../../../src/engine/jobs/restore/copyStreams';
+import { planResolution } from '../../../../src/engine/jobs/recovery/interrupted/planResolution';
+import { findOperations } from '../../../../src/engine/jobs/journal/findOperations';
+import type { Resolution } from '../../../../src/engine/jobs/journal/resolutionsOf';
+import { resolveOperation } from '../../../../src/engine/jobs/recovery/interrupted/resolveOperation';
+import type { ReplaceRequest } from '../../../../src/engine/jobs/restore/replace/replaceStream';
 import { restore } from '../../../../src/engine/jobs/restore/restore';
 import type { StreamRestoreResult } from '../../../../src/engine/results/runResults';
 import { isServerVersionAtLeast } from '../../../../src/engine/util/serverVersion';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
 import { BackupError } from '../../../../src/engine/errors';
-import { findOperations } from '../../../../src/engine/jobs/operations/record/findOperations';
+import { findOperations } from '../../../../src/engine/jobs/journal/findOperations';
 import { removeFromStreams } from '../../../../src/engine/jobs/delete/removeFromStreams';
 import { JetStreamApi } from '../../../../src/engine/nats/api/jetstreamApi';
 import { useCleanUp } from '../../../support/disk/cleanUp';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
-import { rollBackToPoint } from '../../../../src/engine/jobs/pointInTime/rollBackToPoint';
+import { rollBackToPoint } from '../../../../src/engine/jobs/restore/rollBackToPoint';
 import type { StreamRestoreResult } from '../../../../src/engine/results/runResults';
 import { isServerVersionAtLeast } from '../../../../src/engine/util/serverVersion';
 import { finishRun } from '../../../support/engine/engineRun';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { BucketRenamer } from '../../../../src/engine/archive/change/bucketRenamer';
+import { BucketRenamer } from '../../../../src/engine/archive/messages/bucketRenamer';
 import { MessageRecord } from '../../../../src/engine/archive/messages/messageRecord';
 
 describe('BucketRenamer', () => {

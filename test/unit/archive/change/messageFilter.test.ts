@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { createMessageFilter } from '../../../../src/engine/archive/change/messageFilter';
+import { createMessageFilter } from '../../../../src/engine/archive/messages/messageFilter';
 import { MessageRecord, type MessageFields } from '../../../../src/engine/archive/messages/messageRecord';
 import { createSubjectMatcher } from '../../../../src/engine/util/subjectFilter';
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readConsumerState } from '../../../../src/engine/archive/v1/consumerState';
+import { readConsumerState } from '../../../../src/engine/archive/v1/consumerStateFile';
 import { uvarint, varint } from '../makeArchive';
 
 const read = (...bytes: number[]) => readConsumerState(Uint8Array.from(bytes));

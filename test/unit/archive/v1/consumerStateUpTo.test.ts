@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readConsumerState } from '../../../../src/engine/archive/v1/consumerState';
+import { readConsumerState } from '../../../../src/engine/archive/v1/consumerStateFile';
 import { truncateConsumerState } from '../../../../src/engine/archive/v1/truncateConsumerState';
 import { uvarint, varint } from '../makeArchive';
 

@@ -5,7 +5,7 @@ import type { TransferProgress } from '../../../../src/engine/progress';
 import { openOriginal } from '../../../../src/engine/transfer/openOriginal';
 import type { MergeTask } from '../../../../src/engine/transfer/threads/incrementTasks';
 import type { RewriteTask } from '../../../../src/engine/transfer/threads/rewriteTask';
-import { transferMerge } from '../../../../src/engine/transfer/transferMerge';
+import { transferMerge } from '../../../../src/engine/transfer/transferCombine';
 import { transferRewrite } from '../../../../src/engine/transfer/transferRewrite';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { workerFile } from '../../../support/engine/engineRun';

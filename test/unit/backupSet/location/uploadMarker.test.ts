@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readUploadMarker, writeUploadMarker } from '../../../../src/engine/backupSet/location/bucket/uploadMarker';
+import { readUploadMarker, writeUploadMarker } from '../../../../src/engine/backupSet/location/s3/uploadMarker';
 import { useTempDir } from '../../../support/disk/tempDir';
 
 describe('an upload marker', () => {

@@ -6,8 +6,8 @@ import { listContextSets } from '../../../../src/engine/backupSet/read/listConte
 import { removeSet } from '../../../../src/engine/backupSet/write/removeSet';
 import { createSet } from '../../../../src/engine/backupSet/write/writeSet';
 import { CatalogReader } from '../../../../src/engine/catalog/catalogReader';
-import { deleteSet } from '../../../../src/engine/jobs/sets/assessSetDeletion';
-import { planPruning } from '../../../../src/engine/jobs/sets/planPruning';
+import { deleteSet } from '../../../../src/engine/jobs/sets/prune/assessSetDeletion';
+import { planPruning } from '../../../../src/engine/jobs/sets/prune/planPruning';
 import { backdateSet } from '../../../support/disk/backupSetFixtures';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { skipUnderWine } from '../../../support/skipUnderWine';

@@ -21,12 +21,12 @@ import {
   type VerifiedArchive,
   type VerifyResult,
 } from '../../../../src/engine';
-import { createEmptyStreamResult } from '../../../../src/engine/jobs/backup/common/backupStreams';
+import { createEmptyStreamResult } from '../../../../src/engine/jobs/backup/backupStreams';
 import { assessStream } from '../../../../src/engine/jobs/recovery/assessStreams';
 import { presentRecovery, presentVerification } from '../../../../src/extension/agents/formatToolResult';
 import { summarizeBackup } from '../../../../src/extension/commands/backup/summarizeBackup';
-import { summarizeVerification } from '../../../../src/extension/commands/backup/summarizeVerification';
-import { summarizeResolution } from '../../../../src/extension/commands/operations/summarizeResolution';
+import { summarizeVerification } from '../../../../src/extension/commands/verify/summarizeVerification';
+import { summarizeResolution } from '../../../../src/extension/commands/interrupted/summarizeResolution';
 import { summarizeMap } from '../../../../src/extension/commands/recovery/map/summarizeMap';
 import { summarizeRestore } from '../../../../src/extension/commands/restore/summarizeRestore';
 import { summarizePrune } from '../../../../src/extension/commands/sets/summarizePrune';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import type { BackupResult, StreamBackupResult, StreamRestoreResult } from '../../../../src/engine';
-import { createEmptyStreamResult } from '../../../../src/engine/jobs/backup/common/backupStreams';
+import { createEmptyStreamResult } from '../../../../src/engine/jobs/backup/backupStreams';
 import { buildLossHeadline, summarizeBackup } from '../../../../src/extension/commands/backup/summarizeBackup';
 import { summarizeRestore } from '../../../../src/extension/commands/restore/summarizeRestore';
 

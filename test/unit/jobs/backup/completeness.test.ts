@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { isBackupError } from '../../../../src/engine/errors';
-import { checkCompleteness, describeLaggingConsumers } from '../../../../src/engine/jobs/backup/completeness';
+import { checkCompleteness, describeLaggingConsumers } from '../../../../src/engine/jobs/backup/snapshot/completeness';
 import type { ArchiveSummary, StreamState } from '../../../../src/engine/model';
 
 function createState(messages: number, firstSeq: number, lastSeq: number): StreamState {

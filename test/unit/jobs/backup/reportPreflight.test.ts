@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { BackupRequest } from '../../../../src/engine/jobs/backup/common/backupRequest';
+import type { BackupRequest } from '../../../../src/engine/jobs/backup/backupRequest';
 import { reportPreflight } from '../../../../src/engine/jobs/backup/reportPreflight';
 import type { StreamInfo } from '../../../../src/engine/model';
 import type { JetStreamApi } from '../../../../src/engine/nats/api/jetstreamApi';

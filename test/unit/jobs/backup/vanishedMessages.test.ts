@@ -1,8 +1,5 @@
 import assert from 'node:assert/strict';
-import {
-  findVanishedMessages,
-  vanishedMessagesError,
-} from '../../../../src/engine/jobs/backup/common/vanishedMessages';
+import { findVanishedMessages, vanishedMessagesError } from '../../../../src/engine/jobs/backup/vanishedMessages';
 import type { StreamState } from '../../../../src/engine/model';
 
 function buildState(firstSeq: number, lastSeq: number, messages: number, messageSize = 100): StreamState {

@@ -10,7 +10,7 @@ import {
   type HistoryRequest,
 } from '../../../../src/engine';
 import { readJobs } from '../../../../src/engine/catalog/jobs/jobLog';
-import { recordFailedRun } from '../../../../src/engine/jobs/schedule/failedRuns';
+import { recordFailedRun } from '../../../../src/engine/catalog/jobs/failedRuns';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { dayMs, writeSet } from '../../catalog/catalogSets';
 import { daysAgo, recordDrill, recordRun, truncateArchive } from './historyFixtures';

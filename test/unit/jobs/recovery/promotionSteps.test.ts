@@ -4,7 +4,7 @@ import {
   decidePromotion,
   listPromotedNameChoices,
   withPromotionWarnings,
-} from '../../../../src/engine/jobs/promote/promotion';
+} from '../../../../src/engine/jobs/recovery/promote/promotion';
 import type { RestoreResult } from '../../../../src/engine/results/runResults';
 import type { GuidedStep, SeenMirror } from '../../../../src/engine/results/recoveryResults';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { assessBackup, assessDrift, assessVerification, type StreamBackupResult } from '../../../../src/engine';
-import { createEmptyStreamResult } from '../../../../src/engine/jobs/backup/common/backupStreams';
+import { createEmptyStreamResult } from '../../../../src/engine/jobs/backup/backupStreams';
 
 describe('run reports', () => {
   const createBackupResult = (overrides: Partial<StreamBackupResult> = {}) => ({

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
-import { ServerLock } from '../../../../src/engine/jobs/run/serverLock';
+import { ServerLock } from '../../../../src/engine/jobs/server/serverLock';
 import type { JetStreamApi } from '../../../../src/engine/nats/api/jetstreamApi';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { finishRun } from '../../../support/engine/engineRun';

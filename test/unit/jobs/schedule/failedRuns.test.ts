@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { readdirSync, writeFileSync } from 'node:fs';
-import { maxFailedRuns, readLastFailedRun, recordFailedRun } from '../../../../src/engine/jobs/schedule/failedRuns';
+import { maxFailedRuns, readLastFailedRun, recordFailedRun } from '../../../../src/engine/catalog/jobs/failedRuns';
 import { useTempDir } from '../../../support/disk/tempDir';
 
 describe('records of failed scheduled backups', () => {

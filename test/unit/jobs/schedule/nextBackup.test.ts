@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { computeNextBackup } from '../../../../src/engine/jobs/schedule/nextBackup';
+import { computeNextBackup } from '../../../../src/engine/jobs/unattended/schedule/nextBackup';
 
 const hour = 3_600_000;
 const now = 1000 * hour;

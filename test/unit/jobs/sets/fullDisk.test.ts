@@ -5,11 +5,11 @@ import { withReadLock } from '../../../../src/engine/backupSet/location/withRead
 import { catalogPath, createCatalogFolder } from '../../../../src/engine/catalog/logs/catalogFolder';
 import { acquireLock } from '../../../../src/engine/disk/lock';
 import { fileError } from '../../../../src/engine/disk/fileError';
-import { ScheduledBackup } from '../../../../src/engine/jobs/schedule/scheduledBackup';
-import { deleteSet } from '../../../../src/engine/jobs/sets/assessSetDeletion';
-import { pruneSets } from '../../../../src/engine/jobs/sets/pruneSets';
+import { ScheduledBackup } from '../../../../src/engine/jobs/unattended/schedule/scheduledBackup';
+import { deleteSet } from '../../../../src/engine/jobs/sets/prune/assessSetDeletion';
+import { pruneSets } from '../../../../src/engine/jobs/sets/prune/pruneSets';
 import { removeLeftovers } from '../../../../src/engine/jobs/sets/removeLeftovers';
-import { checkStatus } from '../../../../src/engine/jobs/status/checkStatus';
+import { checkStatus } from '../../../../src/engine/jobs/unattended/status/checkStatus';
 import type { PrunedSet } from '../../../../src/engine/results/runResults';
 import { createAbandonedSet } from '../../../support/disk/backupSetFixtures';
 import { shortages, withFillableDisk, type FillableDisk } from '../../../support/disk/fullDisk';

@@ -3,7 +3,7 @@ import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { withReadLock } from '../../../../src/engine/backupSet/location/withReadLock';
 import { acceptResets } from '../../../../src/engine/catalog/acceptResets';
 import { readCatalog } from '../../../../src/engine/catalog/catalogReader';
-import { deleteSet } from '../../../../src/engine/jobs/sets/assessSetDeletion';
+import { deleteSet } from '../../../../src/engine/jobs/sets/prune/assessSetDeletion';
 import { flipBit } from '../../../support/disk/flipBit';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { deletedSetDirectories, readRestorePoints, runPrune } from '../../../support/engine/catalogRun';

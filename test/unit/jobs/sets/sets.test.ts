@@ -5,10 +5,10 @@ import { detectSetChanges } from '../../../../src/engine/backupSet/check/detectS
 import { withReadLock } from '../../../../src/engine/backupSet/location/withReadLock';
 import { findBackups } from '../../../../src/engine/backupSet/read/findBackups';
 import { createSet } from '../../../../src/engine/backupSet/write/writeSet';
-import { copySet } from '../../../../src/engine/jobs/sets/copy/copySet';
-import { assertSetNotInUse, assessSetDeletion } from '../../../../src/engine/jobs/sets/assessSetDeletion';
+import { copySet } from '../../../../src/engine/jobs/sets/copySet/copySet';
+import { assertSetNotInUse, assessSetDeletion } from '../../../../src/engine/jobs/sets/prune/assessSetDeletion';
 import { resolveRenameTarget } from '../../../../src/engine/jobs/sets/findSetNameProblem';
-import { planPruning } from '../../../../src/engine/jobs/sets/planPruning';
+import { planPruning } from '../../../../src/engine/jobs/sets/prune/planPruning';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { finishRun } from '../../../support/engine/engineRun';
 import { buildManifestContent, startSampleSet, writeStreamData } from '../../backupSet/sampleSet';

@@ -1,7 +1,7 @@
 import { AncestorFinder } from '../../../backupSet/read/ancestorFinder';
 import { BackupError } from '../../../errors';
-import { createFailedStreamResult } from '../common/backupStreams';
-import type { StreamBackup } from '../common/buildBackupManifest';
+import { createFailedStreamResult } from '../backupStreams';
+import type { StreamBackup } from '../buildBackupManifest';
 
 /**
  * Marks the increments as failed whose parent was removed during the run. This product does not do that, but another

@@ -10,7 +10,7 @@ import type { CatalogSet, RestorePoint } from '../../../catalog/restorePoint';
 import { messageOf } from '../../../errors';
 import type { StoredSequences } from '../../../model';
 import { groupBy } from '../../../util/groupBy';
-import { contextFolderOf, type StartedBackupRequest } from '../common/backupRequest';
+import { contextFolderOf, type StartedBackupRequest } from '../backupRequest';
 
 /**
  * Maximum number of incremental runs between full ones. It counts sets and not the links of one stream. Otherwise the

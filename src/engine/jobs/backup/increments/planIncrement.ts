@@ -3,8 +3,8 @@ import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { safeReplyBytes } from '../../../nats/api/leafNodeLimits';
 import type { IncrementParent } from '../../../transfer/threads/incrementTasks';
 import { bucketOf } from '../../../util/bucketNames';
-import type { BackupRequest } from '../common/backupRequest';
-import type { ListedStream } from '../common/buildBackupManifest';
+import type { BackupRequest } from '../backupRequest';
+import type { ListedStream } from '../buildBackupManifest';
 import type { Predecessor } from './findPredecessors';
 
 /** Share of new bytes above which an increment saves too little space to be worth its slower transfer. */

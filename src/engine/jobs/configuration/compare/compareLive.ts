@@ -2,26 +2,26 @@ import type { ConfigurationSource, SourceConfiguration } from '../../../backupSe
 import { readManifest } from '../../../backupSet/manifest/manifestFile';
 import { entityKey } from '../../../config/names/entityKey';
 import { relatedStreamName } from '../../../config/names/origins';
-import type { ComparisonProblem, LiveState } from '../../../results/configurationResults';
 import { toPlainError } from '../../../errors';
 import type { ConnectionSettings, JsonObject, StreamConfig, StreamInfo } from '../../../model';
 import { JetStreamApi, maxConcurrentApiRequests } from '../../../nats/api/jetstreamApi';
+import type { ComparisonProblem, LiveState } from '../../../results/configurationResults';
 import { throwIfAborted } from '../../../util/async/abort';
 import { inParallel } from '../../../util/async/inParallel';
 import { reportProgress, type OperationContext } from '../../run/operationContext';
-import { compareSides, type ComparedPair, type NamedConfiguration, type StateNames } from './comparison';
-import { createDamageCheck, mayAffectStreams } from './coverage';
-import { readServerDefaults } from './readServerDefaults';
-import { ServerWatch } from '../../run/serverWatch';
 import { StreamCountMeter } from '../../run/streamCountMeter';
+import { ServerWatch } from '../../server/serverWatch';
+import { unavailableStreamError, unavailableConsumerError } from '../../server/streamAvailability';
+import { readConsumers } from '../read/readConsumers';
 import {
   readConfigurationSource,
   requestedStreams,
   toSourceProblem,
   type ConfigurationSourceRequest,
 } from '../read/readSource';
-import { readConsumers } from '../read/readConsumers';
-import { unavailableStreamError, unavailableConsumerError } from '../../run/streamAvailability';
+import { compareSides, type ComparedPair, type NamedConfiguration, type StateNames } from './comparison';
+import { createDamageCheck, mayAffectStreams } from './coverage';
+import { readServerDefaults } from './readServerDefaults';
 
 export interface CompareConfigurationRequest extends ConfigurationSourceRequest {
   settings: ConnectionSettings;

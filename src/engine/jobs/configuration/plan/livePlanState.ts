@@ -7,8 +7,12 @@ import type { ConsumerConfig, StreamInfo, StreamListing } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import type { RunProgress } from '../../../progress';
 import { StreamCountMeter } from '../../run/streamCountMeter';
+import {
+  leaderlessStreamError,
+  unavailableStreamError,
+  unavailableConsumerError,
+} from '../../server/streamAvailability';
 import { readConsumers } from '../read/readConsumers';
-import { leaderlessStreamError, unavailableStreamError, unavailableConsumerError } from '../../run/streamAvailability';
 
 /** The server state that a plan is compared with. */
 export interface LivePlanState {

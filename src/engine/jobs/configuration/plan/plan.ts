@@ -1,11 +1,11 @@
 import type { SourceConfiguration } from '../../../backupSet/configuration/configurationSource';
 import type { IdentifiedSource } from '../../../backupSet/manifest/identifySource';
 import type { KnownBackups } from '../../../catalog/queries/findConsumerBackups';
+import type { RestoreOverrides } from '../../../config/fields/overrides';
 import type { ServerDefaults } from '../../../config/verdict/formatToMatch';
-import type { PlannedChange, SourceProblem } from '../../../results/configurationResults';
 import type { ConnectionSettings, ConsumerConfig, StreamConfig } from '../../../model';
-import type { KnownServer } from '../../run/knownServer';
-import type { RestoreOverrides } from './overrides';
+import type { PlannedChange, SourceProblem } from '../../../results/configurationResults';
+import type { KnownServer } from '../../server/knownServer';
 import type { ConfigurationSourceRequest } from '../read/readSource';
 
 export interface ConfigurationRequest extends ConfigurationSourceRequest {

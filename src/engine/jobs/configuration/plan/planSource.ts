@@ -2,23 +2,23 @@ import type { SourceConfiguration } from '../../../backupSet/configuration/confi
 import { identifySource } from '../../../backupSet/manifest/identifySource';
 import type { Catalog } from '../../../catalog/catalog';
 import type { KnownBackups } from '../../../catalog/queries/findConsumerBackups';
+import { assertFieldSpelling, withOverrides } from '../../../config/fields/overrides';
 import { AccountStreams } from '../../../config/verdict/server/accountStreams';
 import { BackupError } from '../../../errors';
 import type { AccountInfo, StreamInfo } from '../../../model';
 import { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { optionName } from '../../../util/userTerms';
 import { reportProgress, type OperationContext } from '../../run/operationContext';
-import { ServerWatch } from '../../run/serverWatch';
-import { identifyServer } from '../../run/knownServer';
-import { ConsumerStarts } from './consumerStarts';
-import type { ConfigurationPlan, ConfigurationRequest, PlannedConfiguration } from './plan';
-import { planWithAndWithoutUpdates } from './planWithAndWithoutUpdates';
-import { readLivePlanState } from './livePlanState';
-import { assertFieldSpelling, withOverrides } from './overrides';
-import { createRejectedItem, type PlannedServer } from './planner';
-import { warnOfEmptyStreams } from './warnOfEmptyStreams';
+import { identifyServer } from '../../server/knownServer';
+import { ServerWatch } from '../../server/serverWatch';
+import { assignedStreamsOf } from '../../server/streamAvailability';
 import { sourceSelectionsOf, toSourceProblems, readConfigurationSource, requestedStreams } from '../read/readSource';
-import { assignedStreamsOf } from '../../run/streamAvailability';
+import { ConsumerStarts } from './consumerStarts';
+import { readLivePlanState } from './livePlanState';
+import type { ConfigurationPlan, ConfigurationRequest, PlannedConfiguration } from './plan';
+import { createRejectedItem, type PlannedServer } from './planner';
+import { planWithAndWithoutUpdates } from './planWithAndWithoutUpdates';
+import { warnOfEmptyStreams } from './warnOfEmptyStreams';
 
 /**
  * Compares a source's configurations with the server and plans the changes needed to apply them. Changes nothing.

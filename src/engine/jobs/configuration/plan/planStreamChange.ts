@@ -1,19 +1,19 @@
 import type { SourceConfiguration } from '../../../backupSet/configuration/configurationSource';
+import { assertFieldSpelling } from '../../../config/fields/overrides';
 import { mergeChange } from '../../../config/text/mergeChange';
 import { BackupError } from '../../../errors';
 import type { ConnectionSettings, JsonObject, StreamConfig } from '../../../model';
 import { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { checkStreamNames } from '../../../util/existingName';
 import type { OperationContext } from '../../run/operationContext';
-import { ServerWatch } from '../../run/serverWatch';
-import { identifyServer } from '../../run/knownServer';
-import type { ConfigurationPlan, PlannedConfiguration } from './plan';
-import { planWithAndWithoutUpdates } from './planWithAndWithoutUpdates';
+import { identifyServer } from '../../server/knownServer';
+import { ServerWatch } from '../../server/serverWatch';
+import { assignedStreamsOf } from '../../server/streamAvailability';
 import { readLivePlanState } from './livePlanState';
-import { tryReadAccount, buildPlannedServer } from './planSource';
-import { assertFieldSpelling } from './overrides';
+import type { ConfigurationPlan, PlannedConfiguration } from './plan';
 import { createRejectedItem } from './planner';
-import { assignedStreamsOf } from '../../run/streamAvailability';
+import { tryReadAccount, buildPlannedServer } from './planSource';
+import { planWithAndWithoutUpdates } from './planWithAndWithoutUpdates';
 
 type StreamSource = Extract<SourceConfiguration, { kind: 'stream' }>;
 

@@ -3,7 +3,7 @@ import { isBackupError } from '../../../errors';
 import type { ConnectionSettings, StreamConfig } from '../../../model';
 import { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { checkStreamNames } from '../../../util/existingName';
-import { connectForRun } from '../../run/connectForRun';
+import { connectForRun } from '../../server/connectForRun';
 
 /** The members of a request that determine the streams of consumer files. */
 export interface StreamHintRequest extends Omit<StreamHints, 'listServerStreams' | 'listServerConsumers'> {

@@ -3,9 +3,9 @@ import { BackupError } from '../../../errors';
 import type { ConnectionSettings } from '../../../model';
 import { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { hasPatternsOrExclusions, selectStreams, type StreamSelection } from '../../../util/streamSelection';
-import { connectForRun } from '../../run/connectForRun';
 import type { OperationContext } from '../../run/operationContext';
 import { reportUnmatchedSelection } from '../../run/reportUnmatchedSelection';
+import { connectForRun } from '../../server/connectForRun';
 import { createStreamHints } from './createStreamHints';
 
 interface StreamOrigins {

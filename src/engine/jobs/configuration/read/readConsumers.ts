@@ -4,7 +4,7 @@ import type { ConsumerInfo, ConsumerListing, StreamInfo } from '../../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { throwIfAborted } from '../../../util/async/abort';
 import { inParallel } from '../../../util/async/inParallel';
-import { hasNoConsumers } from '../../run/hasNoConsumers';
+import { hasNoConsumers } from '../../server/hasNoConsumers';
 
 /** A live stream with the user's durable consumers. */
 export interface LiveStream {

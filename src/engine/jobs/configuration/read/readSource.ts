@@ -1,23 +1,23 @@
+import type { FoundConfiguration } from '../../../backupSet/configuration/collectedConfigurations';
 import type {
   ConfigurationArchive,
   ConfigurationProblem,
   ConfigurationSource,
   SourceConfiguration,
 } from '../../../backupSet/configuration/configurationSource';
-import type { FoundConfiguration } from '../../../backupSet/configuration/collectedConfigurations';
 import { deduplicateConfigurations } from '../../../backupSet/configuration/deduplicateConfigurations';
+import { inferConsumerStreams, type StreamHints } from '../../../backupSet/configuration/inferConsumerStreams';
 import { isServerOwnedConsumer } from '../../../config/names/serverOwned';
-import type { SourceProblem } from '../../../results/configurationResults';
 import { BackupError, toBackupError, toPlainError } from '../../../errors';
 import type { ArchiveSummary } from '../../../model';
+import type { SourceProblem } from '../../../results/configurationResults';
+import { isWithin, parentOf } from '../../../storage/address';
+import { WorkerPool } from '../../../transfer/threads/workerPool';
 import { inParallel } from '../../../util/async/inParallel';
 import { reportProgress, type OperationContext } from '../../run/operationContext';
 import { RunMeter } from '../../run/runMeter';
-import { WorkerPool } from '../../../transfer/threads/workerPool';
-import { isWithin, parentOf } from '../../../storage/address';
-import type { OpenedBackup } from '../../run/source/openBackup';
-import { openBackup } from '../../run/source/openBackup';
-import { inferConsumerStreams, type StreamHints } from '../../../backupSet/configuration/inferConsumerStreams';
+import type { OpenedBackup } from '../../source/openBackup';
+import { openBackup } from '../../source/openBackup';
 import { createStreamHints, type StreamHintRequest } from './createStreamHints';
 
 /** A configuration source and the streams to read from it. */

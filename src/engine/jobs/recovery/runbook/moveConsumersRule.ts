@@ -1,4 +1,4 @@
-import { describeConsumersAhead } from '../../run/consumersAhead';
+import { describeConsumersAhead } from '../../server/consumersAhead';
 import { formatNamesOrCount, type StepRule } from './step';
 import { lookUpStreams, selectNamesByStatus } from './streamStepParts';
 

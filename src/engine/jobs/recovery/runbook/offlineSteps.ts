@@ -1,5 +1,7 @@
 import { replacementBackupOf } from '../../../catalog/queries/recoveryBackups';
 import type { RecoveryReport, VerifiedBackup } from '../../../results/recoveryResults';
+import { clientRestartAdvice } from '../../server/clientRestart';
+import { buildShellCommand } from './buildShellCommand';
 import {
   singularOrPlural,
   formatNamesOrCount,
@@ -8,9 +10,7 @@ import {
   type RunbookStepKind,
   type RunbookText,
 } from './step';
-import { buildShellCommand } from './buildShellCommand';
 import { describeBackupTimes, describeResetCaveats, describeSalvagedSets } from './streamStepParts';
-import { clientRestartAdvice } from '../../run/clientRestart';
 
 /** Information available while no server responds. */
 interface OfflineState {

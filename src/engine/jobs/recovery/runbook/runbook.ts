@@ -2,8 +2,25 @@ import { findOpenResets } from '../../../catalog/queries/recoveryBackups';
 import { serverRules } from '../../../nats/api/serverRules';
 import type { RecoveryReport, RecoveryServer, StreamRecovery } from '../../../results/recoveryResults';
 import { EventLoopYielder } from '../../../util/async/eventLoopYielder';
-import { clientRestartAdvice } from '../../run/clientRestart';
+import { clientRestartAdvice } from '../../server/clientRestart';
 import { isOffline } from '../peerStates';
+import {
+  compareConfigurationRule,
+  recoverFromMirrorRule,
+  keepDisksRule,
+  redoRestoreRule,
+  replaceResetStreamsRule,
+  restoreFromBackupRule,
+} from './lostStreamSteps';
+import { restoreMissingStreamsRule, restoreSalvagedStreamsRule } from './missingStreamSteps';
+import { moveConsumersRule } from './moveConsumersRule';
+import {
+  backUpDegradedStreamsRule,
+  resumeWithRemainingReplicasRule,
+  removePeerRule,
+  addServerRule,
+  backUpHealthyStreamsRule,
+} from './replicaSteps';
 import {
   evacuateServerRule,
   unknownServersPlaceholder,
@@ -14,23 +31,6 @@ import {
   updateServerRule,
 } from './serverSteps';
 import type { RunbookStep, RunbookStepKind, RunbookState, StepRule } from './step';
-import {
-  compareConfigurationRule,
-  recoverFromMirrorRule,
-  keepDisksRule,
-  redoRestoreRule,
-  replaceResetStreamsRule,
-  restoreFromBackupRule,
-} from './lostStreamSteps';
-import { moveConsumersRule } from './moveConsumersRule';
-import { restoreMissingStreamsRule, restoreSalvagedStreamsRule } from './missingStreamSteps';
-import {
-  backUpDegradedStreamsRule,
-  resumeWithRemainingReplicasRule,
-  removePeerRule,
-  addServerRule,
-  backUpHealthyStreamsRule,
-} from './replicaSteps';
 
 /** Ordered recovery steps for the observed state of a cluster. */
 export interface Runbook {

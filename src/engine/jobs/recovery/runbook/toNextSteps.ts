@@ -1,7 +1,7 @@
 import type { NextStep } from '../../../nextStep';
 import type { RecoveryReport, StreamRepair } from '../../../results/recoveryResults';
 import { groupBy } from '../../../util/groupBy';
-import { listAcceptanceSteps, listRepairSteps } from '../../repair/plan/listRepairSteps';
+import { listAcceptanceSteps, listRepairSteps } from '../../repairPlan/listRepairSteps';
 import type { RunbookCommand } from './step';
 
 /** Maximum number of steps for one command. The next assessment shows more. */

@@ -1,11 +1,11 @@
+import { withOverrides, type RestoreOverrides } from '../../../config/fields/overrides';
 import { dropUnsupportedFields } from '../../../config/fields/serverFields';
 import { withoutServerMetadata } from '../../../config/text/canonicalJson';
 import { defaultConsumerLimitWarning } from '../../../config/verdict/consumers/consumerLimitRules';
 import type { ArchiveSummary, StreamConfig } from '../../../model';
-import { removeUnsafeRepublish } from '../../configuration/plan/commandChecks';
-import { withOverrides, type RestoreOverrides } from '../../configuration/plan/overrides';
-import type { TargetServer } from './targetServer';
 import { groupDigits } from '../../../util/text/groupDigits';
+import { removeUnsafeRepublish } from '../../configuration/plan/commandChecks';
+import type { TargetServer } from './targetServer';
 
 /** A `max_consumers` value that no stream reaches in practice. */
 const effectivelyUnlimitedConsumers = 1_000_000;

@@ -1,7 +1,7 @@
 import type { ArchiveSummary, StreamState } from '../../../model';
-import { hasLostLastSequence, countRemovedMessages } from '../../run/announcedState';
-import type { LimitRemoval } from './limitRemovals';
 import { countOf } from '../../../util/text/countOf';
+import { hasLostLastSequence, countRemovedMessages } from '../../source/announcedState';
+import type { LimitRemoval } from './limitRemovals';
 
 /**
  * Returns warnings for an archive that is intact but does not reproduce the original stream exactly.

@@ -1,28 +1,28 @@
 import { findReplicaCountProblem } from '../../../config/verdict/streams/streamRules';
 import { BackupError } from '../../../errors';
 import type { StreamConfig } from '../../../model';
+import { countOf } from '../../../util/text/countOf';
 import {
   assertNoPublishedCommands,
   assertNoRollupRisk,
   describeDeliveriesToStreams,
 } from '../../configuration/plan/commandChecks';
-import { buildStateMismatchWarnings } from './buildStateMismatchWarnings';
-import { describeMalformedMessages } from '../../verify/compareArchive';
-import { describeOmittedBlock } from '../../run/describeOmittedBlock';
+import { describeMalformedMessages } from '../../sets/verify/compareArchive';
+import { describeOmittedBlock } from '../../source/describeOmittedBlock';
 import { checkArchive, buildReappearingMessageWarnings } from './archiveChecks';
+import { buildStateMismatchWarnings } from './buildStateMismatchWarnings';
 import { checkConfiguration } from './checkConfiguration';
+import { checkConsumerStarts } from './checkConsumerStarts';
 import { checkMessageIds } from './checkMessageIds';
 import { checkPlacement } from './checkPlacement';
 import { checkQuota } from './checkQuota';
 import { checkSubjects } from './checkSubjects';
-import { checkConsumerStarts } from './checkConsumerStarts';
 import { describeRelaxedLimit, findRelaxedLimits } from './findRelaxedLimits';
 import { describeLaterEffects } from './laterEffects';
 import { predictLimitRemovals, describeLimitRemovals } from './limitRemovals';
+import type { UploadVariant } from './listUploadVariants';
 import { checkMessages } from './messageChecks';
 import type { StreamToRestore, TargetServer } from './targetServer';
-import { countOf } from '../../../util/text/countOf';
-import type { UploadVariant } from './listUploadVariants';
 
 /**
  * Checks a stream for anything that the server would reject, possibly only after the entire upload, or would accept and

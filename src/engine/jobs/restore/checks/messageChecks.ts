@@ -1,5 +1,5 @@
 import { BackupError } from '../../../errors';
-import { findNotRestorableReason } from '../../run/notRestorable';
+import { findNotRestorableReason } from '../../source/notRestorable';
 import type { StreamToRestore, TargetServer } from './targetServer';
 
 /**

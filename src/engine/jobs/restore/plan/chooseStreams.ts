@@ -1,7 +1,7 @@
 import type { SourceStream } from '../../../backupSet/read/source';
 import { sortOriginsFirst } from '../../../config/names/origins';
 import { BackupError } from '../../../errors';
-import type { OpenedBackup } from '../../run/source/openBackup';
+import type { OpenedBackup } from '../../source/openBackup';
 import { createRejectedStream, type PlannedStream } from './restorePlan';
 
 export interface ChosenStreams {

@@ -6,8 +6,8 @@ import type { ConsumerListing, JsonObject, StreamInfo } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import type { ConfigurationKind } from '../../../results/configurationResults';
 import { countOf } from '../../../util/text/countOf';
-import { canStopIntake } from '../../delete/intake/intakeWarnings';
-import { toFingerprint } from '../../delete/intake/streamFingerprint';
+import { canStopIntake } from '../../safety/intakeWarnings';
+import { toFingerprint } from '../../safety/streamFingerprint';
 import type { PlannedStream, PlannedUpload } from './restorePlan';
 
 /** Returns the error for an existing stream that `replace-empty` does not replace. */

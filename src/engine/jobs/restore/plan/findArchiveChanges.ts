@@ -1,11 +1,11 @@
 import type { SourceStream } from '../../../backupSet/read/source';
+import { withOverrides } from '../../../config/fields/overrides';
 import type { ArchiveSummary } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { bigintOf } from '../../../nats/api/replies';
 import type { ArchiveChanges } from '../../../transfer/threads/rewriteTask';
 import { maxBigint } from '../../../util/bigintBounds';
-import { withOverrides } from '../../configuration/plan/overrides';
-import { exceedsMaxPayload } from '../../run/notRestorable';
+import { exceedsMaxPayload } from '../../source/notRestorable';
 import { chooseLastSequence } from '../rewrite/nextSequence';
 import { findBucketRename } from '../rewrite/renameBucket';
 import type { RestoreRequest } from './restorePlan';

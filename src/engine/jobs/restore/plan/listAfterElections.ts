@@ -1,9 +1,14 @@
 import type { AccountInfo, StreamListing } from '../../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { inParallel } from '../../../util/async/inParallel';
-import { isMetaLeaderMissing, leaderlessStreamError } from '../../run/streamAvailability';
-import { awaitStreamLeader, electionTimeoutMs, isUnreachable, type UnreachableStream } from './streamAvailability';
 import { retry } from '../../../util/async/retry';
+import {
+  awaitStreamLeader,
+  electionTimeoutMs,
+  isUnreachable,
+  type UnreachableStream,
+} from '../../server/awaitStreamLeader';
+import { isMetaLeaderMissing, leaderlessStreamError } from '../../server/streamAvailability';
 
 const retryDelayMs = 500;
 

@@ -2,11 +2,11 @@ import { BackupError } from '../../../errors';
 import { serverCodes } from '../../../nats/api/apiRequest';
 import { countOf } from '../../../util/text/countOf';
 import { optionName } from '../../../util/userTerms';
+import type { UnreachableStream } from '../../server/awaitStreamLeader';
 import { checkPlacement } from '../checks/checkPlacement';
 import type { TargetServer } from '../checks/targetServer';
 import type { ListedAccount } from './listAfterElections';
 import { rejectPlannedStream, type PlannedStream, type RestoreRequest } from './restorePlan';
-import type { UnreachableStream } from './streamAvailability';
 
 /**
  * Plans the restore of a stream that exists in the cluster but for which no server responds. The name remains in use

@@ -1,36 +1,34 @@
 import type { SourceStream } from '../../../backupSet/read/source';
+import { assertFieldSpelling } from '../../../config/fields/overrides';
 import { originStreamNamesOf, sortOriginsFirst } from '../../../config/names/origins';
 import { AccountStreams } from '../../../config/verdict/server/accountStreams';
 import { BackupError, toBackupError } from '../../../errors';
 import type { StreamInfo } from '../../../model';
 import { assertOwnAccount } from '../../../nats/api/importedApi';
 import { JetStreamApi, maxConcurrentApiRequests } from '../../../nats/api/jetstreamApi';
-import { stepsFieldOf } from '../../../nextStep';
 import { toStreamState } from '../../../nats/api/replies';
 import { connectServer } from '../../../nats/connection/connect';
+import { stepsFieldOf } from '../../../nextStep';
 import { withWorkers, type WorkerPool } from '../../../transfer/threads/workerPool';
 import { EventLoopYielder, mapYielding } from '../../../util/async/eventLoopYielder';
 import { inParallel } from '../../../util/async/inParallel';
-import { assertFieldSpelling } from '../../configuration/plan/overrides';
 import {
   canValidateOnServer,
   validateAllOnServer,
   type ServerValidations,
 } from '../../configuration/plan/validateOnServer';
-import { planMerges, prepareMergedUpload } from '../../merge/planMerges';
-import { findOperationWarnings } from '../../operations/record/operationWarnings';
-import { describeSkippedEmptyStream, isUnusedStream } from '../../run/emptyStreams';
-import { identifyServer } from '../../run/knownServer';
+import { findOperationWarnings } from '../../journal/operationWarnings';
 import type { OperationContext } from '../../run/operationContext';
-import { openBackup, type OpenedBackup } from '../../run/source/openBackup';
-import { assignedStreamsOf } from '../../run/streamAvailability';
-import { statisticsOfArchive } from '../../verify/archiveStatistics';
+import { describeSkippedEmptyStream, isUnusedStream } from '../../server/emptyStreams';
+import { identifyServer } from '../../server/knownServer';
+import { assignedStreamsOf } from '../../server/streamAvailability';
+import { statisticsOfArchive } from '../../sets/verify/archiveStatistics';
+import { openBackup, type OpenedBackup } from '../../source/openBackup';
 import { checkAgainstServer } from '../checks/checkAgainstServer';
 import { checkMaxAge } from '../checks/checkMaxAge';
 import { replicasByPlacement } from '../checks/checkPlacement';
 import { addStoredBytes, computeStoredBytes } from '../checks/storedBytes';
 import type { StoredBytes, TargetServer } from '../checks/targetServer';
-import { planRollbackSpace, planServerSpace } from '../space/planSpace';
 import { addOmittedConsumers } from './addOmittedConsumers';
 import { chooseStreams } from './chooseStreams';
 import { describeConsumerStarts } from './effects/consumerRecreation';
@@ -40,6 +38,7 @@ import { buildInterestRetentionWarnings } from './effects/interest';
 import { isFilledByRun, streamNotEmptyError } from './emptyReplacement';
 import { findArchiveChanges } from './findArchiveChanges';
 import { planRestoreOverMissingStream } from './lostStreams';
+import { planMerges, prepareMergedUpload } from './merge/planMerges';
 import { resolveNewNames } from './newNames';
 import { prepareUpload, type PreparedStream, type PreparedUpload } from './prepareUpload';
 import { probeReplacements } from './probeReplacements';
@@ -56,6 +55,7 @@ import {
   type RestoreRequest,
 } from './restorePlan';
 import { planServerOwnedObjects } from './serverOwnedObjects';
+import { planRollbackSpace, planServerSpace } from './space/planSpace';
 import { planUpdates } from './updateExisting';
 import { verifySources, type FindChanges } from './verifySources';
 

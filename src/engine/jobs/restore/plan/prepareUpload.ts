@@ -1,15 +1,15 @@
-import { BucketRenamer } from '../../../archive/change/bucketRenamer';
+import { BucketRenamer } from '../../../archive/messages/bucketRenamer';
 import type { BackupError } from '../../../errors';
 import { toStreamState } from '../../../nats/api/replies';
 import { maxBigint } from '../../../util/bigintBounds';
-import { describeRolledBackConsumers } from '../../run/describeRolledBackConsumers';
+import { describeOmittedBlock } from '../../source/describeOmittedBlock';
+import { describeRolledBackConsumers } from '../../source/describeRolledBackConsumers';
 import { buildRestoreConfig } from '../checks/buildRestoreConfig';
-import { describeOmittedBlock } from '../../run/describeOmittedBlock';
 import { buildStateMismatchWarnings } from '../checks/buildStateMismatchWarnings';
 import type { TargetServer } from '../checks/targetServer';
 import { renameBucketConfig, type BucketRename } from '../rewrite/renameBucket';
-import { buildRenameWarnings, type StreamRenames } from './newNames';
 import { planOutputs } from './effects/outputs';
+import { buildRenameWarnings, type StreamRenames } from './newNames';
 import type { PlannedStream, PlannedUpload, RestoreRequest, RewrittenUpload } from './restorePlan';
 import type { SourceVerification } from './verifySources';
 

@@ -1,12 +1,12 @@
 import { BackupError, toBackupError } from '../../../errors';
+import type { StreamConfig } from '../../../model';
 import { serverCodes } from '../../../nats/api/apiRequest';
+import { assertMayDelete } from '../../../nats/api/dryRun';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { isExcludedByTags } from '../../../nats/api/serverTexts';
 import { countOf } from '../../../util/text/countOf';
 import type { PlannedStream } from './restorePlan';
-import { buildProbeStream } from '../space/spaceProbe';
-import type { StreamConfig } from '../../../model';
-import { isExcludedByTags } from '../../../nats/api/serverTexts';
-import { assertMayDelete } from '../../../nats/api/dryRun';
+import { buildProbeStream } from './space/spaceProbe';
 
 /**
  * Checks that a cluster can place a planned stream, before the stream that it replaces is deleted. Servers have no dry

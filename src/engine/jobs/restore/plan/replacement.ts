@@ -3,14 +3,14 @@ import { tierNameOf } from '../../../config/verdict/server/accountRules';
 import type { AccountInfo, StreamConfig, StreamInfo } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { optionName } from '../../../util/userTerms';
-import { listConsumersInUse } from '../../run/clientRestart';
-import { describeReusedSequences, findReusedSequences } from '../rewrite/nextSequence';
-import { planIntakeWarnings } from '../../delete/intake/intakeWarnings';
+import { planIntakeWarnings } from '../../safety/intakeWarnings';
+import { listConsumersInUse } from '../../server/clientRestart';
 import { checkClusterSize } from '../checks/checkClusterSize';
 import { describeStreamPlacement } from '../checks/checkPlacement';
+import { describeReusedSequences, findReusedSequences } from '../rewrite/nextSequence';
 import { describeConsumerChanges } from './effects/consumerChanges';
-import { planEmptyReplacement } from './emptyReplacement';
 import { describeMessagesLost, findNewerMessages } from './effects/messagesLost';
+import { planEmptyReplacement } from './emptyReplacement';
 import { rejectPlannedStream, type PlannedStream, type PlannedUpload, type RestoreRequest } from './restorePlan';
 
 /** Splits the listed streams into those that a backup replaces and those that are kept. */

@@ -1,5 +1,6 @@
-import type { DownloadedArchive } from '../../../backupSet/location/bucket/downloadArchive';
+import type { DownloadedArchive } from '../../../backupSet/location/s3/downloadArchive';
 import type { SourceStream } from '../../../backupSet/read/source';
+import type { RestoreOverrides } from '../../../config/fields/overrides';
 import type { FileIdentity } from '../../../disk/archiveFile';
 import { BackupError, toPlainError, type PlainError } from '../../../errors';
 import type {
@@ -17,18 +18,17 @@ import { toStreamState } from '../../../nats/api/replies';
 import type { NextStep } from '../../../nextStep';
 import type { PlannedEntry } from '../../../results/bucketResults';
 import type { MergeReport, StreamFigures, StreamRestoreResult } from '../../../results/runResults';
-import type { IndexedArchive } from '../../../transfer/threads/streamMergeTask';
-import type { RestoreOverrides } from '../../configuration/plan/overrides';
+import type { IndexedArchive } from '../../../transfer/threads/mergeTask';
 import type { ConfigurationPlan } from '../../configuration/plan/plan';
-import type { StreamFingerprint } from '../../delete/intake/streamFingerprint';
-import type { KnownServer } from '../../run/knownServer';
-import type { OpenedBackup } from '../../run/source/openBackup';
-import { emptyStatistics } from '../../verify/archiveStatistics';
+import type { StreamFingerprint } from '../../safety/streamFingerprint';
+import type { LossEvidence } from '../../server/awaitStreamLeader';
+import type { KnownServer } from '../../server/knownServer';
+import { emptyStatistics } from '../../sets/verify/archiveStatistics';
+import type { OpenedBackup } from '../../source/openBackup';
 import type { UploadVariant } from '../checks/listUploadVariants';
 import type { SizedStream } from '../checks/storedBytes';
 import type { NextSequence } from '../rewrite/nextSequence';
 import type { RewrittenArchive } from '../rewrite/rewriteArchive';
-import type { LossEvidence } from './streamAvailability';
 
 export interface RestoreRequest {
   settings: ConnectionSettings;

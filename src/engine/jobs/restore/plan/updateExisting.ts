@@ -1,12 +1,12 @@
-import { toStreamState } from '../../../nats/api/replies';
 import type { SourceStream } from '../../../backupSet/read/source';
+import { toStreamState } from '../../../nats/api/replies';
 import type { RestoreConfigurationResult } from '../../../results/configurationResults';
 import type { StreamRestoreResult } from '../../../results/runResults';
 import type { ConfigurationPlan } from '../../configuration/plan/plan';
 import { planConfiguration } from '../../configuration/plan/planSource';
 import type { OperationContext } from '../../run/operationContext';
+import { statisticsOfState, emptyStatistics } from '../../sets/verify/archiveStatistics';
 import { type PlannedStream, type RestoreRequest } from './restorePlan';
-import { statisticsOfState, emptyStatistics } from '../../verify/archiveStatistics';
 
 /**
  * Plans configuration-only restores of existing streams. The result is the same as a configuration restore plan with

@@ -1,20 +1,23 @@
 import { isDeepStrictEqual } from 'node:util';
+import type { DownloadedArchive } from '../../../backupSet/location/s3/downloadArchive';
 import type { SourceStream } from '../../../backupSet/read/source';
-import type { DownloadedArchive } from '../../../backupSet/location/bucket/downloadArchive';
+import { VerificationLog } from '../../../catalog/logs/verificationLog';
+import { withOverrides } from '../../../config/fields/overrides';
 import { BackupError, isCancelled, isDamageCode, toBackupError } from '../../../errors';
 import type { ArchiveSummary, StreamConfig } from '../../../model';
 import type { TransferProgress } from '../../../progress';
 import type { ArchiveChanges } from '../../../transfer/threads/rewriteTask';
 import type { VerifyTaskResult } from '../../../transfer/threads/transferTasks';
 import type { WorkerPool } from '../../../transfer/threads/workerPool';
-import { withOverrides } from '../../configuration/plan/overrides';
 import { reportProgress, type OperationContext } from '../../run/operationContext';
-import type { OpenedBackup } from '../../run/source/openBackup';
-import { chainBytesOf } from '../../run/source/remoteArchive';
 import { RunMeter } from '../../run/runMeter';
-import { buildVerifyTask } from '../../verify/archiveStatistics';
-import { checkAgainstDeclaredState, checkAgainstFileName } from '../../verify/compareArchive';
-import { scheduleVerification } from '../../verify/scheduleVerification';
+import { buildVerifyTask } from '../../sets/verify/archiveStatistics';
+import { checkAgainstDeclaredState, checkAgainstFileName } from '../../sets/verify/compareArchive';
+import { recordDamage, recordDecryptedStreams, recordGap } from '../../sets/verify/recordVerification';
+import { scheduleVerification } from '../../sets/verify/scheduleVerification';
+import type { OpenedBackup } from '../../source/openBackup';
+import { chainBytesOf } from '../../source/remoteArchive';
+import { rewriteArchive, type RewrittenArchive } from '../rewrite/rewriteArchive';
 import {
   toReadableSource,
   type PlannedUpload,
@@ -22,9 +25,6 @@ import {
   type RestoreRequest,
   type RewrittenUpload,
 } from './restorePlan';
-import { rewriteArchive, type RewrittenArchive } from '../rewrite/rewriteArchive';
-import { VerificationLog } from '../../../catalog/logs/verificationLog';
-import { recordDamage, recordDecryptedStreams, recordGap } from '../../verify/recordVerification';
 
 /** A source stream with its verification result, or the error that prevents restoring it. */
 export type SourceVerification = VerifiedSource | { name: string; error: BackupError };

@@ -4,8 +4,8 @@ import type { StreamConfig } from '../../../model';
 import type { TransferProgress } from '../../../progress';
 import type { ArchiveChanges, RewriteTaskResult } from '../../../transfer/threads/rewriteTask';
 import type { WorkerPool } from '../../../transfer/threads/workerPool';
-import type { OpenedBackup } from '../../run/source/openBackup';
-import { buildVerifyTask } from '../../verify/archiveStatistics';
+import { buildVerifyTask } from '../../sets/verify/archiveStatistics';
+import type { OpenedBackup } from '../../source/openBackup';
 
 /** A temporary copy of an archive with the changes that a restore needs. */
 export interface RewrittenArchive extends RewriteTaskResult, TemporaryEntry {

@@ -3,7 +3,7 @@ import { isNameTaken } from '../../../nats/api/apiRequest';
 import { toStreamState } from '../../../nats/api/replies';
 import { isRestoreFailureBeforeMessages } from '../../../nats/api/serverTexts';
 import type { RestoreTaskFailure } from '../../../transfer/threads/transferTasks';
-import { isUnusedStream } from '../../run/emptyStreams';
+import { isUnusedStream } from '../../server/emptyStreams';
 import type { PlannedUpload } from '../plan/restorePlan';
 
 /**

@@ -3,10 +3,10 @@ import type { StreamInfo } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import type { LeftBehind } from '../../../results/runResults';
 import type { RestoreTaskFailure } from '../../../transfer/threads/transferTasks';
-import { retryRequest } from './retryRequest';
+import { classifyStream } from '../../server/findAssignedStream';
+import { retryRequest } from '../../server/retryRequest';
 import type { PlannedUpload } from '../plan/restorePlan';
 import { holdsOnlyArchiveData, isLoadedFromExistingFiles, type PossibleLeftover } from './classifyLeftover';
-import { classifyStream } from '../../run/findAssignedStream';
 
 /**
  * Checks what a failed restore left on the server, and deletes it if the user confirmed the cleanup. A V2 archive

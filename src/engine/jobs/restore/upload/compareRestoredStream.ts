@@ -4,21 +4,21 @@ import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { orDenial } from '../../../nats/api/orDenial';
 import { toStreamState } from '../../../nats/api/replies';
 import type { Difference, Explained, StreamFigures } from '../../../results/runResults';
+import { poll } from '../../../util/async/retry';
+import { countOf } from '../../../util/text/countOf';
+import { groupDigits } from '../../../util/text/groupDigits';
+import { hasNoConsumers } from '../../server/hasNoConsumers';
+import { statisticsOfState } from '../../sets/verify/archiveStatistics';
+import { countRemovedMessages, hasLostLastSequence } from '../../source/announcedState';
+import type { RelaxedLimit } from '../checks/findRelaxedLimits';
+import { predictLimitRemovals } from '../checks/limitRemovals';
+import type { ChangedConsumer } from '../plan/effects/consumerRecreation';
+import type { PlannedUpload } from '../plan/restorePlan';
 import { compareConsumers, findChangedConsumers } from './compareConsumers';
+import { createRestoredInfoReader } from './createRestoredInfoReader';
 import { diffValues } from './diffValues';
 import { findRollup } from './findRollup';
 import { explainMessageDifference, type RestoredStream } from './messageCauses';
-import { createRestoredInfoReader } from './createRestoredInfoReader';
-import type { ChangedConsumer } from '../plan/effects/consumerRecreation';
-import type { PlannedUpload } from '../plan/restorePlan';
-import { countRemovedMessages, hasLostLastSequence } from '../../run/announcedState';
-import { hasNoConsumers } from '../../run/hasNoConsumers';
-import { statisticsOfState } from '../../verify/archiveStatistics';
-import { countOf } from '../../../util/text/countOf';
-import { groupDigits } from '../../../util/text/groupDigits';
-import { poll } from '../../../util/async/retry';
-import type { RelaxedLimit } from '../checks/findRelaxedLimits';
-import { predictLimitRemovals } from '../checks/limitRemovals';
 
 /**
  * Time without progress after which consumer differences are final. A cluster proposes restored consumers one by one

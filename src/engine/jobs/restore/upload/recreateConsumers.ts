@@ -3,12 +3,12 @@ import { firstUnacknowledgedSequence, resumeAfterSequence } from '../../../confi
 import { withoutServerMetadata } from '../../../config/text/canonicalJson';
 import { messageOf, toBackupError } from '../../../errors';
 import type { ConsumerConfig, ConsumerSnapshot, StreamConfig } from '../../../model';
+import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import type { Advice } from '../../../nextStep';
 import { neverAborted } from '../../../util/async/abort';
-import { canReleaseConsumers, releaseConsumer, withHold, withStart } from '../../run/consumerPositioning';
-import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { canReleaseConsumers, releaseConsumer, withHold, withStart } from '../../server/consumerPositioning';
+import { retryRequest } from '../../server/retryRequest';
 import { chooseRecreationStrategy, type RecreationStrategy } from '../plan/effects/consumerRecreation';
-import { retryRequest } from './retryRequest';
 
 /**
  * Creates the consumers that the upload could not contain. Each resumes after its ack floor, so messages acknowledged above

@@ -5,14 +5,14 @@ import { stepsFieldOf, type Advice } from '../../../nextStep';
 import type { Compared, StreamFigures, StreamRestoreResult } from '../../../results/runResults';
 import { countOf } from '../../../util/text/countOf';
 import type { OperationContext } from '../../run/operationContext';
-import { statisticsOfState } from '../../verify/archiveStatistics';
+import { retryRequest } from '../../server/retryRequest';
+import { statisticsOfState } from '../../sets/verify/archiveStatistics';
 import { describeRelaxedLimit } from '../checks/findRelaxedLimits';
 import { withChangedConsumers } from '../plan/effects/consumerRecreation';
 import type { PlannedStream, PlannedUpload } from '../plan/restorePlan';
 import { awaitExpiry } from './awaitExpiry';
 import { compareRestoredStream, type RestoreSuccessReply } from './compareRestoredStream';
 import { recreateConsumers } from './recreateConsumers';
-import { retryRequest } from './retryRequest';
 import type { TemporaryLimits } from './temporaryLimits';
 
 /** Maximum attempts to create a consumer if it starts at an earlier sequence than expected. */

@@ -1,50 +1,50 @@
-import { withAddress } from '../../../backupSet/location/bucket/downloadArchive';
+import { withAddress } from '../../../backupSet/location/s3/downloadArchive';
 import { adaptConsumer } from '../../../config/fields/adaptConsumer';
 import { BackupError, fromPlainError, toPlainError, type PlainError } from '../../../errors';
 import type { StreamInfo, StreamState } from '../../../model';
-import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
-import type { StreamFigures, StreamRestoreResult } from '../../../results/runResults';
-import { onAbort, throwIfAborted } from '../../../util/async/abort';
-import { formatBytes } from '../../../util/text/formatBytes';
-import { withFinalPeriod } from '../../../util/text/withFinalPeriod';
-import { reportProgress, type OperationContext } from '../../run/operationContext';
 import { isOutOfSpace } from '../../../nats/api/apiRequest';
+import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { isTooLargeToPlace } from '../../../nats/api/serverTexts';
-import { poll } from '../../../util/async/retry';
-import type { KnownServer } from '../../run/knownServer';
-import {
-  describeLimitToReset,
-  findRelaxedLimits,
-  withRelaxedLimits,
-  type RelaxedLimit,
-} from '../checks/findRelaxedLimits';
-import { storageReportDelayMs } from '../space/spaceProbe';
-import { RestoreFinisher } from './restoreFinisher';
-import { TemporaryLimits } from './temporaryLimits';
-import { retryRequest } from './retryRequest';
-import { FinalStateDetector } from './finalStateDetector';
-import { describeLeftBehind, cleanUpFailedRestore } from './cleanUpFailedRestore';
-import {
-  createNotRestoredResult,
-  type PlannedStream,
-  type PlannedUpload,
-  type RestoreRequest,
-} from '../plan/restorePlan';
-import { buildAddedConsumers } from '../plan/addOmittedConsumers';
-import { isSmallUpload } from './restoreScheduler';
-import { stopCreatorAdvice } from '../../run/emptyStreams';
-import { hasLiveStream } from '../../run/findAssignedStream';
-import type { RunMeter } from '../../run/runMeter';
-import type { ServerLockHandle } from '../../run/serverLock';
+import type { StreamFigures, StreamRestoreResult } from '../../../results/runResults';
 import type {
   RestoreTaskFailure,
   RestoreTaskResult,
   RestoreTaskSuccess,
 } from '../../../transfer/threads/transferTasks';
 import type { WorkerPool } from '../../../transfer/threads/workerPool';
-import { classifyLeftover, isLoadedFromExistingFiles, startsWithArchiveData } from './classifyLeftover';
+import { onAbort, throwIfAborted } from '../../../util/async/abort';
+import { poll } from '../../../util/async/retry';
 import { countOf } from '../../../util/text/countOf';
+import { formatBytes } from '../../../util/text/formatBytes';
+import { withFinalPeriod } from '../../../util/text/withFinalPeriod';
+import { reportProgress, type OperationContext } from '../../run/operationContext';
+import type { RunMeter } from '../../run/runMeter';
+import { stopCreatorAdvice } from '../../server/emptyStreams';
+import { hasLiveStream } from '../../server/findAssignedStream';
+import type { KnownServer } from '../../server/knownServer';
+import { retryRequest } from '../../server/retryRequest';
+import type { ServerLockHandle } from '../../server/serverLock';
+import {
+  describeLimitToReset,
+  findRelaxedLimits,
+  withRelaxedLimits,
+  type RelaxedLimit,
+} from '../checks/findRelaxedLimits';
 import type { UploadVariant } from '../checks/listUploadVariants';
+import { buildAddedConsumers } from '../plan/addOmittedConsumers';
+import {
+  createNotRestoredResult,
+  type PlannedStream,
+  type PlannedUpload,
+  type RestoreRequest,
+} from '../plan/restorePlan';
+import { storageReportDelayMs } from '../plan/space/spaceProbe';
+import { classifyLeftover, isLoadedFromExistingFiles, startsWithArchiveData } from './classifyLeftover';
+import { describeLeftBehind, cleanUpFailedRestore } from './cleanUpFailedRestore';
+import { FinalStateDetector } from './finalStateDetector';
+import { RestoreFinisher } from './restoreFinisher';
+import { isSmallUpload } from './restoreScheduler';
+import { TemporaryLimits } from './temporaryLimits';
 
 /** Grace period after cancellation for querying the stream's state on the server. */
 const queryGraceMs = 1500;

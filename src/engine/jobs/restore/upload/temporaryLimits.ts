@@ -5,12 +5,12 @@ import { isOutOfSpace } from '../../../nats/api/apiRequest';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import type { Emit } from '../../../progress';
 import type { StreamRestoreResult } from '../../../results/runResults';
-import { RecordedOperation } from '../../operations/record/recordedOperation';
-import type { KnownServer } from '../../run/knownServer';
+import { RecordedOperation } from '../../journal/recordedOperation';
+import type { KnownServer } from '../../server/knownServer';
+import { retryRequest } from '../../server/retryRequest';
 import type { RelaxedLimit } from '../checks/findRelaxedLimits';
 import type { RestoreRequest } from '../plan/restorePlan';
 import { diffValues } from './diffValues';
-import { retryRequest } from './retryRequest';
 
 /**
  * The limits that are relaxed for one upload, and their record on disk, from which they can be set back if the process

@@ -1,33 +1,33 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { withReadLock } from '../../../backupSet/location/withReadLock';
-import { JetStreamApi } from '../../../nats/api/jetstreamApi';
-import { assertWritable } from '../../../nats/connection/readOnly';
-import { orDenial } from '../../../nats/api/orDenial';
 import { BackupError, isBackupError, messageOf, toPlainError } from '../../../errors';
+import { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { orDenial } from '../../../nats/api/orDenial';
+import { assertWritable } from '../../../nats/connection/readOnly';
 import { type Emit, type RunEvent } from '../../../progress';
 import type { RestoreResult, StreamRestoreResult } from '../../../results/runResults';
+import { withWorkers, type WorkerPool } from '../../../transfer/threads/workerPool';
 import { EventLoopYielder } from '../../../util/async/eventLoopYielder';
 import { applyConfiguration } from '../../configuration/apply';
 import type { ConfigurationPlan } from '../../configuration/plan/plan';
-import { assertSameServer } from '../../run/knownServer';
+import { findInterruptedUploads } from '../../journal/findOperations';
+import { removeRecord } from '../../journal/recordedOperation';
 import { reportProgress, type OperationContext } from '../../run/operationContext';
-import { RestoreScheduler } from './restoreScheduler';
+import { RunMeter } from '../../run/runMeter';
+import { assertSameServer } from '../../server/knownServer';
+import { ServerLock } from '../../server/serverLock';
+import { ServerWatch } from '../../server/serverWatch';
 import {
   createNotRestoredResult,
   type PlannedStream,
   type RestorePlan,
   type RestoreRequest,
 } from '../plan/restorePlan';
+import { isSpaceTight, selectFittingVariant } from '../plan/space/uploadSpace';
+import { buildUpdateResult } from '../plan/updateExisting';
+import { RestoreScheduler } from './restoreScheduler';
 import { restoreWithSourceStarts } from './sourceStarts';
 import { StreamRestorer } from './streamRestorer';
-import { RunMeter } from '../../run/runMeter';
-import { ServerLock } from '../../run/serverLock';
-import { ServerWatch } from '../../run/serverWatch';
-import { buildUpdateResult } from '../plan/updateExisting';
-import { withWorkers, type WorkerPool } from '../../../transfer/threads/workerPool';
-import { isSpaceTight, selectFittingVariant } from '../space/uploadSpace';
-import { findInterruptedUploads } from '../../operations/record/findOperations';
-import { removeRecord } from '../../operations/record/recordedOperation';
 
 /**
  * Time until a cluster has confirmed the consumers of a restored stream. It checks after 1 second (2.14) or 5 seconds

@@ -11,7 +11,7 @@ import { textOf } from '../../../../nats/api/replies';
 import type { ServerRules } from '../../../../nats/api/serverRules';
 import type { StreamRestoreResult } from '../../../../results/runResults';
 import { joinFirstNames } from '../../../../util/text/joinNames';
-import { hasResettablePolicy } from '../../../run/consumerPositioning';
+import { hasResettablePolicy } from '../../../server/consumerPositioning';
 import type { PlannedUpload } from '../restorePlan';
 
 /** Maximum number of consumers that one warning names. */

@@ -1,0 +1,89 @@
+import { contextFolderName } from '../../backupSet/layout/names';
+import { isDiskFull } from '../../disk/fileError';
+import type { BackupSchedule } from '../../jobs/unattended/schedule/nextBackup';
+import { joinPath } from '../../storage/address';
+import { storageOf } from '../../storage/storageOf';
+import { traitsOf } from '../../storage/traits';
+import { catalogPath, listCatalogFolder, readCatalogFile, writeCatalogFile } from '../logs/catalogFolder';
+import {
+  diskFullSummary,
+  listDiskFullMarkers,
+  markFailedRun,
+  removeDiskFullMarkers,
+  scheduleMarkerKey,
+} from './diskFullMarkers';
+
+/** A scheduled backup that failed or was incomplete. */
+export interface FailedRun {
+  /** End time in milliseconds since the epoch. */
+  ended: number;
+  /** Error message, without secrets. */
+  problem: string;
+}
+
+type ScheduleLocation = Pick<BackupSchedule, 'directory' | 'context'>;
+
+/** Maximum number of failed-run records that are kept in one context's local backup folder. */
+export const maxFailedRuns = 50;
+const failedRunsFolderName = 'failed-runs';
+/** Name of the only record in a bucket. It is overwritten, because the credentials may not allow deletions. */
+const remoteRecordName = 'last.json';
+const maxRecordBytes = 64 * 1024;
+
+/**
+ * Records a failed run in the backup location and deletes the oldest records. Never throws, because the location itself
+ * may have caused the failure.
+ */
+export async function recordFailedRun(location: ScheduleLocation, { ended, problem }: FailedRun): Promise<void> {
+  const folder = contextFolderOf(location);
+  const time = new Date(ended).toISOString();
+  try {
+    const name = traitsOf(folder).hasLocks ? `${time.replaceAll(':', '-')}.json` : remoteRecordName;
+    await writeCatalogFile(folder, [failedRunsFolderName, name], { context: location.context, ended: time, problem });
+    await removeDiskFullMarkers(folder, scheduleMarkerKey);
+    for (const path of (await listNewestFirst(folder)).slice(maxFailedRuns)) await storageOf(path).remove(path);
+  } catch (error) {
+    // After any other error, the schedule's own state file still has the failure.
+    if (isDiskFull(error)) await markFailedRun(folder, scheduleMarkerKey, ended);
+  }
+}
+
+/**
+ * Returns the latest failed run that ended after a time. Ignores damaged records and those dated in the future.
+ *
+ * @throws BackupError `storageDenied`, `storageUnavailable`
+ */
+export async function readLastFailedRun(location: ScheduleLocation, after: number): Promise<FailedRun | undefined> {
+  for await (const run of readFailedRuns(location)) return run.ended > after ? run : undefined;
+  return undefined;
+}
+
+/**
+ * Yields the failed runs, newest first. Ignores damaged records and those dated in the future.
+ *
+ * @throws BackupError `storageDenied`, `storageUnavailable`
+ */
+export async function* readFailedRuns(location: ScheduleLocation): AsyncGenerator<FailedRun, void> {
+  // A marker is newer than every record, because writing a record removes it.
+  for (const { key, ended } of await listDiskFullMarkers(contextFolderOf(location)))
+    if (key === scheduleMarkerKey && ended <= Date.now()) yield { ended, problem: diskFullSummary };
+  for (const path of (await listNewestFirst(contextFolderOf(location))).slice(0, maxFailedRuns)) {
+    const record = await readCatalogFile(path, maxRecordBytes);
+    const { context, ended: time, problem } = record ?? {};
+    if (context !== location.context || typeof time !== 'string' || typeof problem !== 'string') continue;
+    const ended = Date.parse(time);
+    if (ended <= Date.now()) yield { ended, problem };
+  }
+}
+
+function contextFolderOf({ directory, context }: ScheduleLocation): string {
+  return joinPath(directory, contextFolderName(context));
+}
+
+async function listNewestFirst(contextFolder: string): Promise<string[]> {
+  const { files } = await listCatalogFolder(contextFolder, failedRunsFolderName);
+  return files
+    .filter(({ name }) => name === remoteRecordName || /^\d{4}-[\dT.-]+Z\.json$/.test(name))
+    .map(({ name }) => catalogPath(contextFolder, failedRunsFolderName, name))
+    .reverse();
+}

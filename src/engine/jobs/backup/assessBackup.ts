@@ -1,0 +1,149 @@
+import { stepsFieldOf, type NextStep, createRepairStep } from '../../nextStep';
+import type { AccountBackup, BackupResult, StreamBackupResult } from '../../results/runResults';
+import { groupBy } from '../../util/groupBy';
+import { restrictNames, type StreamSelection } from '../../util/streamSelection';
+import { countOf } from '../../util/text/countOf';
+import { formatBytes } from '../../util/text/formatBytes';
+import { joinFirstNames, joinNames } from '../../util/text/joinNames';
+import { listPartialLossSteps } from '../repairPlan/listRepairSteps';
+import { createAssessment, toFindings, type Assessment, type Finding } from '../run/assessment';
+import type { RunStatus } from '../run/report';
+import { describeConsumersAhead, listRewindSteps } from '../server/consumersAhead';
+import { describeRolledBackConsumers } from '../source/describeRolledBackConsumers';
+import { describeComparison } from './describeComparison';
+import { describeDeletedConsumers, describeOtherLosses, describeResets } from './describeLosses';
+
+const maxConsumerSteps = 5;
+
+interface BackupAssessment extends Assessment {
+  /** The sentence that opens the summary of a backup that did not succeed. */
+  conclusion: string | undefined;
+  /** Folders of the sets that were kept. */
+  directories: string[];
+}
+
+/** Assesses a backup. The status is `ok` only if a set was kept for every account and every stream is complete. */
+export function assessBackup(result: BackupResult, selection: StreamSelection = {}): BackupAssessment {
+  const { accounts = [], streams, seconds } = result;
+  const sets: AccountResult[] = [result, ...accounts];
+  const directories = sets.flatMap(({ directory }) => directory ?? []);
+  const findings = [
+    ...sets.flatMap((account) => findLosses(account, selection)),
+    ...streams.flatMap(findStreamProblems),
+    ...toFindings('note', describeFullBackups(streams)),
+    ...sets.flatMap(({ context, mayLackStreams }) => toFindings('error', [mayLackStreams], { context })),
+    ...accounts.flatMap(({ error }) => toFindings('error', [error?.message])),
+  ];
+  const conclude = (status: RunStatus, conclusion: string | undefined, totals: string) => ({
+    ...createAssessment(status, conclusion === undefined ? totals : `${conclusion} ${totals}`, findings),
+    conclusion,
+    directories,
+  });
+  const completeCount = streams.filter(isCompleteBackup).length;
+  const keptSummary =
+    directories.length === 0
+      ? 'No backup was created.'
+      : `Backed up ${completeCount} of ${countOf(streams.length, 'stream')} to ${joinNames(directories)}`;
+  if (
+    streams.some(({ outcome }) => outcome === 'cancelled') ||
+    accounts.some(({ error }) => error?.code === 'cancelled')
+  )
+    return conclude('cancelled', 'The backup was canceled.', keptSummary);
+  const isAnyMissing = sets.some(({ error, mayLackStreams }) => error !== undefined || mayLackStreams !== undefined);
+  if (directories.length === 0) {
+    const isEmpty = streams.length === 0 && accounts.length === 0;
+    return conclude('failed', isEmpty ? 'The account has no streams.' : 'The backup failed.', keptSummary);
+  }
+  if (completeCount < streams.length || isAnyMissing)
+    return conclude('incomplete', 'The backup is incomplete.', keptSummary);
+  return conclude('ok', undefined, `${summarizeTotals(streams)} in ${seconds.toFixed(1)} s: ${joinNames(directories)}`);
+}
+
+type AccountResult = Partial<AccountBackup>;
+
+function findLosses(account: AccountResult, selection: StreamSelection): Finding[] {
+  const { context, resets, expectedResets } = account;
+  const accepted = expectedResets && `Accepted the expected data loss of ${joinFirstNames(expectedResets, 5)}.`;
+  return [
+    ...toFindings('urgent', describeResets(resets), {
+      kind: 'loss',
+      context,
+      isAboutResets: true,
+      steps: [createRepairStep(restrictNames(selection, resets?.map(({ stream }) => stream) ?? []))],
+    }),
+    ...toFindings('urgent', describeOtherLosses(account), {
+      kind: 'loss',
+      context,
+      steps: listPartialLossSteps(account.partialLosses?.map(({ stream }) => stream) ?? []),
+    }),
+    ...toFindings('warning', describeDeletedConsumers(account.deletedConsumers), {
+      context,
+      steps: listConsumerSteps(account),
+    }),
+    ...toFindings('note', [accepted], { context }),
+  ];
+}
+
+function listConsumerSteps({ deletedConsumers = [] }: AccountResult): NextStep[] {
+  return deletedConsumers
+    .flatMap(({ stream, consumers, directory: source }) =>
+      consumers.map((consumer): NextStep => ({ kind: 'restoreConsumer', stream, consumer, source })),
+    )
+    .slice(0, maxConsumerSteps);
+}
+
+/** Returns whether a stream's backup is complete. A partially saved stream also has an `error`. */
+export function isCompleteBackup({ error, notRestorable, compared }: StreamBackupResult): boolean {
+  return error === undefined && notRestorable === undefined && compared !== 'notCompared';
+}
+
+function findStreamProblems(result: StreamBackupResult): Finding[] {
+  const { name: stream, context, outcome, error, notRestorable, notChecked, compared, missingConsumers } = result;
+  const fields = { stream, context };
+  const consumers =
+    missingConsumers.length === 0
+      ? undefined
+      : `${stream}: these consumers are not in the archive: ${missingConsumers.join(', ')}. ` +
+        'JetStream Backup restores them from the manifest; the NATS CLI does not.';
+  return [
+    ...(error?.code === 'streamNotFound'
+      ? toFindings('error', [`${stream}: the stream does not exist. Check its name and the context.`], fields)
+      : toFindings('error', [error?.message], {
+          ...fields,
+          kind: outcome === 'cancelled' ? 'canceled' : 'failed',
+          ...stepsFieldOf([error]),
+        })),
+    ...toFindings('urgent', [notRestorable], fields),
+    ...toFindings('urgent', describeConsumersAhead(stream, result.consumersAhead), {
+      ...fields,
+      steps: listRewindSteps(stream, result.consumersAhead),
+    }),
+    ...toFindings(compared === 'notCompared' ? 'error' : 'warning', [describeComparison(result)], fields),
+    ...toFindings('warning', [result.temporaryLimits], { ...fields, steps: result.steps }),
+    ...toFindings('warning', [notChecked, consumers, describeRolledBackConsumers(result)], fields),
+  ];
+}
+
+/** Returns one line for each reason why streams got a full backup instead of an increment. */
+function describeFullBackups(streams: readonly StreamBackupResult[]): string[] {
+  const full = streams.filter(({ fullBecause }) => fullBecause !== undefined);
+  return [...groupBy(full, ({ fullBecause }) => fullBecause)].map(([reason, group]) => {
+    const names = group.length <= 3 ? joinNames(group.map(({ name }) => name)) : countOf(group.length, 'stream');
+    return `Full backup of ${names}: ${reason}`;
+  });
+}
+
+function summarizeTotals(streams: readonly StreamBackupResult[]): string {
+  const count = countOf(streams.length, 'stream');
+  if (streams.every(({ outcome }) => outcome === 'configurationOnly')) return `Saved the configuration of ${count}`;
+  const sumOf = (field: 'messages' | 'bytes' | 'archiveBytes') =>
+    streams.reduce((sum, stream) => sum + stream[field], 0);
+  const totals = `${countOf(sumOf('messages'), 'message')}, ${formatBytes(sumOf('bytes'))}`;
+  const increments = streams.flatMap(({ increment }) => increment ?? []);
+  if (increments.length === 0) return `Backed up and verified ${count} (${totals})`;
+  const added = countOf(
+    increments.reduce((sum, { messages }) => sum + messages, 0),
+    'new message',
+  );
+  return `Backed up and verified ${count} (${totals}; ${countOf(increments.length, 'increment')} with ${added}; wrote ${formatBytes(sumOf('archiveBytes'))})`;
+}

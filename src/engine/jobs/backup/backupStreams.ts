@@ -1,0 +1,137 @@
+import type { BackupSetWriter } from '../../backupSet/write/writeSet';
+import { hasPlaceholderSubject, createPlaceholderSubjectError } from '../../config/names/pausedSubject';
+import { isUsersDurableConsumer } from '../../config/names/serverOwned';
+import { isBackupError, toBackupError, toPlainError, type BackupError } from '../../errors';
+import type { ConsumerConfig, ConsumerListing, ConsumerSnapshot, StreamInfo } from '../../model';
+import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jetstreamApi';
+import { orDenial } from '../../nats/api/orDenial';
+import type { StreamBackupResult } from '../../results/runResults';
+import { throwIfAborted } from '../../util/async/abort';
+import { inParallel } from '../../util/async/inParallel';
+import { findConsumersAhead } from '../server/consumersAhead';
+import { hasNoConsumers } from '../server/hasNoConsumers';
+import { unavailableStreamError } from '../server/streamAvailability';
+import type { BackupRequest } from './backupRequest';
+import type { StreamBackup } from './buildBackupManifest';
+import { offlineConsumersError, mergeIntoErrorField } from './incompleteBackup';
+
+export interface SelectedStreams {
+  streams: StreamInfo[];
+  /** Failed results for the requested or listed streams that could not be read. */
+  unreachable: StreamBackupResult[];
+  /** True if streams may have been omitted, because streams were created or deleted during the listing. */
+  unsure?: true;
+  /** The streams of the account that were listed but not selected. */
+  unselected?: StreamInfo[];
+}
+
+/** Returns the requested streams, or all streams of the account, sorted by name. */
+export async function selectStreams(api: JetStreamApi, requested: string[] | undefined): Promise<SelectedStreams> {
+  if (requested === undefined) {
+    const listing = await api.listStreams();
+    const unreachable = listing.missing.map((name) => createFailedStreamResult(name, unavailableStreamError(name)));
+    return { streams: listing.streams, unreachable, ...(listing.unsure ? { unsure: true } : {}) };
+  }
+  const streams: StreamInfo[] = [];
+  const unreachable: StreamBackupResult[] = [];
+  await inParallel([...new Set(requested)].sort(), maxConcurrentApiRequests, async (name) => {
+    try {
+      streams.push(await api.streamInfo(name));
+    } catch (error) {
+      unreachable.push(createFailedStreamResult(name, toBackupError(error)));
+    }
+  });
+  const byName = (a: string, b: string) => (a < b ? -1 : 1);
+  streams.sort((a, b) => byName(a.config.name, b.config.name));
+  return { streams, unreachable: unreachable.sort((a, b) => byName(a.name, b.name)) };
+}
+
+/** Maximum number of streams read concurrently. Network latency dominates these requests. */
+const maxConcurrentStreams = 64;
+
+const noConsumers: ConsumerListing = { consumers: [], missing: [] };
+
+/** Writes the configuration files of every stream. An error while reading a stream fails only that stream. */
+export async function writeConfigurations(
+  set: BackupSetWriter,
+  api: JetStreamApi,
+  streams: StreamInfo[],
+  request: Pick<BackupRequest, 'consumers' | 'data' | 'safety' | 'configBeforePause'>,
+  signal: AbortSignal,
+): Promise<StreamBackup[]> {
+  return await inParallel(streams, maxConcurrentStreams, async (listed) => {
+    const info = { ...listed, config: request.configBeforePause ?? listed.config };
+    const name = info.config.name;
+    try {
+      throwIfAborted(signal, `The backup of stream ${name}`);
+      if (hasPlaceholderSubject(info.config)) throw createPlaceholderSubjectError(name);
+      const listing =
+        request.consumers && !hasNoConsumers(api, info) ? await orDenial(api.readConsumerListing(name)) : noConsumers;
+      if (isBackupError(listing) && !isListingOptional(api, info, request)) throw listing;
+      const {
+        consumers,
+        missing: offlineConsumers,
+        unresponsiveReaders = [],
+      } = isBackupError(listing) ? noConsumers : listing;
+      await set.writeConfiguration(name, info.config, getDurableConsumerConfigs(consumers));
+      // The check concerns the live consumers, so its failure must not cost the stream its backup.
+      const consumersAhead = await findConsumersAhead(api, info, consumers).catch(() => []);
+      const result = {
+        ...createEmptyStreamResult(name),
+        ...(consumersAhead.length > 0 && { consumersAhead }),
+        ...mergeIntoErrorField([offlineConsumersError(name, offlineConsumers)]),
+      };
+      const denial = isBackupError(listing) && { listingDenial: listing.message };
+      return { result, info, consumers, offlineConsumers, unresponsiveReaders, missingConsumers: [], ...denial };
+    } catch (thrown) {
+      const error = toBackupError(thrown);
+      if (error.code === 'diskFull' || error.code === 'fileAccess') throw error;
+      return { result: createFailedStreamResult(name, error), info, missingConsumers: [] };
+    }
+  });
+}
+
+/**
+ * Returns whether a backup can continue without listing a stream's consumers, because its snapshot contains them. A
+ * safety backup never skips a check.
+ */
+function isListingOptional(
+  { rules }: JetStreamApi,
+  { config }: StreamInfo,
+  { data, safety }: Pick<BackupRequest, 'data' | 'safety'>,
+): boolean {
+  return data && safety === undefined && (config.storage !== 'memory' || rules.supportsMemorySnapshots);
+}
+
+/** Returns the result of a stream before any message has been read. */
+export function createEmptyStreamResult(name: string): StreamBackupResult {
+  return {
+    name,
+    outcome: 'configurationOnly',
+    messages: 0,
+    bytes: 0,
+    archiveBytes: 0,
+    uncompressedBytes: 0,
+    chunks: 0,
+    verified: false,
+    missingConsumers: [],
+  };
+}
+
+/** Returns the basis for the result of a stream's archive: an empty result with the findings about the live consumers. */
+export function createArchiveResult({ result: { name, consumersAhead } }: StreamBackup): StreamBackupResult {
+  return { ...createEmptyStreamResult(name), ...(consumersAhead && { consumersAhead }) };
+}
+
+export function createFailedStreamResult(name: string, error: BackupError): StreamBackupResult {
+  const outcome = error.code === 'cancelled' ? 'cancelled' : 'failed';
+  return { ...createEmptyStreamResult(name), outcome, error: toPlainError(error) };
+}
+
+/**
+ * Returns the configurations of the user's durable consumers. Ephemeral consumers and those that the server owns get no
+ * file.
+ */
+export function getDurableConsumerConfigs(consumers: readonly ConsumerSnapshot[]): ConsumerConfig[] {
+  return consumers.map((consumer) => consumer.config).filter(isUsersDurableConsumer);
+}

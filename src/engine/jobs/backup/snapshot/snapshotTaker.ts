@@ -1,0 +1,208 @@
+import { toBackupError, type BackupError } from '../../../errors';
+import type { StreamInfo } from '../../../model';
+import { isConsumerGone, isConsumerUnreachable, isSnapshotInProgress } from '../../../nats/api/serverTexts';
+import type { TransferProgress } from '../../../progress';
+import type { BackupTask, BackupTaskResult } from '../../../transfer/threads/transferTasks';
+import { maxSmallTransfersPerWorker } from '../../../transfer/threads/workerPool';
+import { retry } from '../../../util/async/retry';
+import { Semaphore } from '../../../util/async/semaphore';
+import { InFlightLimiter, maxSmallStreamBytes } from '../../run/inFlightLimiter';
+import type { ListedStream, StreamBackup } from '../buildBackupManifest';
+import type { DataBackupRun } from '../dataBackupRun';
+import { acceptSnapshot, type AcceptSnapshotContext, type EarlierAttempts } from './acceptSnapshot';
+import type { Snapshot } from './completeSnapshot';
+import { retakeUntilNoBlockIsSkipped } from './skippedBlock';
+import { diagnoseSnapshotError, isRetryableSnapshotError, mayRejectSnapshot } from './snapshotErrors';
+import { SnapshotWindow, type SnapshotAttempt } from './snapshotWindow';
+
+/** Default timeout between two chunks. A server with a slow disk may need more than 5 s. */
+export const defaultIdleTimeoutMs = 30_000;
+
+/**
+ * Maximum message bytes and consumers (whose state can be large) of a small stream. Many small streams are backed up
+ * concurrently, because latency would otherwise dominate.
+ */
+const smallStreamLimits = { bytes: maxSmallStreamBytes, consumers: 50 };
+/** Maximum total bytes in flight for small streams. They are buffered in memory until they are written. */
+const maxInFlightBytes = 4 * 1024 * 1024;
+const maxConcurrentTailReads = 2;
+
+/** Poll interval and timeout for waiting on another client's snapshot. A server may never release a snapshot. */
+const busyPollIntervalMs = 1000;
+const busyTimeoutMs = 15 * 60_000;
+/** Time in which a server releases a snapshot that its client has aborted. */
+const abortedSnapshotTimeoutMs = 10_000;
+
+interface TakenSnapshot {
+  saved: StreamBackup;
+  /** Whether the stream's files are flushed. Otherwise the caller must flush them. */
+  isFlushed: boolean;
+}
+
+/** Takes the snapshots of a backup's streams and adds them to its set. */
+export class SnapshotTaker {
+  private readonly inFlightLimiter = new InFlightLimiter({
+    streams: maxSmallTransfersPerWorker,
+    bytes: maxInFlightBytes,
+  });
+  private readonly context: AcceptSnapshotContext;
+  private readonly window: SnapshotWindow;
+
+  constructor(private readonly run: DataBackupRun) {
+    const { set, server, api, request, pool, emit, signal } = run;
+    const { settings, encryption, consumers: withConsumers } = request;
+    this.window = new SnapshotWindow(api, request);
+    this.context = {
+      set,
+      server,
+      api,
+      pool,
+      settings,
+      encryption,
+      withConsumers,
+      signal,
+      recordsSequences: request.incremental === true,
+      tailReadSemaphore: new Semaphore(maxConcurrentTailReads),
+      log: (level, text, options) => emit({ kind: 'message', level, text, ...options }),
+    };
+  }
+
+  /**
+   * Takes a snapshot and retries once after a transient failure, which is common for an active stream. If the retry
+   * fails because of a single consumer, takes a snapshot without consumers.
+   */
+  async take(backup: ListedStream, earlier: EarlierAttempts): Promise<TakenSnapshot> {
+    const name = backup.info.config.name;
+    const { consumers } = this.run.request;
+    try {
+      return await this.attemptSnapshot(backup, consumers, earlier);
+    } catch (thrown) {
+      const error = await diagnoseSnapshotError(this.run.api, backup.info, toBackupError(thrown));
+      if (mayRejectSnapshot(this.run.api, backup.info) || !isRetryableSnapshotError(error)) throw error;
+      this.context.log(
+        'warning',
+        `Retrying the backup of stream ${name}, because the first attempt failed: ${error.message}`,
+      );
+    }
+    await this.run.set.discardStream(name);
+    try {
+      return await this.attemptSnapshot(backup, consumers, { isRetry: true });
+    } catch (thrown) {
+      const error = toBackupError(thrown);
+      const problem = describeConsumerProblem(error);
+      if (problem === undefined || !consumers) throw error;
+      this.context.log(
+        'warning',
+        `A consumer of stream ${name} ${problem}. Taking a snapshot without consumers instead.`,
+      );
+      await this.run.set.discardStream(name);
+      const consumersPastPending = error.consumer === undefined ? [] : [error.consumer];
+      return await this.attemptSnapshot(backup, false, { isRetry: true, consumersPastPending });
+    }
+  }
+
+  /**
+   * Takes one snapshot and adds it to the set.
+   *
+   * @param consumers Whether the snapshot includes consumers. If they were requested but are excluded, they are stored
+   * in the manifest.
+   */
+  private async attemptSnapshot(
+    backup: ListedStream,
+    consumers: boolean,
+    earlier: EarlierAttempts,
+  ): Promise<TakenSnapshot> {
+    const name = backup.info.config.name;
+    let { isRetry } = earlier;
+    // Publishers must not wait for another client's snapshot. Before a retry, the server may still be ending our own.
+    const getTimeoutMs = () =>
+      this.run.request.configBeforePause === undefined ? busyTimeoutMs : isRetry ? abortedSnapshotTimeoutMs : 0;
+    const transfer = (attempt: SnapshotAttempt) =>
+      this.retryWhileBusy(name, getTimeoutMs(), () => this.transferSnapshot(backup.info, consumers, attempt));
+    const discard = () => {
+      isRetry = true;
+      return this.run.set.discardStream(name);
+    };
+    const takeSnapshot = () =>
+      this.window.run(backup.info, transfer, async (text) => {
+        this.run.emit({ kind: 'message', level: 'info', text });
+        await discard();
+        await this.run.server.waitUntilReachable(`The backup of stream ${name}`);
+      });
+    const snapshot = await retakeUntilNoBlockIsSkipped(takeSnapshot, { ...this.context, discard });
+    const saved = await acceptSnapshot(this.context, backup, snapshot, { ...earlier, isRetry });
+    return { saved, isFlushed: snapshot.isFlushed };
+  }
+
+  /**
+   * Runs the transfer, waiting for any snapshot by another run or client to finish. Servers before 2.15 allow only one
+   * snapshot per stream at a time.
+   */
+  private async retryWhileBusy<T>(stream: string, timeoutMs: number, transfer: () => Promise<T>): Promise<T> {
+    const waitStartTime = performance.now();
+    const shouldRetry = (error: unknown, attempts: number) => {
+      if (!isSnapshotInProgress(toBackupError(error)) || performance.now() - waitStartTime > timeoutMs) return false;
+      const text = `The backup of stream ${stream} is waiting for another snapshot of the stream to finish.`;
+      if (attempts === 1) this.run.emit({ kind: 'message', level: 'info', text });
+      const emptyProgress = { bytes: 0, total: 0, archiveBytes: 0, chunks: 0 };
+      this.run.emit({ kind: 'progress', progress: this.run.meter.report({ stream, phase: 'wait', ...emptyProgress }) });
+      return true;
+    };
+    const abort = { signal: this.run.signal, what: `The backup of stream ${stream}` };
+    return await retry(transfer, { delayMs: busyPollIntervalMs, abort, shouldRetry });
+  }
+
+  private async transferSnapshot(info: StreamInfo, consumers: boolean, attempt: SnapshotAttempt): Promise<Snapshot> {
+    const { settings, encryption, idleTimeoutMs, configBeforePause } = this.run.request;
+    const stream = info.config.name;
+    const folder = await this.run.set.createStreamFolder(stream);
+    // The first chunk immediately follows the snapshot response, so the first progress event marks the snapshot time.
+    let takenAt: Date | undefined;
+    const task: BackupTask = {
+      kind: 'backup',
+      settings,
+      serverVersion: this.run.api.rules.version,
+      stream,
+      folder,
+      expectedBytes: info.state.bytes,
+      noConsumers: !consumers,
+      idleTimeoutMs: idleTimeoutMs ?? defaultIdleTimeoutMs,
+      imported: this.run.isApiImported,
+      // A snapshot that outgrows its memory buffer starts again, which would prolong a pause.
+      isSmall: isSmallStream(info) && configBeforePause === undefined,
+      configBeforePause,
+      shouldFlush: this.run.set.uploadStream === undefined,
+      encryption,
+      recordsSequences: this.context.recordsSequences,
+      ...attempt.sizes,
+    };
+    const progress = (value: TransferProgress) => {
+      takenAt ??= new Date();
+      attempt.onProgress(value);
+      this.run.server.recordActivity();
+      this.run.emit({ kind: 'progress', progress: this.run.meter.report(value) });
+    };
+    const receive = () => this.run.pool.run(task, progress, AbortSignal.any([this.run.signal, attempt.restartSignal]));
+    const transferredBytesOf = ({ summary }: BackupTaskResult) => summary.archiveBytes;
+    const result = await (isSmallStream(info)
+      ? this.inFlightLimiter.run(info.state.bytes, receive, transferredBytesOf)
+      : receive());
+    const { chunks, summary } = result;
+    const { archiveBytes, uncompressedBytes: bytes } = summary;
+    // A small stream reports no intermediate progress.
+    this.run.meter.report({ stream, phase: 'backup', bytes, total: info.state.bytes, archiveBytes, chunks });
+    return { ...result, folder, takenAt: takenAt ?? new Date() };
+  }
+}
+
+export function isSmallStream({ state }: StreamInfo): boolean {
+  return state.bytes <= smallStreamLimits.bytes && state.consumerCount <= smallStreamLimits.consumers;
+}
+
+/** Returns what is wrong with a consumer, if one made a snapshot fail. */
+function describeConsumerProblem(error: BackupError): string | undefined {
+  // The server saves a consumer whose ack floor has passed a pending message, but cannot restore it.
+  if (error.consumer !== undefined) return 'has a state that the server cannot restore';
+  if (isConsumerUnreachable(error)) return 'is not responding';
+  return isConsumerGone(error) ? 'was deleted during the snapshot' : undefined;
+}

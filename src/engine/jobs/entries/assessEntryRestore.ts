@@ -1,0 +1,110 @@
+import type { Bucket } from '../../model';
+import type { BucketEntry, EntryRestoreResult, PlannedEntry, RestoredEntry } from '../../results/bucketResults';
+import { entryNounOf, streamNameOf } from '../../util/bucketNames';
+import { groupBy } from '../../util/groupBy';
+import { countOf } from '../../util/text/countOf';
+import { formatBytes } from '../../util/text/formatBytes';
+import { joinFirstNames } from '../../util/text/joinNames';
+import { createAssessment, toFindings, type Assessment, type Finding } from '../run/assessment';
+import type { RunStatus } from '../run/report';
+
+/** Maximum number of entries that a plan lists for each action. The others are counted. */
+const maxListedEntries = 50;
+
+const outcomesByAction = { create: 'restored', overwrite: 'restored', none: 'unchanged', reject: 'failed' } as const;
+
+/** Returns whether a planned entry would be written. */
+export function isEntryWrite({ action }: PlannedEntry): boolean {
+  return outcomesByAction[action] === 'restored';
+}
+
+/** Returns the result that a plan has if every write succeeds. For a plan without writes, that is its real result. */
+export function predictEntryRestore(bucket: Bucket, planned: readonly PlannedEntry[]): EntryRestoreResult {
+  const entries = planned.map(({ name, action, error }) => ({
+    name,
+    outcome: outcomesByAction[action],
+    ...(error && { error }),
+  }));
+  return { bucket, entries, seconds: 0 };
+}
+
+/** Assesses a restore of keys or objects. The status is `ok` only if the server has the content of every selected entry. */
+export function assessEntryRestore({ bucket, entries, savedIn }: Omit<EntryRestoreResult, 'seconds'>): Assessment {
+  const count = (outcome: RestoredEntry['outcome']) => entries.filter((entry) => entry.outcome === outcome).length;
+  const restored = count('restored');
+  const unchanged = count('unchanged');
+  const findings = [
+    ...toFindings('error', describeFailures(entries, 'unknown', 'Could not confirm the restore of')),
+    ...toFindings('error', describeFailures(entries, 'failed', 'Could not restore')),
+    ...toFindings(
+      'warning',
+      entries.flatMap(({ warnings = [] }) => warnings),
+    ),
+    ...(savedIn === undefined ? [] : [describeSavedValues(bucket, savedIn, entries)]),
+  ];
+  const noun = entryNounOf(bucket);
+  const differing = entries.length - unchanged;
+  const share = `${restored === differing ? '' : `${restored} of `}${countOf(differing, noun)}`;
+  const summary =
+    differing === 0
+      ? `Nothing was changed, because every selected ${noun} already has the content of the backup. If that content is wrong, choose an earlier backup.`
+      : `Restored ${share} of bucket ${bucket.name}.${unchanged === 0 ? '' : ` The server already had the backed-up content of ${countOf(unchanged, `other ${noun}`)}.`}`;
+  return createAssessment(statusOf(entries), summary, findings);
+}
+
+function describeSavedValues(bucket: Bucket, source: string, entries: readonly RestoredEntry[]): Finding {
+  const finding: Finding = { severity: 'note', text: `The previous values are saved in ${source}` };
+  // The folder can also have the value of an entry that another client changed first. An undo would overwrite that change.
+  if (statusOf(entries) !== 'ok') return finding;
+  const hasCreated = entries.some(({ outcome, overwritten }) => outcome === 'restored' && overwritten === undefined);
+  const goal = `put the previous values back${hasCreated ? ` and keep the recreated ${entryNounOf(bucket)}s` : ''}`;
+  return { ...finding, steps: [{ kind: 'restoreEntries', goal, stream: streamNameOf(bucket), source, keys: ['*'] }] };
+}
+
+function statusOf(entries: readonly RestoredEntry[]): RunStatus {
+  const isDone = ({ outcome }: RestoredEntry) => outcome === 'restored' || outcome === 'unchanged';
+  if (entries.some(({ outcome }) => outcome === 'cancelled')) return 'cancelled';
+  if (entries.every(isDone)) return 'ok';
+  return entries.some(isDone) ? 'incomplete' : 'failed';
+}
+
+/** Returns one text for each reason, because a lost connection fails every remaining entry. */
+function describeFailures(
+  entries: readonly RestoredEntry[],
+  outcome: RestoredEntry['outcome'],
+  opening: string,
+): string[] {
+  const failures = entries.filter((entry) => entry.outcome === outcome);
+  return [...groupBy(failures, ({ error }) => error?.message ?? '')].map(
+    ([reason, group]) =>
+      `${opening} ${joinFirstNames(
+        group.map(({ name }) => JSON.stringify(name)),
+        maxListedEntries,
+      )}. ${reason}`,
+  );
+}
+
+/** Returns the lines that describe the entries of a plan. They never contain a value, which may be a secret. */
+export function describePlannedEntries(bucket: Bucket, entries: readonly PlannedEntry[]): string[] {
+  const noun = entryNounOf(bucket);
+  const byAction = groupBy(entries, ({ action }) => action);
+  const lines = (['reject', 'overwrite', 'create'] as const).flatMap((action) => {
+    const matching = byAction.get(action) ?? [];
+    const listed = matching.slice(0, maxListedEntries).map(describePlannedEntry);
+    const omitted = matching.length - listed.length;
+    return omitted === 0 ? listed : [...listed, `${action} ${countOf(omitted, `more ${noun}`)}`];
+  });
+  const skipped = byAction.get('none')?.length ?? 0;
+  return skipped === 0 ? lines : [...lines, `skip ${countOf(skipped, noun)} that the server already has`];
+}
+
+function describePlannedEntry({ name, action, backup, server, error }: PlannedEntry): string {
+  const replaced = action === 'overwrite' && server ? ` replaces ${describeRevision(server)}` : '';
+  const detail = error === undefined && backup ? describeRevision(backup) + replaced : error?.message;
+  return `${action} ${JSON.stringify(name)}: ${detail}`;
+}
+
+function describeRevision({ revision, size, time, problem }: BucketEntry): string {
+  const damage = problem === undefined ? '' : ', damaged';
+  return `revision ${revision} (${formatBytes(size)}, ${time.replace(/\.\d+Z$/, 'Z')}${damage})`;
+}

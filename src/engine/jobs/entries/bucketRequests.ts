@@ -1,0 +1,79 @@
+import type { Bucket, ConnectionSettings } from '../../model';
+import type { BucketEntry, EntrySelector, PlannedEntry } from '../../results/bucketResults';
+import type { KnownServer } from '../server/knownServer';
+
+/** A bucket on a server. */
+export interface LiveBucket {
+  settings: ConnectionSettings;
+  bucket: Bucket;
+  /** Whether to read even if a large reply could close a leaf node connection. Default: false. */
+  force?: boolean;
+}
+
+/** A bucket in a backup. */
+export interface BackedUpBucket {
+  /** Absolute path of any source that a restore accepts. */
+  source: string;
+  bucket: Bucket;
+}
+
+export type BucketLocation = LiveBucket | BackedUpBucket;
+
+/** A request for the revisions of a key or object. Specify `source`, `catalog` or both. */
+export interface EntryHistoryRequest {
+  bucket: Bucket;
+  name: string;
+  /** Absolute path of one backup to read. */
+  source?: string;
+  /** A context whose backups are all read, and the absolute paths of the backup locations that contain them. */
+  catalog?: { locations: readonly string[]; context: string };
+}
+
+export interface CompareBucketRequest extends LiveBucket, BackedUpBucket {
+  /** Restricts the comparison to matching names. See `EntryQuery.filter`. */
+  filter?: string;
+  /** Maximum number of differences to list. Default: 10,000. */
+  limit?: number;
+}
+
+/** The keys or objects that names and patterns select in a backup. */
+export interface MatchingEntries {
+  /** The names and patterns. */
+  selection: readonly string[];
+  names: string[];
+  /** The matching entries that are omitted from `names`, because the backup has only their deletion. */
+  deleted: BucketEntry[];
+  /** Sentences about the omitted entries. */
+  notes: string[];
+}
+
+/** A key or object to restore. */
+export interface EntryToRestore extends EntrySelector {
+  /**
+   * The revision on the server that the user has seen, or 0 for none. The entry is rejected if the server has another
+   * one. Default: the revision that the plan finds.
+   */
+  expectedRevision?: bigint;
+}
+
+/** A request to restore keys or objects into a bucket on a server. */
+export interface EntryRestoreRequest extends LiveBucket {
+  /** Absolute path of a backup with a bucket of the same name. Default: the earlier revisions that the server still has. */
+  source?: string | undefined;
+  entries: readonly EntryToRestore[];
+}
+
+export interface EntryRestorePlan {
+  request: EntryRestoreRequest;
+  /** The server that the plan applies to. */
+  server: KnownServer;
+  /** One item for each requested entry, in the request's order. */
+  entries: PlannedEntry[];
+  /** Consequences to show before the user confirms. */
+  warnings: string[];
+}
+
+export interface EntryRestoreOptions {
+  /** Absolute path of the backup location in which overwritten values are saved. */
+  safetyFolder: string;
+}

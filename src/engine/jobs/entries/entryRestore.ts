@@ -1,0 +1,87 @@
+import { BackupError, isProcessFailure, toBackupError, toPlainError } from '../../errors';
+import { JetStreamApi } from '../../nats/api/jetstreamApi';
+import { connectServer } from '../../nats/connection/connect';
+import { assertWritable } from '../../nats/connection/readOnly';
+import type { EntryRestoreResult, PlannedEntry, RestoredEntry } from '../../results/bucketResults';
+import { readBucketInfo } from '../../transfer/entries/serverBucket';
+import { WorkerAbandonedError } from '../../transfer/threads/workerPool';
+import { identifyServer, type KnownServer } from '../server/knownServer';
+import { withApi } from '../server/withApi';
+import type { EntryRestoreOptions, EntryRestorePlan, EntryRestoreRequest, LiveBucket } from './bucketRequests';
+import { serverOf, taskBaseOf, type BucketRun } from './bucketRun';
+import { findBucketArchive } from './findBucketArchive';
+import { overwrittenFolderOf } from './readEntryHistory';
+
+/** Plans the restore of keys or objects. See `BucketClient.planRestore`. */
+export async function planEntryRestore(request: EntryRestoreRequest, run: BucketRun): Promise<EntryRestorePlan> {
+  const { bucket, entries } = request;
+  assertDistinctNames(entries.map(({ name }) => name));
+  const archive = await findArchive(request, run);
+  const server = await identifyBucketServer(request, run.signal);
+  const task = { ...taskBaseOf(bucket), ...archive, server: serverOf(request), entries };
+  return { request, server, ...(await run.runTask({ kind: 'planEntries', ...task })) };
+}
+
+/** Runs a plan. See `BucketClient.restore`. */
+export async function runEntryRestore(
+  { request, server, entries }: EntryRestorePlan,
+  { safetyFolder }: EntryRestoreOptions,
+  run: BucketRun,
+): Promise<EntryRestoreResult> {
+  const { runTask, emit, signal } = run;
+  const startTime = performance.now();
+  const { bucket, settings } = request;
+  assertWritable(settings);
+  const archive = await findArchive(request, run);
+  // The worker has its own connection, on which it checks the stream's creation time again.
+  await withApi({ settings, server }, signal, () => Promise.resolve());
+  const base = taskBaseOf(bucket);
+  const created = server.created.get(base.stream) ?? '';
+  const overwrittenFolder = overwrittenFolderOf(safetyFolder, settings.context);
+  const task = { ...base, ...archive, server: serverOf(request), created, entries, overwrittenFolder };
+  const result = await runTask({ kind: 'restoreEntries', ...task }).catch((thrown: unknown) => {
+    const error = toBackupError(thrown);
+    if (!isProcessFailure(error.code) && !(error.cause instanceof WorkerAbandonedError)) throw error;
+    return { entries: entries.map((planned) => toUnknownResult(planned, error, overwrittenFolder)) };
+  });
+  const problems = new Set(
+    result.entries.flatMap(({ error }) => (error?.code === 'cancelled' ? [] : (error?.message ?? []))),
+  );
+  for (const text of problems) emit({ kind: 'message', level: 'error', text });
+  for (const text of result.entries.flatMap(({ warnings = [] }) => warnings))
+    emit({ kind: 'message', level: 'warning', text });
+  return { bucket, ...result, seconds: (performance.now() - startTime) / 1000 };
+}
+
+/** Returns the task's field for the archive to restore from, if the request has a backup. */
+async function findArchive({ source, bucket }: EntryRestoreRequest, run: BucketRun) {
+  return source === undefined ? {} : { from: await findBucketArchive({ source, bucket }, run) };
+}
+
+function assertDistinctNames(names: readonly string[]): void {
+  const repeated = names.toSorted().find((name, index, sorted) => name === sorted[index + 1]);
+  if (names.length > 0 && repeated === undefined) return;
+  const text =
+    repeated === undefined
+      ? 'Specify at least one key or object to restore.'
+      : `${JSON.stringify(repeated)} is selected more than once. Choose one revision of it.`;
+  throw new BackupError('invalidOption', text, { option: 'entries' });
+}
+
+async function identifyBucketServer({ settings, bucket }: LiveBucket, signal: AbortSignal): Promise<KnownServer> {
+  const connection = await connectServer(settings, { purpose: 'transfer', signal });
+  try {
+    const api = await JetStreamApi.open(connection);
+    return { ...identifyServer(api, [await readBucketInfo(api, bucket)]), isUnlisted: true };
+  } finally {
+    await connection.close();
+  }
+}
+
+/** Returns the result for an entry whose worker stopped without reporting what it had written. */
+function toUnknownResult(planned: PlannedEntry, cause: BackupError, overwrittenFolder: string): RestoredEntry {
+  const { name, action, error } = planned;
+  if (action === 'reject' || action === 'none') return { name, outcome: 'failed', error: error ?? toPlainError(cause) };
+  const message = `Some entries may have been written. Check their values. Any overwritten values are in ${overwrittenFolder}. ${cause.message}`;
+  return { name, outcome: 'unknown', error: { code: cause.code, message } };
+}

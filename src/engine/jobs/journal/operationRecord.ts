@@ -1,0 +1,163 @@
+import { existsSync } from 'node:fs';
+import { relative, resolve, sep, win32 } from 'node:path';
+import type { RestoreOverrides } from '../../config/fields/overrides';
+import { isTemporaryValue, type TemporaryValue } from '../../config/fields/temporaryValue';
+import { BackupError } from '../../errors';
+import type { JsonObject, StreamConfig } from '../../model';
+import { traitsOf } from '../../storage/traits';
+import { findExistingNameProblem } from '../../util/existingName';
+import { isInsideFolder } from '../../util/isInsideFolder';
+import { isObject } from '../../util/isObject';
+import { stringifyJson } from '../../util/json/losslessJson';
+import type { KnownServer } from '../server/knownServer';
+
+/** Everything that is needed to finish or roll back an operation on one stream. Contains no secrets. */
+export interface OperationRecord {
+  /** A `restore` is an upload with temporary limits. It can be a part of a replace, which has its own record. */
+  kind: 'replace' | 'merge' | 'delete' | 'restore';
+  context: string;
+  stream: string;
+  /** Start time in RFC 3339 format, UTC. */
+  startedAt: string;
+  server: KnownServer;
+  /** The stream before the operation. Undefined for a lost stream, which cannot be backed up. */
+  original?: OriginalStream;
+  /** The backup that replaces the stream. Undefined for a deletion, and for a rollback until it has its safety backup. */
+  replacement?: Replacement;
+  /** Present if this operation is an attempt to resolve another one. */
+  resolves?: {
+    /** Name of the other operation's folder. */
+    id: string;
+    /** Whether that operation's original stream still existed. */
+    hasOriginal: boolean;
+  };
+  /** The limits to set back. Stored only for a restore. */
+  limits?: TemporaryValue[];
+  /** True once the server has confirmed the deletion. A stream of this name is then no longer the original. */
+  isDeleted: boolean;
+  /** True if the operation ended without finishing, although its process may still be running. */
+  isInterrupted: boolean;
+}
+
+export interface OriginalStream {
+  /** Creation time, as the server reports it. */
+  created: string;
+  config: StreamConfig;
+  /** Absolute path of the safety backup. Undefined until it is complete, and for an empty or damaged stream. */
+  savedIn?: string;
+  /** The subject that temporarily replaces the stream's subjects. */
+  pausedSubject: string;
+}
+
+export interface Replacement {
+  /** Absolute path or address of the backup. */
+  source: string;
+  /** Name of the stream in the backup. */
+  stream: string;
+  overrides: RestoreOverrides;
+  /** True if the stream is restored with its push consumers, `republish` and message schedules disabled. */
+  inactive?: boolean;
+  renameBuckets?: boolean;
+  /** The last sequence or time to restore, and the subjects to restore. See `parseMessageFilter`. */
+  until?: string;
+  subjects?: string[];
+  /** The lowest sequence for the next message. Undefined if the stream keeps the backup's sequences. */
+  nextSequence?: string;
+}
+
+const recordFormatVersion = 1;
+
+/**
+ * Maximum number of streams whose creation times are recorded to identify the server. An account can have tens of
+ * thousands.
+ */
+const maxKnownStreams = 100;
+
+/**
+ * Returns the text of a record's file. Paths inside `location` are relative and use `/`, so that the location can be
+ * moved to any system.
+ */
+export function serializeRecord(record: OperationRecord, location: string): string {
+  const created = [...record.server.created].filter(([name]) => name !== record.stream).slice(0, maxKnownStreams);
+  const stored = mapPaths(record, (path) =>
+    isInsideFolder(location, path) ? relative(location, path).replaceAll(sep, '/') : path,
+  );
+  return `${stringifyJson({ format: recordFormatVersion, ...stored, server: { ...record.server, created } }, 2)}\n`;
+}
+
+/**
+ * Validates and converts the JSON of an operation record, resolving its paths against `location`.
+ *
+ * @throws BackupError `archiveDamaged` if the content of `file` is not a record
+ */
+export function parseRecord(json: JsonObject, location: string, file: string): OperationRecord {
+  if (!isOperationRecord(json)) throw new BackupError('archiveDamaged', `${file} is not a valid operation record.`);
+  const stored = json as unknown as OperationRecord;
+  const server = { ...stored.server, created: new Map(stored.server.created) };
+  return mapPaths({ ...stored, server }, (path) => resolveStoredPath(location, path));
+}
+
+/** Resolves a stored path. Earlier releases stored relative paths with backslashes on Windows. */
+function resolveStoredPath(location: string, path: string): string {
+  const literal = resolve(location, path);
+  if (!path.includes('\\') || path.includes('/') || win32.isAbsolute(path)) return literal;
+  // On other systems, a backslash can also be part of a name.
+  return existsSync(literal) ? literal : resolve(location, path.replaceAll('\\', '/'));
+}
+
+/** Maps the local paths of a record. */
+function mapPaths(record: OperationRecord, mapLocal: (path: string) => string): OperationRecord {
+  const map = (path: string) => (traitsOf(path).isOnDisk ? mapLocal(path) : path);
+  const { original, replacement } = record;
+  return {
+    ...record,
+    ...(original?.savedIn !== undefined && { original: { ...original, savedIn: map(original.savedIn) } }),
+    ...(replacement && { replacement: { ...replacement, source: map(replacement.source) } }),
+  };
+}
+
+function isOperationRecord(json: JsonObject): boolean {
+  const { kind, stream, server, original, replacement, limits } = json;
+  const isOriginalValid =
+    hasStringFields(original, 'created', 'pausedSubject') &&
+    (typeof original['savedIn'] === 'string' || original['savedIn'] === undefined) &&
+    isObject(original['config']) &&
+    isStringArray(original['config']['subjects'] ?? []);
+  const isReplacementValid =
+    hasStringFields(replacement, 'source', 'stream') &&
+    isObject(replacement['overrides']) &&
+    typeof (replacement['until'] ?? '') === 'string' &&
+    isSequenceText(replacement['nextSequence'] ?? '1') &&
+    isStringArray(replacement['subjects'] ?? []);
+  const areLimitsValid = Array.isArray(limits) && limits.length > 0 && limits.every(isTemporaryValue);
+  const hasValidDetails =
+    (kind === 'delete' && isOriginalValid && replacement === undefined) ||
+    (kind === 'replace' && isReplacementValid && (original === undefined || isOriginalValid)) ||
+    (kind === 'replace' && isOriginalValid && original['savedIn'] === undefined && replacement === undefined) ||
+    (kind === 'merge' && isOriginalValid && isReplacementValid) ||
+    (kind === 'restore' && areLimitsValid && original === undefined && replacement === undefined);
+  return (
+    json['format'] === recordFormatVersion &&
+    hasStringFields(json, 'context', 'startedAt') &&
+    typeof stream === 'string' &&
+    findExistingNameProblem(stream) === undefined &&
+    hasStringFields(server, 'apiPrefix', 'serverId') &&
+    isStringArray(server['addresses']) &&
+    Array.isArray(server['created']) &&
+    server['created'].every(isStringArray) &&
+    (json['resolves'] === undefined || hasStringFields(json['resolves'], 'id')) &&
+    hasValidDetails
+  );
+}
+
+function hasStringFields(value: unknown, ...keys: string[]): value is JsonObject {
+  return isObject(value) && keys.every((key) => typeof value[key] === 'string');
+}
+
+function isSequenceText(value: unknown): boolean {
+  return typeof value === 'string' && /^[1-9]\d{0,18}$/.test(value);
+}
+
+function isStringArray(value: unknown): boolean {
+  return Array.isArray(value) && value.every((each) => typeof each === 'string');
+}

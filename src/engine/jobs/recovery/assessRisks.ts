@@ -1,0 +1,71 @@
+import { createPlaceholderSubjectError } from '../../config/names/pausedSubject';
+import { stepsFieldOf } from '../../nextStep';
+import type { RecoveryReport, RecoveryVerdict, SavedStream, StreamRecovery } from '../../results/recoveryResults';
+import { countOf } from '../../util/text/countOf';
+import { listPartialLossSteps } from '../repairPlan/listRepairSteps';
+import { createAssessment, type Assessment, type Finding, type Severity } from '../run/assessment';
+import { describeReset } from './describeResetBackups';
+
+const severityByVerdict: Readonly<Record<RecoveryVerdict, Severity | undefined>> = {
+  noWayBack: 'error',
+  behindBackup: 'error',
+  leftByRestore: 'error',
+  restoreFromBackup: 'error',
+  restoreFromMirror: 'error',
+  paused: 'warning',
+  consumerAhead: 'warning',
+  noFreeServer: 'warning',
+  waitsForPeerRemoval: 'warning',
+  unknown: 'warning',
+  needsNewerServer: 'warning',
+  healsByItself: 'note',
+  healthy: undefined,
+};
+
+/**
+ * Returns how severely a stream is at risk, or undefined if it is not. `error`: its messages are lost or unreachable.
+ * `warning`: it is degraded until the user acts. `note`: it is recovering or has a single copy, and needs no action now.
+ */
+export function riskOf(stream: Pick<StreamRecovery, 'verdict' | 'hasSingleCopy'> | SavedStream): Severity | undefined {
+  // A stream that exists only in backups and has no reset was deleted on purpose.
+  if (!('verdict' in stream)) return stream.lastVerifiedBackup.reset === undefined ? undefined : 'error';
+  return stream.hasSingleCopy ? 'note' : severityByVerdict[stream.verdict];
+}
+
+/** Returns the names of the streams at risk that need an action. Only they make the status `degraded`. */
+export function listStreamsNeedingAction({ streams, onlyInBackups = [] }: RecoveryReport): string[] {
+  return [...streams, ...onlyInBackups].flatMap((stream) => ((riskOf(stream) ?? 'note') === 'note' ? [] : stream.name));
+}
+
+/**
+ * Assesses a recovery report. There is one finding for each stream at risk, and a note for each partial loss.
+ *
+ * @param hasSystemContext Whether the user specified a system context, so that the report must cover all servers.
+ */
+export function assessRisks(report: RecoveryReport, hasSystemContext = false): Assessment {
+  const findings = [...report.streams, ...(report.onlyInBackups ?? [])].flatMap((stream): Finding[] => {
+    const severity = riskOf(stream);
+    if (severity === undefined) return [];
+    const why = 'verdict' in stream ? stream.why : describeReset(stream.lastVerifiedBackup, stream.repair);
+    const pause = 'verdict' in stream && stream.isPaused ? createPlaceholderSubjectError(stream.name) : undefined;
+    return [{ severity, stream: stream.name, text: `${stream.name}: ${why}`, ...stepsFieldOf([pause]) }];
+  });
+  for (const { name: stream, repair } of report.streams)
+    if (repair?.reason === 'partialLoss')
+      findings.push({
+        severity: 'note',
+        stream,
+        text: `${stream}: ${repair.why}`,
+        steps: listPartialLossSteps([stream]),
+      });
+  const needingAction = listStreamsNeedingAction(report);
+  const lacksQuorum = report.quorumOfMeta?.held === false;
+  if (needingAction.length > 0 || lacksQuorum) {
+    const quorumNote = lacksQuorum ? 'The cluster has no quorum. ' : '';
+    return createAssessment('degraded', `${quorumNote}Streams that need attention: ${needingAction.length}.`, findings);
+  }
+  const summary = `Assessed ${countOf(report.streams.length, 'stream')}: none is lost or waiting for an action.`;
+  return hasSystemContext && !report.allServers
+    ? createAssessment('incomplete', `The system context could not be used. ${summary}`, findings)
+    : createAssessment('ok', summary, findings);
+}

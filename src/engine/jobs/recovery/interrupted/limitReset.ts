@@ -1,0 +1,70 @@
+import type { TemporaryValue } from '../../../config/fields/temporaryValue';
+import { withoutServerMetadata } from '../../../config/text/canonicalJson';
+import { BackupError } from '../../../errors';
+import type { StreamInfo } from '../../../model';
+import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import type { OperationRecord } from '../../journal/operationRecord';
+import { findAssignedStream } from '../../server/findAssignedStream';
+import { assertSameServer, omitStreamFromIdentity } from '../../server/knownServer';
+
+/** The update that resolves an interrupted upload with temporary limits. */
+export interface LimitReset {
+  /** The limits that still have their temporary value. Empty if the stream does not exist. */
+  limits: TemporaryValue[];
+  /** Whether the stream exceeds one of the limits, so that the update needs a confirmation. */
+  removesMessages: boolean;
+  warnings: string[];
+}
+
+/** Plans setting back the recorded limits. A limit that the user has changed since is kept. Changes nothing. */
+export async function planLimitReset(api: JetStreamApi, operation: OperationRecord): Promise<LimitReset> {
+  return buildLimitReset(operation, await readStream(api, operation));
+}
+
+/**
+ * Sets back the recorded limits, and changes no other field.
+ *
+ * @param isConfirmed Whether the user accepts that the limits remove messages.
+ * @throws BackupError `confirmationRequired`, or the server's rejection of the update.
+ */
+export async function applyLimitReset(
+  api: JetStreamApi,
+  operation: OperationRecord,
+  isConfirmed: boolean,
+): Promise<void> {
+  const live = await readStream(api, operation);
+  const { limits, removesMessages } = buildLimitReset(operation, live);
+  if (live === undefined || limits.length === 0) return;
+  if (removesMessages && !isConfirmed) {
+    const text = `Setting back the limits of stream ${operation.stream} removes its oldest messages. Confirm that by specifying the stream's name.`;
+    throw new BackupError('confirmationRequired', text, { option: 'confirm' });
+  }
+  const values = Object.fromEntries(limits.map(({ field, planned }) => [field, planned]));
+  await api.updateStream({ ...withoutServerMetadata(live.config), ...values });
+}
+
+async function readStream(api: JetStreamApi, { server, stream }: OperationRecord): Promise<StreamInfo | undefined> {
+  await assertSameServer({ server: omitStreamFromIdentity(server, stream) }, api);
+  return await findAssignedStream(api, stream);
+}
+
+function buildLimitReset({ stream, limits: recorded = [] }: OperationRecord, live: StreamInfo | undefined): LimitReset {
+  if (live === undefined)
+    return { limits: [], removesMessages: false, warnings: [`Stream ${stream} does not exist. Restore it again.`] };
+  const limits = recorded.filter(({ field, relaxed }) => live.config[field] === relaxed);
+  const exceeded = limits.filter((limit) => isExceeded(live, limit));
+  const warnings = [
+    ...exceeded.map(
+      ({ field, planned }) =>
+        `Stream ${stream} exceeds ${field} ${planned}, so the server may remove its oldest messages.`,
+    ),
+    `If the restore reported no result, stream ${stream} may lack messages or consumers. To be sure, replace it with its backup.`,
+  ];
+  return { limits, removesMessages: exceeded.length > 0, warnings };
+}
+
+function isExceeded({ state }: StreamInfo, { field, planned }: TemporaryValue): boolean {
+  if (field === 'max_bytes') return state.bytes > Number(planned);
+  if (field === 'max_msgs') return state.messages > Number(planned);
+  return field === 'max_age' && state.messages > 0 && Date.now() - Date.parse(state.firstTime) > Number(planned) / 1e6;
+}

@@ -1,0 +1,208 @@
+import {
+  createPlaceholderSubjectError,
+  hasPlaceholderSubject as hasPausedSubject,
+} from '../../../config/names/pausedSubject';
+import { BackupError } from '../../../errors';
+import type { StreamConfig } from '../../../model';
+import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { withWorkers, type WorkerPool } from '../../../transfer/threads/workerPool';
+import { joinNames } from '../../../util/text/joinNames';
+import { listPausedStreams, readInterruptedOperation, type UnfinishedOperation } from '../../journal/findOperations';
+import { resolutionsOf, type Resolution } from '../../journal/resolutionsOf';
+import { chooseStreams } from '../../restore/plan/chooseStreams';
+import { planRestore } from '../../restore/plan/planRestore';
+import type { RestorePlan, RestoreRequest } from '../../restore/plan/restorePlan';
+import { verifySources } from '../../restore/plan/verifySources';
+import { buildRollbackRequest } from '../../restore/replace/rollback';
+import type { NextSequence } from '../../restore/rewrite/nextSequence';
+import { parseMessageFilter } from '../../restore/rewrite/parseMessageFilter';
+import { withoutMessages, type OperationContext } from '../../run/operationContext';
+import type { SafetyBackupRequest } from '../../safety/createSafetyBackup';
+import { findStreamWithLeader } from '../../safety/intakePause';
+import { planIntakeWarnings } from '../../safety/intakeWarnings';
+import { assertSameServer, identifyServer, omitStreamFromIdentity, type KnownServer } from '../../server/knownServer';
+import { withApi } from '../../server/withApi';
+import { openBackup } from '../../source/openBackup';
+import { readDeletedLastSequence, warnOfDeletedSequences } from './deletedSequences';
+import { planLimitReset, type LimitReset } from './limitReset';
+import { listSafetyMerges, type MergeResolution } from './mergeResolution';
+import { describeLeftover } from './uploadLeftover';
+
+export interface ResolutionRequest extends Omit<SafetyBackupRequest, 'server'>, Pick<RestoreRequest, 'nextSequence'> {
+  /** Absolute path of the operation's folder. */
+  folder: string;
+  resolution: Resolution;
+}
+
+/** The steps needed to finish or roll back an operation, given the current state of its stream. */
+export interface ResolutionPlan {
+  operation: UnfinishedOperation;
+  /**
+   * State of the original stream, if it still exists. If `isPaused` is true, it has a placeholder subject and its own
+   * subjects are restored first.
+   */
+  original?: { server: KnownServer; isPaused: boolean };
+  /** The restore to run, if any. `plan` is undefined if a leftover of the interrupted upload must be deleted first. */
+  restore?: { request: RestoreRequest; plan?: RestorePlan };
+  merges?: MergeResolution;
+  /** The only step for an interrupted restore, with either resolution. */
+  limitReset?: LimitReset;
+  /** True if the resolution deletes the existing stream, which requires confirmation. */
+  deletesStream: boolean;
+  warnings: string[];
+}
+
+/**
+ * Plans how to resolve an unfinished operation. Changes nothing.
+ *
+ * @throws BackupError if the operation is still running, the context connects to a different server, or the restore is
+ * rejected.
+ */
+export async function planResolution(request: ResolutionRequest, ctx: OperationContext): Promise<ResolutionPlan> {
+  const { resolution } = request;
+  const operation = await readInterruptedOperation(request.folder);
+  if (operation.kind === 'restore') {
+    const limitReset = await withApi(request, ctx.signal, (api) => planLimitReset(api, operation));
+    return { operation, limitReset, deletesStream: false, warnings: limitReset.warnings };
+  }
+  if (!resolutionsOf(operation).includes(resolution))
+    throw resolution === 'finish' ? nothingToFinishError(operation) : noSafetyBackupError(operation);
+  const found = await withApi(request, ctx.signal, (api) => findOriginalStream(api, operation));
+  const originalField = found && { original: { server: found.server, isPaused: found.isPaused } };
+  if (found !== undefined && resolution === 'rollBack')
+    return { operation, ...originalField, deletesStream: false, warnings: [] };
+  const warnings = found?.warnings ?? [];
+  const recorded = buildResolutionRestoreRequest(request, operation);
+  if (recorded === undefined) return { operation, ...originalField, deletesStream: found !== undefined, warnings };
+  if (operation.kind === 'merge') {
+    const planned = await planMergeResolution(request, operation, recorded, found === undefined, ctx);
+    return { operation, ...originalField, ...planned, warnings: [...planned.warnings, ...warnings] };
+  }
+  const deleted = found === undefined ? await readDeletedLastSequence(operation) : { lastSeq: 0n, warnings: [] };
+  const restore = { ...recorded, deletedLastSeq: deleted.lastSeq };
+  const leftover = operation.isDeleted ? await describeLeftover(request, operation.stream, ctx) : undefined;
+  if (leftover !== undefined) {
+    await assertSourceReadable(restore, ctx);
+    return { operation, restore: { request: restore }, deletesStream: true, warnings: [leftover, ...deleted.warnings] };
+  }
+  const plan = await planRestore(restore, ctx);
+  const [planned] = plan.streams;
+  if (planned?.error !== undefined) throw new BackupError(planned.error.code, planned.error.message, planned.error);
+  return {
+    operation,
+    ...originalField,
+    restore: { request: restore, plan },
+    deletesStream: planned?.action === 'replace',
+    warnings: [
+      ...(planned?.warnings ?? []),
+      ...warnings,
+      ...deleted.warnings,
+      ...warnOfDeletedSequences(restore, plan),
+    ],
+  };
+}
+
+/** @param recorded The restore that would resolve a replace in the same way. */
+async function planMergeResolution(
+  request: ResolutionRequest,
+  operation: UnfinishedOperation,
+  recorded: RestoreRequest,
+  isOriginalDeleted: boolean,
+  ctx: OperationContext,
+): Promise<Pick<ResolutionPlan, 'merges' | 'deletesStream' | 'warnings'>> {
+  const { stream } = operation;
+  const isFinish = request.resolution === 'finish';
+  const requests = isOriginalDeleted ? listSafetyMerges(request, operation) : [];
+  if (isFinish) requests.push({ ...recorded, existing: 'merge' });
+  for (const each of requests) await assertSourceReadable(each, ctx);
+  const leftover = isOriginalDeleted ? await describeLeftover(request, stream, ctx) : undefined;
+  const warnings = [
+    ...(leftover === undefined ? [] : [leftover]),
+    `Stream ${stream} keeps any messages that it has now, and gets the missing ones from ${joinNames(requests.map(({ source }) => source))}. ` +
+      'Newer messages may be renumbered, consumers may receive messages again, and jobs that a work queue has finished since the interruption return.',
+  ];
+  return { merges: { requests, hasLeftover: leftover !== undefined }, deletesStream: true, warnings };
+}
+
+/**
+ * Verifies the backup of a restore that can be planned only after an earlier step, so that nothing is deleted if
+ * the backup is damaged or its private key is missing.
+ */
+async function assertSourceReadable(request: RestoreRequest, ctx: OperationContext): Promise<void> {
+  const backup = openBackup(request.source);
+  const verify = async (pool: WorkerPool) => {
+    const { chosen } = await chooseStreams(backup, request.streams, ctx.signal);
+    return await verifySources(chosen, { ...request, backup, pool }, withoutMessages(ctx));
+  };
+  const [verified] = await backup
+    .read(() => withWorkers(ctx, 'verify', verify), ctx.signal)
+    .finally(() => backup.release());
+  if (verified !== undefined && 'error' in verified) throw verified.error;
+}
+
+/** Verifies the server's identity, and returns the original stream if the operation did not delete it. */
+async function findOriginalStream(api: JetStreamApi, operation: UnfinishedOperation) {
+  const { kind, stream, server, original, isDeleted } = operation;
+  const live = original === undefined || isDeleted ? undefined : await findStreamWithLeader(api, stream);
+  const isPaused = original !== undefined && live?.config.subjects?.includes(original.pausedSubject) === true;
+  // The placeholder subject that blocks publishers is unique to this operation. If the stream has it, that identifies
+  // the server, even if all other streams have been recreated.
+  if (!isPaused) await assertSameServer({ server: omitStreamFromIdentity(server, stream) }, api);
+  const isOwnPause = listPausedStreams(operation).some(({ pausedSubject }) =>
+    live?.config.subjects?.includes(pausedSubject),
+  );
+  // The stream has the placeholder subject of another operation, which must be resolved first.
+  if (!isOwnPause && live !== undefined && hasPausedSubject(live.config)) throw createPlaceholderSubjectError(stream);
+  if (original === undefined || live === undefined || (!isPaused && live.created !== original.created))
+    return undefined;
+  const config: StreamConfig = isPaused ? { ...live.config, subjects: original.config.subjects ?? [] } : live.config;
+  return {
+    server: identifyServer(api, [live]),
+    isPaused,
+    warnings: await planIntakeWarnings(api, config, kind === 'delete' ? kind : 'replace'),
+  };
+}
+
+function nothingToFinishError({ stream }: UnfinishedOperation): BackupError {
+  const text = `Cannot finish: the operation on stream ${stream} ended before its safety backup was complete. Roll it back, then start it again.`;
+  return new BackupError('notSupported', text);
+}
+
+function noSafetyBackupError({ stream, original }: UnfinishedOperation): BackupError {
+  const text = `Cannot roll back: stream ${stream} was ${original === undefined ? 'lost' : 'empty, damaged or deleted by another client'} and has no safety backup. Finish replacing it instead.`;
+  return new BackupError('notSupported', text);
+}
+
+/** Returns the number that the user specified, or else the recorded one. The stream may have passed that since. */
+function chooseNextSequence(
+  requested: NextSequence | undefined,
+  recorded: string | undefined,
+): NextSequence | undefined {
+  return recorded === undefined || requested?.isExact === true ? requested : { seq: BigInt(recorded), isExact: false };
+}
+
+/** Returns the restore that a resolution needs. Finishing a deletion needs none. */
+function buildResolutionRestoreRequest(
+  request: ResolutionRequest,
+  operation: UnfinishedOperation,
+): RestoreRequest | undefined {
+  const { stream, original, replacement } = operation;
+  const nextSequence = chooseNextSequence(request.nextSequence, replacement?.nextSequence);
+  if (request.resolution === 'rollBack') {
+    if (original?.savedIn === undefined) throw noSafetyBackupError(operation);
+    return { ...buildRollbackRequest(request, original.savedIn, stream), existing: 'replace', nextSequence };
+  }
+  if (replacement === undefined) return undefined;
+  const filter = parseMessageFilter(replacement.until, replacement.subjects, { until: 'until', subjects: 'subjects' });
+  return {
+    ...buildRollbackRequest(request, replacement.source, replacement.stream),
+    existing: 'replace',
+    overrides: replacement.overrides,
+    inactive: replacement.inactive === true,
+    renameBuckets: replacement.renameBuckets === true,
+    cleanUp: [stream],
+    nextSequence,
+    ...(filter && { filter }),
+    ...(replacement.stream === stream ? {} : { renameTo: stream }),
+  };
+}

@@ -1,0 +1,47 @@
+import { BackupError } from '../../../errors';
+import type { PlannedChange } from '../../../results/configurationResults';
+import type { ReplicaOutcome, ScaleReplicasResult } from '../../../results/peerResults';
+import { optionName } from '../../../util/userTerms';
+import { applyConfiguration } from '../../configuration/apply';
+import type { ApplyRequest } from '../../configuration/plan/plan';
+import { planStreamChange, type StreamChangeRequest } from '../../configuration/plan/planStreamChange';
+import type { OperationContext } from '../../run/operationContext';
+import { awaitReplicas } from './awaitReplicas';
+
+/** A change of the replica count. `confirmed` must name each stream that loses replicas. */
+interface ScaleReplicasRequest extends ApplyRequest, Omit<StreamChangeRequest, 'change'> {
+  replicas: number;
+}
+
+/**
+ * Changes the replica count of streams like any other configuration change, then waits for the replicas to catch up.
+ *
+ * @throws BackupError `confirmationRequired`, or the error that prevented the change from starting.
+ */
+export async function scaleReplicas(
+  { replicas, ...request }: ScaleReplicasRequest,
+  ctx: OperationContext,
+): Promise<ScaleReplicasResult> {
+  const startTime = performance.now();
+  const { settings, streams, confirmed } = request;
+  const plan = await planStreamChange({ ...request, change: { num_replicas: replicas } }, ctx);
+  const unconfirmed = plan.items.find(({ change }) => reducesReplicas(change) && !confirmed.includes(change.stream));
+  if (unconfirmed !== undefined) {
+    const text = `Reducing the replicas of stream ${unconfirmed.change.stream} requires the option ${optionName('confirm')} with its name.`;
+    throw new BackupError('confirmationRequired', text, { option: 'confirm' });
+  }
+  const { failed } = await applyConfiguration(request, plan, ctx);
+  const errors = new Map(failed.map(({ stream, error }) => [stream, error]));
+  const changed = streams.filter((name) => !errors.has(name));
+  const awaited = changed.length === 0 ? undefined : await awaitReplicas({ settings, streams: changed }, ctx);
+  const outcomes = streams.flatMap((name): ReplicaOutcome[] => {
+    const error = errors.get(name);
+    if (error === undefined) return awaited?.streams.filter((outcome) => outcome.name === name) ?? [];
+    return [{ name, outcome: 'failed', replicas, current: 0, error }];
+  });
+  return { streams: outcomes, seconds: (performance.now() - startTime) / 1000 };
+}
+
+function reducesReplicas({ changes }: PlannedChange): boolean {
+  return changes.some(({ field, from, to }) => field === 'num_replicas' && Number(from ?? 1) > Number(to ?? 1));
+}

@@ -1,0 +1,100 @@
+import { inferSubjects } from '../../../config/names/inferSubjects';
+import { AccountStreams } from '../../../config/verdict/server/accountStreams';
+import { BackupError } from '../../../errors';
+import type { ConnectionSettings, StreamListing } from '../../../model';
+import { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { readMirrorState } from '../../../nats/api/mirrorState';
+import { textOf } from '../../../nats/api/replies';
+import type { SeenMirror } from '../../../results/recoveryResults';
+import { bucketOf, bucketSubjectsOf } from '../../../util/bucketNames';
+import type { OperationContext } from '../../run/operationContext';
+import { identifyServer, type KnownServer } from '../../server/knownServer';
+import { ServerWatch } from '../../server/serverWatch';
+import { assignedStreamsOf } from '../../server/streamAvailability';
+import { contentsOf } from '../buildObservedStreams';
+import { hasRestartedBehindMirror } from '../hasRestartedBehindMirror';
+import { findUsableBucketName } from './bucketMirror';
+
+export interface MirrorRequest {
+  settings: ConnectionSettings;
+  /** Name of the mirror. */
+  stream: string;
+}
+
+/** A mirror, and the server on which it was inspected. */
+export type MirrorOnServer = SeenMirror & { server?: KnownServer };
+
+/**
+ * Collects the information needed to promote a mirror. Changes nothing.
+ *
+ * @throws BackupError `invalidOption` if the stream is not a mirror, or the error that prevented reading it.
+ */
+export async function inspectMirror(request: MirrorRequest, ctx: OperationContext): Promise<MirrorOnServer> {
+  const watch = await ServerWatch.connect(request, ctx.signal);
+  try {
+    const api = await JetStreamApi.open(watch.connection);
+    const listing = await api.listStreams();
+    return {
+      ...(await readMirrorStatus(api, request.stream, listing)),
+      server: identifyServer(api, assignedStreamsOf(listing)),
+    };
+  } finally {
+    await watch.close();
+  }
+}
+
+/** Collects the information needed to promote a mirror, using an existing connection and stream listing. */
+export async function readMirrorStatus(api: JetStreamApi, stream: string, listing: StreamListing): Promise<SeenMirror> {
+  const readAt = Date.now();
+  const { info, lag, hearsOrigin, subjects: messageSubjects } = await readMirrorState(api, stream);
+  const { mirror } = info.config;
+  if (mirror === undefined) {
+    const text = `Stream ${stream} is not a mirror. Specify a mirror of the lost stream.`;
+    throw new BackupError('invalidOption', text, { option: 'stream' });
+  }
+  const origin = textOf(mirror['name']);
+  const isExternal = mirror['external'] !== undefined;
+  // An origin that is kept offline because its server is too old for it has not lost any data.
+  const isKeptOffline = !isExternal && listing.keptOffline?.[origin] !== undefined;
+  const isLost = !isExternal && !isKeptOffline && listing.missing.includes(origin);
+  // The listing can include the configuration of a stream even if none of its servers responds.
+  const originInfo = isExternal ? undefined : assignedStreamsOf(listing).find(({ config }) => config.name === origin);
+  const otherStreams = await indexAccountStreamsExcept(listing, isExternal ? [] : [origin]);
+  const isReset =
+    originInfo !== undefined && hasRestartedBehindMirror(contentsOf(originInfo), contentsOf(info), readAt);
+  const isSubjectInUse = (subject: string) =>
+    otherStreams.overlapWith({ name: stream, subjects: [subject] }) !== undefined;
+  const bucket = bucketOf(findUsableBucketName({ name: stream, origin, mirror }) ?? '');
+  const originSubjects = bucket === undefined ? (originInfo?.config.subjects ?? []) : bucketSubjectsOf(bucket);
+  return {
+    name: stream,
+    serverVersion: api.rules.version,
+    origin,
+    originIs: isExternal
+      ? 'elsewhere'
+      : isLost
+        ? 'lost'
+        : isReset && !isKeptOffline
+          ? 'reset'
+          : isKeptOffline || originInfo !== undefined
+            ? 'there'
+            : 'gone',
+    ...(isExternal ? { hearsOrigin } : {}),
+    lag,
+    lastSeq: String(info.state.lastSeq),
+    mirror,
+    isDirect: info.config['mirror_direct'] === true,
+    subjects: originSubjects.length > 0 ? originSubjects : await inferSubjects(messageSubjects, isSubjectInUse),
+    subjectsAreKnown: originSubjects.length > 0,
+  };
+}
+
+/** Returns the account's streams, excluding those in `names`. */
+export async function indexAccountStreamsExcept(
+  listing: StreamListing,
+  names: readonly string[],
+): Promise<AccountStreams> {
+  return await AccountStreams.fromStreams(
+    assignedStreamsOf(listing).flatMap(({ config }) => (names.includes(config.name) ? [] : [config])),
+  );
+}

@@ -1,0 +1,196 @@
+import { toLiveAccount } from '../../../catalog/liveState';
+import { describeIgnoredSets } from '../../../catalog/queries/explainRestorePoints';
+import type { ContextBackups } from '../../../catalog/readLocation';
+import { messageOf } from '../../../errors';
+import type { RepairAction, StreamRepair } from '../../../results/recoveryResults';
+import type { RepairResult } from '../../../results/repairResults';
+import type { StreamRestoreResult } from '../../../results/runResults';
+import { isStreamSelected, type StreamSelection } from '../../../util/streamSelection';
+import { findOperationWarnings } from '../../journal/operationWarnings';
+import { isOvertaken } from '../../repairPlan/isOvertaken';
+import { planRepair } from '../../repairPlan/planRepair';
+import {
+  createNotRestoredResult,
+  discardRestorePlan,
+  needsConfirmation,
+  type RestorePlan,
+} from '../../restore/plan/restorePlan';
+import type { ReplaceRequest } from '../../restore/replace/replaceStream';
+import { restore } from '../../restore/restore';
+import type { OperationContext } from '../../run/operationContext';
+import { reportUnmatchedSelection } from '../../run/reportUnmatchedSelection';
+import { deploymentOf, identifyServer } from '../../server/knownServer';
+import { withApi } from '../../server/withApi';
+import { describeRepairPlan } from './describeRepairPlan';
+import { planRepairRestore, type RepairTarget } from './planRepairRestore';
+
+export interface RepairRequest
+  extends RepairTarget, StreamSelection, Pick<ReplaceRequest, 'otherLocations' | 'toolVersion'> {
+  /** Whether to plan the repair and change nothing. Default: false. */
+  dryRun?: boolean | undefined;
+  /** Reads the current backups. `doubts` has sentences about the locations that could not be read. */
+  readBackups(): Promise<Pick<ContextBackups, 'catalog' | 'unreadableSets'> & { doubts?: readonly string[] }>;
+  /**
+   * Returns once the user has approved a plan and has confirmed its names, and throws otherwise. It is called again if
+   * an application creates or uses a stream first, so that the stream needs another action.
+   */
+  approve(proposal: RepairProposal): Promise<void>;
+}
+
+export interface RepairProposal {
+  lines: string[];
+  restorePlan: RestorePlan;
+  /** The streams whose names the user must confirm. */
+  toConfirm: string[];
+}
+
+type Comparison = Pick<RepairResult, 'plan' | 'gaps'>;
+
+/** The actions in the order in which a running application makes them necessary. */
+const escalation: readonly RepairAction[] = ['restore', 'replaceEmpty', 'merge'];
+
+/**
+ * Compares a server with its backups, brings the lost messages back, and compares again. Removes no message.
+ *
+ * @throws BackupError if the server or the backups cannot be read, or the first plan is not approved.
+ */
+export async function repair(request: RepairRequest, ctx: OperationContext): Promise<RepairResult> {
+  const comparison = await compareWithBackups(request, ctx);
+  const remaining = selectRemaining(
+    comparison.plan.filter((each) => isLeftOut(each) || hasOtherLoss(each)),
+    request,
+    [],
+  );
+  const result: RepairResult = { ...comparison, streams: [], remaining, seconds: 0 };
+  if (comparison.plan.every(isLeftOut)) return result;
+  if (request.dryRun) return { ...result, ...(await preview(comparison, request, ctx)) };
+
+  Object.assign(result, await approveAndRestore(comparison, request, ctx));
+  if (result.streams.some(({ outcome }) => outcome === 'cancelled')) {
+    const repaired = new Set(result.streams.flatMap(({ name, error }) => (error === undefined ? name : [])));
+    const unrepaired = result.plan.filter((each) => !repaired.has(each.name) || hasOtherLoss(each));
+    return { ...result, remaining: selectRemaining(unrepaired, request, result.streams) };
+  }
+  try {
+    await followUp(result, request, ctx);
+  } catch (error) {
+    // The server has changed, so the caller needs the result.
+    result.gaps.push(`The repair could not continue: ${messageOf(error)}`);
+  }
+  return result;
+}
+
+/** Reads the backups after the server, so that they have the record of every change that the server shows. */
+async function compareWithBackups(
+  request: RepairRequest,
+  { signal, emit }: OperationContext,
+): Promise<Comparison & Pick<RepairResult, 'unfinished'>> {
+  const live = await withApi(request, signal, async (api) => {
+    const reading = { time: Date.now(), deployment: deploymentOf(identifyServer(api, [])) };
+    return await toLiveAccount(await api.listStreams(), reading);
+  });
+  const backups = await request.readBackups();
+  const { catalog, doubts = [] } = backups;
+  // The safety backup of an unfinished operation can have newer messages than any restore point.
+  const operations = [...(await findOperationWarnings(request.safetyFolder, request.settings.context))].filter(
+    ([name]) => isStreamSelected(name, request),
+  );
+  const { streams, exclude = [] } = request;
+  const busy = operations.map(([name]) => name);
+  const plan = await planRepair(catalog, live, { streams, exclude: [...exclude, ...busy] });
+  const known = [...catalog.histories.keys()];
+  reportUnmatchedSelection({ exclude }, [...known, ...catalog.listFailedStreams(), ...live.streams.keys()], emit);
+  const neverSaved = catalog
+    .listFailedStreams()
+    .filter((name) => !catalog.histories.has(name) && !live.streams.has(name) && isStreamSelected(name, request));
+  const unmatched = (streams ?? []).filter(
+    (pattern) => !known.some((name) => isStreamSelected(name, { streams: [pattern] })),
+  );
+  const points = new Map(plan.flatMap(({ name, backup }) => (backup === undefined ? [] : [[name, backup]])));
+  const gaps = [
+    ...doubts,
+    ...describeIgnoredSets(backups, request, points),
+    ...neverSaved.map((name) => `Stream ${name} no longer exists, and every backup of it failed.`),
+    ...unmatched.map((pattern) => `No backup has a stream that matches ${pattern}.`),
+  ];
+  return { plan, gaps, unfinished: operations.flatMap(([, advice]) => advice) };
+}
+
+async function preview(comparison: Comparison, request: RepairRequest, ctx: OperationContext) {
+  const restorePlan = await planRepairRestore(comparison.plan, request, ctx);
+  await discardRestorePlan(restorePlan);
+  return {
+    preview: describeRepairPlan(comparison, restorePlan),
+    streams: restorePlan.streams.filter(({ action }) => action === 'refused').map(createNotRestoredResult),
+  };
+}
+
+async function approveAndRestore(comparison: Comparison, request: RepairRequest, ctx: OperationContext) {
+  const { settings, overrides, parallel, safetyFolder, otherLocations = [], toolVersion } = request;
+  const restorePlan = await planRepairRestore(comparison.plan, request, ctx);
+  const toConfirm = restorePlan.streams.filter(needsConfirmation).map(({ name }) => name);
+  try {
+    if (restorePlan.streams.some(({ action }) => action !== 'refused' && action !== 'skip'))
+      await request.approve({ lines: describeRepairPlan(comparison, restorePlan), restorePlan, toConfirm });
+  } catch (error) {
+    await discardRestorePlan(restorePlan);
+    throw error;
+  }
+  const target = { settings, overrides, parallel, safetyFolder, otherLocations, toolVersion };
+  return await restore(
+    { ...target, source: restorePlan.source, existing: 'fail', cleanUp: toConfirm },
+    restorePlan,
+    ctx,
+  );
+}
+
+/** Adds the losses that remain to a result, and repairs the streams that an application created or used first. */
+async function followUp(result: RepairResult, request: RepairRequest, ctx: OperationContext): Promise<void> {
+  const { plan, gaps, unfinished } = await compareWithBackups(request, ctx);
+  result.gaps = [...new Set([...result.gaps, ...gaps])];
+  result.unfinished = unfinished;
+  // A stream can still look unused, because it takes a while to reconnect to a repaired origin.
+  const unmergeable = result.plan.filter(({ reason }) => reason === 'unmergeable');
+  result.remaining = selectRemaining(replaceByName(plan, unmergeable), request, result.streams);
+  const overtaken = plan.filter((current) => wasOvertaken(current, result));
+  if (overtaken.length === 0) return;
+  const { streams, seconds } = await approveAndRestore({ plan: overtaken, gaps: [] }, request, ctx);
+  result.plan = replaceByName(result.plan, overtaken);
+  result.streams = replaceByName(result.streams, streams);
+  result.seconds += seconds;
+  await followUp(result, request, ctx);
+}
+
+function wasOvertaken({ name, action }: StreamRepair, { plan, streams }: RepairResult): boolean {
+  const tried = plan.find((each) => each.name === name)?.action ?? 'none';
+  const error = streams.find((each) => each.name === name)?.error;
+  return isOvertaken({ error }) && escalation.indexOf(action) > escalation.indexOf(tried);
+}
+
+/** Returns the streams that have an open loss, that could not be checked, or that were named but not repaired. */
+function selectRemaining(
+  plan: readonly StreamRepair[],
+  { streams: named = [] }: StreamSelection,
+  results: readonly StreamRestoreResult[],
+): StreamRepair[] {
+  const repaired = new Set(results.flatMap(({ name, error }) => (error === undefined ? name : [])));
+  return plan.filter(
+    ({ name, loss, reason }) =>
+      loss !== undefined ||
+      reason === 'unresponsive' ||
+      (reason !== 'intact' && named.includes(name) && !repaired.has(name)),
+  );
+}
+
+function isLeftOut({ action }: StreamRepair): boolean {
+  return action === 'none';
+}
+
+function hasOtherLoss({ loss, offers }: StreamRepair): boolean {
+  return (loss?.count ?? 0) > 1 && offers.some(({ kind }) => kind === 'otherLoss');
+}
+
+function replaceByName<T extends { name: string }>(items: readonly T[], replacements: readonly T[]): T[] {
+  const byName = new Map(replacements.map((each) => [each.name, each]));
+  return items.map((each) => byName.get(each.name) ?? each);
+}

@@ -1,0 +1,54 @@
+import { basename } from 'node:path';
+import type { NextStep } from '../../nextStep';
+import type { StreamRepair, VerifiedBackup } from '../../results/recoveryResults';
+import { bucketOf } from '../../util/bucketNames';
+
+const maxPartialLossSteps = 5;
+
+/** Returns the ways to repair one stream, whether or not the plan does so by default. */
+export function listRepairSteps({ name, actionIfNamed, reason, backup }: StreamRepair): NextStep[] {
+  if (actionIfNamed !== 'none') return [{ kind: 'repair', streams: [name] }];
+  if (reason === 'unresponsive') return [{ kind: 'assess' }];
+  return backup === undefined || reason === 'intact' ? [] : listAlternativesToMerge(name, backup);
+}
+
+/** Returns the choices for a stream that cannot be merged. The first removes no message. */
+export function listAlternativesToMerge(stream: string, { directory }: VerifiedBackup): NextStep[] {
+  const restore = { kind: 'restore' as const, source: directory, streams: [stream] };
+  return [
+    {
+      ...restore,
+      renameTo: `${stream}_restored`,
+      needsSubjects: bucketOf(stream) === undefined,
+      goal: `restore a copy of ${stream} under a new name`,
+    },
+    { ...restore, existing: 'replace', goal: `replace ${stream}, which moves its current messages to a safety backup` },
+  ];
+}
+
+/** Returns a merge, or else a copy, for each offered backup that has further messages. */
+export function listOfferSteps({ name, offers, isUnmergeable }: StreamRepair): NextStep[] {
+  return offers
+    .filter(({ kind }) => kind !== 'regular')
+    .flatMap(({ backup }): NextStep[] => {
+      if (isUnmergeable) return listAlternativesToMerge(name, backup).slice(0, 1);
+      const goal = `add the messages of ${name} from ${basename(backup.directory)}`;
+      return [{ kind: 'restore', source: backup.directory, streams: [name], existing: 'merge', goal }];
+    });
+}
+
+/** Returns the step that accepts the open losses. The tool does that without a server, so a backup must have found them. */
+export function listAcceptanceSteps(repairs: readonly StreamRepair[]): NextStep[] {
+  const streams = repairs.flatMap(({ name, loss }) => (loss === undefined ? [] : name));
+  const condition = repairs.some(({ loss }) => loss?.isUnrecorded) ? ', once the next backup has reported it' : '';
+  return streams.length === 0 ? [] : [{ kind: 'acceptLoss', streams, goal: `accept the loss instead${condition}` }];
+}
+
+/** Returns a repair for each of the first few streams with a partial loss. Each is a decision of its own. */
+export function listPartialLossSteps(streams: readonly string[]): NextStep[] {
+  return streams.slice(0, maxPartialLossSteps).map((stream) => ({
+    kind: 'repair',
+    streams: [stream],
+    goal: `repair ${stream}, unless its messages were removed on purpose`,
+  }));
+}

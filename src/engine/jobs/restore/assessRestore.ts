@@ -1,0 +1,290 @@
+import { isDamageCode, type ErrorCode, type PlainError } from '../../errors';
+import { collectSteps, stepsFieldOf, type NextStep } from '../../nextStep';
+import type {
+  Difference,
+  Explained,
+  ReplacedStream,
+  RestoreResult,
+  StreamRestoreResult,
+} from '../../results/runResults';
+import { countOf } from '../../util/text/countOf';
+import { formatBytes } from '../../util/text/formatBytes';
+import { groupDigits } from '../../util/text/groupDigits';
+import { describePlannedChanges } from '../configuration/assessConfiguration';
+import { createAssessment, toFindings, type Assessment, type Finding } from '../run/assessment';
+import type { RunStatus } from '../run/report';
+import { clientRestartReminder, describeClientRestart } from '../server/clientRestart';
+import { describeKnownServer } from '../server/knownServer';
+import { keepExpiredAdvice } from './checks/limitRemovals';
+import { describeMerge, describeMergeOmissions, describeRenumbering } from './plan/merge/describeMerge';
+import { uploadsOf, type PlannedStream, type RestorePlan } from './plan/restorePlan';
+import { describeReusedSequences } from './rewrite/nextSequence';
+import { describeMessageFilter } from './rewrite/parseMessageFilter';
+import { describeLeftBehind } from './upload/cleanUpFailedRestore';
+
+/** Returns the lines of a restore plan: one for each stream, followed by its warnings. */
+export function describeRestorePlan({ context, server, streams, caution, configuration }: RestorePlan): string[] {
+  const describeStream = (planned: PlannedStream) => {
+    const changes = configuration?.items.flatMap(({ change }) => (change.stream === planned.name ? change : []));
+    if (planned.action === 'update' && changes !== undefined) return describePlannedChanges(changes);
+    const isLeftOut = planned.action === 'refused' || (planned.action === 'skip' && planned.merge === undefined);
+    const warnings = isLeftOut ? planned.unfinished : planned.warnings;
+    const notes = [...(warnings ?? []), ...(planned.skipWarning === undefined ? [] : [planned.skipWarning])];
+    return [describePlannedStream(planned), ...notes.map((note) => `    ${note}`)];
+  };
+  return [
+    `Plan for ${context} (${describeKnownServer(server)}):`,
+    ...streams.flatMap(describeStream),
+    ...[describeClientRestart(streams.filter((each) => uploadsOf([each]).length > 0)), caution].filter(
+      (text) => text !== undefined,
+    ),
+  ];
+}
+
+function describePlannedStream({
+  name,
+  renamedFrom,
+  action,
+  expected,
+  filtered,
+  upload,
+  merge,
+  error,
+}: PlannedStream): string {
+  const label = renamedFrom === undefined ? name : `${renamedFrom} as ${name}`;
+  if (action === 'refused') return `  cannot restore ${label}: ${error?.message ?? ''}`;
+  const takenAt = (merge ?? upload)?.source.manifestEntry?.takenAt?.replace(/\.\d+Z$/, 'Z');
+  const origin = takenAt === undefined ? '' : `, backed up at ${takenAt}`;
+  if (merge !== undefined)
+    return `  ${action} ${label}${origin}: ${action === 'skip' ? 'nothing would return' : describeMerge(merge.report)}`;
+  if (action === 'skip' || action === 'update') return `  ${action} ${label}: it already exists`;
+  const contents = `${countOf(expected.messages, 'message')}, ${formatBytes(expected.bytes)}, ${countOf(expected.consumers, 'consumer')}, ${countOf(upload?.config.num_replicas || 1, 'replica')}`;
+  const filter = upload?.rewritten?.changes.filter;
+  const dropped =
+    filtered === undefined || filter === undefined
+      ? ''
+      : `; keeps ${countOf(filtered.kept, 'message')} (${describeMessageFilter(filter)}) and drops ${countOf(filtered.dropped, 'message')}`;
+  return `  ${action} ${label}: ${contents}${origin}${dropped}`;
+}
+
+/** Returns the steps that the warnings and the errors of a plan advise. */
+export function stepsOfRestorePlan({ streams, configuration }: RestorePlan): NextStep[] {
+  const changes = configuration?.items.map(({ change }) => change) ?? [];
+  return collectSteps([...streams.flatMap((stream) => [stream, stream.error]), ...changes]);
+}
+
+/** Returns the status that a restore would have if every planned change succeeded. */
+export function statusOfRestorePlan({ streams }: RestorePlan): RunStatus {
+  const errors = streams.flatMap(({ action, error }) => (action === 'refused' && error !== undefined ? error : []));
+  return statusOfErrors(errors, streams.length > errors.length);
+}
+
+function statusOfErrors(errors: readonly PlainError[], hasOtherStreams: boolean): RunStatus {
+  if (errors.some(({ code }) => isDamageCode(code))) return 'damaged';
+  if (errors.some(({ code }) => code === 'streamNotEmpty')) return 'incomplete';
+  return !hasOtherStreams ? 'failed' : errors.length > 0 ? 'incomplete' : 'ok';
+}
+
+interface RestoreAssessment extends Assessment {
+  /** The sentence that opens the summary of a restore that did not succeed. */
+  conclusion: string | undefined;
+}
+
+interface RestoreAssessmentOptions {
+  /** Sentences about requested data that the plan did not include. */
+  gaps?: readonly string[];
+  /** Formats the paths in the findings. Default: absolute paths. */
+  formatPath?: (path: string) => string;
+}
+
+/** Assesses a restore. The status is `ok` only if every restored stream was read back and matches. */
+export function assessRestore(
+  context: string,
+  { streams, seconds }: RestoreResult,
+  { gaps = [], formatPath = (path) => path }: RestoreAssessmentOptions = {},
+): RestoreAssessment {
+  const streamFindings = streams.flatMap((stream) => findStreamProblems(stream, formatPath));
+  // Several streams can have the same next step.
+  const distinct = new Map(streamFindings.map((each) => [each.kind === undefined ? each.text : each, each]));
+  const findings = [...distinct.values(), ...toFindings('error', gaps), ...findClientEffects(streams)];
+  const withOutcome = (outcome: StreamRestoreResult['outcome']) => streams.filter((each) => each.outcome === outcome);
+  const restored = withOutcome('restored');
+  const failed = withOutcome('failed');
+  const messages = restored.reduce(
+    (sum, { actual, expected, merged }) => sum + (merged?.returned ?? (actual ?? expected).messages),
+    0,
+  );
+  const otherCounts = (['updated', 'skipped', 'failed', 'cancelled'] as const).flatMap((outcome) => {
+    const { length } = withOutcome(outcome);
+    return length === 0 ? [] : `${length} ${outcome === 'cancelled' ? 'canceled' : outcome}`;
+  });
+  const restoredText =
+    restored.length === 0
+      ? `No stream was restored into ${context}`
+      : `Restored ${countOf(restored.length, 'stream')} (${countOf(messages, 'message')}) into ${context} in ${seconds.toFixed(1)} s`;
+  const totals = `${[restoredText, ...otherCounts].join('; ')}.`;
+  const conclude = (status: RunStatus, conclusion: string) => ({
+    ...createAssessment(status, `${conclusion} ${totals}`, findings),
+    conclusion,
+  });
+  if (withOutcome('cancelled').length > 0) return conclude('cancelled', 'The restore was canceled.');
+  // A failed stream that the server accepted has changed the server, so the run has a result.
+  const hasResult = failed.length < streams.length || failed.some(({ actual }) => actual !== undefined);
+  const status = statusOfErrors(
+    failed.flatMap(({ error }) => error ?? []),
+    hasResult,
+  );
+  if (status !== 'ok' || failed.length + gaps.length > 0) {
+    const conclusion = `The restore ${hasResult || status === 'incomplete' ? 'is incomplete' : 'failed'}.`;
+    return conclude(status === 'ok' ? 'incomplete' : status, conclusion);
+  }
+  if (
+    streams.some(({ differences }) => differences.length > 0) ||
+    restored.some(({ compared }) => compared !== 'equal')
+  ) {
+    return conclude('incomplete', 'The result was not confirmed to match the backup.');
+  }
+  const dropped = restored.reduce((sum, { filtered }) => sum + (filtered?.dropped ?? 0), 0);
+  const expired = restored.flatMap((stream) => stream.expired ?? []);
+  const expiredCount = countOf(
+    expired.reduce((sum, each) => sum + each.messages, 0),
+    'message',
+  );
+  const omissions = [
+    ...(dropped === 0 ? [] : [`the ${countOf(dropped, 'message')} that the filter dropped`]),
+    ...(expired.length === 0
+      ? []
+      : [`${expired.every(({ exact }) => exact) ? 'the' : 'up to'} ${expiredCount} that had expired`]),
+  ];
+  const changedCount = restored.flatMap((stream) => stream.changedConsumers ?? []).length;
+  const exception =
+    (omissions.length === 0 ? '' : `, without ${omissions.join(' and ')}`) +
+    (changedCount === 0 ? '' : `, except for the configuration of ${countOf(changedCount, 'consumer')}`);
+  const reference = restored.some(({ merged }) => merged) ? 'the planned merge' : 'the backup';
+  const summary = restored.length === 0 ? totals : `${totals} The restored state matches ${reference}${exception}.`;
+  return { ...createAssessment(status, summary, findings), conclusion: undefined };
+}
+
+/** Returns how long publishers were rejected and which clients need a restart, once for all streams. */
+function findClientEffects(streams: readonly StreamRestoreResult[]): Finding[] {
+  const hadReaders = streams.some(({ consumersInUse = [] }) => consumersInUse.length > 0);
+  return [
+    ...findPublisherOutage(streams.flatMap(({ replaced }) => replaced ?? [])),
+    ...toFindings(hadReaders ? 'warning' : 'note', [describeClientRestart(streams, clientRestartReminder)], {
+      kind: 'clients',
+    }),
+  ];
+}
+
+/** Returns a note with the longest pause of any stream. A pause that has not ended has its own finding. */
+export function findPublisherOutage(
+  streams: readonly Pick<ReplacedStream, 'pausedSeconds' | 'unfinished'>[],
+): Finding[] {
+  const pauses = streams.flatMap(({ pausedSeconds }) => pausedSeconds ?? []);
+  if (pauses.length === 0 || streams.some(({ unfinished }) => unfinished)) return [];
+  const text = `Publishers were rejected for up to ${Math.max(...pauses).toFixed(1)} s${pauses.length > 1 ? ' per stream' : ''}.`;
+  return [{ severity: 'note', kind: 'clients', text }];
+}
+
+/** Codes of the errors whose message names the stream. The others can be about a file, a key or the connection. */
+const streamCodes: ErrorCode[] = ['streamExists', 'streamNotEmpty', 'restoredDiffers', 'serverError', 'cancelled'];
+
+function findStreamProblems(result: StreamRestoreResult, formatPath: (path: string) => string): Finding[] {
+  const { restoredAs: stream, outcome, error, differences, explained, replaced, leftBehind, actual } = result;
+  const describeDifference = (each: Difference) =>
+    `${stream}: ${each.what} is ${each.actual} instead of ${each.expected}`;
+  const describeExplained = (each: Explained) =>
+    result.merged
+      ? `${stream} has changed since the merge: ${each.because}.`
+      : `${describeDifference(each)}: ${each.because}.`;
+  const notCompared =
+    outcome === 'restored' && result.compared === 'notCompared'
+      ? `${stream} was not compared with its backup. ${result.notComparedBecause ?? ''}`
+      : undefined;
+  // The server confirmed the restore of a stream that was read back, so that stream is no leftover.
+  const leftover =
+    leftBehind !== 'nothing' && actual === undefined ? describeLeftBehind(stream, leftBehind) : undefined;
+  const namesStream = error !== undefined && streamCodes.includes(error.code);
+  const findings = [
+    ...toFindings('error', [error?.message], {
+      kind: outcome === 'cancelled' ? 'canceled' : 'failed',
+      namesStream,
+      ...stepsFieldOf([error]),
+    }),
+    ...differences.flatMap((each) => toFindings('error', [`${describeDifference(each)}.`])),
+    ...toFindings('note', [...new Set(explained.map(describeExplained))]),
+    ...toFindings('note', [
+      ...describeExpiredMessages(result),
+      ...(outcome === 'skipped' ? (result.warnings ?? []) : []),
+    ]),
+    ...findMergeEffects(result),
+    ...toFindings('error', [notCompared]),
+    ...(replaced === undefined ? [] : [findOriginal(stream, replaced, formatPath)]),
+    ...toFindings('warning', [replaced?.reusedSequences && describeReusedSequences(stream, replaced.reusedSequences)]),
+    ...toFindings('urgent', [...(replaced?.warnings ?? []), leftover]),
+    ...toFindings('urgent', result.nextSteps, stepsFieldOf([result])),
+  ];
+  return findings.map((finding) => ({ ...finding, stream }));
+}
+
+function findMergeEffects({ restoredAs: stream, outcome, merged, steps }: StreamRestoreResult): Finding[] {
+  if (merged === undefined) return [];
+  const { unit, returned, kept, omitted } = merged;
+  const remainder = unit === 'message' ? `, which kept its own ${groupDigits(kept)}` : '';
+  const withName = (texts: string[]) => texts.map((text) => `${stream}: ${text}`);
+  return [
+    ...toFindings('note', [
+      outcome === 'skipped'
+        ? `${stream} is unchanged, because the merge had nothing to add.`
+        : `Merged ${countOf(returned, unit)} into ${stream}${remainder}.`,
+      merged.savedIn && `The values that were overwritten in ${stream} are in ${merged.savedIn}`,
+    ]),
+    ...toFindings('warning', withName(describeRenumbering(merged))),
+    ...toFindings(
+      omitted.filtered + omitted.superseded > 0 ? 'warning' : 'note',
+      withName(describeMergeOmissions(merged)),
+      stepsFieldOf([{ steps }]),
+    ),
+  ];
+}
+
+/** Returns the sentences that state how many messages of a restored stream had expired, and how to keep them. */
+export function describeExpiredMessages({ restoredAs, expired }: StreamRestoreResult): string[] {
+  if (expired === undefined) return [];
+  const count = `${expired.exact ? '' : 'up to '}${countOf(expired.messages, 'message')}`;
+  return [`${restoredAs}: ${count} had expired. ${keepExpiredAdvice}`];
+}
+
+/** Returns what became of the stream that a restore was to replace. */
+function findOriginal(name: string, replaced: ReplacedStream, formatPath: (path: string) => string): Finding {
+  const savedIn = replaced.savedIn && formatPath(replaced.savedIn);
+  const copy = replaced.unverifiedCopy && ` Its unverified copy is ${formatPath(replaced.unverifiedCopy)}`;
+  const original = `The original stream ${name}`;
+  switch (replaced.now) {
+    case 'asItWas':
+      return { severity: 'note', text: `The existing stream ${name} is unchanged.${copy ?? ''}` };
+    case 'putBack':
+      return { severity: 'error', text: `Stream ${name} was rolled back to its previous state.` };
+    case 'deleted':
+      return { severity: 'error', text: `${original}, which had never held a message, was deleted.` };
+    case 'replaced':
+      if (replaced.wasEmpty)
+        return { severity: 'note', kind: 'replacedEmpty', text: `Replaced ${name}, which had never held a message.` };
+      if (savedIn) return { severity: 'note', kind: 'replaced', text: `${original} was backed up to ${savedIn}` };
+      return {
+        severity: 'note',
+        text: copy
+          ? `The damaged original stream ${name} was deleted.${copy}`
+          : `${original}, which did not respond, was deleted without a safety backup.`,
+      };
+    case 'onlyInBackup': {
+      const text = `${original} was deleted and could not be rolled back. Restore it from ${savedIn ?? 'a backup'}`;
+      return { severity: 'urgent', kind: 'loss', text: copy ? `${text}.${copy}` : text };
+    }
+    case 'unknown': {
+      const backup = savedIn ? ` Its safety backup is ${savedIn}` : (copy ?? ' It has no safety backup.');
+      const text = `The replacement of ${name} did not finish, and the stream may be missing or reject publishers.${backup}`;
+      return { severity: 'urgent', kind: 'loss', text };
+    }
+  }
+}

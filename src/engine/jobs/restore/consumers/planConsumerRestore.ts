@@ -1,0 +1,141 @@
+import { toLiveSample } from '../../../catalog/streamSample';
+import { firstUnacknowledgedSequence, isOnHold } from '../../../config/fields/consumerSettings';
+import { isUsersDurableConsumer } from '../../../config/names/serverOwned';
+import { BackupError, toPlainError } from '../../../errors';
+import type { ConsumerSnapshot, MessageFilter } from '../../../model';
+import { compareNames, maxConcurrentApiRequests } from '../../../nats/api/jetstreamApi';
+import type { ConsumerMove } from '../../../results/consumerResults';
+import { throwIfAborted } from '../../../util/async/abort';
+import { inParallel } from '../../../util/async/inParallel';
+import { clockSkewMs } from '../../../util/serverTime';
+import { isStreamPattern, isStreamSelected } from '../../../util/streamSelection';
+import { joinFirstNames } from '../../../util/text/joinNames';
+import { optionName } from '../../../util/userTerms';
+import type { OperationContext } from '../../run/operationContext';
+import { identifyServer } from '../../server/knownServer';
+import { withApi } from '../../server/withApi';
+import type { ConsumerRestorePlan, ConsumerRestoreRequest } from './consumerRestorePlan';
+import { findOtherPositions } from './findOtherPositions';
+import { LiveStream } from './liveStream';
+import { planMove } from './planMove';
+import { findOtherSavedConsumers, findUnmatched, readSavedConsumers, type SavedStream } from './readSavedConsumers';
+
+/**
+ * Plans putting durable consumers of a live stream at their position in a backup, or after a sequence or time. A consumer
+ * that cannot be moved is rejected in the plan.
+ *
+ * @throws BackupError if the stream does not exist or does not continue the backup, or there is no usable backup.
+ */
+export async function planConsumerRestore(
+  request: ConsumerRestoreRequest,
+  ctx: OperationContext,
+): Promise<ConsumerRestorePlan> {
+  const { consumers: patterns, until, source, renameTo: liveName = request.stream, startSequence = false } = request;
+  const select = <T extends ConsumerSnapshot>(all: readonly T[]) =>
+    all.filter(({ name }) => isStreamSelected(name, { streams: patterns }));
+  return await withApi(request, ctx.signal, async (api) => {
+    const info = await api.findStream(liveName);
+    if (info === undefined) {
+      const text = `Stream ${liveName} does not exist. Check its name, or restore the stream, which includes its consumers.`;
+      throw new BackupError('streamNotFound', text);
+    }
+    const listing = await api.readConsumerListing(liveName);
+    const existing = select(listing.consumers).filter(({ config }) => isUsersDurableConsumer(config));
+    const offline = listing.missing.filter((name) => isStreamSelected(name, { streams: patterns }));
+    const liveNames = [...existing.map(({ name }) => name), ...offline];
+    // A backup that was taken after an interrupted restore has no position of a consumer that is still on hold.
+    const held = existing.filter(({ config }) => isOnHold(config)).map(({ name }) => name);
+    const needed = until === undefined ? [...new Set([...patterns, ...held])] : findUnmatched(patterns, liveNames);
+    const saved =
+      needed.length > 0 || source !== undefined ? await readSavedConsumers(request, needed, info, ctx) : undefined;
+
+    // Verifying the backup may have taken long.
+    const stream = await LiveStream.read(api, liveName);
+    if (saved !== undefined && until === undefined) await assertContinues(stream, saved);
+    const untilSeq = until && (await findSequenceAfter(stream, until));
+    const lastSavedSeq = BigInt(saved?.state.lastSeq ?? 0);
+    const chosen = new Map(
+      [...(until === undefined ? [] : existing), ...select(saved?.consumers ?? [])].map((each) => [each.name, each]),
+    );
+    const planned = await inParallel(
+      [...chosen.values()].filter(({ name }) => !offline.includes(name)),
+      maxConcurrentApiRequests,
+      (consumer) => {
+        throwIfAborted(ctx.signal, 'The plan');
+        const nextSeq = untilSeq ?? firstUnacknowledgedSequence(consumer, lastSavedSeq);
+        return planMove(stream, { name: consumer.name, config: consumer.config, nextSeq }, startSequence);
+      },
+    );
+    const rejected = [
+      ...offline.map((name) =>
+        reject(name, 'timeout', `Consumer ${name} does not respond. Start its servers, or delete it, and try again.`),
+      ),
+      ...findUnmatched(needed, [...chosen.keys()]).map((name) =>
+        reject(
+          name,
+          'notABackup',
+          `${saved?.source} has no durable consumer ${name} of stream ${request.stream}. Check the name, or choose another backup.`,
+        ),
+      ),
+    ];
+    const untouched = existing.map(({ name }) => name).filter((name) => !chosen.has(name) && !needed.includes(name));
+    const notes = [...(saved?.notes ?? [])];
+    if (untouched.length > 0)
+      notes.push(`These consumers are not in the backup, and are not changed: ${joinFirstNames(untouched, 10)}.`);
+    if (saved !== undefined && until === undefined && stream.info.state.firstSeq > lastSavedSeq && lastSavedSeq > 0n)
+      notes.push(
+        'The stream no longer has any message of the backup, so the two cannot be compared. No message is skipped.',
+      );
+    const looksFurther = until === undefined && source === undefined && patterns.some(isStreamPattern);
+    const others = looksFurther
+      ? await findOtherSavedConsumers(request, new Set([...chosen.keys(), ...liveNames]), ctx.signal)
+      : [];
+    if (others.length > 0)
+      notes.push(
+        `These consumers are missing too, but only other backups have them: ${joinFirstNames(others, 10)}. Name them to restore them.`,
+      );
+    if (until !== undefined && 'time' in until && untilSeq === stream.info.state.firstSeq && untilSeq > 1n)
+      notes.push(
+        `The stream no longer has its messages before sequence ${untilSeq}, some of which may be from after that time.`,
+      );
+    const consumers = [...planned.map(({ move }) => move), ...rejected].sort((a, b) => compareNames(a.name, b.name));
+    const otherPositions = await findOtherPositions(request, stream, { moves: consumers, chosen }, ctx.signal);
+    return {
+      context: request.settings.context,
+      server: { ...identifyServer(api, [stream.info]), isUnlisted: true },
+      preview: {
+        stream: liveName,
+        ...(saved && { source: saved.source }),
+        consumers,
+        notes,
+        ...(otherPositions.length > 0 && { otherPositions }),
+      },
+      targets: planned.flatMap(({ move, target }) => (move.action === 'refused' ? [] : target)),
+      state: toLiveSample(stream.info),
+    };
+  });
+}
+
+async function assertContinues(stream: LiveStream, { source, state }: SavedStream): Promise<void> {
+  const reason = await stream.findDivergence(state);
+  if (reason === undefined) return;
+  const problem = `The positions in ${source} do not apply to stream ${stream.name}, because ${reason}.`;
+  const advice = `Choose another backup, specify a position with ${optionName('until')}, or restore the stream.`;
+  throw new BackupError('notSupported', `${problem} ${advice}`);
+}
+
+/** Rejects a point after the end of the stream, because the consumer would skip messages that are yet to be published. */
+async function findSequenceAfter(stream: LiveStream, until: NonNullable<MessageFilter['until']>): Promise<bigint> {
+  const { lastSeq } = stream.info.state;
+  if ('seq' in until && until.seq <= lastSeq) return until.seq + 1n;
+  if ('time' in until && Date.parse(until.time) <= Date.now() + clockSkewMs)
+    return await stream.findFirstSequenceAfter(until.time);
+  const problem =
+    'seq' in until ? `Stream ${stream.name} ends at sequence ${lastSeq}` : `${until.time} is in the future`;
+  throw new BackupError('invalidOption', `${problem}. Specify an earlier sequence or time.`, { option: 'until' });
+}
+
+function reject(name: string, code: BackupError['code'], text: string): ConsumerMove {
+  const effect = { redelivered: 0, skipped: 0, removed: 0, isExact: true, deletesMessages: false };
+  return { name, action: 'refused', ...effect, warnings: [], error: toPlainError(new BackupError(code, text)) };
+}

@@ -1,0 +1,136 @@
+import { isDeepStrictEqual } from 'node:util';
+import type { ConsumerEffect } from '../../../../archive/merge/mergedConsumer';
+import type { SourceStream } from '../../../../backupSet/read/source';
+import { withOverrides } from '../../../../config/fields/overrides';
+import type { ArchiveSummary } from '../../../../model';
+import type { MergeReport } from '../../../../results/runResults';
+import type { StreamMergeTaskResult } from '../../../../transfer/threads/mergeTask';
+import { countSequences } from '../../../../util/sequenceRanges';
+import { countOf } from '../../../../util/text/countOf';
+import { groupDigits } from '../../../../util/text/groupDigits';
+import { joinFirstNames, joinNames } from '../../../../util/text/joinNames';
+import { describeOmittedBlock } from '../../../source/describeOmittedBlock';
+import type { PlannedMerge } from '../restorePlan';
+
+const maxListedNames = 10;
+
+/** Returns the effect of a merge as a phrase, such as "brings back 200 messages and keeps 470". */
+export function describeMerge({ unit, returned, kept }: MergeReport): string {
+  const remainder = unit === 'message' ? `the ${groupDigits(kept)} on the server` : 'all newer values';
+  return `brings back ${countOf(returned, unit)} and keeps ${remainder}`;
+}
+
+/** Returns a sentence for each reason why a stream still lacks messages or entries. */
+export function describeMergeOmissions({
+  unit,
+  omitted,
+  behindMarkers = 0,
+  supersededNames = [],
+  gap,
+}: MergeReport): string[] {
+  const describe = (count: number, reason: string) =>
+    count === 0 ? [] : [`The merge leaves out ${countOf(count, unit)} ${reason}.`];
+  return [
+    ...describe(omitted.filtered, 'because of the filter, so a data loss stays open'),
+    ...describe(omitted.expired, "that the stream's limits or retention would have removed by now"),
+    ...describe(omitted.superseded - behindMarkers, 'in favor of newer values'),
+    ...describe(behindMarkers, 'with a delete or purge marker'),
+    ...listAfter(
+      `The ${unit}s that differ from the backup include`,
+      supersededNames.map((name) => JSON.stringify(name)),
+    ),
+    ...(gap
+      ? [
+          `Sequences ${gap.first} to ${gap.last} are in neither the backup nor the stream, so any messages that they had do not return.`,
+        ]
+      : []),
+  ];
+}
+
+/** Returns a sentence about the messages that get other sequences, if there are any. */
+export function describeRenumbering({ renumbered, appendedAt }: MergeReport): string[] {
+  if (appendedAt !== undefined)
+    return [
+      `Older messages hold the backup's place in the stream, so the returning ones follow all current messages, from sequence ${appendedAt}.`,
+    ];
+  if (renumbered === undefined) return [];
+  return [
+    `The stream had reused the backup's sequences, so the merge renumbers ${countOf(renumbered.messages, 'newer message')} by ` +
+      `+${groupDigits(renumbered.by)}. Sequences that clients have stored become invalid. Ordered consumers, mirrors and ` +
+      'sourcing streams that have read those messages receive them again.',
+  ];
+}
+
+/** Returns the warnings about messages that the merged backup itself lacks. */
+export function describeMergeSource({ manifestEntry }: SourceStream, summary: ArchiveSummary): string[] {
+  const problems = manifestEntry?.salvage?.problems ?? [];
+  return [...problems.map((text) => `Salvaged from a store directory: ${text}`), ...describeOmittedBlock(summary)];
+}
+
+/** Returns the plan's warnings for the merge of a stream. */
+export function describeStreamMerge({ report, ranges, effects, backupOnly }: StreamMergeTaskResult): string[] {
+  const listed = ranges.map(([first, last]) => (first === last ? String(first) : `${first} to ${last}`));
+  const unlistedCount = report.returned - countSequences(ranges);
+  if (unlistedCount > 0) listed.push(`${groupDigits(unlistedCount)} more`);
+  const changes = [
+    `These sequences of the backup return: ${joinNames(listed)}. That includes any message that was deleted on purpose, or ` +
+      'processed and removed, since the backup.',
+    ...describeRenumbering(report),
+    ...describeConsumerEffects(effects),
+  ];
+  return [
+    ...(report.returned === 0 ? [] : changes),
+    ...describeMergeOmissions(report),
+    ...listAfter('These consumers return from the backup', backupOnly.restored),
+    ...listAfter('These consumers are only in the backup, and can be restored separately', backupOnly.absent),
+  ];
+}
+
+function describeConsumerEffects(effects: readonly ConsumerEffect[]): string[] {
+  const count = (field: 'owed' | 'repeated') =>
+    effects.filter((each) => each[field] > 0).map((each) => `${each.name} (${groupDigits(each[field])})`);
+  return [
+    ...listAfter(
+      'These consumers receive the returning messages that they had not acknowledged at the time of the backup',
+      count('owed'),
+    ),
+    ...listAfter('These consumers also receive messages a second time', count('repeated')),
+    ...listAfter(
+      'An acknowledgment that arrives after the merge would apply to another message, so first stop any slow clients of these consumers',
+      effects.filter(({ mayAcknowledgeLate }) => mayAcknowledgeLate).map(({ name }) => name),
+    ),
+  ];
+}
+
+function listAfter(opening: string, names: readonly string[]): string[] {
+  return names.length === 0 ? [] : [`${opening}: ${joinFirstNames(names, maxListedNames)}.`];
+}
+
+/** Returns the plan's warnings for the merge of a bucket. */
+export function describeBucketMerge({ report, entries = [] }: PlannedMerge): string[] {
+  const { unit, returned } = report;
+  const effect =
+    `The ${unit}s return as new revisions, without their history. That includes any that were removed on purpose and have ` +
+    'no marker. If the bucket was recreated, restart its watchers.';
+  const errors = entries.flatMap(({ error }) => error?.message ?? []);
+  const rejection = `${countOf(errors.length, unit)} cannot return. ${errors[0]}`;
+  return [
+    ...(returned > 0 ? [effect] : []),
+    ...listAfter(
+      `These ${unit}s are older or damaged on the server, and are saved and then overwritten`,
+      entries.filter(({ action }) => action === 'overwrite').map(({ name }) => JSON.stringify(name)),
+    ),
+    ...(errors.length > 0 ? [rejection] : []),
+    ...describeMergeOmissions(report),
+  ];
+}
+
+/** Returns warnings about the options that have no effect on a merge without an upload. */
+export function describeUnusedOptions({ live: { config }, options }: PlannedMerge): string[] {
+  const isChanged = !isDeepStrictEqual(withOverrides(config, options.overrides), withOverrides(config, {}));
+  const reason = `because the merge does not recreate ${config.name}.`;
+  return [
+    ...(isChanged ? [`The changes to the configuration are not applied, ${reason}`] : []),
+    ...(options.nextSequence?.isExact ? [`The next sequence is not changed, ${reason}`] : []),
+  ];
+}

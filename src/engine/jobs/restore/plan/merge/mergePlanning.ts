@@ -1,0 +1,53 @@
+import type { SourceStream } from '../../../../backupSet/read/source';
+import type { Bucket } from '../../../../model';
+import type { JetStreamApi } from '../../../../nats/api/jetstreamApi';
+import type { BucketResultsByKind } from '../../../../transfer/threads/bucketTasks';
+import type { TransferResult, TransferTask } from '../../../../transfer/threads/transferTasks';
+import type { WorkerPool } from '../../../../transfer/threads/workerPool';
+import { fetchBucketArchive } from '../../../entries/findBucketArchive';
+import { reportProgress, type OperationContext } from '../../../run/operationContext';
+import { RunMeter } from '../../../run/runMeter';
+import type { OpenedBackup } from '../../../source/openBackup';
+import { chainBytesOf } from '../../../source/remoteArchive';
+import type { ReadableSource, RestoreRequest } from '../restorePlan';
+
+/** The plan that a merge is a part of. */
+export interface MergePlanning {
+  request: RestoreRequest;
+  /** The backup to merge. It must be in use, and it owns the merged archives. */
+  backup: OpenedBackup;
+  pool: WorkerPool;
+  api: JetStreamApi;
+  /** Time at which the existing streams were listed, in milliseconds since the Unix epoch. */
+  plannedAt: number;
+}
+
+/** Runs a task for one stream of a backup, and reports its progress. */
+export async function runMergeTask<Task extends TransferTask>(
+  pool: WorkerPool,
+  task: Task,
+  source: SourceStream,
+  ctx: OperationContext,
+): Promise<TransferResult<Task>> {
+  const meter = new RunMeter('verify', [[source.name, chainBytesOf(source)]]);
+  return await pool.run(task, (progress) => reportProgress(ctx, meter.report(progress)), ctx.signal);
+}
+
+/** Plans the entries that a bucket lacks. Call it while `backup` is in use. */
+export async function findMissingEntries(
+  { settings, filter = {} }: Pick<RestoreRequest, 'settings' | 'filter'>,
+  { backup, pool }: Pick<MergePlanning, 'backup' | 'pool'>,
+  source: ReadableSource,
+  bucket: Bucket,
+  ctx: OperationContext,
+): Promise<BucketResultsByKind['planBucketMerge']> {
+  const { name: stream, config } = source;
+  const from = await fetchBucketArchive(backup, source, ctx);
+  const server = { settings, force: false };
+  return await runMergeTask(
+    pool,
+    { kind: 'planBucketMerge', stream, bucket, from, server, config, filter },
+    source,
+    ctx,
+  );
+}

@@ -1,0 +1,194 @@
+import { mergeRefusedError } from '../../../../archive/merge/mergeInput';
+import type { SourceStream } from '../../../../backupSet/read/source';
+import { encodeArchiveSample } from '../../../../catalog/streamSample';
+import { createPlaceholderSubjectError, hasPlaceholderSubject } from '../../../../config/names/pausedSubject';
+import { subjectsOverlap } from '../../../../config/names/subjects';
+import { BackupError, isCancelled, isDamageCode, toBackupError } from '../../../../errors';
+import type { ArchiveSummary, Bucket, StreamConfig, StreamInfo } from '../../../../model';
+import { bucketOf, bucketSubjectsOf } from '../../../../util/bucketNames';
+import { findMergeObstacle } from '../../../repairPlan/findMergeObstacle';
+import type { OperationContext } from '../../../run/operationContext';
+import { canStopIntake } from '../../../safety/intakeWarnings';
+import { statisticsOfState } from '../../../sets/verify/archiveStatistics';
+import { buildRestoreConfig } from '../../checks/buildRestoreConfig';
+import type { TargetServer } from '../../checks/targetServer';
+import {
+  createRejectedStream,
+  type PlannedMerge,
+  type PlannedStream,
+  type PlannedUpload,
+  type ReadableSource,
+} from '../restorePlan';
+import { checkSource, verifySources, type VerifiedSource } from '../verifySources';
+import { describeBucketMerge, describeMergeSource, describeStreamMerge, describeUnusedOptions } from './describeMerge';
+import { findMissingEntries, type MergePlanning } from './mergePlanning';
+import { writeMergedArchive } from './writeMergedArchive';
+
+/** A merged archive that still has to be checked against the server, like that of a replace. */
+interface MergedStream {
+  merge: PlannedMerge;
+  /** Has the live configuration, without the request's overrides. */
+  upload: PlannedUpload;
+  warnings: string[];
+}
+
+interface PlannedMerges {
+  /** Names of all streams below. */
+  names: Set<string>;
+  archives: MergedStream[];
+  /** The streams without an upload: buckets, refused merges, and merges that would change nothing. */
+  finished: PlannedStream[];
+}
+
+/**
+ * Plans a merge for each of the sources that exists on the server. Changes nothing there.
+ *
+ * @throws BackupError `cancelled`. Any other error rejects only its stream.
+ */
+export async function planMerges(
+  sources: readonly SourceStream[],
+  existing: readonly StreamInfo[],
+  planning: MergePlanning,
+  ctx: OperationContext,
+): Promise<PlannedMerges> {
+  const merges: PlannedMerges = { names: new Set(), archives: [], finished: [] };
+  const liveByName = new Map(existing.map((live) => [live.config.name, live]));
+  for (const source of sources) {
+    const { name } = source;
+    const live = liveByName.get(name);
+    if (live === undefined) continue;
+    merges.names.add(name);
+    try {
+      const bucket = findBucket(live.config);
+      const planned = await (bucket
+        ? planBucket(source, live, bucket, planning, ctx)
+        : planStream(source, live, planning, ctx));
+      if ('action' in planned) merges.finished.push(planned);
+      else merges.archives.push(planned);
+    } catch (thrown) {
+      if (isCancelled(thrown)) throw thrown;
+      const error = toBackupError(planning.backup.toSourceError(thrown));
+      merges.finished.push({ ...createRejectedStream(name, error), exists: true });
+    }
+  }
+  return merges;
+}
+
+/** Returns the bucket that a stream holds. A stream that is only named like one is merged like any other. */
+function findBucket({ name, subjects = [] }: StreamConfig): Bucket | undefined {
+  const bucket = bucketOf(name);
+  const own = bucket === undefined ? [] : bucketSubjectsOf(bucket);
+  return subjects.some((subject) => own.some((each) => subjectsOverlap(subject, each))) ? bucket : undefined;
+}
+
+async function planStream(
+  source: SourceStream,
+  live: StreamInfo,
+  planning: MergePlanning,
+  ctx: OperationContext,
+): Promise<MergedStream | PlannedStream> {
+  await assertMergeable(live.config, planning);
+  const result = await writeMergedArchive(source, live, planning, ctx).catch(async (thrown: unknown) => {
+    const error = toBackupError(thrown);
+    if (!isDamageCode(error.code)) throw error;
+    // The error may concern the live stream's archive, so only a verification of its own can blame the backup.
+    await verifyBackup(source, planning, ctx);
+    throw new BackupError(
+      'internal',
+      `The backup of stream ${source.name} is intact, but could not be merged. ${error.message}`,
+    );
+  });
+  const { original, report, written, file, config, omittedConsumers } = result;
+  const merge = buildPlannedMerge(
+    checkSource(source, original.summary),
+    original.summary,
+    { report, live, verified: original },
+    planning,
+  );
+  const warnings = [...describeMergeSource(source, original.summary), ...describeStreamMerge(result)];
+  if (written === undefined) return withoutUpload('skip', merge, warnings);
+  const { copy, state } = written;
+  const upload: PlannedUpload = {
+    ...copy,
+    config,
+    source: { ...merge.source, config, state, missingConsumers: omittedConsumers },
+    rewritten: { ...written, ...file, original: copy.summary, originalState: state, changes: {}, dropped: 0 },
+  };
+  return { merge, upload, warnings };
+}
+
+async function assertMergeable(config: StreamConfig, { request, api }: MergePlanning): Promise<void> {
+  const obstacle = findMergeObstacle(config);
+  if (obstacle !== undefined) throw mergeRefusedError(config.name, obstacle);
+  // The run has paused the stream itself.
+  if (request.liveBackup !== undefined) return;
+  if (hasPlaceholderSubject(config)) throw createPlaceholderSubjectError(config.name);
+  if (!(await canStopIntake(api, config)))
+    throw mergeRefusedError(
+      config.name,
+      "its publishers cannot be paused: the server or the user's permissions forbid the update",
+    );
+}
+
+async function planBucket(
+  described: SourceStream,
+  live: StreamInfo,
+  bucket: Bucket,
+  planning: MergePlanning,
+  ctx: OperationContext,
+): Promise<PlannedStream> {
+  const { request } = planning;
+  const { source, found } = await verifyBackup(described, planning, ctx);
+  const { entries, report, warnings } = await findMissingEntries(request, planning, source, bucket, ctx);
+  const merge = buildPlannedMerge(source, found.summary, { report, live, entries }, planning);
+  const notes = [...describeMergeSource(source, found.summary), ...describeBucketMerge(merge), ...warnings];
+  return withoutUpload(entries.length === 0 ? 'skip' : 'merge', merge, notes);
+}
+
+async function verifyBackup(
+  source: SourceStream,
+  planning: MergePlanning,
+  ctx: OperationContext,
+): Promise<VerifiedSource> {
+  const verified = (await verifySources([source], { ...planning, overrides: {}, parallel: 1 }, ctx))[0]!;
+  if ('error' in verified) throw verified.error;
+  return verified;
+}
+
+function buildPlannedMerge(
+  source: ReadableSource,
+  summary: ArchiveSummary,
+  found: Pick<PlannedMerge, 'report' | 'live' | 'entries' | 'verified'>,
+  { request: { overrides, filter, nextSequence, isDeletedOriginal = false }, backup, plannedAt }: MergePlanning,
+): PlannedMerge {
+  const options = { source: backup, overrides, nextSequence, isDeletedOriginal, ...(filter && { filter }) };
+  return { ...found, plannedAt, source, sample: encodeArchiveSample(source.config, source.state, summary), options };
+}
+
+function withoutUpload(action: 'merge' | 'skip', merge: PlannedMerge, warnings: string[]): PlannedStream {
+  const { config, state } = merge.live;
+  const expected = statisticsOfState(state);
+  return {
+    name: config.name,
+    action,
+    exists: true,
+    trimmed: false,
+    expected,
+    merge,
+    warnings: [...warnings, ...describeUnusedOptions(merge)],
+  };
+}
+
+/** Applies the request's overrides to the live configuration. Unlike a restore, a merge never disables outputs. */
+export function prepareMergedUpload(
+  { merge, upload, warnings }: MergedStream,
+  server: TargetServer,
+): MergedStream & { name: string } {
+  const { config, warnings: changes } = buildRestoreConfig(
+    upload.config,
+    upload.summary,
+    merge.options.overrides,
+    server,
+  );
+  return { name: config.name, merge, upload: { ...upload, config }, warnings: [...warnings, ...changes] };
+}

@@ -1,0 +1,115 @@
+import { mergeRefusedError } from '../../../../archive/merge/mergeInput';
+import { limitFields, limitOf } from '../../../../archive/merge/mergeLimits';
+import { isPartial } from '../../../../backupSet/manifest/isPartial';
+import { inspectSource } from '../../../../backupSet/read/inspectSource';
+import type { SourceStream } from '../../../../backupSet/read/source';
+import { withOverrides } from '../../../../config/fields/overrides';
+import { createTemporaryFolder, type TemporaryEntry } from '../../../../disk/temporary/temporaryFolder';
+import { type BackupError, fromPlainError, type PlainError } from '../../../../errors';
+import type { StreamConfig, StreamInfo } from '../../../../model';
+import { bigintOf } from '../../../../nats/api/replies';
+import type { MergedArchive, StreamMergeTask, StreamMergeTaskResult } from '../../../../transfer/threads/mergeTask';
+import { minBigint } from '../../../../util/bigintBounds';
+import { optionName } from '../../../../util/userTerms';
+import { backup } from '../../../backup/backup';
+import { withoutMessages, type OperationContext } from '../../../run/operationContext';
+import { buildVerifyTask } from '../../../sets/verify/archiveStatistics';
+import { chooseLastSequence } from '../../rewrite/nextSequence';
+import type { RestoreRequest } from '../restorePlan';
+import { runMergeTask, type MergePlanning } from './mergePlanning';
+
+/**
+ * Merges a stream of a backup with a current backup of the live stream. The result belongs to the plan's backup.
+ *
+ * @throws BackupError `notSupported` if the merge must not run; an error of either archive
+ */
+export async function writeMergedArchive(
+  source: SourceStream,
+  live: StreamInfo,
+  planning: MergePlanning,
+  ctx: OperationContext,
+): Promise<StreamMergeTaskResult & { file: TemporaryEntry; config: StreamConfig }> {
+  const { request, backup: opened, pool } = planning;
+  const { name } = source;
+  const { nextSequence, filter = {}, isDeletedOriginal = false } = request;
+  const saved = toMergedArchive((await opened.fetch([source], ctx)).toLocal(source));
+  const file = await opened.createTemporaryFile(`write the merged archive of stream ${name}`);
+  const nextSeq = nextSequence?.seq ?? 1n;
+  const ends = { backup: bigintOf(source.state?.['last_seq']), live: live.state.lastSeq };
+  // Renumbered messages may start below the live end, so that end is checked only once the layout is known.
+  chooseLastSequence(nextSequence, live.config, { ...ends, live: minBigint(ends.live, nextSeq - 1n) });
+  return await withLiveBackup(name, request, ctx, async (folder) => {
+    const [current] = (await inspectSource(folder, ctx.signal)).streams;
+    if (current?.config === undefined) throw current?.problem ?? noSafetyBackupError(name);
+    // A paused stream has a placeholder subject, but its backup has the real ones.
+    const config = isDeletedOriginal ? combineConfigs(source.config ?? current.config, current.config) : current.config;
+    const task: StreamMergeTask = {
+      kind: 'mergeStream',
+      stream: name,
+      backup: { ...saved, verified: request.verifiedSource },
+      live: toMergedArchive(current),
+      created: live.created,
+      sent: withOverrides(config, request.overrides),
+      filter,
+      isDeletedOriginal,
+      nextSeq: Number(nextSeq),
+      configOption: isDeletedOriginal ? 'an update of the stream' : optionName('config'),
+      path: file.path,
+    };
+    const result = await runMergeTask(pool, task, source, ctx);
+    if (result.written && !result.report.renumbered) chooseLastSequence(nextSequence, config, ends);
+    return { ...result, file, config };
+  });
+}
+
+/** Returns the configuration of a deleted stream, changed so that it removes no message of the stream that took its name. */
+function combineConfigs(original: StreamConfig, successor: StreamConfig): StreamConfig {
+  const higher = limitFields.filter((field) => limitOf(successor, field) > limitOf(original, field));
+  const limits = Object.fromEntries(higher.map((field) => [field, successor[field] ?? 0]));
+  return { ...original, ...limits, retention: successor.retention ?? 'limits' };
+}
+
+function toMergedArchive(stream: SourceStream): MergedArchive {
+  const { config, state, missingConsumers: omittedConsumers, manifestEntry } = stream;
+  return {
+    ...buildVerifyTask(stream),
+    config,
+    state,
+    omittedConsumers,
+    consumersAhead: manifestEntry?.consumersAhead ?? [],
+  };
+}
+
+/** Runs `body` with the folder of the request's safety backup, or else with that of a temporary backup. */
+async function withLiveBackup<T>(
+  stream: string,
+  { settings, liveBackup }: RestoreRequest,
+  ctx: OperationContext,
+  body: (folder: string) => Promise<T>,
+): Promise<T> {
+  if (liveBackup !== undefined) return await body(liveBackup);
+  const folder = await createTemporaryFolder('rewritten', `write a temporary backup of stream ${stream}`);
+  try {
+    const contents = { streams: [stream], data: true, consumers: true, checkMessages: false, keepPartial: false };
+    const request = { ...contents, settings, backupFolder: folder.path, parallel: 1, toolVersion: 'temporary' };
+    const {
+      directory,
+      streams: [saved],
+    } = await backup({ ...request, safety: 'copy' }, withoutMessages(ctx));
+    if (saved?.error?.code === 'cancelled') throw fromPlainError(saved.error);
+    // Publishers can make a backup incomplete. That is enough for a plan, because the run pauses them.
+    const isUsable =
+      saved !== undefined &&
+      (saved.error ? isPartial(saved) && saved.error.code === 'changedMeanwhile' : saved.verified);
+    if (directory === undefined || !isUsable) throw noSafetyBackupError(stream, saved?.error);
+    return await body(directory);
+  } finally {
+    await folder.remove();
+  }
+}
+
+function noSafetyBackupError(stream: string, cause?: PlainError): BackupError {
+  const details = cause?.message ?? 'The server cannot take a snapshot of it.';
+  const advice = `${details} You can still restore the backup under a new name.`;
+  return mergeRefusedError(stream, 'a merge needs a verified backup of its current messages', advice);
+}

@@ -1,0 +1,243 @@
+import { createChangeObservations } from '../../../catalog/recordObservations';
+import { BackupError, toBackupError, toPlainError, type PlainError } from '../../../errors';
+import type { Emit } from '../../../progress';
+import type { ReplacedStream, StreamRestoreResult } from '../../../results/runResults';
+import { optionName } from '../../../util/userTerms';
+import type { OperationContext } from '../../run/operationContext';
+import { recordStreamChanges, type SafetyBackupRequest } from '../../safety/createSafetyBackup';
+import { withoutStreamIdentity } from '../../safety/deleteStreamIfUnchanged';
+import { SafeDeletion } from '../../safety/safeDeletion';
+import { ServerMismatchError, type KnownServer } from '../../server/knownServer';
+import { withApi } from '../../server/withApi';
+import { probePlacement } from '../plan/probePlacement';
+import {
+  createNotRestoredResult,
+  createRejectedStream,
+  needsConfirmation,
+  type PlannedStream,
+  type RestorePlan,
+  type RestoreRequest,
+} from '../plan/restorePlan';
+import { findReusedSequences } from '../rewrite/nextSequence';
+import { uploadStreams } from '../upload/uploadStreams';
+import { backUpAndDelete, discardSafetyBackup, type SavedStream } from './backUpAndDelete';
+import { buildReplacement } from './buildReplacement';
+import { continueSequences } from './continueSequences';
+import { createStabilityCheck } from './createStabilityCheck';
+import { ReplacementSpace } from './replacementSpace';
+import { buildMergeObservations, buildRestoreObservations, sampleOfUpload } from './restoreObservations';
+import { rollBackReplacement } from './rollBackReplacement';
+
+export type ReplaceRequest = RestoreRequest & Omit<SafetyBackupRequest, 'server'>;
+
+/** The archive that takes the place of a stream. */
+interface PlannedArchive {
+  plan: RestorePlan;
+  planned: PlannedStream;
+}
+
+/** The part in which a replace, a rollback and a merge differ. */
+interface ArchiveSource {
+  stream: string;
+  kind: 'replace' | 'merge';
+  /** The archive that the user has reviewed. Undefined if it exists only after the safety backup. */
+  reviewed?: PlannedArchive;
+  /** Returns the archive for the stream as it was saved. Throws to prevent the deletion. */
+  update(saved: SavedStream): Promise<PlannedArchive>;
+  /** See `backUpAndDelete`. */
+  acceptDamage?: (copy: string) => Promise<boolean>;
+}
+
+/** The stream exists and is unchanged, and its safety backup shows that it should not be replaced after all. */
+export class DeclinedReplacementError extends BackupError {}
+
+/** Replaces a stream with its backup. */
+export async function replaceStream(
+  request: ReplaceRequest,
+  plan: RestorePlan,
+  planned: PlannedStream,
+  ctx: OperationContext,
+): Promise<StreamRestoreResult> {
+  let continued = planned;
+  const source: ArchiveSource = {
+    stream: planned.name,
+    kind: 'replace',
+    reviewed: { plan, planned },
+    update: async ({ lastSeq }) => ({
+      plan,
+      planned: (continued = await continueSequences(plan, continued, lastSeq, ctx)),
+    }),
+    acceptDamage: (copy) => isDamageAccepted(request, planned.name, copy),
+  };
+  return await replaceWithArchive({ ...request, server: plan.server }, source, ctx);
+}
+
+/**
+ * Backs a stream up unless it is empty or lost, deletes it, uploads an archive in its place, and rolls the stream back if
+ * that fails.
+ */
+export async function replaceWithArchive(
+  target: Omit<ReplaceRequest, 'source'> & { server: KnownServer },
+  source: ArchiveSource,
+  ctx: OperationContext,
+): Promise<StreamRestoreResult> {
+  const { stream, kind, reviewed, acceptDamage } = source;
+  const deletion = new SafeDeletion(target, stream, kind, ctx);
+  const awaitStableCluster = createStabilityCheck(target, ctx);
+  const space = new ReplacementSpace(target, stream, ctx);
+  const checkPlacement = async (planned: PlannedStream) => {
+    if (planned.needsPlacementProbe === true) await withApi(target, ctx.signal, (api) => probePlacement(api, planned));
+  };
+  let archive = reviewed;
+  const planReplacement = async (saved: SavedStream) => {
+    // An outdated safety backup only serves as a test, so an archive for it would never be uploaded.
+    if (archive === undefined || !saved.isOutdated) archive = await source.update(saved);
+    // A server can crash during the safety backup too.
+    await awaitStableCluster(archive.planned, saved.isPaused);
+    if (reviewed === undefined) await checkPlacement(archive.planned);
+    await space.checkSafetyBackup(archive.planned, saved.rollback);
+    return buildReplacement(archive);
+  };
+  try {
+    const isConfirmed = target.cleanUp.includes(stream);
+    if (reviewed !== undefined) {
+      if (needsConfirmation(reviewed.planned) && !isConfirmed) throw notConfirmedError(stream, kind);
+      await awaitStableCluster(reviewed.planned);
+      await checkPlacement(reviewed.planned);
+    }
+    await space.checkEstimate(reviewed?.planned);
+    if (reviewed?.planned.unanswered) await deletion.deleteWithoutBackup(reviewed.planned, buildReplacement(reviewed));
+    else if (reviewed?.planned.emptyOriginal)
+      await deletion.deleteEmptyStream(
+        reviewed.planned.emptyOriginal.fingerprint,
+        buildReplacement(reviewed),
+        isConfirmed,
+      );
+    else
+      await backUpAndDelete(deletion, {
+        replacement: reviewed && buildReplacement(reviewed),
+        planReplacement,
+        acceptDamage,
+      });
+  } catch (thrown) {
+    // After any other failure, the server may have lost the stream, so its backup is kept.
+    if (thrown instanceof DeclinedReplacementError) await discardSafetyBackup(deletion);
+    const planned = reviewed?.planned ?? createRejectedStream(stream, toBackupError(thrown));
+    return reportFailedDeletion(deletion, planned, thrown, ctx.emit);
+  }
+  if (archive === undefined) throw new BackupError('internal', `Stream ${stream} was deleted without a plan.`);
+  const plan = { ...archive.plan, server: target.server };
+  return await restoreDeletedStream({ ...target, source: plan.source }, plan, archive.planned, deletion, ctx);
+}
+
+async function isDamageAccepted(request: ReplaceRequest, stream: string, copy: string): Promise<boolean> {
+  return request.acceptDamaged?.includes(stream) === true || (await request.confirmDamaged?.(stream, copy)) === true;
+}
+
+/** Logs why a stream was not deleted for its replacement, and returns its result. */
+function reportFailedDeletion(
+  deletion: SafeDeletion,
+  planned: PlannedStream,
+  thrown: unknown,
+  emit: Emit,
+): StreamRestoreResult {
+  const error = toPlainError(thrown);
+  const { savedIn, unfinished } = deletion.report;
+  // If another client deleted the stream, the safety backup may be its only copy.
+  const isDeleted = error.code === 'streamNotFound' && savedIn !== undefined;
+  const isUnchanged = !isDeleted && unfinished === undefined;
+  const sentences = [error.message];
+  if (isDeleted) sentences.push(`Its safety backup is ${savedIn}`);
+  if (isUnchanged) sentences.push(`Stream ${planned.name} is unchanged.`);
+  emit({ kind: 'message', level: 'error', text: sentences.join(' ') });
+  const replaced = buildReplacedReport(deletion, isUnchanged ? 'asItWas' : 'unknown');
+  return { ...createNotRestoredResult(planned), outcome: outcomeOf(error), error, replaced };
+}
+
+function buildReplacedReport({ steps, report }: SafeDeletion, now: ReplacedStream['now']): ReplacedStream {
+  return { steps, now, ...report };
+}
+
+/** Restores the replacement of a deleted stream, and rolls the deletion back if that fails. */
+async function restoreDeletedStream(
+  request: ReplaceRequest,
+  plan: RestorePlan,
+  planned: PlannedStream,
+  deletion: SafeDeletion,
+  ctx: OperationContext,
+): Promise<StreamRestoreResult> {
+  const { name } = planned;
+  const deletionObservations = createChangeObservations(name, deletion.original);
+  const consumersInUse = [...new Set([...(planned.consumersInUse ?? []), ...deletion.consumersInUse])];
+  const time = Date.now();
+  const targetAfterDelete = withoutStreamIdentity({ ...request, server: plan.server }, name);
+  const singleStreamPlan = {
+    ...plan,
+    server: targetAfterDelete.server,
+    streams: [{ ...planned, action: 'restore' as const }],
+  };
+  const [result = createNotRestoredResult(planned)] = await tryRestore(request, singleStreamPlan, ctx);
+  deletion.steps.push({ step: 'restore', ...(result.error === undefined ? {} : { error: result.error }) });
+  // A stream that the server accepted is kept even if it differs from the backup. The result reports the differences.
+  if (result.outcome === 'restored' || result.actual !== undefined) {
+    await deletion.end();
+    const { merge, upload } = planned;
+    const isIntact = result.outcome === 'restored';
+    const observations =
+      merge && upload
+        ? buildMergeObservations(merge, {
+            before: deletion.original ?? merge.live,
+            after: sampleOfUpload(upload),
+            time,
+            isIntact,
+          })
+        : [...deletionObservations, ...buildRestoreObservations([planned], [result], time)];
+    await recordStreamChanges(request, plan, observations);
+    const ends = { restored: BigInt(planned.expected.lastSeq), live: deletion.original?.state.lastSeq ?? 0n };
+    const reusedSequences = planned.upload && findReusedSequences(planned.upload.config, ends);
+    const replaced = { ...buildReplacedReport(deletion, 'replaced'), ...(reusedSequences && { reusedSequences }) };
+    return { ...result, consumersInUse, replaced, ...(merge && { merged: merge.report }) };
+  }
+  const {
+    now,
+    nextSteps: rollbackSteps,
+    steps,
+  } = await rollBackReplacement(targetAfterDelete, planned, result, deletion, ctx);
+  const { nextSteps: leftoverSteps = [], ...failure } = result;
+  const nextSteps = now === 'putBack' ? rollbackSteps : [...leftoverSteps, ...rollbackSteps];
+  return {
+    ...failure,
+    ...(now === 'putBack' && { leftBehind: 'nothing', consumersInUse }),
+    ...(nextSteps.length > 0 && { nextSteps }),
+    ...(steps && { steps }),
+    // A lost or damaged stream has no safety backup, so its only copy is the backup that was to be restored.
+    replaced: { ...(now === 'onlyInBackup' && { savedIn: plan.source }), ...buildReplacedReport(deletion, now) },
+  };
+}
+
+async function tryRestore(
+  request: ReplaceRequest,
+  plan: RestorePlan,
+  ctx: OperationContext,
+): Promise<StreamRestoreResult[]> {
+  try {
+    return (await uploadStreams({ ...request, followsDeletion: true }, plan, ctx)).streams;
+  } catch (thrown) {
+    const error = toPlainError(thrown instanceof ServerMismatchError ? changedAfterDeleteError(thrown) : thrown);
+    return plan.streams.map((planned) => ({ ...createNotRestoredResult(planned), outcome: outcomeOf(error), error }));
+  }
+}
+
+function changedAfterDeleteError({ difference }: ServerMismatchError): BackupError {
+  const text = `The stream was deleted but not restored, because the context now connects to a different server: ${difference}.`;
+  return new BackupError('changedMeanwhile', text);
+}
+
+function outcomeOf({ code }: PlainError): 'cancelled' | 'failed' {
+  return code === 'cancelled' ? 'cancelled' : 'failed';
+}
+
+export function notConfirmedError(stream: string, kind: ArchiveSource['kind'] = 'replace'): BackupError {
+  const text = `${kind === 'merge' ? 'Merging' : 'Replacing'} stream ${stream} deletes it first. To confirm, specify its name in the option ${optionName('confirm')}.`;
+  return new BackupError('confirmationRequired', text, { option: 'confirm' });
+}

@@ -1,0 +1,54 @@
+import type { StreamObservation } from '../../../catalog/judgement/records';
+import { encodeArchiveSample, encodeLiveSample } from '../../../catalog/streamSample';
+import type { JsonObject, StreamInfo } from '../../../model';
+import type { StreamRestoreResult } from '../../../results/runResults';
+import type { PlannedMerge, PlannedStream, PlannedUpload } from '../plan/restorePlan';
+
+/**
+ * Returns the state of each restored stream, which the catalog uses to resolve a reset and to detect a new one before
+ * the next backup.
+ */
+export function buildRestoreObservations(
+  streams: readonly PlannedStream[],
+  results: readonly StreamRestoreResult[],
+  time: number,
+): StreamObservation[] {
+  const restoredNames = new Set(
+    results.filter(({ outcome }) => outcome === 'restored').map(({ restoredAs }) => restoredAs),
+  );
+  return streams.flatMap(({ name: stream, upload }) => {
+    if (upload === undefined || !restoredNames.has(stream)) return [];
+    return [
+      {
+        stream,
+        time,
+        sample: sampleOfUpload(upload),
+        isConfirmed: false,
+        isRestored: true,
+      },
+    ];
+  });
+}
+
+export function sampleOfUpload({ config, source, summary }: PlannedUpload): JsonObject {
+  return encodeArchiveSample(config, source.state, summary);
+}
+
+/**
+ * Returns the states before and after a merge. The catalog closes a data loss only if the second one names the backup.
+ *
+ * @param change.isIntact Whether everything that was planned has returned.
+ */
+export function buildMergeObservations(
+  { report, sample }: PlannedMerge,
+  change: { before: StreamInfo; after: JsonObject; time: number; isIntact: boolean },
+): StreamObservation[] {
+  const { before, after, time, isIntact } = change;
+  const stream = before.config.name;
+  const superseded = report.omitted.superseded > 0 && ({ hasSuperseded: true } as const);
+  const merge = isIntact && report.omitted.filtered === 0 ? { backup: sample, ...superseded } : {};
+  return [
+    { stream, time, sample: encodeLiveSample(before), isConfirmed: false },
+    { stream, time, sample: after, isConfirmed: true, merge },
+  ];
+}

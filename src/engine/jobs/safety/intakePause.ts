@@ -1,0 +1,148 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import { createPlaceholderSubject } from '../../config/names/pausedSubject';
+import { withoutServerMetadata } from '../../config/text/canonicalJson';
+import { type BackupError, toBackupError } from '../../errors';
+import type { StreamConfig, StreamInfo } from '../../model';
+import { serverCodes } from '../../nats/api/apiRequest';
+import type { JetStreamApi } from '../../nats/api/jetstreamApi';
+import { poll } from '../../util/async/retry';
+import { findAssignedStream } from '../server/findAssignedStream';
+import { leaderlessStreamError } from '../server/streamAvailability';
+import { acceptsPublishes, buildCopiedMessageWarnings, describeSubjectSwapRejection } from './intakeWarnings';
+
+/**
+ * Time in which a paused stream stores the messages that were already in its queue or its Raft log. The server still
+ * acknowledges them.
+ */
+const settleDelayMs = 250;
+/** Maximum number of such delays for a stream that is still storing messages. */
+const maxSettleDelays = 20;
+
+/** The setting with which a server stores a marker for each subject that expires, even without publishers. */
+const markerField = 'subject_delete_marker_ttl';
+
+interface PauseOptions {
+  /** Returns the error to throw if the stream can still receive messages. Default: the pause only has warnings. */
+  refuse?: (warnings: string) => BackupError;
+  /** Whether the pause lasts for a whole safety backup, so that it must also stop the server's markers. Default: false. */
+  coversBackup?: boolean;
+}
+
+/**
+ * Stops a stream from accepting messages by replacing its subjects with an unused placeholder subject. Unlike sealing,
+ * this can be undone, and unlike lowering a limit, it removes nothing.
+ */
+export class IntakePause {
+  readonly subject = createPlaceholderSubject();
+  /**
+   * Whether the stream has its own subjects (`open`) or the placeholder subject (`paused`). `unconfirmed` means that
+   * the update was sent but got no reply, so it may still take effect.
+   */
+  state: 'open' | 'unconfirmed' | 'paused' = 'open';
+  /** Reasons why the stream can still receive messages. */
+  readonly warnings: string[];
+  /** Value of `performance.now()` at which the update was sent. */
+  private startTime: number | undefined;
+
+  /**
+   * Prepares to block publishing to a stream. Sends no request.
+   *
+   * @param original The stream's configuration on the server.
+   */
+  constructor(
+    readonly original: StreamConfig,
+    private readonly options: PauseOptions = {},
+  ) {
+    this.warnings = buildCopiedMessageWarnings(original);
+  }
+
+  /** The configuration that the stream is expected to have now. */
+  get config(): StreamConfig {
+    if (this.state === 'open') return this.original;
+    const config: StreamConfig = { ...this.original, subjects: [this.subject] };
+    if (this.options.coversBackup === true) delete config[markerField];
+    return config;
+  }
+
+  /** The time since the pause started, in seconds. */
+  get seconds(): number {
+    return this.startTime === undefined ? 0 : (performance.now() - this.startTime) / 1000;
+  }
+
+  /**
+   * Replaces the stream's subjects with the placeholder subject, and waits for the queued messages. If the server
+   * rejects the update, adds a warning instead. Does nothing if the pause has already started.
+   *
+   * @throws BackupError if the server is unavailable or does not reply; the error from `refuse`
+   */
+  async start(api: JetStreamApi): Promise<void> {
+    if (this.startTime !== undefined) return;
+    this.startTime = performance.now();
+    if (acceptsPublishes(this.original)) await this.swapSubjects(api);
+    if (this.state === 'paused') await this.awaitQueuedMessages(api);
+    const { refuse } = this.options;
+    if (refuse !== undefined && this.warnings.length > 0) throw refuse(this.warnings.join(' '));
+  }
+
+  private async awaitQueuedMessages(api: JetStreamApi): Promise<void> {
+    // After the safety backup, any queued message means another attempt, so there is no need to wait for the last one.
+    if (this.options.coversBackup !== true) return await delay(settleDelayMs);
+    const lastSeqs: bigint[] = [];
+    await poll(async () => lastSeqs.push((await api.streamInfo(this.original.name)).state.lastSeq), {
+      delayMs: settleDelayMs,
+      isDone: (count) => lastSeqs.at(-1) === lastSeqs.at(-2) || count > maxSettleDelays,
+    });
+  }
+
+  private async swapSubjects(api: JetStreamApi): Promise<void> {
+    this.state = 'unconfirmed';
+    try {
+      await api.updateStream(withoutServerMetadata(this.config));
+      this.state = 'paused';
+    } catch (thrown) {
+      const { code, serverCode } = toBackupError(thrown);
+      const isRejected = code === 'permissionDenied' || serverCode !== undefined;
+      if (isRejected) this.state = 'open';
+      if (!isRejected || code === 'streamNotFound' || unavailableCodes.has(serverCode)) throw thrown;
+      this.warnings.push(describeSubjectSwapRejection(this.original.name, { code: serverCode ?? code }));
+    }
+  }
+}
+
+/**
+ * The `err_code` values for a cluster without a meta leader and for an offline stream. Any other rejection, such as an
+ * exceeded account limit, would recur on a retry and must not make the stream impossible to delete.
+ */
+const unavailableCodes = new Set<number | undefined>([serverCodes.noMetaLeader, serverCodes.allPeersOffline]);
+
+/**
+ * Restores a stream's original subjects and markers if it still has the placeholder subject `pausedSubject`. Other
+ * changes to its configuration are kept.
+ *
+ * @returns Whether the stream had the placeholder subject.
+ */
+export async function restoreOriginalSubjects(
+  api: JetStreamApi,
+  original: StreamConfig,
+  pausedSubject: string,
+): Promise<boolean> {
+  const config = (await findStreamWithLeader(api, original.name))?.config;
+  if (config?.subjects?.includes(pausedSubject) !== true) return false;
+  const addedSubjects = config.subjects.filter((subject) => subject !== pausedSubject);
+  const subjects = [...new Set([...(original.subjects ?? []), ...addedSubjects])];
+  const markers = original[markerField] === undefined ? {} : { [markerField]: original[markerField] };
+  await api.updateStream(withoutServerMetadata({ ...markers, ...config, subjects }));
+  return true;
+}
+
+/**
+ * Returns the stream's info, or undefined if the stream does not exist.
+ *
+ * @throws BackupError `timeout` if the stream has no leader, because a replica's reply may be outdated.
+ */
+export async function findStreamWithLeader(api: JetStreamApi, stream: string): Promise<StreamInfo | undefined> {
+  const info = await findAssignedStream(api, stream);
+  const leaderlessError = info && leaderlessStreamError(info);
+  if (leaderlessError !== undefined) throw leaderlessError;
+  return info;
+}

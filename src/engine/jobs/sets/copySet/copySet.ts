@@ -1,0 +1,222 @@
+import { lstat, stat } from 'node:fs/promises';
+import { basename, dirname } from 'node:path';
+import { assertOutsideSets } from '../../../backupSet/check/assertOutsideSets';
+import { checkFiles } from '../../../backupSet/check/checkFiles';
+import { detectSetChanges } from '../../../backupSet/check/detectSetChanges';
+import { formatSetFolderName, gitFileNames, manifestName } from '../../../backupSet/layout/layout';
+import { contextFolderName } from '../../../backupSet/layout/names';
+import { locationOf } from '../../../backupSet/location/locationOf';
+import { downloadArchive } from '../../../backupSet/location/s3/downloadArchive';
+import { withReadLock } from '../../../backupSet/location/withReadLock';
+import { manifestVersionOf, type Manifest } from '../../../backupSet/manifest/manifest';
+import { readManifest } from '../../../backupSet/manifest/manifestFile';
+import { ignoreUnreadable } from '../../../catalog/logs/catalogFolder';
+import { VerificationLog } from '../../../catalog/logs/verificationLog';
+import { withFileErrors } from '../../../disk/fileError';
+import { gitIgnoreName } from '../../../disk/gitIgnore';
+import { hashFile } from '../../../disk/hashFile';
+import { ifExists } from '../../../disk/readJson';
+import { BackupError, toBackupError } from '../../../errors';
+import type { CopyBackupResult } from '../../../results/runResults';
+import { assertNotAsOf, joinPath } from '../../../storage/address';
+import { storageOf } from '../../../storage/storageOf';
+import { pathExists, realPathOf } from '../../../storage/storedFiles';
+import { traitsOf } from '../../../storage/traits';
+import type { CopiedFile } from '../../../transfer/threads/transferTasks';
+import { inParallel } from '../../../util/async/inParallel';
+import { isDriveRoot } from '../../../util/isDriveRoot';
+import { countOf } from '../../../util/text/countOf';
+import { formatBytes } from '../../../util/text/formatBytes';
+import { reportProgress, type OperationContext } from '../../run/operationContext';
+import { RunMeter } from '../../run/runMeter';
+import { removeLeftovers } from '../removeLeftovers';
+import { claimPrefix } from './claimPrefix';
+import { copyCatalogRecords } from './copyCatalogRecords';
+import { copyIntoBucket } from './copyIntoBucket';
+import { copyIntoFolder } from './copyIntoFolder';
+import { findMissingAncestors } from './findMissingAncestors';
+import { alreadyExistsError, type SetCopy } from './setCopy';
+
+export interface CopySetRequest {
+  /** Absolute path or address of a set. */
+  source: string;
+  /** Absolute path or address of a backup location. The copy is placed as if the backup had been created there. */
+  target: string;
+  /** Whether to remove the unfinished sets that killed runs left next to the copy. Default: false. */
+  removesLeftovers?: boolean;
+  /** Whether to succeed if the target already holds an intact copy of the set. Default: false. */
+  acceptsExistingCopy?: boolean;
+}
+
+/**
+ * Copies a backup set atomically to `<target>/<context>/<set name>` and verifies every file. First copies the sets that
+ * its increments need, unless the target has them. Also copies the decisions and findings that the catalog keeps
+ * next to the set. Never overwrites anything.
+ *
+ * @throws BackupError `notABackup`; `archiveMismatch` or `archiveTruncated` if the set is damaged; `invalidOption` if
+ * the target is inside a set; `diskFull`, `fileAccess`, `cancelled`, or an error of the storage.
+ */
+export async function copySet(request: CopySetRequest, ctx: OperationContext): Promise<CopyBackupResult> {
+  return await withReadLock(request.source, () => copyWithAncestors(request, ctx), ctx.signal);
+}
+
+async function copyWithAncestors(request: CopySetRequest, ctx: OperationContext): Promise<CopyBackupResult> {
+  const { source, target } = request;
+  const manifest = await readCopySource(request);
+  const findMissing = () =>
+    findMissingAncestors(source, manifest, joinPath(target, contextFolderName(manifest.context)));
+  const ancestors: string[] = [];
+  for (const ancestor of await findMissing()) {
+    const ancestorRequest = { ...request, source: ancestor, acceptsExistingCopy: true };
+    ancestors.push((await copy(ancestorRequest, await readManifest(ancestor), ctx)).directory);
+  }
+  const result = await copy(request, manifest, ctx);
+  await copyCatalogRecords(source, result.directory, manifest);
+  const [removed] = await findMissing();
+  if (removed === undefined) return { ...result, ...(ancestors.length > 0 && { ancestors }) };
+  const text = `${result.directory} cannot be restored, because the copy of ${removed} was removed during the copy. Copy again.`;
+  throw new BackupError('changedMeanwhile', text);
+}
+
+/**
+ * Checks the paths of a copy, and reads the manifest of its source.
+ *
+ * @throws BackupError `notABackup`, `invalidOption`, or an error of `readManifest`.
+ */
+export async function readCopySource({ source, target }: CopySetRequest): Promise<Manifest> {
+  assertNotAsOf(target, 'target');
+  await assertOutsideSets(target, 'target');
+  await assertHasManifest(source);
+  return await readManifest(source);
+}
+
+async function copy(
+  { source, target, removesLeftovers = false, acceptsExistingCopy = false }: CopySetRequest,
+  manifest: Manifest,
+  ctx: OperationContext,
+): Promise<CopyBackupResult> {
+  const startTime = performance.now();
+  const files = await listFilesToCopy(source, manifest);
+  const bytes = files.reduce((sum, { size }) => sum + size, 0);
+  const started = new Date(manifest.started);
+  const name = isDriveRoot(source) ? formatSetFolderName(started) : basename(source);
+  const directory = joinPath(target, contextFolderName(manifest.context), name);
+  const meter = new RunMeter('copy', [[name, bytes]]);
+  const onProgress = (copied: number) => {
+    const transfer = { bytes: copied, total: bytes, archiveBytes: copied, chunks: 0 };
+    ctx.emit({ kind: 'progress', progress: meter.report({ stream: name, phase: 'copy', ...transfer }) });
+  };
+  const setCopy: SetCopy = { source, directory, started, files, bytes, onProgress, ctx };
+  const buildResult = () => ({
+    directory,
+    files: files.length,
+    bytes,
+    seconds: (performance.now() - startTime) / 1000,
+  });
+  const explainMissingFile = async (error: unknown) => {
+    if (toBackupError(error).code === 'fileAccess') await locationOf(source).assertNotDeleted(source);
+    throw error;
+  };
+  const isFree = !(await isTaken(directory));
+  if (isFree && removesLeftovers) await removeLeftovers(dirname(directory), ctx);
+  if (!isFree || (!traitsOf(directory).hasLocks && !(await claimPrefix(setCopy)))) {
+    if (!acceptsExistingCopy || (await isSameSet(directory, source))) throw alreadyExistsError(directory);
+    await withReadLock(directory, () => assertIntactCopy(setCopy), ctx.signal).catch(explainMissingFile);
+    return { ...buildResult(), wasAlreadyCopied: true };
+  }
+  await (traitsOf(directory).isOnDisk ? copyIntoFolder : copyIntoBucket)(setCopy).catch(explainMissingFile);
+  await clearEarlierFailures(directory);
+  reportProgress(ctx, meter.end(name));
+  const text = `Copied ${source} to ${directory} and verified every file (${countOf(files.length, 'file')}, ${formatBytes(bytes)})`;
+  ctx.emit({ kind: 'message', level: 'info', text, brief: '' });
+  return buildResult();
+}
+
+/** Clears the failed verifications of a removed set of the same name. A copy keeps file times, so they would still apply. */
+async function clearEarlierFailures(directory: string): Promise<void> {
+  const log = new VerificationLog();
+  const failures = await log.read(directory, 'failures');
+  await log.record(
+    directory,
+    failures.map(({ file }) => ({ file })),
+  );
+}
+
+/** Lists all files of a set, including those added after the backup, with the manifest last. */
+async function listFilesToCopy(source: string, manifest: Manifest): Promise<CopiedFile[]> {
+  const { problems, added } = await detectSetChanges(source);
+  const [damage] = problems;
+  if (damage !== undefined) {
+    const text = `${damage.problem.message} The backup was not copied because it is damaged.`;
+    throw new BackupError(damage.problem.code, text, { cause: damage.problem });
+  }
+  // On Windows, a backslash in the key of an object could lead out of the copy's folder.
+  const unsafePath = traitsOf(source).isOnDisk ? undefined : added.find((path) => path.includes('\\'));
+  if (unsafePath !== undefined) {
+    const text = `${joinPath(source, unsafePath)} was added after the backup and has a backslash in its name. Delete it, then copy again.`;
+    throw new BackupError('fileAccess', text);
+  }
+  const sizeOf = async (path: string) => (await storageOf(source).stat(joinPath(source, path)))?.size;
+  const extraFiles: CopiedFile[] = [];
+  for (const path of [...added, ...gitFileNames]) {
+    const size = await sizeOf(path);
+    if (size !== undefined) extraFiles.push({ path, size });
+  }
+  return [...manifest.files, ...extraFiles, { path: manifestName, size: (await sizeOf(manifestName)) ?? 0 }];
+}
+
+async function assertHasManifest(source: string): Promise<void> {
+  // A missing folder gets the more specific error of the file system.
+  if (traitsOf(source).isOnDisk) await withFileErrors('read the backup', source, () => stat(source));
+  const path = joinPath(source, manifestName);
+  if (await withFileErrors('read the backup', path, () => pathExists(path))) return;
+  const text = `${source} is not a backup set, so it was not copied. Choose the folder that contains ${manifestName}.`;
+  throw new BackupError('notABackup', text);
+}
+
+async function isTaken(directory: string): Promise<boolean> {
+  if (!traitsOf(directory).isOnDisk) return await locationOf(directory).hasSet(directory);
+  return (await withFileErrors('check the destination', directory, () => ifExists(lstat(directory)))) !== undefined;
+}
+
+async function isSameSet(a: string, b: string): Promise<boolean> {
+  return (await realPathOf(a)) === (await realPathOf(b));
+}
+
+/**
+ * Reads every file of an existing copy, and compares it with the source's manifest or else with the source's file.
+ *
+ * @throws BackupError `fileAccess` if they differ; `cancelled`, or an error of the storage.
+ */
+async function assertIntactCopy({ source, directory, files, ctx }: SetCopy): Promise<void> {
+  const { signal } = ctx;
+  // A copy in a folder has its own `.gitignore`.
+  const copied = files.filter(({ path }) => path !== gitIgnoreName);
+  const hashed = await inParallel(copied, 8, async (file) => {
+    return { ...file, sha256: file.sha256 ?? (await hashSourceFile(source, file, signal)) };
+  });
+  const [difference] = await checkFiles(directory, { files: hashed }, { signal });
+  if (difference === undefined) return;
+  const cause = (await isStandaloneCopy(directory, source))
+    ? 'as a standalone copy of the set, which has other files.'
+    : `but is not an intact copy of the set. ${difference.problem.message}`;
+  const text = `${directory} already exists, ${cause} Move or delete that folder, then copy again.`;
+  throw new BackupError('fileAccess', text, { cause: difference.problem });
+}
+
+/** Returns whether a folder holds the source's backup in the form that `copyStandaloneSet` writes. */
+async function isStandaloneCopy(directory: string, source: string): Promise<boolean> {
+  const [copy, original] = await Promise.all(
+    [directory, source].map((set) => readManifest(set).catch(ignoreUnreadable)),
+  );
+  if (copy === undefined || original === undefined) return false;
+  return copy.started === original.started && manifestVersionOf(copy) === 1 && manifestVersionOf(original) > 1;
+}
+
+async function hashSourceFile(set: string, { path: name, size }: CopiedFile, signal: AbortSignal): Promise<string> {
+  const path = joinPath(set, name);
+  if (traitsOf(path).isOnDisk) return await hashFile(path, signal);
+  const copy = await downloadArchive({ path, size }, { signal });
+  await copy.remove();
+  return copy.sha256;
+}

@@ -1,0 +1,71 @@
+import { basename } from 'node:path';
+import type { PruneBackupsResult, PrunedSet } from '../../../results/runResults';
+import { traitsOf } from '../../../storage/traits';
+import { countOf } from '../../../util/text/countOf';
+import { formatBytes } from '../../../util/text/formatBytes';
+import { createAssessment, type Assessment, type Finding } from '../../run/assessment';
+import type { RunReport } from '../../run/report';
+
+/**
+ * Assesses a prune, with one finding for each set that it deleted, failed to delete or held back.
+ *
+ * @param approved Directories of the sets that the user approved for deletion. The prune plans again before it deletes,
+ * so it can keep one of them.
+ */
+export function assessPrune({ sets }: PruneBackupsResult, approved: ReadonlySet<string> = new Set()): Assessment {
+  // A set that the user declined to delete permanently is no failure.
+  const attempted = sets.filter(
+    ({ outcome, error }) => outcome !== undefined && error?.code !== 'confirmationRequired',
+  );
+  const findings = attempted.map(({ directory, error, lastBackupOf, why }): Finding =>
+    error === undefined
+      ? { severity: 'note', text: `Deleted ${directory}.${lastBackupOf === undefined ? '' : ` ${why}`}` }
+      : { severity: 'error', text: error.message },
+  );
+  const skipped = sets.filter(({ directory, outcome }) => approved.has(directory) && outcome === undefined);
+  for (const { directory, why, isHeldBack } of sets)
+    if (isHeldBack)
+      findings.push({ severity: approved.has(directory) ? 'warning' : 'note', text: `Kept ${directory}. ${why}` });
+  const failedCount = attempted.filter(({ outcome }) => outcome === 'failed').length;
+  const failure = failedCount === 0 ? '' : `Could not delete ${countOf(failedCount, 'backup set')}. `;
+  const summary = `${failure}Deleted ${attempted.length - failedCount} of ${countOf(sets.length, 'backup set')}.`;
+  if (skipped.some(({ action }) => action === 'remove'))
+    return createAssessment('cancelled', `The prune was canceled. ${summary}`, findings);
+  for (const { directory, why, isHeldBack } of skipped)
+    if (!isHeldBack)
+      findings.push({ severity: 'warning', text: `Kept ${directory} after checking the newer backups. ${why}` });
+  return createAssessment(failedCount === 0 ? 'ok' : 'incomplete', summary, findings);
+}
+
+/** Returns one line for each set of a prune's plan. */
+export function describePrunePlan(sets: readonly PrunedSet[]): string[] {
+  const rows = sets.map(({ action, directory, bytes, why }) => {
+    return {
+      action: action === 'keep' ? 'keep  ' : 'delete',
+      name: basename(directory),
+      size: formatBytes(bytes),
+      why,
+    };
+  });
+  const width = rows.reduce((max, { name }) => Math.max(max, name.length), 0);
+  return rows.map(({ action, name, size, why }) => `${action}  ${name.padEnd(width)}  ${size.padStart(9)}  ${why}`);
+}
+
+/** Summarizes the plan of a prune that was not carried out, because it is a dry run or has nothing to delete. */
+export function reportPrunePlan(sets: readonly PrunedSet[]): RunReport {
+  const summary = sets.some(({ action }) => action === 'remove')
+    ? `Would delete ${describePruneExtent(sets)}. Nothing was changed.`
+    : `Nothing to prune. Kept ${countOf(sets.length, 'backup set')}.`;
+  return { status: 'ok', details: describePrunePlan(sets), summary };
+}
+
+/**
+ * Returns the number and size of the sets that a plan deletes: `2 of 5 backup sets (3 MiB)`. Omits the size for a bucket,
+ * where versioning and Object Lock keep deleted objects, so that it is not taken for freed space.
+ */
+export function describePruneExtent(sets: readonly PrunedSet[]): string {
+  const removed = sets.filter(({ action }) => action === 'remove');
+  const size = formatBytes(removed.reduce((sum, { bytes }) => sum + bytes, 0));
+  const count = `${removed.length} of ${countOf(sets.length, 'backup set')}`;
+  return removed.every(({ directory }) => traitsOf(directory).isOnDisk) ? `${count} (${size})` : count;
+}

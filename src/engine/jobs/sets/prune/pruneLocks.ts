@@ -1,0 +1,76 @@
+import { basename } from 'node:path';
+import { locationOf } from '../../../backupSet/location/locationOf';
+import { catalogPath, createCatalogFolder } from '../../../catalog/logs/catalogFolder';
+import { ignoreDiskFull } from '../../../disk/fileError';
+import { acquireLock, tryAcquireLock } from '../../../disk/lock';
+
+type ReleaseLock = () => Promise<void>;
+
+/**
+ * The locks of one prune.
+ *
+ * A full disk may have no room for the lock of a folder until a set is removed. The prune then starts as it does in a
+ * bucket: it removes a set only in favor of newer restore points, and checks them again before each removal.
+ */
+export class PruneLocks {
+  private readonly releases: ReleaseLock[] = [];
+  private readonly unlockedFolders = new Set<string>();
+  private readonly readSets = new Set<string>();
+  /** Whether another prune may have run since the plan was created. */
+  mayOverlap = false;
+
+  /**
+   * Waits for the lock of a context's folder.
+   *
+   * @throws BackupError `cancelled`, `fileAccess`
+   */
+  async lockFolder(folder: string, signal: AbortSignal, onWait: () => void): Promise<void> {
+    try {
+      await createCatalogFolder(folder);
+      this.releases.push(await acquireLock(lockPathOf(folder), signal, onWait));
+    } catch (error) {
+      ignoreDiskFull(error);
+      this.unlockedFolders.add(folder);
+      this.mayOverlap = true;
+    }
+  }
+
+  /** Protects a set that the prune relies on from deletion. Never throws. */
+  async lockSet(set: string): Promise<void> {
+    this.releases.push(await locationOf(set).lockForReading(set));
+    this.readSets.add(set);
+  }
+
+  /**
+   * Acquires the locks for which there was no room, and returns the reason that no set may be removed now, if any.
+   *
+   * @throws BackupError `fileAccess`
+   */
+  async findObstacle(): Promise<string | undefined> {
+    if (!this.mayOverlap) return undefined;
+    for (const folder of this.unlockedFolders) {
+      try {
+        await createCatalogFolder(folder);
+        // Waiting could deadlock with a prune that waits for the lock of another folder.
+        const release = await tryAcquireLock(lockPathOf(folder));
+        if (release === undefined) return `Another prune of ${folder} is running. Prune again when it has finished.`;
+        this.releases.push(release);
+        this.unlockedFolders.delete(folder);
+      } catch (error) {
+        ignoreDiskFull(error);
+      }
+    }
+    for (const set of this.readSets)
+      if (!(await locationOf(set).hasSet(set)))
+        return `The backup ${basename(set)} was deleted during the prune. Prune again.`;
+    return undefined;
+  }
+
+  async release(): Promise<void> {
+    for (const release of this.releases.splice(0).reverse()) await release();
+  }
+}
+
+function lockPathOf(folder: string): string {
+  return catalogPath(folder, 'prune.lock');
+}

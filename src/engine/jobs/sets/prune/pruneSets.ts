@@ -1,0 +1,135 @@
+import { dirname } from 'node:path';
+import { Catalog } from '../../../catalog/catalog';
+import { CatalogReader } from '../../../catalog/catalogReader';
+import { type CatalogSet, type RestorePoint } from '../../../catalog/restorePoint';
+import type { PruneBackupsResult, PrunedSet } from '../../../results/runResults';
+import { traitsOf } from '../../../storage/traits';
+import { throwIfAborted } from '../../../util/async/abort';
+import { inParallel } from '../../../util/async/inParallel';
+import { groupBy } from '../../../util/groupBy';
+import type { OperationContext } from '../../run/operationContext';
+import { cleanUpAfterPrune } from './cleanUpAfterPrune';
+import {
+  createPrunePlan,
+  findCatalogSets,
+  isPlanCurrent,
+  planPruningFromCatalogs,
+  type PrunePlan,
+  type PruneRequest,
+} from './planPruning';
+import { PruneLocks } from './pruneLocks';
+import { rehashRestorePoints } from './rehashRestorePoints';
+import { removePrunedSets, type RemovalOptions } from './removePrunedSets';
+import { ReplacementChecker, selectJustifyingPoints } from './replacementChecker';
+
+/** Number of the newest kept restore points of each stream that a local prune hashes. */
+const hashedNewestCount = 24;
+const maxConcurrentSets = 8;
+
+export interface PruneSetsRequest extends PruneRequest, RemovalOptions {
+  /** Returns whether the user confirmed the removal of a set. Default: true for every set. */
+  isConfirmed?: (directory: string) => boolean;
+  /** A plan from the same reader, if the caller has one. It may be out of date. */
+  preview?: PrunePlan;
+}
+
+/**
+ * Removes the sets that a retention rule does not keep. First hashes the kept restore points that supersede those sets,
+ * and keeps more sets if one of these restore points is damaged. Prunes of the same local folder run one after the
+ * other, across all processes. {@link PruneLocks} describes the exception for a full disk.
+ *
+ * Prunes of a bucket can overlap. That is safe, because a set is only ever removed in favor of newer restore points,
+ * and these are checked again between the removals.
+ *
+ * @throws BackupError `cancelled` or an error of the storage, before anything is removed
+ */
+export async function pruneSets(request: PruneSetsRequest, ctx: OperationContext): Promise<PruneBackupsResult> {
+  const locks = new PruneLocks();
+  const { reader = new CatalogReader() } = request;
+  const checker = new ReplacementChecker(reader.sets, ctx.signal);
+  try {
+    return { sets: await prune({ ...request, reader, checker, locks }, ctx) };
+  } finally {
+    await locks.release();
+  }
+}
+
+type PruneRun = PruneSetsRequest & { reader: CatalogReader; checker: ReplacementChecker; locks: PruneLocks };
+
+async function prune(request: PruneRun, ctx: OperationContext): Promise<PrunedSet[]> {
+  const { isConfirmed = () => true, preview = await createPrunePlan(request, ctx.signal) } = request;
+  const candidates = preview.sets.filter(({ action, directory }) => action === 'remove' && isConfirmed(directory));
+  const folders = [...new Set(candidates.map(({ directory }) => dirname(directory)))].sort();
+  if (folders.length === 0) return preview.sets;
+  for (const folder of folders.filter((each) => traitsOf(each).hasLocks)) {
+    const onWait = () => ctx.emit({ kind: 'message', level: 'info', text: `Waiting for another prune of ${folder}.` });
+    await request.locks.lockFolder(folder, ctx.signal, onWait);
+  }
+  const shouldRemove = ({ action, directory }: PrunedSet) =>
+    action === 'remove' && isConfirmed(directory) && folders.includes(dirname(directory));
+  // The folders may have changed since the preview, or while this prune waited for a lock.
+  const isCurrent = await isPlanCurrent(preview, request, ctx.signal);
+  const current = isCurrent ? preview : await createPrunePlan(request, ctx.signal);
+  const plan = await planWithVerifiedPoints(current, request, shouldRemove, ctx);
+  throwIfAborted(ctx.signal, 'The prune');
+  const sets = await removePrunedSets(request, plan, shouldRemove, ctx.signal);
+  const removed = new Set(sets.filter(({ outcome = 'failed' }) => outcome !== 'failed').map((set) => set.directory));
+  for (const catalog of plan.catalogs) await cleanUpAfterPrune(catalog, removed, request.reader);
+  for (const set of removed) request.reader.sets.forget(set);
+  await request.reader.sets.indexes.updateAll(ctx.signal, true);
+  return sets;
+}
+
+/**
+ * Hashes the kept restore points that supersede the removed ones, and plans again until all are intact. The sets of the
+ * hashed restore points stay read-locked.
+ */
+async function planWithVerifiedPoints(
+  first: PrunePlan,
+  request: PruneRun,
+  shouldRemove: (set: PrunedSet) => boolean,
+  ctx: OperationContext,
+): Promise<PrunePlan> {
+  const { rehashes = false, reader, checker, locks } = request;
+  const hashed = new Set<RestorePoint>();
+  for (let plan = first; ;) {
+    const removed = findCatalogSets(plan, plan.sets.filter(shouldRemove));
+    if (!(await confirmEntries(reader, removed, selectJustifyingPoints(plan, removed, 1), ctx.signal))) {
+      // The new plan does not know which files could not be read.
+      hashed.clear();
+      plan = await createPrunePlan(request, ctx.signal);
+      continue;
+    }
+    const unhashed = selectJustifyingPoints(plan, removed, rehashes ? Infinity : hashedNewestCount).filter(
+      (point) => !hashed.has(point) && (rehashes || !traitsOf(point.set.directory).isMetered),
+    );
+    const bySet = groupBy(unhashed, ({ set }) => set.directory);
+    for (const directory of bySet.keys()) await locks.lockSet(directory);
+    const failed = await rehashRestorePoints(bySet, request, ctx);
+    if (failed.length === 0) return plan;
+    for (const point of unhashed) hashed.add(point);
+    const rebuildWithDamage = ({ input }: Catalog) =>
+      Catalog.build({ ...input, damaged: new Set([...input.damaged, ...failed]) });
+    plan = await planPruningFromCatalogs(request, await Promise.all(plan.catalogs.map(rebuildWithDamage)), checker);
+  }
+}
+
+/**
+ * Compares the sets on which a prune rests with their manifests, because the index is only a cache.
+ *
+ * @returns False if the index was wrong, so that the plan must be created again.
+ */
+async function confirmEntries(
+  { sets }: CatalogReader,
+  removed: readonly CatalogSet[],
+  justifying: readonly RestorePoint[],
+  signal: AbortSignal,
+): Promise<boolean> {
+  const { corrections } = sets;
+  const directories = new Set([...removed, ...justifying.map(({ set }) => set)].map(({ directory }) => directory));
+  await inParallel([...directories], maxConcurrentSets, async (set) => {
+    throwIfAborted(signal, 'The prune');
+    await sets.confirm(set);
+  });
+  return corrections === sets.corrections;
+}

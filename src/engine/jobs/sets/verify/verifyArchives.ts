@@ -1,0 +1,180 @@
+import { backupJsonName, encryptedSuffix, manifestName } from '../../../backupSet/layout/layout';
+import { backupSetFolderOf, type BackupSource, type SourceStream } from '../../../backupSet/read/source';
+import { VerificationLog } from '../../../catalog/logs/verificationLog';
+import { readKeys } from '../../../encryption/keyRequests';
+import { BackupError, isCancelled, toBackupError } from '../../../errors';
+import type { ArchiveSummary } from '../../../model';
+import type { TransferProgress } from '../../../progress';
+import type { VerifiedArchive, VerifyProblem } from '../../../results/runResults';
+import { joinPath } from '../../../storage/address';
+import { WorkerPool } from '../../../transfer/threads/workerPool';
+import { countOf } from '../../../util/text/countOf';
+import { formatBytes } from '../../../util/text/formatBytes';
+import type { OperationContext } from '../../run/operationContext';
+import { RunMeter } from '../../run/runMeter';
+import { describeOmittedBlock } from '../../source/describeOmittedBlock';
+import { buildNotRestorableField } from '../../source/notRestorable';
+import { chainBytesOf } from '../../source/remoteArchive';
+import { AncestorVerifier } from './ancestorVerifier';
+import { buildVerifyTask, emptyStatistics, statisticsOfArchive, statisticsOfManifestEntry } from './archiveStatistics';
+import {
+  checkAgainstDeclaredState,
+  checkAgainstFileName,
+  checkAgainstManifest,
+  checkAgainstState,
+  checkMalformedMessages,
+  describeEntireStream,
+} from './compareArchive';
+import { recordGap, warnIfDiskFull } from './recordVerification';
+import { scheduleVerification } from './scheduleVerification';
+import { toVerifyProblem } from './toVerifyProblem';
+import { fitToFreeSpace, VerificationDownloads } from './verificationDownloads';
+import type { VerifyRequest } from './verifyRequest';
+
+/**
+ * Verifies every archive of a source and returns the results in source order. A problem in one archive does not stop
+ * the others.
+ */
+export async function verifyArchives(
+  source: BackupSource,
+  { parallel, verifications = new VerificationLog() }: Omit<VerifyRequest, 'source'>,
+  ctx: OperationContext,
+): Promise<VerifiedArchive[]> {
+  const limit = await fitToFreeSpace(source.streams, parallel);
+  // Load the keys first, because a key file that cannot be read must not count as having no key.
+  const isEncrypted = source.streams.some(({ archivePath }) => archivePath?.endsWith(encryptedSuffix));
+  const hasKeys = isEncrypted && (await readKeys(ctx.keyring, 'identities')).keys.length > 0;
+  const pool = new WorkerPool(ctx);
+  const sizes = source.streams.map((stream) => [stream.name, chainBytesOf(stream)] as const);
+  const ancestors = new AncestorVerifier(verifications, hasKeys);
+  const meter = new RunMeter('verify', sizes);
+  const verifier = new ArchivesVerifier(source, pool, ancestors, verifications, meter, hasKeys, ctx);
+  try {
+    return await scheduleVerification(source.streams, limit, (stream, isSmall) => verifier.verify(stream, isSmall));
+  } finally {
+    await pool.dispose();
+    await ancestors.recordIntactArchives();
+  }
+}
+
+class ArchivesVerifier {
+  private readonly downloads: VerificationDownloads;
+
+  constructor(
+    private readonly source: BackupSource,
+    private readonly pool: WorkerPool,
+    private readonly ancestors: AncestorVerifier,
+    private readonly log: VerificationLog,
+    private readonly meter: RunMeter,
+    private readonly hasKeys: boolean,
+    private readonly ctx: OperationContext,
+  ) {
+    this.downloads = new VerificationDownloads(ctx.signal);
+  }
+
+  async verify(stream: SourceStream, isSmall: boolean): Promise<VerifiedArchive> {
+    const archiveLocation = stream.archivePath ?? stream.folder;
+    const base = { stream: stream.name, path: archiveLocation };
+    const total = chainBytesOf(stream);
+    const verifyFile = (file: SourceStream, bytesDone: number) => {
+      const onProgress = (progress: TransferProgress) =>
+        this.ctx.emit({
+          kind: 'progress',
+          progress: this.meter.report({ ...progress, bytes: bytesDone + progress.bytes, total }),
+        });
+      return this.downloads.read(file, onProgress, (local, report) =>
+        this.pool.run({ ...buildVerifyTask(local), isIncrement: false, isSmall }, report, this.ctx.signal),
+      );
+    };
+    let inherited: VerifyProblem[] = [];
+    try {
+      inherited = (await this.ancestors.verify(stream, verifyFile)).map(({ link, error }) =>
+        toVerifyProblem(this.source.path, link.archivePath, error),
+      );
+      const { summary: archive } = await verifyFile(stream, total - stream.archiveBytes);
+      const summary = describeEntireStream(stream, archive);
+      const { messages, bytes, firstSeq, lastSeq, consumers } = statisticsOfArchive(summary);
+      const problems = [...inherited, ...this.compareWithMetadata(stream, summary)];
+      if (problems.length === 0) {
+        this.reportIntact(stream, summary);
+        warnIfDiskFull(await recordGap(stream, summary, this.log), this.ctx.emit);
+      }
+      const statistics = { format: summary.format, messages, bytes, firstSeq, lastSeq, consumers };
+      const [omitted] = describeOmittedBlock(archive);
+      return {
+        ...base,
+        ...statistics,
+        ...buildNotRestorableField(stream.name, summary),
+        ...(omitted && { omitted }),
+        problems,
+      };
+    } catch (thrown) {
+      const error = isCancelled(thrown) ? verificationCanceledError(stream.name) : toBackupError(thrown);
+      if (error.code === 'changedMeanwhile') throw error;
+      // The worker reports a missing key only after it has compared the file with the SHA-256 in the manifest.
+      if (error.code === 'keyRequired' && !this.hasKeys && stream.manifestEntry !== undefined) {
+        const text = `Stream ${stream.name} was not decrypted. Its archive has the size and SHA-256 that the manifest lists.`;
+        this.ctx.emit({ kind: 'message', level: 'info', text, brief: `Checked the hash of ${stream.name}` });
+        return { ...base, ...statisticsOfManifestEntry(stream.manifestEntry), notDecrypted: true, problems: inherited };
+      }
+      const problems = [...inherited, toVerifyProblem(this.source.path, stream.problemPath ?? archiveLocation, error)];
+      return { ...base, ...emptyStatistics, problems };
+    } finally {
+      this.ctx.emit({ kind: 'progress', progress: this.meter.end(stream.name) });
+    }
+  }
+
+  /** Checks that an intact archive matches its manifest entry and `backup.json`. */
+  private compareWithMetadata(stream: SourceStream, summary: ArchiveSummary): VerifyProblem[] {
+    const { manifestEntry, state, name, folder } = stream;
+    const checks: [file: string, check: () => void][] = [
+      [stream.archivePath ?? folder, () => checkAgainstFileName(stream, summary)],
+      [stream.archivePath ?? folder, () => checkMalformedMessages(stream, summary)],
+    ];
+    if (state !== undefined) {
+      const check = () => {
+        checkAgainstDeclaredState(name, state, summary);
+        checkAgainstState(name, state, summary);
+      };
+      checks.push([joinPath(folder, backupJsonName), check]);
+    }
+    if (manifestEntry !== undefined) {
+      checks.push([
+        joinPath(backupSetFolderOf(this.source), manifestName),
+        () => checkAgainstManifest(manifestEntry, summary),
+      ]);
+    }
+    return checks.flatMap(([file, check]) => {
+      try {
+        check();
+        return [];
+      } catch (error) {
+        return [toVerifyProblem(this.source.path, file, toBackupError(error))];
+      }
+    });
+  }
+
+  private reportIntact({ name, state, manifestEntry }: SourceStream, summary: ArchiveSummary): void {
+    const { messages, bytes, firstSeq, lastSeq, consumers } = summary;
+    const statistics = `${countOf(messages, 'message')}, ${formatBytes(bytes)}, sequences ${firstSeq} to ${lastSeq}`;
+    const text = `Stream ${name} is intact: ${statistics}, ${countOf(consumers.length, 'consumer')}`;
+    const brief = `Verified ${name}: ${countOf(messages, 'message')}, ${formatBytes(bytes)}`;
+    this.ctx.emit({ kind: 'message', level: 'info', text, brief });
+    const { notRestorable } = buildNotRestorableField(name, summary);
+    if (notRestorable !== undefined) this.ctx.emit({ kind: 'message', level: 'warning', text: notRestorable });
+    const announced = state?.['messages'];
+    // A backup with a manifest was already compared with the live stream. Backups from other tools were not.
+    if (manifestEntry !== undefined || announced === messages || typeof announced !== 'number') return;
+    const warning =
+      `Stream ${name}: backup.json lists ${countOf(announced, 'message')}, but the archive contains ${messages}. ` +
+      'Either the stream changed during the backup, or messages were removed from the backup.';
+    this.ctx.emit({ kind: 'message', level: 'warning', text: warning });
+  }
+}
+
+function verificationCanceledError(stream: string): BackupError {
+  return new BackupError(
+    'cancelled',
+    `The archive of stream ${stream} was not verified because the verification was canceled.`,
+  );
+}

@@ -1,0 +1,71 @@
+import { Catalog } from '../../../catalog/catalog';
+import { mapYielding } from '../../../util/async/eventLoopYielder';
+import { findSetBeforeLoss } from '../../repairPlan/findSetBeforeLoss';
+import type { OpenFailure } from '../status/backupStatus';
+import { reportStatus } from '../status/reportStatus';
+import type { BackupHistory, HistoryEvent, HistoryRun, SetEvent } from './backupHistory';
+import { buildTimelines } from './buildTimelines';
+import { combineStatus } from './combineStatus';
+import { listDrillEvents, listRunEvents, type LocationHistory } from './listRunEvents';
+
+/** Builds the history from the records of the readable locations, without reading any file. */
+export async function buildBackupHistory(
+  context: string,
+  locations: readonly LocationHistory[],
+  maxAgeMs: number | undefined,
+): Promise<Omit<BackupHistory, 'unreadLocations'>> {
+  const catalogs = locations.map(({ catalog }) => catalog);
+  const catalog = await Catalog.merge(context, catalogs, Date.now());
+  const status = await combineStatus(catalog, locations, maxAgeMs);
+  const { pointsByStream, resets } = await buildTimelines(catalog);
+  const runs = sortByTime((await Promise.all(locations.map(listRunEvents))).flat());
+  const drills = sortByTime(locations.flatMap(listDrillEvents));
+  const regularRuns = runs.filter((run) => run.kind === 'failure' || (!run.safety && run.condition !== 'future'));
+  const statusByName = new Map(status.streams.map((stream) => [stream.name, stream]));
+  const names = [...new Set([...statusByName.keys(), ...pointsByStream.keys()])].sort();
+  const setBeforeLoss = await findSetBeforeLoss(catalog);
+  const safetyBackups = new Set(runs.flatMap((run) => (run.kind === 'set' && run.safety ? run.directory : [])));
+  return {
+    context,
+    status: reportStatus(status).status,
+    notes: status.notes,
+    problems: [...status.unreadableSets.map(({ problem }) => problem), ...status.failedRuns.map(describeFailure)],
+    // The sort is stable, so a reset precedes the set that revealed it.
+    events: sortByTime<HistoryEvent>([...resets, ...runs, ...drills]),
+    streams: await mapYielding(names, (name) => {
+      const { state, problems = [], messages } = statusByName.get(name) ?? {};
+      return { name, state, problems, messages, points: pointsByStream.get(name) ?? [] };
+    }),
+    lastRun: findLastRun(regularRuns, catalog),
+    lastGoodBackup: findLastGoodBackup(regularRuns, catalog),
+    lastBackupBeforeLoss: runs
+      .filter((run) => run.kind === 'set')
+      .find(({ directory }) => directory === setBeforeLoss?.directory),
+    lastDrill: drills.findLast(({ sets }) => sets.length === 0 || sets.some((set) => !safetyBackups.has(set))),
+  };
+}
+
+function sortByTime<Event extends HistoryEvent>(events: Event[]): Event[] {
+  return events.sort((a, b) => a.time - b.time);
+}
+
+/** Returns the run that ended last. As in `status`, a backup makes up for a run that failed while it was in progress. */
+function findLastRun(runs: readonly HistoryRun[], catalog: Catalog): HistoryRun | undefined {
+  const endTimes = new Map(catalog.input.sets.map(({ directory, finished }) => [directory, finished]));
+  const endOf = ({ id, time }: HistoryRun) => endTimes.get(id) ?? time;
+  return runs.toSorted((a, b) => endOf(a) - endOf(b)).at(-1);
+}
+
+function findLastGoodBackup(runs: readonly HistoryRun[], catalog: Catalog): SetEvent | undefined {
+  // The catalog also accepts an account backup that lacks only what the server cannot provide.
+  const accepted = catalog.findLastAccountBackup('messages')?.directory;
+  const good = runs
+    .filter((run) => run.kind === 'set')
+    .filter(({ condition, directory }) => condition === 'good' || directory === accepted);
+  return good.findLast(({ contents }) => contents?.hasMessages) ?? good.at(-1);
+}
+
+function describeFailure({ selection, ended, problem }: OpenFailure): string {
+  const job = selection === '' ? 'The backup' : `The job "backup ${selection}"`;
+  return `${job} did not succeed at ${ended}: ${problem}`;
+}

@@ -1,0 +1,100 @@
+import { contextFolderName } from '../../../backupSet/layout/names';
+import { canWriteToFolder } from '../../../disk/canWriteToFolder';
+import type { PlainError } from '../../../errors';
+import type { ConnectionSettings, StreamInfo } from '../../../model';
+import { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { assertNotAsOf, joinPath } from '../../../storage/address';
+import { traitsOf } from '../../../storage/traits';
+import { hasPatternsOrExclusions } from '../../../util/streamSelection';
+import { countOf } from '../../../util/text/countOf';
+import { formatBytes } from '../../../util/text/formatBytes';
+import { optionName } from '../../../util/userTerms';
+import type { BackupRequest } from '../../backup/backupRequest';
+import { selectStreams } from '../../backup/backupStreams';
+import { selectMatchingStreams } from '../../backup/selectMatchingStreams';
+import { mayRejectSnapshot } from '../../backup/snapshot/snapshotErrors';
+import type { OperationContext } from '../../run/operationContext';
+import type { RunReport } from '../../run/report';
+import { connectForRun } from '../../server/connectForRun';
+import { describeKnownServer, identifyServer } from '../../server/knownServer';
+
+interface PreviewRequest extends Pick<BackupRequest, 'backupFolder' | 'data' | 'consumers' | 'memoryStreams'> {
+  settings: ConnectionSettings;
+  streams: string[] | undefined;
+  exclude: string[] | undefined;
+}
+
+/** The contents that a backup would have for one stream. An increment transfers only a part of them. */
+interface PreviewedStream {
+  name: string;
+  saves: 'messages' | 'configuration' | 'nothing';
+  messages: number;
+  bytes: number;
+  consumers: number;
+  /** Reason why less would be saved than was requested. */
+  error?: PlainError | undefined;
+}
+
+type BackupPreview = RunReport & { result: { plan: PreviewedStream[] } };
+
+/**
+ * Lists what a backup would save. Takes no snapshot, and writes nothing, not even the record of a run.
+ *
+ * @throws BackupError if the streams cannot be listed.
+ */
+export async function previewBackup(request: PreviewRequest, ctx: OperationContext): Promise<BackupPreview> {
+  const { settings, backupFolder } = request;
+  assertNotAsOf(backupFolder);
+  const connection = await connectForRun(settings, ctx.signal);
+  try {
+    const api = await JetStreamApi.open(connection);
+    const { streams, unreachable } = await (hasPatternsOrExclusions(request)
+      ? selectMatchingStreams(api, request, ctx.emit)
+      : selectStreams(api, request.streams));
+    await api.detectLeaderVersions(streams);
+    const plan = streams.map((info) => previewStream(api, info, request));
+    for (const { name, error } of unreachable)
+      plan.push({ name, saves: 'nothing', messages: 0, bytes: 0, consumers: 0, error });
+    const server = describeKnownServer({ ...identifyServer(api, []), isUnlisted: true });
+    const details = [`Plan for a backup of ${settings.context} (${server}):`, ...plan.map(describeStream)];
+    const folder = joinPath(backupFolder, contextFolderName(settings.context));
+    return { ...(await summarize(plan, folder)), details, result: { plan } };
+  } finally {
+    await connection.close();
+  }
+}
+
+function previewStream(api: JetStreamApi, info: StreamInfo, request: PreviewRequest): PreviewedStream {
+  const { name, retention = 'limits' } = info.config;
+  const { messages, bytes, consumerCount } = info.state;
+  const consumers = request.consumers ? consumerCount : 0;
+  const configuration: PreviewedStream = { name, saves: 'configuration', messages: 0, bytes: 0, consumers };
+  if (!request.data) return configuration;
+  if (!mayRejectSnapshot(api, info) || (request.memoryStreams === true && retention === 'limits'))
+    return { name, saves: 'messages', messages, bytes, consumers };
+  const advice = retention === 'limits' ? ` The option ${optionName('memoryStreams')} saves its messages too.` : '';
+  const message = `nats-server ${api.rules.version} cannot snapshot memory streams.${advice}`;
+  return { ...configuration, error: { code: 'notSupported', message } };
+}
+
+function describeStream({ name, saves, messages, bytes, consumers, error }: PreviewedStream): string {
+  if (saves === 'messages')
+    return `  save ${name}: ${countOf(messages, 'message')}, ${formatBytes(bytes)}, ${countOf(consumers, 'consumer')}`;
+  const action = saves === 'nothing' ? 'cannot save' : 'save only the configuration of';
+  return `  ${action} ${name}: ${error?.message ?? countOf(consumers, 'consumer')}`;
+}
+
+async function summarize(
+  plan: readonly PreviewedStream[],
+  folder: string,
+): Promise<Pick<RunReport, 'status' | 'summary'>> {
+  const saved = plan.filter(({ saves }) => saves !== 'nothing');
+  if (saved.length === 0) return { status: 'failed', summary: 'Dry run: no stream would be saved.' };
+  if (traitsOf(folder).isOnDisk && !(await canWriteToFolder(folder)))
+    return { status: 'failed', summary: `Dry run: the backup would fail, because ${folder} is not writable.` };
+  const size = formatBytes(saved.reduce((sum, { bytes }) => sum + bytes, 0));
+  return {
+    status: plan.some(({ error }) => error !== undefined) ? 'incomplete' : 'ok',
+    summary: `Dry run: ${countOf(saved.length, 'stream')} (${size}) would be saved in ${folder}. Nothing was written.`,
+  };
+}

@@ -1,0 +1,150 @@
+import { contextFolderName } from '../../../backupSet/layout/names';
+import type { BackupScope } from '../../../catalog/backupScope';
+import { recordJobRun, type JobRecord, type JobRun } from '../../../catalog/jobs/jobLog';
+import { markRunInProgress } from '../../../catalog/jobs/runMarkers';
+import { folderExists } from '../../../catalog/logs/catalogFolder';
+import { messageOf, toPlainError, type PlainError } from '../../../errors';
+import type { ConnectionSettings } from '../../../model';
+import { redact } from '../../../redact';
+import type { BackupResult, StreamBackupResult } from '../../../results/runResults';
+import { assertNotAsOf, joinPath } from '../../../storage/address';
+import { raceWithAbort } from '../../../util/async/abort';
+import { settledWithin } from '../../../util/async/withTimeout';
+import { hasPatternsOrExclusions } from '../../../util/streamSelection';
+import { isCompleteBackup, assessBackup } from '../../backup/assessBackup';
+import { backup } from '../../backup/backup';
+import type { BackupRequest } from '../../backup/backupRequest';
+import type { OperationContext } from '../../run/operationContext';
+import { exitCodes, reportError, type RunReport } from '../../run/report';
+import { removeLeftovers } from '../../sets/removeLeftovers';
+import { addMetricsFailure, writeJobMetrics } from '../status/metrics';
+
+interface BackupJobRequest extends Omit<BackupRequest, 'settings' | 'streams' | 'selection' | 'safety'>, BackupScope {
+  /** Name of the backups' folder in the location. */
+  context: string;
+  /** Returns the connection settings. If it throws, the run is recorded as failed. */
+  resolveSettings: () => Promise<ConnectionSettings>;
+  /** Absolute path of the Prometheus file to write. */
+  metricsFile?: string | undefined;
+}
+
+type BackupJobOutcome = RunReport & ({ result: BackupResult } | { error: PlainError });
+
+/**
+ * Times to wait for the record and the metrics file of a canceled run, in milliseconds. A hung disk or bucket must not
+ * block the cancellation.
+ */
+const canceledRecordTimeoutMs = 2000;
+const canceledMetricsTimeoutMs = 500;
+const maxSummaryLength = 2000;
+
+/**
+ * Runs an unattended backup: removes the leftovers of killed runs, backs up, and records the outcome in the location and
+ * in the metrics file. Never throws.
+ */
+export async function runBackupJob(request: BackupJobRequest, ctx: OperationContext): Promise<BackupJobOutcome> {
+  const started = Date.now();
+  const startTime = performance.now();
+  const { context, streams, exclude, data, consumers, metricsFile } = request;
+  const scope = { ...(streams && { streams }), ...(exclude && { exclude }), data, consumers };
+  const contextFolder = joinPath(request.backupFolder, contextFolderName(context));
+  let marked: Promise<(() => Promise<void>) | undefined> | undefined;
+  let outcome: BackupJobOutcome;
+  let isReadOnly = true;
+  try {
+    assertNotAsOf(request.backupFolder);
+    isReadOnly = false;
+    const settings = await request.resolveSettings();
+    // If the location is not writable, the backup reports that.
+    marked = removeLeftovers(contextFolder, ctx)
+      .then(() => markRunInProgress(contextFolder, context, scope))
+      .catch(() => undefined);
+    await raceWithAbort(marked, ctx.signal, 'The backup');
+    outcome = await backUpScope(request, settings, ctx);
+  } catch (error) {
+    outcome = { ...reportError(error), error: toPlainError(error) };
+  }
+  const lastRun = toJobRun(outcome, Math.round(performance.now() - startTime));
+  const saved = listSavedStreams(outcome).map(({ name }) => name);
+  const lastSet = saved.length === 0 ? undefined : { started, streams: saved };
+  const deleted = 'result' in outcome ? listDeletedStreams(outcome.result) : [];
+  let job: JobRecord = {
+    scope,
+    lastRun,
+    lastSuccess: lastRun.exitCode === exitCodes.ok ? lastRun.ended : 0,
+    paths: [],
+  };
+  const record = async () => {
+    const removeMarker = await marked;
+    // A misspelled context, whose settings cannot be resolved, gets no folder.
+    if (marked === undefined && !(await folderExists(contextFolder).catch(() => false))) return;
+    const warn = (error: unknown) =>
+      ctx.emit({
+        kind: 'message',
+        level: 'warning',
+        text: `Could not record this run for status: ${messageOf(error)}`,
+      });
+    job = await recordJobRun(contextFolder, context, { scope, lastRun, lastSet, deleted }, warn);
+    await removeMarker?.();
+  };
+  if (!isReadOnly) await waitUnlessCanceled(record(), ctx.signal, canceledRecordTimeoutMs);
+  if (metricsFile === undefined) return outcome;
+  const written = writeJobMetrics(metricsFile, context, job).catch((error: unknown) => {
+    if (!ctx.signal.aborted) outcome = addMetricsFailure(outcome, error);
+  });
+  await waitUnlessCanceled(written, ctx.signal, canceledMetricsTimeoutMs);
+  return outcome;
+}
+
+/** Waits for work that never throws. After a cancellation, waits at most `graceMs` milliseconds. */
+async function waitUnlessCanceled(work: Promise<void>, signal: AbortSignal, graceMs: number): Promise<void> {
+  await raceWithAbort(work, signal, 'The backup').catch(() => settledWithin(work, graceMs));
+}
+
+async function backUpScope(
+  { streams, exclude, ...request }: BackupJobRequest,
+  settings: ConnectionSettings,
+  ctx: OperationContext,
+): Promise<BackupJobOutcome> {
+  const selection = { ...(streams && { streams: [...streams] }), ...(exclude && { exclude: [...exclude] }) };
+  const needsListing = hasPatternsOrExclusions(selection);
+  const choice = needsListing ? { selection } : selection;
+  const result = await backup({ ...request, settings, ...choice }, ctx);
+  const report = { ...assessBackup(result, selection), result };
+  if (needsListing && result.streams.length === 0)
+    return { ...report, summary: 'No stream matches --stream and --exclude. No backup was created.' };
+  return report;
+}
+
+function listDeletedStreams({ missingStreams = [], resets = [] }: BackupResult): string[] {
+  const lost = new Set(resets.map(({ stream }) => stream));
+  return missingStreams.filter((stream) => !lost.has(stream));
+}
+
+function listSavedStreams(outcome: BackupJobOutcome): StreamBackupResult[] {
+  if (!('result' in outcome) || outcome.result.directory === undefined) return [];
+  return outcome.result.streams.filter(({ outcome: each }) => each === 'backedUp' || each === 'configurationOnly');
+}
+
+function toJobRun(outcome: BackupJobOutcome, durationMs: number): JobRun {
+  const result = 'result' in outcome ? outcome.result : undefined;
+  const streams = result?.streams ?? [];
+  const saved = listSavedStreams(outcome);
+  const complete = new Set(saved.filter(isCompleteBackup));
+  const failedStreams = streams.filter((stream) => !complete.has(stream)).map(({ name }) => name);
+  const lastDetail = outcome.details.at(-1);
+  const summary = lastDetail === undefined ? outcome.summary : `${lastDetail} ${outcome.summary}`;
+  return {
+    ended: Date.now(),
+    durationMs,
+    exitCode: exitCodes[outcome.status],
+    summary: redact(summary).slice(0, maxSummaryLength),
+    bytes: saved.reduce((sum, { archiveBytes }) => sum + archiveBytes, 0),
+    outcomes: {
+      complete: complete.size,
+      incomplete: saved.length - complete.size,
+      failed: streams.length - saved.length,
+    },
+    ...(failedStreams.length > 0 && result?.mayLackStreams === undefined && { failedStreams }),
+  };
+}

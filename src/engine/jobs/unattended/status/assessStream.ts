@@ -1,0 +1,111 @@
+import { basename } from 'node:path';
+import { formatSetFolderName } from '../../../backupSet/layout/layout';
+import { formatScope } from '../../../catalog/backupScope';
+import type { Catalog } from '../../../catalog/catalog';
+import type { JobRecord } from '../../../catalog/jobs/jobLog';
+import { findPointWithNewerMessages } from '../../../catalog/judgement/findPointWithNewerMessages';
+import type { Reset } from '../../../catalog/judgement/streamHistory';
+import { describeServerChange } from '../../../catalog/queries/describeServerChange';
+import type { RestorePoint } from '../../../catalog/restorePoint';
+import { countOf } from '../../../util/text/countOf';
+import { formatAge } from '../../../util/text/formatDuration';
+import type { StreamBackupState, StreamStatus } from './backupStatus';
+
+/**
+ * Determines the state of a stream's backups.
+ *
+ * @param maxAgeMs Maximum age of the latest good restore point. Default: any age.
+ * @param jobWithLostSet The job whose last backup of the stream is missing or unreadable, if any.
+ * @param archivedManifests Directories of the location's sets whose manifest is archived, newest first.
+ */
+export function assessStream(
+  catalog: Catalog,
+  name: string,
+  maxAgeMs = Infinity,
+  jobWithLostSet?: JobRecord,
+  archivedManifests: readonly string[] = [],
+): StreamStatus {
+  const {
+    points = [],
+    resets = [],
+    salvaged = [],
+    partialLosses = [],
+    latest: latestWithData,
+    missingSince,
+  } = catalog.histories.get(name) ?? {};
+  const regularPoints = points.filter(({ set }) => set.safety === undefined);
+  const failedSet = catalog.findLastFailedSet(name);
+  // A stream that is backed up without messages on purpose is evaluated by its configuration.
+  const isConfigurationOnly = regularPoints.every(({ set }) => !set.scope.data) && failedSet?.scope.data !== true;
+  const latest: RestorePoint | undefined = isConfigurationOnly
+    ? regularPoints.findLast((point) => point.isComplete && catalog.isGood(point))
+    : latestWithData;
+  const status = {
+    name,
+    ...(latest && { directory: latest.set.directory, takenAt: latest.takenAt }),
+    ...(latest?.sample && { messages: latest.sample.messages }),
+    hasOpenReset: resets.length > 0,
+    ...(missingSince === undefined &&
+      partialLosses.some((loss) => loss.salvaged === undefined) && { hasPartialLoss: true as const }),
+  };
+  const findings: [StreamBackupState, string][] = [];
+  const isNewerThanLatest = (time: number) => time > (latest?.time ?? 0);
+  const damaged = regularPoints.findLast((point) => isNewerThanLatest(point.time) && catalog.isDamaged(point));
+  if (damaged !== undefined) findings.push(['damaged', describeDamage(catalog, damaged)]);
+  for (const reset of resets) findings.push(['reset', describeReset(reset)]);
+  const newer = resets.length === 0 ? undefined : findPointWithNewerMessages(salvaged, resets.at(-1)?.before);
+  if (newer !== undefined) findings.push(['reset', `A salvaged set has newer messages: ${newer.set.directory}`]);
+  // Only the job's record shows which streams a set with an archived manifest has.
+  const savedAt = jobWithLostSet?.lastSet?.started;
+  const hiddenSet =
+    savedAt === undefined
+      ? undefined
+      : archivedManifests.findLast((set) => basename(set) >= formatSetFolderName(new Date(savedAt)));
+  if (jobWithLostSet !== undefined && hiddenSet === undefined)
+    findings.push(['overdue', describeLostSet(jobWithLostSet)]);
+  const isMissing = regularPoints.length > 0 && resets.length === 0 && missingSince !== undefined;
+  if (!isMissing) {
+    const latestTime = hiddenSet === undefined ? latest?.time : savedAt;
+    if (latestTime === undefined) {
+      if (resets.length === 0) findings.push(['overdue', 'It has no good backup.']);
+    } else if (catalog.input.now - latestTime > maxAgeMs) {
+      findings.push(['overdue', `Its latest good backup is ${formatAge(catalog.input.now - latestTime)} old.`]);
+    }
+    if (failedSet !== undefined && isNewerThanLatest(failedSet.started))
+      findings.push(['failed', `Its last backup did not complete: ${failedSet.failures.get(name)?.message}`]);
+    const archived = hiddenSet ?? (latest && catalog.listArchivedSets(latest)[0]);
+    if (archived !== undefined)
+      findings.push(['archived', `Its latest good backup needs files that are archived in ${archived}.`]);
+  }
+  const state = findings[0]?.[0] ?? (isMissing ? 'missing' : 'ok');
+  return { ...status, state, problems: findings.map(([, text]) => text) };
+}
+
+function describeDamage(catalog: Catalog, point: RestorePoint): string {
+  const { damaged, drillFailures } = catalog.input;
+  const { directory } = point.set;
+  const problem = drillFailures.get(point);
+  if (damaged.has(point)) return `Its backup in ${directory} is damaged. Run verify on that set for details.`;
+  if (problem !== undefined) return `Its backup in ${directory} failed a drill. ${problem}`;
+  const ancestor = catalog.findDamagedAncestor(point);
+  return ancestor === undefined
+    ? `Its increment in ${directory} needs a backup that is missing. Run verify on that set for details.`
+    : `Its increment in ${directory} needs an earlier backup. ${describeDamage(catalog, ancestor)}`;
+}
+
+function describeLostSet({ scope, lastSet }: JobRecord): string {
+  const job = `backup ${formatScope(scope)}`.trim();
+  const time = new Date(lastSet?.started ?? 0).toISOString();
+  return `The job "${job}" saved it at ${time}, but that set is missing or unreadable. Run the job again.`;
+}
+
+function describeReset({ reason, before, after, seenAt }: Reset): string {
+  const backup =
+    before === undefined
+      ? 'It has no good backup from before the loss.'
+      : `Its last good backup before the loss has ${countOf(before.sample.messages, 'message')}: ${before.set.directory}`;
+  const serverChange = describeServerChange(before?.set, after?.set.verdict?.deployment);
+  return [`It lost data: ${reason} (as of ${new Date(seenAt).toISOString()}).`, serverChange, backup]
+    .filter(Boolean)
+    .join(' ');
+}

@@ -1,0 +1,45 @@
+import { isOnFullDisk } from '../../../disk/freeSpace';
+import { toPlainError, type PlainError } from '../../../errors';
+import { stepsFieldOf } from '../../../nextStep';
+import { traitsOf } from '../../../storage/traits';
+import { findOperationWarnings } from '../../journal/operationWarnings';
+import { reportError, type RunReport } from '../../run/report';
+import type { BackupStatus } from './backupStatus';
+import { addMetricsFailure, writeStatusMetrics } from './metrics';
+import { readStatus, type StatusRequest } from './readStatus';
+import { reportStatus } from './reportStatus';
+
+type StatusOutcome = RunReport & ({ result: BackupStatus } | { error: PlainError });
+
+/**
+ * Checks a context's backups and reports their status. Never throws.
+ *
+ * @param request Its `metricsFile` is an absolute path, and is also written if the check fails.
+ */
+export async function checkStatus(
+  request: StatusRequest & { metricsFile?: string | undefined },
+  signal?: AbortSignal,
+): Promise<StatusOutcome> {
+  const outcome: StatusOutcome = await readStatus(request, signal)
+    .then(addDiskState)
+    .then((status) => reportWithOperations(status, request))
+    .catch((error: unknown) => ({ ...reportError(error), error: toPlainError(error) }));
+  if (request.metricsFile === undefined) return outcome;
+  const result = 'result' in outcome ? outcome.result : undefined;
+  return await writeStatusMetrics(request.metricsFile, request.context, outcome.status, result).then(
+    () => outcome,
+    (error: unknown) => addMetricsFailure(outcome, error),
+  );
+}
+
+async function addDiskState(status: BackupStatus): Promise<BackupStatus> {
+  const isDiskFull = traitsOf(status.directory).isOnDisk && (await isOnFullDisk(status.directory));
+  return isDiskFull ? { ...status, isDiskFull } : status;
+}
+
+async function reportWithOperations(status: BackupStatus, request: StatusRequest): Promise<StatusOutcome> {
+  const warnings = [...(await findOperationWarnings(request.location, request.context)).values()].flat();
+  const result = { ...status, notes: [...status.notes, ...warnings.map(({ text }) => text)] };
+  const report = reportStatus(result, request);
+  return { ...report, ...stepsFieldOf([...warnings, report]), result };
+}

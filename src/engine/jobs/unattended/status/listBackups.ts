@@ -1,0 +1,143 @@
+import { formatSetFolderName } from '../../../backupSet/layout/layout';
+import { formatScope } from '../../../catalog/backupScope';
+import type { Catalog } from '../../../catalog/catalog';
+import { readLocation, type UnreadableSet } from '../../../catalog/readLocation';
+import type { CatalogSet, RestorePoint } from '../../../catalog/restorePoint';
+import type { SafetyReason } from '../../../results/recoveryResults';
+import { isStreamSelected } from '../../../util/streamSelection';
+
+/** `good` means that the files match the manifest and that no verification or drill has failed. */
+export type BackupCondition = 'good' | 'incomplete' | 'unverified' | 'damaged' | 'future' | 'archived';
+
+export interface ListedSet {
+  /** Absolute path of the set. */
+  directory: string;
+  /** Start of the backup (RFC 3339, UTC). */
+  started: string;
+  condition: BackupCondition;
+  streams: number;
+  messages: number;
+  /** Total size of the set's files. */
+  bytes: number;
+  /** Flags that select the set's streams and content. Empty for a full account backup. */
+  selection: string;
+  /** Whether the set's archives are encrypted. */
+  isEncrypted: boolean;
+  /** Number of streams that were saved as increments. Absent if there are none. */
+  increments?: number;
+  /** Present if an increment in another set needs this one. */
+  isNeeded?: true;
+  /** Original folder name of a set that its increments need, if one is missing. */
+  missingAncestor?: string;
+  safety?: SafetyReason;
+}
+
+export interface ListedRestorePoint {
+  stream: string;
+  /** Absolute path of the set. */
+  directory: string;
+  /** Start of the snapshot (RFC 3339, UTC). */
+  takenAt: string;
+  condition: BackupCondition;
+  /** Absent if only the configuration was saved. */
+  contents?: { messages: number; firstSeq: string; lastSeq: string };
+  /** Absent if the backup omitted consumers. */
+  consumers?: number;
+  safety?: SafetyReason;
+  /** Present if the restore point needs earlier sets. */
+  isIncrement?: true;
+  isLatest: boolean;
+  /** Whether this is the last good restore point before an open reset. */
+  isBeforeReset: boolean;
+  /** Whether the stream no longer existed at a later backup. */
+  isMissing: boolean;
+}
+
+export interface BackupListing {
+  /** Absolute path of the context's folder. */
+  contextFolder: string;
+  /** Sets, oldest first. */
+  sets: ListedSet[];
+  unreadableSets: UnreadableSet[];
+  /** Restore points of the requested streams, by stream and oldest first. Absent if no stream was requested. */
+  restorePoints?: ListedRestorePoint[];
+}
+
+/**
+ * Lists a context's sets in a location, and the restore points of some streams. Reads no archive. It blocks the
+ * thread briefly for each batch of local sets, so the extension does not use it.
+ *
+ * @param streams Names and patterns.
+ * @throws BackupError `cancelled`, `fileAccess`, `storageDenied`, `storageUnavailable`
+ */
+export async function listBackups(
+  location: string,
+  context: string,
+  streams: readonly string[] | undefined,
+  signal: AbortSignal,
+): Promise<BackupListing> {
+  const options = { signal, checksAllSets: true, mayBlock: true };
+  const { contextFolder, catalog, unreadableSets } = await readLocation(location, context, options);
+  const sets = catalog.input.sets.toSorted((a, b) => a.started - b.started);
+  const needed = catalog.chains.findNeededSets(sets);
+  const listed = sets.map((set): ListedSet => ({
+    ...toListedSet(catalog, set),
+    ...(needed.has(set) && { isNeeded: true }),
+  }));
+  const listing = { contextFolder, sets: listed, unreadableSets };
+  if (streams === undefined) return listing;
+  const missing = new Set(catalog.listDeletedStreams());
+  const restorePoints = sets
+    .flatMap(({ points }) => points.filter(({ stream }) => isStreamSelected(stream, { streams })))
+    .sort((a, b) => (a.stream === b.stream ? a.time - b.time : a.stream < b.stream ? -1 : 1))
+    .map((point) => toListedPoint(catalog, point, missing.has(point.stream)));
+  return { ...listing, restorePoints };
+}
+
+export function toListedSet(catalog: Catalog, set: CatalogSet): ListedSet {
+  const { directory, started, points, bytes, scope, safety, failures, mayLackStreams } = set;
+  const conditions = new Set(points.map((point) => conditionOf(catalog, point)));
+  if (failures.size > 0 || mayLackStreams) conditions.add('incomplete');
+  const increments = points.filter(({ parent }) => parent !== undefined).length;
+  const [missing] = points.flatMap((point) => catalog.findMissingAncestor(point) ?? []);
+  const worstFirst = ['damaged', 'future', 'archived', 'unverified', 'incomplete'] as const;
+  return {
+    directory,
+    started: new Date(started).toISOString(),
+    condition: worstFirst.find((each) => conditions.has(each)) ?? 'good',
+    isEncrypted: set.recipientsId !== undefined,
+    ...(increments > 0 && { increments }),
+    ...(missing && { missingAncestor: formatSetFolderName(new Date(missing.started)) }),
+    streams: points.length,
+    messages: points.reduce((sum, { sample }) => sum + (sample?.messages ?? 0), 0),
+    bytes,
+    selection: formatScope(scope),
+    ...(safety && { safety }),
+  };
+}
+
+function toListedPoint(catalog: Catalog, point: RestorePoint, isMissing: boolean): ListedRestorePoint {
+  const { stream, set, takenAt, sample, consumers } = point;
+  const history = catalog.histories.get(stream);
+  return {
+    stream,
+    directory: set.directory,
+    takenAt,
+    condition: conditionOf(catalog, point),
+    ...(sample && { contents: { messages: sample.messages, firstSeq: sample.firstSeq, lastSeq: sample.lastSeq } }),
+    ...(sample && consumers !== undefined && { consumers }),
+    ...(set.safety && { safety: set.safety }),
+    ...(point.parent && { isIncrement: true }),
+    isLatest: history?.latest === point,
+    isBeforeReset: history?.resets.some(({ before }) => before === point) === true,
+    isMissing,
+  };
+}
+
+export function conditionOf(catalog: Catalog, point: RestorePoint): BackupCondition {
+  if (catalog.isDamaged(point)) return 'damaged';
+  if (catalog.isFuture(point.set)) return 'future';
+  if (catalog.listArchivedSets(point).length > 0) return 'archived';
+  if (!point.wasVerified) return 'unverified';
+  return point.isComplete && point.lostSequences === undefined ? 'good' : 'incomplete';
+}

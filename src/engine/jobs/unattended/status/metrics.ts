@@ -1,0 +1,149 @@
+import { formatScope } from '../../../catalog/backupScope';
+import type { JobRecord } from '../../../catalog/jobs/jobLog';
+import { overwriteIfDiskFull } from '../../../disk/overwriteIfDiskFull';
+import { readSmallFile } from '../../../disk/readJson';
+import { replaceFile } from '../../../disk/replaceFile';
+import { messageOf } from '../../../errors';
+import { redactName } from '../../../redact';
+import { exitCodes, type RunReport, type RunStatus } from '../../run/report';
+import type { BackupStatus } from './backupStatus';
+
+const prefix = 'jetstream_backup_';
+const maxPreviousFileBytes = 16 * 1024 * 1024;
+
+/** The collector usually runs as another user. */
+const metricsFileMode = 0o644;
+
+/** Help text of each gauge. Times are timestamps, because an age would freeze when the job stops. */
+const gauges = {
+  last_success_timestamp_seconds: 'End of the last successful backup, or 0 if there was none.',
+  last_run_timestamp_seconds: 'End of the last backup run.',
+  last_run_exit_code: 'Exit code of the last backup run.',
+  last_duration_seconds: 'Duration of the last backup run.',
+  last_size_bytes: 'Size of the archives that the last backup run kept.',
+  streams: 'Streams of the last backup run, by outcome.',
+  status_timestamp_seconds: 'Time of the last status check.',
+  status_exit_code: 'Exit code of the last status check.',
+  oldest_stream_timestamp_seconds: "Oldest of the streams' latest good backups, or 0 if a stream has none.",
+  open_resets: 'Streams with a loss of messages that was neither restored nor accepted.',
+  last_drill_success_timestamp_seconds: 'End of the last drill that passed, or 0 if there was none.',
+  last_drill_timestamp_seconds: 'End of the last drill.',
+  last_drill_exit_code: 'Exit code of the last drill.',
+};
+
+interface Sample {
+  gauge: keyof typeof gauges;
+  labels: Record<string, string>;
+  value: number;
+}
+
+/**
+ * Writes the gauges of one backup job. The last success is kept from the previous file if the location has lost it, as
+ * happens if its disk is not mounted or its bucket is unreachable.
+ *
+ * @throws BackupError `fileAccess`, `diskFull`
+ */
+export async function writeJobMetrics(path: string, context: string, job: JobRecord): Promise<void> {
+  const samples = buildJobSamples(context, job);
+  const success = samples.find(({ gauge }) => gauge === 'last_success_timestamp_seconds');
+  if (success?.value === 0) success.value = await readPreviousValue(path, success);
+  await writeSamples(path, samples);
+}
+
+/**
+ * Writes the gauges of a status check and of every job in the location.
+ *
+ * @param status Undefined if the check failed.
+ * @throws BackupError `fileAccess`, `diskFull`
+ */
+export async function writeStatusMetrics(
+  path: string,
+  context: string,
+  runStatus: RunStatus,
+  status: BackupStatus | undefined,
+): Promise<void> {
+  const labels = { context };
+  const samples: Sample[] = [
+    { gauge: 'status_timestamp_seconds', labels, value: Date.now() / 1000 },
+    { gauge: 'status_exit_code', labels, value: exitCodes[runStatus] },
+  ];
+  if (status !== undefined) {
+    const { jobs, streams } = status;
+    const times = streams
+      .filter(({ state }) => state !== 'missing')
+      .map(({ takenAt }) => Date.parse(takenAt ?? '') || 0);
+    const oldest = times.reduce((min, time) => Math.min(min, time), times[0] ?? 0);
+    samples.push(
+      ...jobs.flatMap((job) => buildJobSamples(context, job)),
+      { gauge: 'oldest_stream_timestamp_seconds', labels, value: oldest / 1000 },
+      { gauge: 'open_resets', labels, value: streams.filter(({ hasOpenReset }) => hasOpenReset).length },
+      ...buildDrillSamples(status),
+    );
+  }
+  await writeSamples(path, samples);
+}
+
+/** Adds to a report that its metrics file was not written. An otherwise successful run becomes incomplete. */
+export function addMetricsFailure<Report extends RunReport>(report: Report, error: unknown): Report {
+  return {
+    ...report,
+    status: report.status === 'ok' ? 'incomplete' : report.status,
+    details: [...report.details, `The metrics file was not written. ${messageOf(error)}`],
+  };
+}
+
+async function writeSamples(path: string, samples: readonly Sample[]): Promise<void> {
+  const text = formatSamples(samples);
+  await overwriteIfDiskFull(path, text, () => replaceFile(path, text, metricsFileMode));
+}
+
+function buildJobSamples(context: string, { scope, lastRun, lastSuccess }: JobRecord): Sample[] {
+  // Jobs that share a collector need distinct labels.
+  const selection = formatScope(scope);
+  const labels = { context, ...(selection !== '' && { selection }) };
+  return [
+    { gauge: 'last_success_timestamp_seconds', labels, value: lastSuccess / 1000 },
+    { gauge: 'last_run_timestamp_seconds', labels, value: lastRun.ended / 1000 },
+    { gauge: 'last_run_exit_code', labels, value: lastRun.exitCode },
+    { gauge: 'last_duration_seconds', labels, value: lastRun.durationMs / 1000 },
+    { gauge: 'last_size_bytes', labels, value: lastRun.bytes },
+    ...Object.entries(lastRun.outcomes).map(([outcome, value]): Sample => ({
+      gauge: 'streams',
+      labels: { ...labels, outcome },
+      value,
+    })),
+  ];
+}
+
+function buildDrillSamples({ context, lastDrill, lastPassedDrill }: BackupStatus): Sample[] {
+  const labels = { context };
+  const lastSuccess = Date.parse(lastPassedDrill?.ended ?? '') || 0;
+  const samples: Sample[] = [{ gauge: 'last_drill_success_timestamp_seconds', labels, value: lastSuccess / 1000 }];
+  if (lastDrill === undefined) return samples;
+  return [
+    ...samples,
+    { gauge: 'last_drill_timestamp_seconds', labels, value: Date.parse(lastDrill.ended) / 1000 },
+    { gauge: 'last_drill_exit_code', labels, value: lastDrill.exitCode },
+  ];
+}
+
+function formatSamples(samples: readonly Sample[]): string {
+  const lines = Object.entries(gauges).flatMap(([name, help]) => {
+    const rows = samples.filter(({ gauge }) => gauge === name).map((each) => `${formatSeries(each)} ${each.value}`);
+    return rows.length === 0 ? [] : [`# HELP ${prefix}${name} ${help}`, `# TYPE ${prefix}${name} gauge`, ...rows];
+  });
+  return `${lines.join('\n')}\n`;
+}
+
+function formatSeries({ gauge, labels }: Sample): string {
+  const escape = (text: string) => redactName(text).replace(/["\\]/g, '\\$&').replaceAll('\n', '\\n');
+  const pairs = Object.entries(labels).map(([name, value]) => `${name}="${escape(value)}"`);
+  return `${prefix}${gauge}{${pairs.join(',')}}`;
+}
+
+async function readPreviousValue(path: string, sample: Sample): Promise<number> {
+  const series = `${formatSeries(sample)} `;
+  const text = await readSmallFile(path, maxPreviousFileBytes).then(String, () => '');
+  const line = text.split('\n').find((each) => each.startsWith(series));
+  return Number(line?.slice(series.length)) || 0;
+}

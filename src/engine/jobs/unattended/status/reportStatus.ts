@@ -1,0 +1,113 @@
+import { basename } from 'node:path';
+import { describeThawing } from '../../../catalog/setHealth';
+import { createRepairStep, type NextStep } from '../../../nextStep';
+import { groupBy } from '../../../util/groupBy';
+import { restrictNames, type StreamSelection } from '../../../util/streamSelection';
+import { countOf } from '../../../util/text/countOf';
+import { formatBytes } from '../../../util/text/formatBytes';
+import { formatAge } from '../../../util/text/formatDuration';
+import { listPartialLossSteps } from '../../repairPlan/listRepairSteps';
+import type { RunReport } from '../../run/report';
+import type { BackupStatus, HeldSet, OpenFailure, StreamBackupState } from './backupStatus';
+
+/** Maximum number of held sets that are named for each action. The result has all of them. */
+const maxNamedSets = 10;
+
+/** Builds the report for a status check. A location without a backup of an existing stream is never `ok`. */
+export function reportStatus(status: BackupStatus, selection: StreamSelection = {}): RunReport {
+  const { directory, streams, failedRuns, unreadableSets, notes, lastDrill, archivedSets = [] } = status;
+  const archivedCount = unreadableSets.filter(({ isArchived }) => isArchived).length;
+  const countIn = (state: StreamBackupState) => streams.filter((stream) => stream.state === state).length;
+  const current = streams.filter(({ state }) => state !== 'missing');
+  const details = [
+    ...(lastDrill === undefined ? [] : [`Last drill, at ${lastDrill.ended}: ${lastDrill.summary}`]),
+    ...streams.flatMap(({ name, state, problems }) =>
+      state === 'missing'
+        ? `${name}: The stream no longer exists. Its last backup is kept.`
+        : problems.map((problem) => `${name}: ${problem}`),
+    ),
+    ...notes,
+    ...describeHeldSets(status.heldSets ?? []),
+    ...archivedSets.filter((set) => !unreadableSets.some(({ directory }) => directory === set)).map(describeThawing),
+    ...unreadableSets.map(({ problem }) => problem),
+    ...(archivedSets.length + archivedCount > 0
+      ? ['Change the lifecycle rule so that it leaves the latest backups readable.']
+      : []),
+    ...failedRuns.flatMap(describeFailure),
+    ...(status.isDiskFull
+      ? ['The disk is full, so backups fail and may not be recorded. Free some space, for example with prune.']
+      : []),
+  ];
+  const describeCount = (count: number, noun: string, condition: string) =>
+    count === 0 ? undefined : `${countOf(count, noun)} ${condition}`;
+  const oversizedCount = unreadableSets.filter(({ exceedsLimit }) => exceedsLimit).length;
+  const candidates: [RunReport['status'], string | undefined][] = [
+    ['damaged', describeCount(countIn('damaged'), 'stream', 'with a damaged backup')],
+    [
+      'damaged',
+      describeCount(
+        unreadableSets.length - oversizedCount - archivedCount,
+        'backup set',
+        'without a readable manifest',
+      ),
+    ],
+    ['reset', describeCount(countIn('reset'), 'stream', 'with data loss')],
+    ['overdue', current.length + archivedCount === 0 ? 'no backup of an existing stream' : undefined],
+    ['overdue', describeCount(countIn('overdue'), 'stream', 'overdue')],
+    ['incomplete', describeCount(countIn('failed'), 'stream', 'with a failed backup')],
+    ['incomplete', describeCount(countIn('archived'), 'stream', 'with an archived backup')],
+    ['incomplete', describeCount(archivedCount, 'backup set', 'with an archived manifest')],
+    ['incomplete', describeCount(oversizedCount, 'backup set', 'with a manifest that exceeds a limit')],
+    ['incomplete', describeCount(failedRuns.length, 'backup job', 'failed')],
+    ['incomplete', status.isDiskFull && 'full disk'],
+  ];
+  const findings = candidates.filter(([, text]) => text !== undefined);
+  const partlyLost = streams.flatMap(({ name, hasPartialLoss, hasOpenReset }) =>
+    hasPartialLoss && !hasOpenReset ? name : [],
+  );
+  const steps = [...listLossSteps(status, selection), ...listPartialLossSteps(partlyLost)];
+  const [worst] = findings;
+  if (worst !== undefined) {
+    const summary = `The backups need attention (${findings.map(([, text]) => text).join(', ')}): ${directory}`;
+    return { status: worst[0], details, summary, steps };
+  }
+  const oldest = current.reduce((time, { takenAt = '' }) => Math.min(time, Date.parse(takenAt)), Infinity);
+  const withoutData = current.filter(({ messages }) => messages === undefined).length;
+  const facts = [
+    countOf(current.length, 'stream'),
+    ...(withoutData === 0 ? [] : [`${withoutData} with configuration only`]),
+    `at most ${formatAge(Date.now() - oldest)} old`,
+  ];
+  return { status: 'ok', details, steps, summary: `The backups are good (${facts.join(', ')}): ${directory}` };
+}
+
+/** A status has no live state, so it leaves the choice of backups and actions to the repair. */
+function listLossSteps({ streams }: BackupStatus, selection: StreamSelection): NextStep[] {
+  const lost = streams.flatMap(({ name, hasOpenReset }) => (hasOpenReset ? name : []));
+  // A repair would also bring back a named stream that was deleted on purpose.
+  return lost.length === 0
+    ? []
+    : [createRepairStep(restrictNames(selection, lost)), { kind: 'acceptLoss', streams: lost }];
+}
+
+function describeHeldSets(sets: readonly HeldSet[]): string[] {
+  return [...groupBy(sets, ({ release }) => release)].flatMap(([release, group]) => {
+    const size = formatBytes(group.reduce((sum, { bytes }) => sum + bytes, 0));
+    const named = group.slice(0, maxNamedSets);
+    return [
+      `Prune keeps ${countOf(group.length, 'backup set')} (${size}) regardless of its rule. To release ${group.length === 1 ? 'it' : 'them'}: ${release}`,
+      ...named.map(({ directory, bytes, why }) => `  ${basename(directory)} (${formatBytes(bytes)}): ${why}`),
+      ...(named.length < group.length ? [`  Use --json to list the other ${group.length - named.length}.`] : []),
+    ];
+  });
+}
+
+function describeFailure({ selection, ended, problem, paths }: OpenFailure): string[] {
+  const job = paths === undefined ? 'The scheduled backup' : `The job "${`backup ${selection}`.trim()}"`;
+  return [
+    `${job} did not succeed at ${ended}: ${problem}`,
+    ...(paths === undefined || selection === ''
+      ? []
+      : [`  If you no longer run this job, delete ${paths.join(' and ')}`]),
+  ];
+}

@@ -1,0 +1,102 @@
+import { lifetimeOf } from '../../../archive/bytes/messageTtl';
+import { createMessageFilter } from '../../../archive/messages/messageFilter';
+import { MessageRecord } from '../../../archive/messages/messageRecord';
+import type { MessageFilter, StreamConfig } from '../../../model';
+import type { MergeReport } from '../../../results/runResults';
+import { parseTimeToNanoseconds } from '../../../util/serverTime';
+import type { BucketResultsByKind } from '../../threads/bucketTasks';
+import type { ArchivedBucket } from '../archivedBucket';
+import { haveSameContent, readRevisions, toRevision, type Revision } from '../revisions';
+import type { TaskContext } from '../taskContext';
+import { ttlHeader } from './entryHeaders';
+import { planEntries } from './planEntries';
+import type { WritableBucket } from './writableBucket';
+
+/** Number of entries that are requested from the server together. */
+const batchSize = 2048;
+const maxListedNames = 10;
+
+interface MergeOptions {
+  /** The bucket's configuration in the backup. */
+  config: StreamConfig;
+  filter: MessageFilter;
+}
+
+/**
+ * Plans the restore of the entries that have no message on the server, or only an older one, so that newer values and markers win. Also plans
+ * the objects that have kept their metadata but lost chunks, as after a purge of the oldest messages.
+ */
+export async function planBucketMerge(
+  backup: ArchivedBucket,
+  target: WritableBucket,
+  options: MergeOptions,
+  context: TaskContext,
+): Promise<BucketResultsByKind['planBucketMerge']> {
+  const { server } = target;
+  const isSelected = createRevisionFilter(backup, options.filter);
+  const omitted = { filtered: 0, superseded: 0, expired: 0 };
+  let behindMarkers = 0;
+  const supersededNames: string[] = [];
+  /** The server's revision of each entry to check, by name. */
+  const candidates = new Map<string, bigint | undefined>();
+  const classify = (saved: Revision, live: Revision | undefined) => {
+    const isSame = live !== undefined && haveSameContent(saved, live);
+    if (hasExpired(saved, options.config) && hasExpired(saved, server.info.config)) {
+      omitted.expired++;
+    } else if (live !== undefined && !isSame && live.entry.time >= saved.entry.time) {
+      if (omitted.superseded++ < maxListedNames) supersededNames.push(saved.entry.name);
+      if (live.entry.state !== 'present') behindMarkers++;
+    } else if (!isSame || saved.object !== undefined) {
+      if (isSelected(saved)) candidates.set(saved.entry.name, live?.entry.revision);
+      else omitted.filtered++;
+    }
+  };
+  const batch: Revision[] = [];
+  const classifyBatch = async () => {
+    const live = await readRevisions(server, batch);
+    for (const saved of batch.splice(0)) classify(saved, live.get(saved.id));
+  };
+  for await (const message of backup.readLatest(() => true)) {
+    const saved = toRevision(backup, message);
+    if (saved.entry.state === 'present' && batch.push(saved) === batchSize) await classifyBatch();
+  }
+  await classifyBatch();
+  const plan = await planEntries(
+    backup,
+    target,
+    [...candidates.keys()].map((name) => ({ name })),
+    context,
+  );
+  // A client may have written an entry since it was classified.
+  const entries = plan.entries.filter(
+    ({ name, action, server: live }) =>
+      action !== 'none' && (live === undefined || live.revision === candidates.get(name)),
+  );
+  const report: MergeReport = {
+    unit: backup.bucket.kind === 'kv' ? 'key' : 'object',
+    returned: entries.filter(({ action }) => action !== 'reject').length,
+    kept: server.info.state.messages,
+    omitted,
+    behindMarkers,
+    supersededNames,
+    redelivered: 0,
+  };
+  return { entries, warnings: plan.warnings, report };
+}
+
+function createRevisionFilter({ subjects }: ArchivedBucket, filter: MessageFilter): (revision: Revision) => boolean {
+  const matches = createMessageFilter(filter);
+  const empty = new Uint8Array();
+  return ({ id, entry: { revision: seq, time } }) => {
+    const subject = Buffer.from(subjects.subjectOf(id));
+    return matches(
+      MessageRecord.from({ seq, nanoseconds: parseTimeToNanoseconds(time), subject, headers: empty, body: empty }),
+    );
+  };
+}
+
+/** Returns whether an entry has outlived its TTL. Writing it again would bring back an expired lock or session. */
+function hasExpired({ entry, headers }: Revision, config: StreamConfig): boolean {
+  const ttl = headers.find(([name]) => name === ttlHeader)?.[1];
+  return (Date.now() - Date.parse(entry.time)) * 1e6 >= lifetimeOf(config, ttl);
+}

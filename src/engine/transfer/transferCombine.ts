@@ -1,0 +1,64 @@
+import type { MessageBatches, SequenceBounds } from '../archive/messages/messageSource';
+import { selectRanges } from '../archive/messages/selectRanges';
+import { lastMessageOf, subjectCountOf, type StreamContent } from '../archive/write/streamContent';
+import { BackupError, isCancelled, toPlainError } from '../errors';
+import { toStreamState } from '../nats/api/replies';
+import type { TransferProgress } from '../progress';
+import { containsRange, countSequences } from '../util/sequenceRanges';
+import { openOriginal, type OriginalArchive } from './openOriginal';
+import type { MergeTask, MergeTaskResult } from './threads/incrementTasks';
+import { countPasses, temporaryEncryption, writeStreamCopy } from './writeVerifiedCopy';
+
+/**
+ * Verifies the archives of a chain, and writes and verifies one archive with the messages of its last restore point.
+ *
+ * @throws BackupError `cancelled`, `diskFull`, `fileAccess`, `limitExceeded`; `archiveMismatch` if the archives lack a
+ * message
+ */
+export async function transferMerge(
+  task: MergeTask,
+  emit: (progress: TransferProgress) => void,
+  signal: AbortSignal,
+  workerFile: string,
+): Promise<MergeTaskResult> {
+  const { stream, links, config, created, format } = task;
+  const originals: OriginalArchive[] = [];
+  const bytesByLink = links.map(() => 0);
+  for (const [index, { archivePath, sha256 }] of links.entries()) {
+    const report = (progress: TransferProgress) => {
+      bytesByLink[index] = progress.bytes;
+      emit({ ...progress, bytes: bytesByLink.reduce((sum, bytes) => sum + bytes, 0) });
+    };
+    try {
+      originals.push(await openOriginal({ archivePath, sha256, stream }, report, signal, workerFile));
+    } catch (error) {
+      if (isCancelled(error)) throw error;
+      return { failedLink: index, error: toPlainError(error) };
+    }
+  }
+  async function* readMergedMessages(range?: SequenceBounds): MessageBatches {
+    for (const [index, original] of originals.entries())
+      yield* selectRanges(original.readMessages(countPasses(format), range), links[index]!.ranges);
+  }
+  const content: StreamContent = {
+    config,
+    created,
+    messages: readMergedMessages,
+    reusableBlocks: originals.flatMap(({ reusableBlocks }, index) =>
+      reusableBlocks.filter(({ firstSeq, lastSeq }) =>
+        containsRange(links[index]!.ranges, Number(firstSeq), Number(lastSeq)),
+      ),
+    ),
+    subjectCount: subjectCountOf(task.state),
+    last: lastMessageOf(toStreamState(task.state)),
+    consumers: originals.at(-1)!.consumers,
+  };
+  const inputBytes = originals.reduce((sum, { summary }) => sum + summary.uncompressedBytes, 0);
+  const encryption = temporaryEncryption(task.isEncrypted);
+  const merged = await writeStreamCopy({ ...task, encryption, inputBytes }, content, workerFile);
+  const expected = countSequences(links.flatMap(({ ranges }) => ranges));
+  const actual = merged.copy.summary.messages;
+  if (actual === expected && actual === toStreamState(task.state).messages) return merged;
+  const text = `The increments of stream ${stream} and their base do not have all ${expected} messages of the backup.`;
+  throw new BackupError('archiveMismatch', `${text} Use another backup.`);
+}
