@@ -1,6 +1,6 @@
 // Checks imports against the dependency diagram in scripts/arrows.txt. Fails on an import that the arrows do not allow, a
-// module that is missing from the diagram, or a circular import. Type-only imports count too. The optional argument is
-// the root of another project to check.
+// module that is missing from the diagram, or a cycle between files or sibling folders. Type-only imports count too. The
+// optional argument is the root of another project to check.
 import { readFileSync, readdirSync } from 'node:fs';
 import { dirname, join, posix, sep } from 'node:path';
 import ts from 'typescript';
@@ -70,7 +70,7 @@ function readImports(file) {
 }
 
 /**
- * Returns at least one cycle from each group of files that import each other.
+ * Returns at least one cycle from each group of files or folders that import each other.
  * @param {Map<string, string[]>} imports
  */
 function findCycles(imports) {
@@ -88,6 +88,25 @@ function findCycles(imports) {
   return cycles;
 }
 
+/**
+ * Returns the sibling folders that each folder imports from. A folder includes its subfolders here.
+ * @param {Map<string, string[]>} imports
+ */
+function findSiblingImports(imports) {
+  /** @type {Map<string, string[]>} */
+  const siblings = new Map();
+  for (const [file, importedFiles] of imports) {
+    const from = dirname(file).split('/');
+    for (const to of importedFiles.map((imported) => dirname(imported).split('/'))) {
+      const depth = from.findIndex((name, index) => name !== to[index]) + 1;
+      if (depth === 0 || depth > to.length) continue;
+      const folder = from.slice(0, depth).join('/');
+      siblings.set(folder, [...new Set(siblings.get(folder)).add(to.slice(0, depth).join('/'))]);
+    }
+  }
+  return siblings;
+}
+
 const arrows = readDiagram();
 /**
  * Returns the module of a file: the file itself if the diagram names it, otherwise its directory.
@@ -96,7 +115,8 @@ const arrows = readDiagram();
 const moduleOf = (file) => (arrows.has(file.slice(0, -3)) ? file.slice(0, -3) : dirname(file));
 const imports = new Map(files.map((file) => [file, readImports(file)]));
 
-const problems = new Set(findCycles(imports).map((cycle) => `Circular import: ${cycle.join(' -> ')}`));
+const cycles = [...findCycles(imports), ...findCycles(findSiblingImports(imports))];
+const problems = new Set(cycles.map((cycle) => `Circular import: ${cycle.join(' -> ')}`));
 for (const [file, importedFiles] of imports) {
   if (!arrows.has(moduleOf(file))) {
     problems.add(`${moduleOf(file)} is missing from scripts/arrows.txt`);

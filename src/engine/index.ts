@@ -279,3 +279,5 @@ export type { RepairProposal, RepairRequest } from './jobs/recovery/repair/repai
 export { describeOverwriteRisk } from './jobs/restore/describeOverwriteRisk';
 export { planRepair } from './jobs/repairPlan/planRepair';
 export { describeMerge } from './jobs/restore/plan/merge/describeMerge';
+export { assessRemoval } from './jobs/delete/assessRemoval';
+export { assessExtraction } from './jobs/restore/extract/assessExtraction';

@@ -1,6 +1,6 @@
 /** The operations that back up, verify, compare and assess. Only `operations.ts` imports this file. */
 export { backup } from '../jobs/backup/backup';
-export { backupAccounts } from '../jobs/backup/backupAccounts';
+export { backupAccounts } from '../jobs/backup/backup';
 export { backupConfiguration } from '../jobs/configuration/backupConfiguration';
 export { compareBackups } from '../jobs/configuration/compare/compareBackups';
 export { compareConfiguration } from '../jobs/configuration/compare/compareLive';

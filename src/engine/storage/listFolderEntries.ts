@@ -22,7 +22,7 @@ export interface FolderEntries {
  * @throws BackupError `fileAccess`, whose cause has the code `ENOENT` if the folder does not exist; an error of object
  * storage.
  */
-export async function listEntries(path: string, signal?: AbortSignal): Promise<FolderEntries> {
+export async function listFolderEntries(path: string, signal?: AbortSignal): Promise<FolderEntries> {
   if (!isRemote(path)) return await withFileErrors('list the folder', path, () => listLocalEntries(path));
   const { files, folders } = await storageOf(path).list(path, { signal });
   if (files.length + folders.length > 0) return toFolderEntries(files, folders);

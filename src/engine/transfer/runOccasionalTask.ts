@@ -10,12 +10,12 @@ import { omitReaders } from './tail/omitReaders';
 import type { TransferConnectionPool } from './threads/transferConnectionPool';
 import type { TransferResult, TransferTask } from './threads/transferTasks';
 import type { WriteOutput } from './threads/workerPool';
-import { transferMerge } from './transferCombine';
+import { transferCombine } from './transferCombine';
 import { transferCopy } from './transferCopy';
 import { transferExport } from './transferExport';
 import { transferExtract } from './transferExtract';
 import { transferHash } from './transferHash';
-import { transferStreamMerge } from './transferMerge';
+import { transferMerge } from './transferMerge';
 import { transferRewrite } from './transferRewrite';
 
 type OccasionalTask = Exclude<TransferTask, { kind: 'backup' | 'readStream' | 'verify' | 'restore' }>;
@@ -39,10 +39,10 @@ export async function runOccasionalTask(
       return await appendTail(task, connections, signal);
     case 'omitReaders':
       return await omitReaders(task, signal);
-    case 'merge':
-      return await transferMerge(task, emit, signal, workerFile);
+    case 'combine':
+      return await transferCombine(task, emit, signal, workerFile);
     case 'mergeStream':
-      return await transferStreamMerge(task, emit, signal, workerFile);
+      return await transferMerge(task, emit, signal, workerFile);
     case 'salvage':
       return await (await import('./transferSalvage.js')).transferSalvage(task, emit, signal, workerFile);
     case 'rewrite':

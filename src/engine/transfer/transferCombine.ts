@@ -6,7 +6,7 @@ import { toStreamState } from '../nats/api/replies';
 import type { TransferProgress } from '../progress';
 import { containsRange, countSequences } from '../util/sequenceRanges';
 import { openOriginal, type OriginalArchive } from './openOriginal';
-import type { MergeTask, MergeTaskResult } from './threads/incrementTasks';
+import type { CombineTask, CombineTaskResult } from './threads/incrementTasks';
 import { countPasses, temporaryEncryption, writeStreamCopy } from './writeVerifiedCopy';
 
 /**
@@ -15,12 +15,12 @@ import { countPasses, temporaryEncryption, writeStreamCopy } from './writeVerifi
  * @throws BackupError `cancelled`, `diskFull`, `fileAccess`, `limitExceeded`; `archiveMismatch` if the archives lack a
  * message
  */
-export async function transferMerge(
-  task: MergeTask,
+export async function transferCombine(
+  task: CombineTask,
   emit: (progress: TransferProgress) => void,
   signal: AbortSignal,
   workerFile: string,
-): Promise<MergeTaskResult> {
+): Promise<CombineTaskResult> {
   const { stream, links, config, created, format } = task;
   const originals: OriginalArchive[] = [];
   const bytesByLink = links.map(() => 0);

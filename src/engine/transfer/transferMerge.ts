@@ -17,7 +17,7 @@ import type { MergeReport } from '../results/runResults';
 import { countOf } from '../util/text/countOf';
 import { groupDigits } from '../util/text/groupDigits';
 import { openOriginal, type OriginalArchive } from './openOriginal';
-import type { MergedArchive, StreamMergeTask, StreamMergeTaskResult } from './threads/mergeTask';
+import type { MergedArchive, MergeTask, MergeTaskResult } from './threads/mergeTask';
 import { findLastMessage, shouldEncryptCopy } from './transferRewrite';
 import { temporaryEncryption, writeStreamCopy } from './writeVerifiedCopy';
 
@@ -37,12 +37,12 @@ interface OpenInput extends MergeInput {
  *
  * @throws BackupError `notSupported` if the merge must not run; otherwise like `transferRewrite`
  */
-export async function transferStreamMerge(
-  task: StreamMergeTask,
+export async function transferMerge(
+  task: MergeTask,
   emit: (progress: TransferProgress) => void,
   signal: AbortSignal,
   workerFile: string,
-): Promise<StreamMergeTaskResult> {
+): Promise<MergeTaskResult> {
   const { sent } = task;
   const backup = await prepareInput(task.backup, await openOriginal(task.backup, emit, signal, workerFile), sent);
   const live = await prepareInput(task.live, await openOriginal(task.live, () => undefined, signal, workerFile), sent);
@@ -119,7 +119,7 @@ async function prepareInput(
 
 /** Decides which of the missing messages return, and counts the others by their reason. */
 async function selectMessages(
-  task: StreamMergeTask,
+  task: MergeTask,
   backup: OpenInput,
   live: OpenInput,
 ): Promise<{ layout: MergeLayout; omitted: MergeReport['omitted'] }> {
@@ -146,12 +146,12 @@ async function selectMessages(
 }
 
 async function writeMerged(
-  task: StreamMergeTask,
+  task: MergeTask,
   layout: MergeLayout,
   { backup, live }: Record<'backup' | 'live', OpenInput>,
   consumers: readonly InputConsumer[],
   workerFile: string,
-): Promise<StreamMergeTaskResult['written']> {
+): Promise<MergeTaskResult['written']> {
   const { sent, stream } = task;
   const { summary } = live.archive;
   // Only V1 keeps the creation time, and only V2 restores into memory. Clients recreate their ordered consumers.

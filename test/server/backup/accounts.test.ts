@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { backupAccounts } from '../../../src/engine/jobs/backup/backupAccounts';
+import { backupAccounts } from '../../../src/engine/jobs/backup/backup';
 import { useTempDir } from '../../support/disk/tempDir';
 import { backupRequest, finishRun, plainSettings } from '../../support/engine/engineRun';
 import { withNatsServer } from '../../support/servers/natsServer';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import {
   BucketClient,
   type Bucket,
-  type BucketLocation,
+  type BucketPlace,
   type EntryQuery,
   type EntryRestorePlan,
   type EntryRestoreRequest,
@@ -73,9 +73,9 @@ export function useBuckets(url: () => string, replicas = 1) {
       assert.ok(directory);
       return directory;
     },
-    list: async (location: BucketLocation, query: Partial<EntryQuery> = {}) =>
+    list: async (location: BucketPlace, query: Partial<EntryQuery> = {}) =>
       (await finishRun((ctx) => client.list(location, { limit: 100, ...query }, ctx), signal)).result,
-    read: async (location: BucketLocation, name: string, revision?: bigint) => {
+    read: async (location: BucketPlace, name: string, revision?: bigint) => {
       const selector = { name, ...(revision !== undefined && { revision }) };
       return Buffer.from((await finishRun((ctx) => client.read(location, selector, ctx), signal)).result.value);
     },

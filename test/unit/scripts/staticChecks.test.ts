@@ -169,4 +169,15 @@ describe('the static checks', () => {
       'src/unlisted is missing from scripts/arrows.txt',
     ]);
   });
+
+  it('report sibling folders that import each other through a subfolder, although the arrows allow it', () => {
+    const files = {
+      'scripts/arrows.txt': 'src\n  a -> b -> a/shared\n',
+      'src/a/index.ts': "import '../b';",
+      'src/b/index.ts': "import '../a/shared';",
+      'src/a/shared/index.ts': '',
+    };
+    const { stderr } = check('siblings', files, 'scripts/arrows.mjs', '.');
+    assert.equal(stderr.trim(), 'Circular import: src/a -> src/b -> src/a');
+  });
 });

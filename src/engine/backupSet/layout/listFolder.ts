@@ -3,7 +3,7 @@ import { systemErrorCodeOf } from '../../disk/fileError';
 import type { BackupError } from '../../errors';
 import { toBackupError } from '../../errors';
 import { joinPath } from '../../storage/address';
-import { listEntries, type FolderEntries } from '../../storage/listFolderEntries';
+import { listFolderEntries, type FolderEntries } from '../../storage/listFolderEntries';
 import { isStorageFailure } from '../../storage/storage';
 import { pathExists, readStoredSize } from '../../storage/storedFiles';
 import { inParallel } from '../../util/async/inParallel';
@@ -76,7 +76,7 @@ export async function listFolderIfExists(path: string, signal?: AbortSignal): Pr
  * @throws BackupError `fileAccess`, or an error of object storage.
  */
 export async function listFolder(path: string, signal?: AbortSignal): Promise<FolderListing> {
-  return classifyEntries(path, await listEntries(path, signal));
+  return classifyEntries(path, await listFolderEntries(path, signal));
 }
 
 export function classifyEntries(path: string, entries: FolderEntries): FolderListing {

@@ -1,6 +1,5 @@
 import { contextFolderName } from '../../backupSet/layout/names';
 import { isDiskFull } from '../../disk/fileError';
-import type { BackupSchedule } from '../../jobs/unattended/schedule/nextBackup';
 import { joinPath } from '../../storage/address';
 import { storageOf } from '../../storage/storageOf';
 import { traitsOf } from '../../storage/traits';
@@ -21,7 +20,10 @@ export interface FailedRun {
   problem: string;
 }
 
-type ScheduleLocation = Pick<BackupSchedule, 'directory' | 'context'>;
+interface ScheduleLocation {
+  directory: string;
+  context: string;
+}
 
 /** Maximum number of failed-run records that are kept in one context's local backup folder. */
 export const maxFailedRuns = 50;

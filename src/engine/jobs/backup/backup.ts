@@ -1,17 +1,26 @@
 import { locationOf } from '../../backupSet/location/locationOf';
 import { assertFilesFitManifest } from '../../backupSet/manifest/manifestLimits';
-import { type BackupSetWriter } from '../../backupSet/write/writeSet';
+import type { BackupSetWriter } from '../../backupSet/write/writeSet';
 import { CatalogReader } from '../../catalog/catalogReader';
 import type { Judgement } from '../../catalog/judgement/judgeRun';
 import type { Encryption } from '../../encryption/fileKeys';
 import { readKeys } from '../../encryption/keyRequests';
-import { BackupError, isCancelled, messageOf, toBackupError, type ErrorCode } from '../../errors';
+import {
+  BackupError,
+  ContextError,
+  isCancelled,
+  messageOf,
+  toBackupError,
+  toPlainError,
+  type ErrorCode,
+  type PlainError,
+} from '../../errors';
 import { JetStreamApi } from '../../nats/api/jetstreamApi';
-import { type Emit } from '../../progress';
-import type { BackupResult, StreamBackupResult } from '../../results/runResults';
+import type { Emit, RunEvent } from '../../progress';
+import type { AccountBackup, BackupResult, StreamBackupResult } from '../../results/runResults';
 import { assertNotAsOf } from '../../storage/address';
 import { withWorkers, type WorkerPool } from '../../transfer/threads/workerPool';
-import { abandonIfHungAfterAbort, throwIfAborted, raceWithAbort } from '../../util/async/abort';
+import { abandonIfHungAfterAbort, raceWithAbort, throwIfAborted } from '../../util/async/abort';
 import { checkStreamNames } from '../../util/existingName';
 import { findTemporaryLimitWarnings } from '../journal/operationWarnings';
 import type { OperationContext } from '../run/operationContext';
@@ -21,8 +30,8 @@ import { BackupScheduler } from './backupScheduler';
 import {
   createFailedStreamResult,
   getDurableConsumerConfigs,
-  writeConfigurations,
   selectStreams,
+  writeConfigurations,
   type SelectedStreams,
 } from './backupStreams';
 import { buildBackupManifest, type StreamBackup } from './buildBackupManifest';
@@ -256,4 +265,47 @@ async function finishOrDiscardSet(
     ...buildBackupManifest(api, backups, request, startedAt, judgement),
     ...(unsure && { mayLackStreams }),
   });
+}
+
+/**
+ * Backs up accounts sequentially, each into its own set, as one run with one result. An account that fails is reported
+ * in the result and does not stop the others. Cancellation ends the entire run.
+ */
+export async function backupAccounts(requests: readonly BackupRequest[], ctx: OperationContext): Promise<BackupResult> {
+  const startTime = performance.now();
+  const streams: BackupResult['streams'] = [];
+  const accounts: AccountBackup[] = [];
+  for (const request of requests) {
+    const { context } = request.settings;
+    try {
+      const emit: Emit = (event) => ctx.emit(labelEvent(context, event));
+      const result = await backup(request, { ...ctx, emit });
+      streams.push(...result.streams.map((stream) => ({ ...stream, context })));
+      accounts.push(toAccountBackup(context, result));
+    } catch (thrown) {
+      const error = labelError(context, toBackupError(thrown));
+      accounts.push({ context, error });
+      if (!isCancelled(thrown)) ctx.emit({ kind: 'message', level: 'error', text: error.message });
+    }
+  }
+  return { streams, accounts, seconds: (performance.now() - startTime) / 1000 };
+}
+
+function toAccountBackup(context: string, result: BackupResult): AccountBackup {
+  const account: AccountBackup & Partial<BackupResult> = { context, ...result };
+  delete account.streams;
+  delete account.seconds;
+  return account;
+}
+
+function labelError(context: string, error: BackupError): PlainError {
+  const namesContext = error instanceof ContextError || error.context !== undefined;
+  return { ...toPlainError(error), ...(!namesContext && { message: `${context}: ${error.message}` }) };
+}
+
+/** Adds the context name to a message or progress event. */
+function labelEvent(context: string, event: RunEvent): RunEvent {
+  if (event.kind === 'message') return { ...event, text: `${context}: ${event.text}` };
+  const active = event.progress.active.map((stream) => `${stream} in ${context}`);
+  return { ...event, progress: { ...event.progress, active } };
 }

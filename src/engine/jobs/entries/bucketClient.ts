@@ -19,7 +19,7 @@ import { reportProgress, type OperationContext } from '../run/operationContext';
 import { RunMeter } from '../run/runMeter';
 import type {
   BackedUpBucket,
-  BucketLocation,
+  BucketPlace,
   CompareBucketRequest,
   EntryHistoryRequest,
   EntryRestoreOptions,
@@ -51,7 +51,7 @@ export class BucketClient {
   private readonly revisions = new RevisionCache();
 
   /** Lists one page of keys or objects. */
-  list(location: BucketLocation, query: EntryQuery, ctx: OperationContext): Promise<EntryPage> {
+  list(location: BucketPlace, query: EntryQuery, ctx: OperationContext): Promise<EntryPage> {
     return this.start(location, ctx, async (run) => {
       const from = await resolveLocation(location, run);
       return await run.runTask({ kind: 'listEntries', ...taskBaseOf(location.bucket), from, query });
@@ -78,7 +78,7 @@ export class BucketClient {
    * @throws BackupError `entryNotFound` if it is missing or deleted; `objectDamaged`; `limitExceeded` above
    * {@link maxEntryBytesInMemory}
    */
-  read(location: BucketLocation, entry: EntrySelector, ctx: OperationContext): Promise<EntryValue> {
+  read(location: BucketPlace, entry: EntrySelector, ctx: OperationContext): Promise<EntryValue> {
     return this.start(location, ctx, async (run) => {
       const parts: Uint8Array[] = [];
       const write = (bytes: Uint8Array) => Promise.resolve(void parts.push(bytes));
@@ -92,7 +92,7 @@ export class BucketClient {
    *
    * @throws BackupError `entryNotFound`, `objectDamaged`, `fileAccess`, `diskFull`
    */
-  save(location: BucketLocation, entry: EntrySelector, path: string, ctx: OperationContext): Promise<ReadEntry> {
+  save(location: BucketPlace, entry: EntrySelector, path: string, ctx: OperationContext): Promise<ReadEntry> {
     return this.start(location, ctx, (run) => readFollowingLinks(location, entry, { path }, run));
   }
 
@@ -101,7 +101,7 @@ export class BucketClient {
    *
    * @throws BackupError `entryNotFound`, `objectDamaged`, `fileAccess`
    */
-  pipe(location: BucketLocation, entry: EntrySelector, output: Writable, ctx: OperationContext): Promise<ReadEntry> {
+  pipe(location: BucketPlace, entry: EntrySelector, output: Writable, ctx: OperationContext): Promise<ReadEntry> {
     const write = (bytes: Uint8Array) => writeToStream(output, bytes);
     return this.start(location, ctx, (run) => readFollowingLinks(location, entry, { write }, run));
   }

@@ -17,7 +17,7 @@ export interface BackedUpBucket {
   bucket: Bucket;
 }
 
-export type BucketLocation = LiveBucket | BackedUpBucket;
+export type BucketPlace = LiveBucket | BackedUpBucket;
 
 /** A request for the revisions of a key or object. Specify `source`, `catalog` or both. */
 export interface EntryHistoryRequest {

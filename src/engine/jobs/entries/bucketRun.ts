@@ -5,7 +5,7 @@ import type { WriteOutput } from '../../transfer/threads/workerPool';
 import { streamNameOf } from '../../util/bucketNames';
 import type { OperationContext } from '../run/operationContext';
 import type { OpenedBackup } from '../source/openBackup';
-import type { BucketLocation, LiveBucket } from './bucketRequests';
+import type { BucketPlace, LiveBucket } from './bucketRequests';
 import { findBucketArchive } from './findBucketArchive';
 
 /** One operation of a `BucketClient`. */
@@ -27,7 +27,7 @@ export function serverOf({ settings, force = false }: LiveBucket): BucketServer 
 
 /** Converts a location to the form that a worker reads. */
 export async function resolveLocation(
-  location: BucketLocation,
+  location: BucketPlace,
   run: BucketRun,
 ): Promise<BucketServer | BucketArchive<VerifyTask>> {
   return 'source' in location ? await findBucketArchive(location, run) : serverOf(location);

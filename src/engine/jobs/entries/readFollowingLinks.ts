@@ -1,7 +1,7 @@
 import { BackupError, toBackupError } from '../../errors';
 import type { BucketEntry, EntrySelector, ReadEntry } from '../../results/bucketResults';
 import type { WriteOutput } from '../../transfer/threads/workerPool';
-import type { BucketLocation } from './bucketRequests';
+import type { BucketPlace } from './bucketRequests';
 import { resolveLocation, taskBaseOf, type BucketRun } from './bucketRun';
 
 /** Maximum length of a chain of links. Clients link only to objects, but an object can later be replaced by a link. */
@@ -16,13 +16,13 @@ export type Destination = { path: string } | { write: WriteOutput; maxBytes?: nu
  * @throws BackupError of the task; `notSupported` for a link to a whole bucket; `objectDamaged` for a cycle of links
  */
 export async function readFollowingLinks(
-  location: BucketLocation,
+  location: BucketPlace,
   selector: EntrySelector,
   destination: Destination,
   run: BucketRun,
 ): Promise<ReadEntry> {
   const { write, ...options } = { write: undefined, ...destination };
-  const read = async (at: BucketLocation, entry: EntrySelector) => {
+  const read = async (at: BucketPlace, entry: EntrySelector) => {
     const from = await resolveLocation(at, run);
     return await run.runTask({ kind: 'readEntry', ...taskBaseOf(at.bucket), from, entry, ...options }, write);
   };

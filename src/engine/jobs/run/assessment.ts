@@ -60,3 +60,8 @@ export function needsAttention({ status, findings }: Judgement): boolean {
 export function sortBySeverity(findings: readonly Finding[]): Finding[] {
   return findings.toSorted((a, b) => severities.indexOf(a.severity) - severities.indexOf(b.severity));
 }
+
+/** Returns a judgement that is incomplete if there is any error. */
+export function judgeByErrors(errors: readonly string[], others: Judgement['findings'] = []): Judgement {
+  return { status: errors.length > 0 ? 'incomplete' : 'ok', findings: [...toFindings('error', errors), ...others] };
+}

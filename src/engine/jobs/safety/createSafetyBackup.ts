@@ -9,22 +9,21 @@ import { backup } from '../backup/backup';
 import type { BackupRequest } from '../backup/backupRequest';
 import { isRetryableSnapshotError } from '../backup/snapshot/snapshotErrors';
 import type { OperationRecord } from '../journal/operationRecord';
-import type { RestoreRequest } from '../restore/plan/restorePlan';
-import { unusableSafetyBackupError } from '../restore/replace/rollback';
 import type { OperationContext } from '../run/operationContext';
 import { deploymentOf, type KnownServer } from '../server/knownServer';
 import type { ServerTarget } from '../server/withApi';
 import { openBackup, type OpenedBackup } from '../source/openBackup';
 import { assertKeyAvailable } from './assertKeyAvailable';
-import { DamagedStreamError, IncompleteBackupError, MustNotWaitError } from './deletionErrors';
+import {
+  DamagedStreamError,
+  IncompleteBackupError,
+  MustNotWaitError,
+  unusableSafetyBackupError,
+} from './deletionErrors';
 
 /** Options for the safety backup that precedes a deletion. */
 export interface SafetyBackupRequest
-  extends
-    ServerTarget,
-    Pick<RestoreRequest, 'parallel'>,
-    Pick<BackupRequest, 'configBeforePause'>,
-    Pick<OperationRecord, 'resolves'> {
+  extends ServerTarget, Pick<BackupRequest, 'parallel' | 'configBeforePause'>, Pick<OperationRecord, 'resolves'> {
   /** Absolute path of the folder that receives the safety backup. */
   safetyFolder: string;
   /**

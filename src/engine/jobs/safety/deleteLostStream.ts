@@ -1,7 +1,6 @@
 import { BackupError, toBackupError } from '../../errors';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { neverAborted, throwIfAborted } from '../../util/async/abort';
-import { keptOfflineError, notKnownLostError } from '../restore/plan/lostStreams';
 import {
   awaitStreamLeader,
   readAvailability,
@@ -9,7 +8,7 @@ import {
   type StreamAvailability,
 } from '../server/awaitStreamLeader';
 import { retryRequest } from '../server/retryRequest';
-import { DeletionUnknownError } from './deletionErrors';
+import { DeletionUnknownError, keptOfflineError, notKnownLostError } from './deletionErrors';
 
 /**
  * The justification for deleting a stream without a safety backup. By default the cluster must report the stream as

@@ -1,4 +1,8 @@
 import { BackupError, type PlainError } from '../../errors';
+import { serverCodes } from '../../nats/api/apiRequest';
+import { countOf } from '../../util/text/countOf';
+import { optionName } from '../../util/userTerms';
+import type { UnreachableStream } from '../server/awaitStreamLeader';
 
 /** Thrown if a delete request was sent but it is unknown whether it took effect. */
 export class DeletionUnknownError extends BackupError {}
@@ -30,5 +34,44 @@ export class MustNotWaitError extends BackupError {
   /** @param reason A clause, such as "another client is taking a snapshot". */
   constructor(stream: string, reason: string) {
     super('changedMeanwhile', `Stream ${stream} cannot stay paused, because ${reason}.`);
+  }
+}
+
+export function unusableSafetyBackupError(stream: string, reason: string, details = ''): BackupError {
+  const text = `Stream ${stream} is unchanged, because its safety backup ${reason}. ${details}`;
+  return new BackupError('notSupported', text.trimEnd());
+}
+
+/** Returns the error for a stream whose data is intact on a server that does not load it. */
+export function keptOfflineError(stream: string, reason: string): BackupError {
+  const text =
+    `Stream ${stream} cannot be replaced, because its server keeps it offline: ${reason}. Its data is still on that server. ` +
+    `Upgrade the server, or restore under a new name.`;
+  return new BackupError('streamExists', text, { serverCode: serverCodes.keptOffline });
+}
+
+/** Returns the error for a stream that has no leader, but that the cluster does not report as lost. */
+export function notKnownLostError(stream: string, found: UnreachableStream): BackupError {
+  const advice =
+    found.kind === 'noQuorum'
+      ? 'To keep them, start its other servers, or replacements under the same names. To discard them'
+      : 'Start its servers and try again. If their data is lost';
+  const text =
+    `Stream ${stream} was not deleted, because it may still hold messages and cannot be backed up. ` +
+    `${describeLossEvidence(found)} ${advice}, specify the stream in the option ` +
+    `${optionName('assumeLost')} to delete it without a safety backup.`;
+  return new BackupError('confirmationRequired', text, { option: 'assumeLost' });
+}
+
+export function describeLossEvidence(found: UnreachableStream): string {
+  switch (found.kind) {
+    case 'peersOffline':
+      return 'The cluster reports all its servers offline (10118).';
+    case 'noReply':
+      return 'It does not reply, but the cluster does not report its servers offline, which takes up to 4 minutes after a crash.';
+    case 'unlisted':
+      return `It holds ${countOf(found.info.state.messages, 'message')} but is missing from the cluster's listing, as after a failed restore.`;
+    case 'noQuorum':
+      return `It has no leader, but a running replica still holds ${countOf(found.info.state.messages, 'message')}.`;
   }
 }

@@ -1,8 +1,8 @@
 import { toBackupError, type ErrorCode } from '../../errors';
 import { serverCodes } from '../../nats/api/apiRequest';
-import { type Emit } from '../../progress';
-import type { RestoreRequest } from '../restore/plan/restorePlan';
+import type { Emit } from '../../progress';
 import { retry } from '../../util/async/retry';
+import type { ServerTarget } from './withApi';
 
 /** Time to wait for a server to restart, including one that has a lot of data to recover. */
 const defaultRestartTimeoutMs = 60_000;
@@ -24,7 +24,7 @@ const transientCodes = new Set<ErrorCode>([
  * @throws BackupError from the last attempt.
  */
 export async function retryWhileUnavailable<T>(
-  { serverAwayMs = defaultRestartTimeoutMs }: Pick<RestoreRequest, 'serverAwayMs'>,
+  { serverAwayMs = defaultRestartTimeoutMs }: Pick<ServerTarget, 'serverAwayMs'>,
   description: string,
   emit: Emit,
   work: () => Promise<T>,

@@ -1,10 +1,13 @@
+import type { ConnectionSettings } from '../../model';
 import { JetStreamApi } from '../../nats/api/jetstreamApi';
-import type { RestoreRequest } from '../restore/plan/restorePlan';
 import { assertSameServer, type KnownServer } from './knownServer';
 import { ServerWatch } from './serverWatch';
 
 /** The server that an operation works on. */
-export interface ServerTarget extends Pick<RestoreRequest, 'settings' | 'serverAwayMs'> {
+export interface ServerTarget {
+  settings: ConnectionSettings;
+  /** Time to wait for an unreachable server to return, in milliseconds. Intended for tests. */
+  serverAwayMs?: number;
   /** The server that the operation was planned for. Every new connection is checked against it. */
   server?: KnownServer;
 }

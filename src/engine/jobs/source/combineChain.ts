@@ -15,12 +15,12 @@ import { BackupError, fromPlainError, isDamageCode, toBackupError } from '../../
 import type { SequenceRange } from '../../model';
 import type { Phase } from '../../progress';
 import { traitsOf } from '../../storage/traits';
-import type { MergeTask } from '../../transfer/threads/incrementTasks';
+import type { CombineTask } from '../../transfer/threads/incrementTasks';
 import type { WorkerPool } from '../../transfer/threads/workerPool';
 import { clipRanges } from '../../util/sequenceRanges';
 import { maxSmallStreamBytes } from '../run/inFlightLimiter';
 
-interface MergeRun {
+interface CombineRun {
   pool: WorkerPool;
   verifications: VerificationLog;
   /** Called with the number of bytes of the chain's archives that a phase has processed. */
@@ -36,7 +36,7 @@ type NeededLink = ChainLink & { ranges: SequenceRange[] };
  *
  * @throws BackupError An error of a download or of the merge.
  */
-export async function mergeChain(increment: SourceStream, run: MergeRun): Promise<DownloadedArchive> {
+export async function combineChain(increment: SourceStream, run: CombineRun): Promise<DownloadedArchive> {
   const { name, config = { name }, state = {}, manifestEntry } = increment;
   const sent = withoutNullFields(config);
   const links = listNeededLinks(increment);
@@ -45,8 +45,8 @@ export async function mergeChain(increment: SourceStream, run: MergeRun): Promis
   const copies: DownloadedArchive[] = [];
   try {
     if (!traitsOf(increment.folder).isOnDisk) await downloadLinks(links, bytes, copies, run);
-    const task: MergeTask = {
-      kind: 'merge',
+    const task: CombineTask = {
+      kind: 'combine',
       stream: name,
       config,
       sent,
@@ -124,7 +124,7 @@ async function downloadLinks(
   links: readonly ChainLink[],
   bytes: number,
   copies: DownloadedArchive[],
-  { verifications, onProgress, signal }: MergeRun,
+  { verifications, onProgress, signal }: CombineRun,
 ): Promise<void> {
   // The merged archive is about as large as its parts.
   await assertDownloadSpace(2 * bytes);

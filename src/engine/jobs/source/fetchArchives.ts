@@ -22,7 +22,7 @@ import { Semaphore } from '../../util/async/semaphore';
 import { maxSmallStreamBytes } from '../run/inFlightLimiter';
 import { reportProgress, type OperationContext } from '../run/operationContext';
 import { RunMeter } from '../run/runMeter';
-import { mergeChain } from './combineChain';
+import { combineChain } from './combineChain';
 import { findArchiveToCopy, toDownloadProgress, type NamedArchive, type StreamArchive } from './remoteArchive';
 
 const maxConcurrentDownloads = 8;
@@ -90,7 +90,7 @@ export async function fetchArchives(
     const create = () => {
       if (increment === undefined)
         return downloadArchive(archive, { signal, onProgress: (bytes) => onProgress('download', bytes) });
-      const merge = () => mergeChain(increment, { ...mergeRun, onProgress });
+      const merge = () => combineChain(increment, { ...mergeRun, onProgress });
       return size > maxSmallStreamBytes ? largeMerges.run(merge) : merge();
     };
     onProgress(traitsOf(path).isOnDisk ? 'verify' : 'download', 0);

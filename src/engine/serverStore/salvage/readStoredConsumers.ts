@@ -17,7 +17,7 @@ export interface SalvagedConsumers {
 }
 
 /** @param streamReplicas The stream's number of replicas, which a consumer inherits by default. */
-export async function readConsumers(files: StreamFiles, streamReplicas: number): Promise<SalvagedConsumers> {
+export async function readStoredConsumers(files: StreamFiles, streamReplicas: number): Promise<SalvagedConsumers> {
   const consumers: ArchivedConsumer[] = [];
   const problems: string[] = [];
   const names = await files.list('obs').catch((error: unknown) => {

@@ -10,7 +10,7 @@ import { describeFindings } from './describeFindings';
 import { findLostSequences, findUnexplainedSequences } from './findLostSequences';
 import { readIndexes, type StoreIndexes } from './readIndexes';
 import { readStoredConfiguration, type StoredConfiguration } from './readStoredConfiguration';
-import { readConsumers, rewindImpossiblePositions } from './readStoredConsumers';
+import { readStoredConsumers, rewindImpossiblePositions } from './readStoredConsumers';
 import { StoredBlocks, type BlockReadOptions } from './storedBlocks';
 import { StreamFiles, type StreamAccess } from './streamFiles';
 import { deriveConfiguration, liftExceededLimits } from './substituteConfiguration';
@@ -45,7 +45,7 @@ export async function salvageStream(access: StreamAccess, options: SalvageOption
   const limits = limitsOf(ownConfig);
   const indexes = await readIndexes(files, limits.max_msgs_per_subject);
   const blocks = new StoredBlocks(files, options);
-  const salvaged = await readConsumers(files, Number(stored?.config['num_replicas'] ?? 1));
+  const salvaged = await readStoredConsumers(files, Number(stored?.config['num_replicas'] ?? 1));
   const { consumers, problems: consumerProblems } = salvaged;
   const survey = await surveyBlocks(blocks.scanAll(indexes.whole?.firstTime ?? 0n), indexes, files);
   const { kept } = survey;

@@ -14,7 +14,7 @@ import { countOf } from '../../util/text/countOf';
 import type { TransferConnectionPool } from '../threads/transferConnectionPool';
 import type { TailTask, SnapshotRewriteResult } from '../threads/transferTasks';
 import { replaceSnapshot } from './replaceSnapshot';
-import { rewriteArchive, type RewrittenArchive } from './rewriteSnapshot';
+import { rewriteSnapshot, type RewrittenSnapshot } from './rewriteSnapshot';
 import { assertSameStream, spoolTail } from './spoolTail';
 
 /**
@@ -40,7 +40,7 @@ async function buildMergedArchive(
   task: TailTask,
   connection: ServerConnection,
   signal: AbortSignal,
-): Promise<RewrittenArchive | undefined> {
+): Promise<RewrittenSnapshot | undefined> {
   const spool = await openArchiveFile(task.folder, { key: await createKeyForFile(task.encryption), shouldHash: false });
   try {
     const last = await spoolTail(task, connection, spool, signal);
@@ -56,7 +56,7 @@ async function buildMergedArchive(
     for await (const batch of messages()) tally.add(batch);
     const measuredState = tally.buildState();
     assertWithinLimits(task.config, measuredState);
-    return await rewriteArchive(task, readOriginalEntries(), messages(), measuredState);
+    return await rewriteSnapshot(task, readOriginalEntries(), messages(), measuredState);
   } finally {
     spool.abort();
   }

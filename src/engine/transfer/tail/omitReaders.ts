@@ -3,7 +3,7 @@ import { readEntries } from '../../archive/messages/readEntries';
 import { readOwnFile } from '../../encryption/encryptedFile';
 import type { OmitReadersTask, SnapshotRewriteResult } from '../threads/transferTasks';
 import { replaceSnapshot } from './replaceSnapshot';
-import { rewriteArchive } from './rewriteSnapshot';
+import { rewriteSnapshot } from './rewriteSnapshot';
 
 /**
  * Rewrites a V2 snapshot without the temporary consumers of other backups.
@@ -13,5 +13,5 @@ import { rewriteArchive } from './rewriteSnapshot';
 export async function omitReaders(task: OmitReadersTask, signal: AbortSignal): Promise<SnapshotRewriteResult> {
   const readOriginalEntries = () => readEntries(readOwnFile(task.archivePath, task.key, signal));
   const readMessages = () => filterMessages(readOriginalEntries(), ({ seq }) => seq > 0n);
-  return await replaceSnapshot(task, signal, () => rewriteArchive(task, readOriginalEntries(), readMessages(), {}));
+  return await replaceSnapshot(task, signal, () => rewriteSnapshot(task, readOriginalEntries(), readMessages(), {}));
 }

@@ -3,7 +3,7 @@ import { removeSnapshot } from '../../backupSet/write/removeSnapshot';
 import { toPlainError } from '../../errors';
 import { throwIfAborted } from '../../util/async/abort';
 import type { SnapshotRewriteResult, SnapshotToRewrite } from '../threads/transferTasks';
-import type { RewrittenArchive } from './rewriteSnapshot';
+import type { RewrittenSnapshot } from './rewriteSnapshot';
 
 /**
  * Replaces a snapshot's files with the archive that `build` returns, if any. A failure of `build` leaves the snapshot
@@ -15,9 +15,9 @@ import type { RewrittenArchive } from './rewriteSnapshot';
 export async function replaceSnapshot(
   task: SnapshotToRewrite,
   signal: AbortSignal,
-  build: () => Promise<RewrittenArchive | undefined>,
+  build: () => Promise<RewrittenSnapshot | undefined>,
 ): Promise<SnapshotRewriteResult> {
-  let archive: RewrittenArchive | undefined;
+  let archive: RewrittenSnapshot | undefined;
   try {
     archive = await build();
   } catch (error) {

@@ -12,7 +12,7 @@ import { parseJson, stringifyJson } from '../../util/json/losslessJson';
 import type { SnapshotToRewrite } from '../threads/transferTasks';
 
 /** An archive that is written and verified, but still has its temporary name. */
-export interface RewrittenArchive {
+export interface RewrittenSnapshot {
   file: ArchiveSink;
   summary: ArchiveSummary;
   /** The state for `backup.json`. */
@@ -23,12 +23,12 @@ export interface RewrittenArchive {
  * Writes an archive with the consumers of `original`, the given messages, and the state fields that were measured for
  * those messages. The temporary consumers of backups are omitted. An encrypted archive gets a new key.
  */
-export async function rewriteArchive(
+export async function rewriteSnapshot(
   { stream, state, folder, encryption, recordsSequences, readerCount }: SnapshotToRewrite,
   original: MessageBatches,
   messages: MessageBatches,
   measuredState: JsonObject,
-): Promise<RewrittenArchive> {
+): Promise<RewrittenSnapshot> {
   const updateState = (original: JsonObject): JsonObject => ({
     ...original,
     ...measuredState,

@@ -61,8 +61,8 @@ export interface StreamArchiveWritten {
 export type ReadStreamTaskResult = StreamArchiveWritten | { declinedBecause: string };
 
 /** A task that verifies the archives of a chain, and writes and verifies a complete archive of its last restore point. */
-export interface MergeTask {
-  kind: 'merge';
+export interface CombineTask {
+  kind: 'combine';
   stream: string;
   /** The archives in order, each with the sequences to take from it. The last one provides the consumers. */
   links: { archivePath: string; sha256: string; ranges: SequenceRange[] }[];
@@ -80,4 +80,4 @@ export interface MergeTask {
 }
 
 /** The new archive, or the first link that could not be verified. */
-export type MergeTaskResult = Pick<RewriteTaskResult, 'copy' | 'state'> | { failedLink: number; error: PlainError };
+export type CombineTaskResult = Pick<RewriteTaskResult, 'copy' | 'state'> | { failedLink: number; error: PlainError };

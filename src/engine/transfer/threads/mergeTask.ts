@@ -32,7 +32,7 @@ export interface MergedArchive extends Pick<RewriteTask, 'archivePath' | 'stream
 }
 
 /** A task that verifies a backup and a snapshot of the live stream, and writes and verifies an archive with the messages of both. */
-export interface StreamMergeTask {
+export interface MergeTask {
   kind: 'mergeStream';
   stream: string;
   backup: MergedArchive;
@@ -53,7 +53,7 @@ export interface StreamMergeTask {
   path: string;
 }
 
-export interface StreamMergeTaskResult extends Pick<MergedConsumers, 'effects' | 'backupOnly'> {
+export interface MergeTaskResult extends Pick<MergedConsumers, 'effects' | 'backupOnly'> {
   /** The backup's archive. */
   original: IndexedArchive;
   report: MergeReport;

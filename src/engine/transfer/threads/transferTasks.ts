@@ -19,9 +19,9 @@ import type { MessagePage, MessageQuery } from '../../results/messageResults';
 import type { StoreOwner } from '../../serverStore/findStore';
 import type { BucketResultsByKind, BucketTask } from './bucketTasks';
 import type { DrillTask, DrillTaskResult } from './drillTask';
-import type { MergeTask, MergeTaskResult, ReadStreamTask, ReadStreamTaskResult } from './incrementTasks';
+import type { CombineTask, CombineTaskResult, ReadStreamTask, ReadStreamTaskResult } from './incrementTasks';
 import type { KeyResultsByKind, KeyTask } from './keyTasks';
-import type { StreamMergeTask, StreamMergeTaskResult } from './mergeTask';
+import type { MergeTask, MergeTaskResult } from './mergeTask';
 import type { RewriteTask, RewriteTaskResult } from './rewriteTask';
 import type { SalvageTask, SalvageTaskResult } from './salvageTask';
 
@@ -283,8 +283,8 @@ export type TransferTask =
   | TailTask
   | OmitReadersTask
   | ReadStreamTask
+  | CombineTask
   | MergeTask
-  | StreamMergeTask
   | SalvageTask
   | VerifyTask
   | RestoreTask
@@ -304,8 +304,8 @@ interface ResultsByKind extends BucketResultsByKind, KeyResultsByKind {
   export: ExportTaskResult;
   extract: undefined;
   hash: HashTaskResult;
-  merge: MergeTaskResult;
-  mergeStream: StreamMergeTaskResult;
+  combine: CombineTaskResult;
+  mergeStream: MergeTaskResult;
   messages: MessagesTaskResult;
   readStream: ReadStreamTaskResult;
   restore: RestoreTaskResult;

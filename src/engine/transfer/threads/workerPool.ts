@@ -306,7 +306,7 @@ const taskDescriptions = {
   tail: 'backup of stream',
   omitReaders: 'backup of stream',
   readStream: 'backup of stream',
-  merge: 'merge of the increments of stream',
+  combine: 'combination of the increments of stream',
   mergeStream: 'merge of stream',
   planBucketMerge: 'merge of stream',
   salvage: 'salvage of stream',

@@ -9,7 +9,7 @@ import {
   type KnownRevision,
   type BucketComparison,
   type BucketEntry,
-  type BucketLocation,
+  type BucketPlace,
   type EntryHistory,
   type EntryPage,
   type EntryQuery,
@@ -179,7 +179,7 @@ export class Buckets implements Disposable {
     return [...locations].filter((location) => !unread.some(({ url }) => isWithin(location, url)));
   }
 
-  private async locate(origin: BucketTarget, options: ReadOptions): Promise<BucketLocation> {
+  private async locate(origin: BucketTarget, options: ReadOptions): Promise<BucketPlace> {
     const { bucket, source } = origin;
     return source === undefined ? await this.connect(origin, options) : { bucket, source };
   }

@@ -3,9 +3,9 @@ import { statSync, writeFileSync } from 'node:fs';
 import type { MessageRecord } from '../../../../src/engine/archive/messages/messageRecord';
 import type { TransferProgress } from '../../../../src/engine/progress';
 import { openOriginal } from '../../../../src/engine/transfer/openOriginal';
-import type { MergeTask } from '../../../../src/engine/transfer/threads/incrementTasks';
+import type { CombineTask } from '../../../../src/engine/transfer/threads/incrementTasks';
 import type { RewriteTask } from '../../../../src/engine/transfer/threads/rewriteTask';
-import { transferMerge } from '../../../../src/engine/transfer/transferCombine';
+import { transferCombine } from '../../../../src/engine/transfer/transferCombine';
 import { transferRewrite } from '../../../../src/engine/transfer/transferRewrite';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { workerFile } from '../../../support/engine/engineRun';
@@ -52,13 +52,13 @@ describe('rewriting a large V2 archive @full', function () {
   /** Merges the given ranges of the named archives into the file `copy`. */
   function merge(
     rangesByName: Record<string, number[][]>,
-    state: MergeTask['state'],
+    state: CombineTask['state'],
     emit: (progress: TransferProgress) => void = ignoreProgress,
   ) {
     const config = { name: 'S' };
     const links = Object.entries(rangesByName).map(([name, ranges]) => ({ archivePath: temp(name), ranges }));
     const task = { kind: 'merge', stream: 'S', config, sent: config, state, links, path: temp('copy'), format: 'v2' };
-    return transferMerge(task as unknown as MergeTask, emit, neverAborted, workerFile);
+    return transferCombine(task as unknown as CombineTask, emit, neverAborted, workerFile);
   }
 
   /** The original is stored without compression, and its messages compress to almost nothing. */

@@ -5,6 +5,7 @@ import { retry } from '../../../util/async/retry';
 import { withoutCancellation, type OperationContext } from '../../run/operationContext';
 import { undecryptableSafetyBackupError } from '../../safety/assertKeyAvailable';
 import { withDeleteLock } from '../../safety/deleteStreamIfUnchanged';
+import { unusableSafetyBackupError } from '../../safety/deletionErrors';
 import { retryWhileUnavailable } from '../../server/retryWhileUnavailable';
 import type { ServerTarget } from '../../server/withApi';
 import { planRestore } from '../plan/planRestore';
@@ -33,11 +34,6 @@ export async function assertRollbackPossible(
   if (planned?.error !== undefined)
     throw unusableSafetyBackupError(stream, 'would fail to restore', planned.error.message);
   return planned;
-}
-
-export function unusableSafetyBackupError(stream: string, reason: string, details = ''): BackupError {
-  const text = `Stream ${stream} is unchanged, because its safety backup ${reason}. ${details}`;
-  return new BackupError('notSupported', text.trimEnd());
 }
 
 /** An upload that may have left a half-created stream, and the function that removes it. */

@@ -4,7 +4,7 @@ import type { SourceStream } from '../../../../backupSet/read/source';
 import { withOverrides } from '../../../../config/fields/overrides';
 import type { ArchiveSummary } from '../../../../model';
 import type { MergeReport } from '../../../../results/runResults';
-import type { StreamMergeTaskResult } from '../../../../transfer/threads/mergeTask';
+import type { MergeTaskResult } from '../../../../transfer/threads/mergeTask';
 import { countSequences } from '../../../../util/sequenceRanges';
 import { countOf } from '../../../../util/text/countOf';
 import { groupDigits } from '../../../../util/text/groupDigits';
@@ -68,7 +68,7 @@ export function describeMergeSource({ manifestEntry }: SourceStream, summary: Ar
 }
 
 /** Returns the plan's warnings for the merge of a stream. */
-export function describeStreamMerge({ report, ranges, effects, backupOnly }: StreamMergeTaskResult): string[] {
+export function describeStreamMerge({ report, ranges, effects, backupOnly }: MergeTaskResult): string[] {
   const listed = ranges.map(([first, last]) => (first === last ? String(first) : `${first} to ${last}`));
   const unlistedCount = report.returned - countSequences(ranges);
   if (unlistedCount > 0) listed.push(`${groupDigits(unlistedCount)} more`);

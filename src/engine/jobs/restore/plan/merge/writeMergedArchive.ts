@@ -8,7 +8,7 @@ import { createTemporaryFolder, type TemporaryEntry } from '../../../../disk/tem
 import { type BackupError, fromPlainError, type PlainError } from '../../../../errors';
 import type { StreamConfig, StreamInfo } from '../../../../model';
 import { bigintOf } from '../../../../nats/api/replies';
-import type { MergedArchive, StreamMergeTask, StreamMergeTaskResult } from '../../../../transfer/threads/mergeTask';
+import type { MergedArchive, MergeTask, MergeTaskResult } from '../../../../transfer/threads/mergeTask';
 import { minBigint } from '../../../../util/bigintBounds';
 import { optionName } from '../../../../util/userTerms';
 import { backup } from '../../../backup/backup';
@@ -28,7 +28,7 @@ export async function writeMergedArchive(
   live: StreamInfo,
   planning: MergePlanning,
   ctx: OperationContext,
-): Promise<StreamMergeTaskResult & { file: TemporaryEntry; config: StreamConfig }> {
+): Promise<MergeTaskResult & { file: TemporaryEntry; config: StreamConfig }> {
   const { request, backup: opened, pool } = planning;
   const { name } = source;
   const { nextSequence, filter = {}, isDeletedOriginal = false } = request;
@@ -43,7 +43,7 @@ export async function writeMergedArchive(
     if (current?.config === undefined) throw current?.problem ?? noSafetyBackupError(name);
     // A paused stream has a placeholder subject, but its backup has the real ones.
     const config = isDeletedOriginal ? combineConfigs(source.config ?? current.config, current.config) : current.config;
-    const task: StreamMergeTask = {
+    const task: MergeTask = {
       kind: 'mergeStream',
       stream: name,
       backup: { ...saved, verified: request.verifiedSource },
