@@ -1,9 +1,12 @@
+import type { ManifestCache } from '../../backupSet/manifest/manifestCache';
+import { listSavedConsumers } from '../../backupSet/manifest/savedConsumers';
 import type { Catalog } from '../../catalog/catalog';
 import { needsSequences } from '../../catalog/judgement/compareStates';
 import type { Deployment } from '../../catalog/judgement/deployment';
 import { deferJudgement, judgeRun, type Judgement } from '../../catalog/judgement/judgeRun';
 import type { Finding } from '../../catalog/judgement/records';
 import type { Sighting } from '../../catalog/judgement/streamReplay';
+import { ignoreUnreadable } from '../../catalog/logs/catalogFolder';
 import { appendToHistory } from '../../catalog/logs/historyLog';
 import { describeServerChange } from '../../catalog/queries/describeServerChange';
 import { isDataRestorePoint } from '../../catalog/restorePoint';
@@ -11,15 +14,15 @@ import { decodeSample, toLiveSample } from '../../catalog/streamSample';
 import { isCancelled, messageOf } from '../../errors';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jetstreamApi';
 import { readLiveSequences } from '../../nats/messages/readLiveSequences';
-import type { BackupResult, FoundReset } from '../../results/runResults';
+import type { BackupResult, DeletedConsumers, FoundReset } from '../../results/runResults';
 import { raceWithAbort } from '../../util/async/abort';
+import { EventLoopYielder } from '../../util/async/eventLoopYielder';
 import { inParallel } from '../../util/async/inParallel';
 import type { StreamSelection } from '../../util/streamSelection';
 import { deploymentOf, identifyServer } from '../server/knownServer';
 import { contextFolderOf, type StartedBackupRequest } from './backupRequest';
 import type { SelectedStreams } from './backupStreams';
 import { storedSampleOf, type StreamBackup } from './buildBackupManifest';
-import { findDeletedConsumers } from './findDeletedConsumers';
 
 type CatalogFindings = Pick<
   BackupResult,
@@ -178,4 +181,37 @@ function toFoundReset(
     messages: point.sample?.messages ?? 0,
     ...(serverChange !== undefined && { serverChange }),
   };
+}
+
+/**
+ * Finds the durable consumers that the previous backup of each stream has, and that the stream no longer has.
+ *
+ * @param backups The streams of a backup that includes consumers.
+ * @throws BackupError if the object store fails.
+ */
+async function findDeletedConsumers(
+  backups: readonly StreamBackup[],
+  catalog: Catalog,
+  manifests: ManifestCache,
+): Promise<DeletedConsumers[]> {
+  const found: DeletedConsumers[] = [];
+  const yielder = new EventLoopYielder();
+  for (const { result, consumers, offlineConsumers = [], summary, listingDenial } of backups) {
+    await yielder.yieldIfDue();
+    const { name: stream, outcome } = result;
+    // A stream that is not saved has no entry to compare the next backup with, which would then repeat the report.
+    const isListed = (outcome === 'backedUp' || outcome === 'configurationOnly') && listingDenial === undefined;
+    const points = catalog.histories.get(stream)?.points;
+    const previous = points?.findLast((point) => point.set.safety === undefined && point.consumers !== undefined);
+    if (!isListed || consumers === undefined || previous === undefined) continue;
+    const { directory } = previous.set;
+    const manifest = await manifests.read(directory).catch(ignoreUnreadable);
+    if (manifest === undefined) continue;
+    const existing = new Set([...consumers, ...(summary?.consumers ?? [])].map(({ name }) => name));
+    const deleted = [...listSavedConsumers(manifest, stream).keys()].filter(
+      (name) => !existing.has(name) && !offlineConsumers.includes(name),
+    );
+    if (deleted.length > 0) found.push({ stream, consumers: deleted.sort(), directory });
+  }
+  return found;
 }

@@ -6,18 +6,20 @@ import {
   findOrphanedConfigurations,
   removeConfirmedOrphans,
   type LiveNames,
+  type OrphanedConfiguration,
 } from '../../backupSet/configuration/orphanedConfigurations';
 import { renameConfigurationFiles } from '../../backupSet/configuration/renameConfigurationFiles';
 import { undoFolderName } from '../../backupSet/layout/layout';
 import { relatedStreamName } from '../../config/names/origins';
-import { hasPlaceholderSubject, createPlaceholderSubjectError } from '../../config/names/pausedSubject';
+import { createPlaceholderSubjectError, hasPlaceholderSubject } from '../../config/names/pausedSubject';
+import { isServerOwnedConsumer } from '../../config/names/serverOwned';
 import { canonicalConsumerConfig } from '../../config/text/canonicalJson';
 import { ConfigurationError } from '../../config/text/configurationError';
 import { withStreamName } from '../../config/text/streamFieldEdits';
 import type { ServerDefaults } from '../../config/verdict/formatToMatch';
 import { isBackupError, toBackupError, toPlainError, type PlainError } from '../../errors';
 import type { ConnectionSettings, StreamConfig } from '../../model';
-import { JetStreamApi } from '../../nats/api/jetstreamApi';
+import { JetStreamApi, maxConcurrentApiRequests } from '../../nats/api/jetstreamApi';
 import type { BackupConfigurationResult, GoneFile } from '../../results/configurationResults';
 import type { StreamBackupResult } from '../../results/runResults';
 import { isWithin } from '../../storage/address';
@@ -29,7 +31,6 @@ import { reportProgress, type OperationContext } from '../run/operationContext';
 import { StreamCountMeter } from '../run/streamCountMeter';
 import { ServerWatch } from '../server/serverWatch';
 import { unavailableConsumerError } from '../server/streamAvailability';
-import { confirmOrphans } from './confirmOrphans';
 import { ExistingFiles } from './existingFiles';
 import { createStreamHints } from './read/createStreamHints';
 import { readConsumers, type LiveStream } from './read/readConsumers';
@@ -280,4 +281,42 @@ function toFileFailure(thrown: unknown): PlainError {
   const isFileProblem = thrown instanceof ConfigurationError || (isBackupError(thrown) && thrown.code === 'notABackup');
   if (!isFileProblem) throw toBackupError(thrown);
   return toPlainError(thrown);
+}
+
+interface OrphanConfirmation {
+  /** Files whose stream or consumer does not exist, according to the server. */
+  confirmed: OrphanedConfiguration[];
+  /** Files whose stream or consumer exists, although a listing omitted it. */
+  existing: Set<OrphanedConfiguration>;
+  /** Streams and consumers whose lookup failed. Their files are in neither `confirmed` nor `existing`. */
+  failed: BackupConfigurationResult['failed'];
+}
+
+/**
+ * Queries the server for each stream or consumer that was missing from a listing. A listing of several pages can skip
+ * entries while others are deleted, and a cluster can report an outdated consumer count, so absence from a listing is
+ * not enough to remove a file that the caller has not reviewed.
+ */
+async function confirmOrphans(api: JetStreamApi, files: readonly OrphanedConfiguration[]): Promise<OrphanConfirmation> {
+  const outcomes = await inParallel(files, maxConcurrentApiRequests, (file) =>
+    isMissing(api, file).catch(toBackupError),
+  );
+  const confirmation: OrphanConfirmation = { confirmed: [], existing: new Set(), failed: [] };
+  for (const [index, file] of files.entries()) {
+    const { stream, consumer } = file;
+    const outcome = outcomes[index];
+    if (outcome === true) confirmation.confirmed.push(file);
+    else if (outcome === false) confirmation.existing.add(file);
+    else
+      confirmation.failed.push({ stream, ...(consumer !== undefined && { consumer }), error: toPlainError(outcome) });
+  }
+  return confirmation;
+}
+
+async function isMissing(api: JetStreamApi, { stream, consumer }: OrphanedConfiguration): Promise<boolean> {
+  if ((await api.findStream(stream)) === undefined) return true;
+  if (consumer === undefined) return false;
+  const found = await api.findConsumer(stream, consumer);
+  // Earlier releases also wrote files for the server's own consumers.
+  return found === undefined || isServerOwnedConsumer(found.config);
 }

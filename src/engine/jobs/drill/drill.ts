@@ -1,14 +1,23 @@
+import { basename, dirname } from 'node:path';
+import { contextFolderName } from '../../backupSet/layout/names';
 import { serverVersionOf } from '../../backupSet/manifest/serverVersionOf';
+import { appendDrillRecord, updateDrillFailures } from '../../catalog/logs/drillLog';
+import { messageOf, toPlainError, type BackupError } from '../../errors';
 import { compareNames } from '../../nats/api/jetstreamApi';
-import type { DrillResult } from '../../results/drillResults';
+import type { DrilledBackup, DrillResult, StreamDrillResult } from '../../results/drillResults';
+import { joinPath } from '../../storage/address';
 import { countOf } from '../../util/text/countOf';
 import type { OperationContext } from '../run/operationContext';
+import { exitCodes } from '../run/report';
 import { openBackup } from '../source/openBackup';
-import { drillBackup } from './drillBackup';
+import { assessDrill, describeDrillProblem } from './assessDrill';
+import { checkStreams } from './checkStreams';
 import type { DrillRequest, DrillRun } from './drillRequest';
-import { recordDrill } from './recordDrill';
+import { planIsolatedRestore, runIsolatedRestore } from './isolatedRestore';
 import { selectBackups, type BackupSelection, type SelectedBackup } from './selectBackups';
+import { withDrillServer, type DrillServer } from './server/drillServer';
 import { assertServerVersion, findServer, type ServerProgram } from './server/findServer';
+import { classifyFindings, createStreamResult } from './streamResult';
 
 /**
  * Restores backups into throwaway local servers, compares every message, and records the outcome in the catalog. Connects
@@ -63,4 +72,98 @@ function describeSubstitute(required: string | undefined, { version }: ServerPro
   return required === undefined
     ? [`The backup does not record its server version, so the drill uses nats-server ${version}.`]
     : [`The drill uses nats-server ${version} as a substitute for ${required}, which wrote the backup.`];
+}
+
+/** Restores one backup into its own server and checks each stream. Never throws: failures are part of the results. */
+async function drillBackup(
+  backup: SelectedBackup,
+  program: ServerProgram,
+  run: DrillRun,
+): Promise<{ backup: DrilledBackup; streams: StreamDrillResult[] }> {
+  const { source, opened, manifest } = backup;
+  const { signal } = run;
+  const backupVersion = serverVersionOf(manifest);
+  const recorded = manifest && { started: manifest.started, ...(backupVersion !== undefined && { backupVersion }) };
+  const drilled: DrilledBackup = { source, ...recorded, server: program, restoreSeconds: 0 };
+  // A salvaged set may need another version than the drill's, so a rejection does not mark it as damaged.
+  const isOtherVersion = manifest !== undefined && backupVersion !== program.version;
+  let serverFailure: BackupError | undefined;
+  const drillOn = async (server: DrillServer) => {
+    try {
+      const startTime = performance.now();
+      const archives = await opened.fetch(backup.streams, run);
+      const plan = await planIsolatedRestore(backup, server, run);
+      const restored = await runIsolatedRestore(backup, plan, server, run);
+      drilled.restoreSeconds = (performance.now() - startTime) / 1000;
+      return await checkStreams(plan, restored, { server, archives }, run);
+    } finally {
+      serverFailure = server.findFailure();
+    }
+  };
+  const drilling = opened.read(() => withDrillServer(program.path, signal, drillOn), signal);
+  const results = await drilling
+    .finally(() => opened.close())
+    .then(
+      (findings) => findings.map((each) => classifyFindings(each, { isOtherVersion, serverFailure })),
+      (thrown: unknown) => {
+        // An error that ends the whole run does not show that any stream's backup is at fault.
+        const outcome = signal.aborted ? 'cancelled' : 'inconclusive';
+        const error = toPlainError(signal.aborted ? thrown : (serverFailure ?? thrown));
+        return backup.streams.map(({ name }): StreamDrillResult => ({ ...createStreamResult(name), outcome, error }));
+      },
+    );
+  const times = new Map(backup.streams.map(({ name, manifestEntry }) => [name, manifestEntry?.takenAt]));
+  const streams = results.map((result) => {
+    const takenAt = times.get(result.name) ?? manifest?.started;
+    return { ...result, source, ...(takenAt !== undefined && { takenAt }) };
+  });
+  return { backup: drilled, streams };
+}
+
+/**
+ * Marks the restore points that failed, clears the marks of those that passed on the version that wrote them, and records
+ * the drill unless it was canceled. Never throws, because a read-only location must still work.
+ *
+ * @returns A note if the catalog could not be written.
+ */
+async function recordDrill(
+  source: DrillRequest['source'],
+  backups: readonly SelectedBackup[],
+  result: DrillResult,
+): Promise<string[]> {
+  const sets = backups.flatMap(({ source, setFolder, manifest }) =>
+    setFolder === undefined || manifest === undefined ? [] : { source, setFolder, manifest },
+  );
+  const [first] = sets;
+  const owner =
+    typeof source === 'string'
+      ? first && { folder: dirname(first.setFolder), context: first.manifest.context }
+      : { folder: joinPath(source.location, contextFolderName(source.context)), context: source.context };
+  const { status, summary } = assessDrill(result);
+  try {
+    for (const { source, setFolder, manifest } of sets) {
+      const streams = result.streams.filter((stream) => stream.source === source);
+      const failed = streams.filter(({ outcome }) => outcome === 'failed');
+      // Another version can accept a backup that its own version still rejects.
+      const version = serverVersionOf(manifest);
+      const isOwnVersion =
+        version === undefined ||
+        result.backups.some((backup) => backup.source === source && backup.server.version === version);
+      await updateDrillFailures(
+        { directory: setFolder, started: Date.parse(manifest.started), finished: Date.parse(manifest.finished) },
+        streams.filter(({ outcome }) => isOwnVersion && outcome === 'passed').map(({ name }) => name),
+        new Map(failed.map((stream) => [stream.name, describeDrillProblem(stream)])),
+      );
+    }
+    if (owner === undefined || status === 'cancelled') return [];
+    await appendDrillRecord(owner.folder, owner.context, {
+      ended: new Date().toISOString(),
+      exitCode: exitCodes[status],
+      summary,
+      sets: sets.map(({ setFolder }) => basename(setFolder)),
+    });
+    return [];
+  } catch (error) {
+    return [`The drill could not be recorded, so status and prune do not know its outcome. ${messageOf(error)}`];
+  }
 }

@@ -1,13 +1,18 @@
 import { basename } from 'node:path';
-import { BackupError } from '../../../errors';
+import { sha256Of } from '../../../disk/privateFile';
+import { isConvertedContent, maxConvertedBytesOf } from '../../../disk/sha256OfText';
+import { BackupError, toBackupError } from '../../../errors';
 import { joinPath, resolvePath } from '../../../storage/address';
 import { storageOf } from '../../../storage/storageOf';
 import { mapYielding } from '../../../util/async/eventLoopYielder';
 import { isSetFolderName, listPossibleSets, manifestName, uploadMarkerName } from '../../layout/layout';
 import { isStreamFolder, resemblesSet } from '../../layout/listFolder';
-import { type FileStates, type Location, type SetPresence, type SurveyOptions } from '../location';
+import { hashMismatchError, sizeMismatchError } from '../../layout/mismatchErrors';
+import type { ManifestFileEntry } from '../../manifest/manifest';
+import type { FileStates, Location, SetPresence, SurveyOptions } from '../location';
 import { removeAbandonedUploads } from './abandonedUploads';
-import { checkObject } from './checkObject';
+import { assertDownloadSpace, downloadArchive } from './downloadArchive';
+import { fetchConfirmed } from './fetchConfirmed';
 import { listPrefixes } from './listPrefixes';
 import { assertHasManifestObject, hasManifestObject, isBeingUploaded, readUploadState } from './readUploadState';
 import { recordObjectVersions } from './recordObjectVersions';
@@ -92,4 +97,46 @@ async function assertNotUnfinished(folder: string): Promise<void> {
 async function readFileStates(set: string): Promise<FileStates> {
   const { files } = await storageOf(set).list(set, { recursive: true });
   return new Map(await mapYielding(files, (file) => [file.name, file] as const));
+}
+
+/** Maximum size of an archive that is hashed in memory instead of being downloaded to disk. */
+const maxInMemoryBytes = 1024 * 1024;
+
+/**
+ * Compares an object with its entry in the manifest.
+ *
+ * @throws BackupError `archiveMismatch`, `archiveTruncated`, `fileAccess`, or an error of {@link downloadArchive}
+ */
+async function checkObject(path: string, listed: ManifestFileEntry, signal?: AbortSignal): Promise<void> {
+  const isJson = path.endsWith('.json');
+  if (isJson || listed.size <= maxInMemoryBytes) {
+    return await checkInMemory(path, listed, isJson, signal).catch(async (error: unknown) => {
+      if (toBackupError(error).code === 'limitExceeded') await assertSize(path, listed, signal);
+      throw error;
+    });
+  }
+  await assertSize(path, listed, signal);
+  await assertDownloadSpace(listed.size);
+  await (await downloadArchive({ ...listed, path }, { signal })).remove();
+}
+
+async function checkInMemory(
+  path: string,
+  listed: ManifestFileEntry,
+  isJson: boolean,
+  signal: AbortSignal | undefined,
+): Promise<void> {
+  const read = async () => {
+    const bytes = await storageOf(path).read(path, maxConvertedBytesOf(listed.size), { signal });
+    const sha256 = sha256Of(bytes);
+    const isIntact = sha256 === listed.sha256 || (isJson && isConvertedContent(bytes, listed.sha256));
+    return { size: bytes.length, sha256, isIntact };
+  };
+  const { size, isIntact } = await fetchConfirmed(path, read, (fetched) => fetched.isIntact);
+  if (!isIntact) throw size === listed.size ? hashMismatchError(path) : sizeMismatchError(path, size, listed.size);
+}
+
+async function assertSize(path: string, listed: ManifestFileEntry, signal: AbortSignal | undefined): Promise<void> {
+  const found = await storageOf(path).stat(path, { signal });
+  if (found !== undefined && found.size !== listed.size) throw sizeMismatchError(path, found.size, listed.size);
 }

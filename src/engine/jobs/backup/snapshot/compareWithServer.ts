@@ -1,16 +1,24 @@
 import { messageOf } from '../../../errors';
-import type { ArchiveSummary, StreamConfig, StreamInfo, StreamState } from '../../../model';
+import type {
+  ArchiveSummary,
+  ConsumerListing,
+  ConsumerPosition,
+  ConsumerSnapshot,
+  SequencePair,
+  StreamConfig,
+  StreamInfo,
+  StreamState,
+} from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { toStreamState } from '../../../nats/api/replies';
 import type { ComparedArchive } from '../../../results/runResults';
 import type { BackupTaskResult } from '../../../transfer/threads/transferTasks';
 import { countOf } from '../../../util/text/countOf';
 import type { ServerWatch } from '../../server/serverWatch';
-import { hasLostLastSequence, countRemovedMessages } from '../../source/announcedState';
+import { countRemovedMessages, hasLostLastSequence } from '../../source/announcedState';
 import type { ListedStream } from '../buildBackupManifest';
 import { findVanishedMessages, type VanishedMessages } from '../vanishedMessages';
 import { checkCompleteness, explainMissingMessages } from './completeness';
-import { findOmittedConsumers, type OmittedConsumers } from './omittedConsumers';
 
 /** Result of comparing a snapshot with the live stream. */
 export interface SnapshotComparison extends OmittedConsumers {
@@ -110,4 +118,51 @@ function explainDifference(config: StreamConfig, summary: ArchiveSummary, announ
       : []),
   ];
   return causes.length === 0 ? undefined : causes.join(', and ');
+}
+
+/** Consumers of a stream that are missing from its archive. */
+interface OmittedConsumers {
+  /** Consumers that responded before or after the snapshot. They are saved in the manifest. */
+  missingConsumers: ConsumerSnapshot[];
+  /** Consumers that never responded and are therefore missing from the backup. */
+  offlineConsumers: string[];
+}
+
+/**
+ * Finds the consumers that a snapshot omitted, except those that have since been deleted.
+ *
+ * @param live The stream after the snapshot, if the server responded.
+ * @param listConsumers Lists the consumers. Returns undefined if the server does not respond.
+ */
+async function findOmittedConsumers(
+  { consumers: before = [], offlineConsumers: offlineBefore = [] }: ListedStream,
+  summary: ArchiveSummary,
+  live: StreamInfo | undefined,
+  listConsumers: () => Promise<ConsumerListing | undefined>,
+): Promise<OmittedConsumers> {
+  const saved = new Set(summary.consumers.map(({ name }) => name));
+  const known = new Set(before.map(({ name }) => name));
+  const mayLackConsumers =
+    [...known, ...offlineBefore].some((name) => !saved.has(name)) || (live?.state.consumerCount ?? 0) > saved.size;
+  if (!mayLackConsumers) return { missingConsumers: [], offlineConsumers: [] };
+
+  // Without a response, use the earlier listing. Saving a deleted consumer is better than losing an existing one.
+  const after = (await listConsumers()) ?? { consumers: before, missing: offlineBefore };
+  const offline = new Set(after.missing);
+  const missingConsumers = [...after.consumers, ...before.filter(({ name }) => offline.has(name))]
+    .filter(({ name, config }) => !saved.has(name) && (known.has(name) || config.durable_name !== undefined))
+    .map(({ name, config, position }) => ({ name, config, position: clampPosition(summary.lastSeq, position) }));
+  return { missingConsumers, offlineConsumers: after.missing.filter((name) => !saved.has(name) && !known.has(name)) };
+}
+
+/**
+ * Clamps a position to the archive's last sequence. A position read after the snapshot may be beyond it, which would
+ * make the consumer skip new messages after a restore.
+ */
+function clampPosition(lastSeq: bigint, position: ConsumerPosition): ConsumerPosition {
+  const clampPair = (pair: SequencePair): SequencePair => ({
+    ...pair,
+    stream: pair.stream < lastSeq ? pair.stream : lastSeq,
+  });
+  return { ...position, delivered: clampPair(position.delivered), ackFloor: clampPair(position.ackFloor) };
 }

@@ -1,24 +1,30 @@
 import type { SourceConfiguration } from '../../../backupSet/configuration/configurationSource';
-import { identifySource } from '../../../backupSet/manifest/identifySource';
-import type { Catalog } from '../../../catalog/catalog';
+import { identifySource, type IdentifiedSource } from '../../../backupSet/manifest/identifySource';
+import { ManifestCache } from '../../../backupSet/manifest/manifestCache';
+import { selectBackup, type Catalog } from '../../../catalog/catalog';
 import type { KnownBackups } from '../../../catalog/queries/findConsumerBackups';
 import { assertFieldSpelling, withOverrides } from '../../../config/fields/overrides';
 import { AccountStreams } from '../../../config/verdict/server/accountStreams';
-import { BackupError } from '../../../errors';
+import { BackupError, skipUnlessCanceled } from '../../../errors';
 import type { AccountInfo, StreamInfo } from '../../../model';
 import { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import type { NextStep } from '../../../nextStep';
 import { optionName } from '../../../util/userTerms';
 import { reportProgress, type OperationContext } from '../../run/operationContext';
 import { identifyServer } from '../../server/knownServer';
 import { ServerWatch } from '../../server/serverWatch';
 import { assignedStreamsOf } from '../../server/streamAvailability';
-import { sourceSelectionsOf, toSourceProblems, readConfigurationSource, requestedStreams } from '../read/readSource';
+import { readConfigurationSource, requestedStreams, sourceSelectionsOf, toSourceProblems } from '../read/readSource';
 import { ConsumerStarts } from './consumerStarts';
 import { readLivePlanState } from './livePlanState';
-import type { ConfigurationPlan, ConfigurationRequest, PlannedConfiguration } from './plan';
+import {
+  createsEmptyStream,
+  type ConfigurationPlan,
+  type ConfigurationRequest,
+  type PlannedConfiguration,
+} from './plan';
 import { createRejectedItem, type PlannedServer } from './planner';
 import { planWithAndWithoutUpdates } from './planWithAndWithoutUpdates';
-import { warnOfEmptyStreams } from './warnOfEmptyStreams';
 
 /**
  * Compares a source's configurations with the server and plans the changes needed to apply them. Changes nothing.
@@ -146,4 +152,49 @@ function planMissingStreams(
       return createRejectedItem(stream, new BackupError('streamNotFound', text));
     });
   });
+}
+
+/**
+ * Adds a warning to each stream that would be created empty although a backup has its messages. Backups that cannot be
+ * read are skipped, because the plan does not depend on them.
+ *
+ * @throws BackupError `cancelled`
+ */
+async function warnOfEmptyStreams(
+  items: readonly PlannedConfiguration[],
+  sources: readonly IdentifiedSource[],
+  backups: KnownBackups | undefined,
+  signal: AbortSignal,
+): Promise<readonly PlannedConfiguration[]> {
+  if (!items.some(createsEmptyStream)) return items;
+  const catalog = await backups?.readCatalog(signal).catch(skipUnlessCanceled);
+  const manifests = backups?.manifests ?? new ManifestCache();
+  const sourceSets = new Map<string, string>();
+  for (const { set } of sources) {
+    if (set === undefined) continue;
+    for (const { name, outcome, messages } of (await manifests.read(set.path).catch(skipUnlessCanceled))?.streams ?? [])
+      if (outcome === 'backedUp' && messages > 0) sourceSets.set(name, set.path);
+  }
+  const findBackup = ({ change: { stream }, source }: PlannedConfiguration) =>
+    (catalog && findBackupWithMessages(catalog, stream)) ??
+    sourceSets.get(stream) ??
+    (source.form === 'archive' ? source.file : undefined);
+  return items.map((item) => {
+    const backup = createsEmptyStream(item) ? findBackup(item) : undefined;
+    if (backup === undefined) return item;
+    const warning = `The stream will be empty, but a backup has its messages. To get them back, restore the stream instead, from the backup ${backup}`;
+    // The step must also work after the plan has created the empty stream.
+    const steps: NextStep[] = [
+      { kind: 'restore', source: backup, streams: [item.change.stream], existing: 'replace-empty' },
+    ];
+    return { ...item, change: { ...item.change, warnings: [...item.change.warnings, warning], steps } };
+  });
+}
+
+/** Returns the backup that Recovery recommends, which precedes an open data loss, or else the last one with messages. */
+function findBackupWithMessages(catalog: Catalog, stream: string): string | undefined {
+  const history = catalog.histories.get(stream);
+  const recommended = history && selectBackup(history);
+  if (recommended !== undefined && recommended.messages > 0 && !recommended.isDamaged) return recommended.directory;
+  return history?.points.findLast((point) => (point.sample?.messages ?? 0) > 0 && catalog.isGood(point))?.set.directory;
 }

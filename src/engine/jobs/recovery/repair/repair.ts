@@ -9,6 +9,8 @@ import { isStreamSelected, type StreamSelection } from '../../../util/streamSele
 import { findOperationWarnings } from '../../journal/operationWarnings';
 import { isOvertaken } from '../../repairPlan/isOvertaken';
 import { planRepair } from '../../repairPlan/planRepair';
+import { describeRestorePlan } from '../../restore/assessRestore';
+import { planRestoreFromSources } from '../../restore/plan/planRestoreFromSources';
 import {
   createNotRestoredResult,
   discardRestorePlan,
@@ -17,12 +19,12 @@ import {
 } from '../../restore/plan/restorePlan';
 import type { ReplaceRequest } from '../../restore/replace/replaceStream';
 import { restore } from '../../restore/restore';
+import { autoNextSequence } from '../../restore/rewrite/nextSequence';
 import type { OperationContext } from '../../run/operationContext';
 import { reportUnmatchedSelection } from '../../run/reportUnmatchedSelection';
 import { deploymentOf, identifyServer } from '../../server/knownServer';
 import { withApi } from '../../server/withApi';
-import { describeRepairPlan } from './describeRepairPlan';
-import { planRepairRestore, type RepairTarget } from './planRepairRestore';
+import { describeLeftOut } from './assessRepair';
 
 export interface RepairRequest
   extends RepairTarget, StreamSelection, Pick<ReplaceRequest, 'otherLocations' | 'toolVersion'> {
@@ -193,4 +195,50 @@ function hasOtherLoss({ loss, offers }: StreamRepair): boolean {
 function replaceByName<T extends { name: string }>(items: readonly T[], replacements: readonly T[]): T[] {
   const byName = new Map(replacements.map((each) => [each.name, each]));
   return items.map((each) => byName.get(each.name) ?? each);
+}
+
+/** Returns the lines of a repair plan: each action with its reason and effects, then the omissions and the cautions. */
+function describeRepairPlan({ plan, gaps }: Pick<RepairResult, 'plan' | 'gaps'>, restorePlan: RestorePlan): string[] {
+  const acted = plan.filter(({ action }) => action !== 'none');
+  const reasons = new Map(
+    acted.map(({ name, why, cautions, offers }) => {
+      const own = [...cautions.filter(({ kind }) => kind !== 'copyStore'), ...offers];
+      return [name, [why, ...own.map(({ text }) => text)]];
+    }),
+  );
+  const streams = restorePlan.streams.map((planned) => ({
+    ...planned,
+    warnings: [...(reasons.get(planned.name) ?? []), ...planned.warnings],
+  }));
+  const copyStore = acted.flatMap(({ cautions }) => cautions).find(({ kind }) => kind === 'copyStore');
+  return [
+    ...describeRestorePlan({ ...restorePlan, streams }),
+    ...describeLeftOut(plan.filter(({ action }) => action === 'none')),
+    ...gaps,
+    ...(copyStore === undefined ? [] : [copyStore.text]),
+  ];
+}
+
+/** The server and the options of a repair. `nextSequence` is `auto` by default. */
+type RepairTarget = Pick<ReplaceRequest, 'settings' | 'overrides' | 'nextSequence' | 'parallel' | 'safetyFolder'>;
+
+const existingModes = { restore: 'fail', replaceEmpty: 'replace-empty', merge: 'merge' } as const;
+
+/**
+ * Verifies the backups of a repair plan, and plans its actions as one restore.
+ *
+ * @throws BackupError as {@link planRestoreFromSources}
+ */
+async function planRepairRestore(
+  repairs: readonly StreamRepair[],
+  { settings, overrides, nextSequence = autoNextSequence, parallel, safetyFolder }: RepairTarget,
+  ctx: OperationContext,
+): Promise<RestorePlan> {
+  const sources = repairs.flatMap(({ name, action, backup }) =>
+    action === 'none' || backup === undefined
+      ? []
+      : { name, source: backup.directory, existing: existingModes[action] },
+  );
+  const request = { settings, overrides, nextSequence, parallel, safetyFolder, sources, cleanUp: [] };
+  return await planRestoreFromSources(request, ctx);
 }

@@ -1,7 +1,10 @@
+import { configuredStartSequence } from '../../../config/fields/consumerSettings';
 import { findReplicaCountProblem } from '../../../config/verdict/streams/streamRules';
 import { BackupError } from '../../../errors';
-import type { StreamConfig } from '../../../model';
+import type { ArchiveSummary, StreamConfig } from '../../../model';
+import type { ServerRules } from '../../../nats/api/serverRules';
 import { countOf } from '../../../util/text/countOf';
+import { formatDuration } from '../../../util/text/formatDuration';
 import {
   assertNoPublishedCommands,
   assertNoRollupRisk,
@@ -9,19 +12,17 @@ import {
 } from '../../configuration/plan/commandChecks';
 import { describeMalformedMessages } from '../../sets/verify/compareArchive';
 import { describeOmittedBlock } from '../../source/describeOmittedBlock';
-import { checkArchive, buildReappearingMessageWarnings } from './archiveChecks';
+import { findNotRestorableReason } from '../../source/notRestorable';
+import { buildReappearingMessageWarnings, checkArchive } from './archiveChecks';
 import { buildStateMismatchWarnings } from './buildStateMismatchWarnings';
 import { checkConfiguration } from './checkConfiguration';
-import { checkConsumerStarts } from './checkConsumerStarts';
-import { checkMessageIds } from './checkMessageIds';
 import { checkPlacement } from './checkPlacement';
 import { checkQuota } from './checkQuota';
 import { checkSubjects } from './checkSubjects';
 import { describeRelaxedLimit, findRelaxedLimits } from './findRelaxedLimits';
 import { describeLaterEffects } from './laterEffects';
-import { predictLimitRemovals, describeLimitRemovals } from './limitRemovals';
+import { describeLimitRemovals, predictLimitRemovals } from './limitRemovals';
 import type { UploadVariant } from './listUploadVariants';
-import { checkMessages } from './messageChecks';
 import type { StreamToRestore, TargetServer } from './targetServer';
 
 /**
@@ -73,4 +74,57 @@ function checkReplicas(config: StreamConfig, server: TargetServer): void {
   if (problem === undefined) return;
   const text = `Stream ${config.name} has ${countOf(replicas, 'replica')}, but ${problem.rule}. Restore it with replicas set to ${problem.allowed}.`;
   throw new BackupError('notSupported', text, { option: 'replicas', serverCode: problem.code });
+}
+
+/**
+ * Checks that the server will not purge an interest stream while it restores a V2 archive. If a consumer's
+ * `opt_start_seq` is beyond the next sequence, the server removes every message, including those that other consumers
+ * need, and reports success (measured on 2.15.2).
+ *
+ * @throws BackupError `notSupported`
+ */
+function checkConsumerStarts({ config, summary }: StreamToRestore, rules: ServerRules): void {
+  if (rules.keepsMessagesBeforeLateConsumer) return;
+  const { format, consumers, messages, lastSeq } = summary;
+  if (format !== 'v2' || config.retention !== 'interest' || messages === 0) return;
+  const late = consumers.find((consumer) => configuredStartSequence(consumer.config) > lastSeq + 1n);
+  const isNeeded = consumers.some(({ position }) => position.delivered.stream < lastSeq || position.ackPending > 0);
+  if (late === undefined || !isNeeded) return;
+  const text =
+    `Stream ${config.name}: nats-server ${rules.version} would remove all of its messages during the restore, because ` +
+    `it has interest retention and the opt_start_seq of consumer ${late.name} is after its last message. Restore it ` +
+    'to 2.15.3 or later. Alternatively, restore it with retention "limits", delete that consumer, and change the retention back.';
+  throw new BackupError('notSupported', text);
+}
+
+/** The server's default for `duplicate_window`, in nanoseconds. */
+const defaultDuplicateWindowNs = 120_000_000_000;
+
+/** Returns a warning if the server will forget message IDs that are still inside the stream's duplicate window. */
+function checkMessageIds(
+  config: StreamConfig,
+  { lastMessageIdTime }: ArchiveSummary,
+  { rules, now }: Pick<TargetServer, 'rules' | 'now'>,
+): string[] {
+  // Clients cannot publish to a mirror.
+  if (!rules.v2RestoreForgetsMessageIds || lastMessageIdTime === undefined || config.mirror !== undefined) return [];
+  const duplicateWindowNs = Number(config['duplicate_window'] ?? 0) || defaultDuplicateWindowNs;
+  const windowEnd = lastMessageIdTime + duplicateWindowNs / 1e6;
+  if (windowEnd <= now.getTime()) return [];
+  return [
+    `A publisher's retry may be stored twice: the backup has message IDs (Nats-Msg-Id) inside the duplicate window of ` +
+      `${formatDuration(duplicateWindowNs)}, and nats-server ${rules.version} does not restore them. Do not resend these ` +
+      `messages, or restore to nats-server 2.15.3 or later.`,
+  ];
+}
+
+/**
+ * Checks for individual messages that would abort the restore of a V2 archive after all earlier messages are already
+ * stored. V1 archives need no check, because servers accept their blocks as they are.
+ *
+ * @throws BackupError `notSupported`
+ */
+function checkMessages({ config, summary }: StreamToRestore, { maxPayload }: TargetServer): void {
+  const reason = findNotRestorableReason(summary, { config, maxPayload });
+  if (reason !== undefined) throw new BackupError('notSupported', `Stream ${config.name}: ${reason}`);
 }

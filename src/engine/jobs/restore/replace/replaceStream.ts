@@ -2,7 +2,9 @@ import { createChangeObservations } from '../../../catalog/recordObservations';
 import { BackupError, toBackupError, toPlainError, type PlainError } from '../../../errors';
 import type { Emit } from '../../../progress';
 import type { ReplacedStream, StreamRestoreResult } from '../../../results/runResults';
+import { isInsideFolder } from '../../../util/isInsideFolder';
 import { optionName } from '../../../util/userTerms';
+import type { Replacement } from '../../journal/operationRecord';
 import type { OperationContext } from '../../run/operationContext';
 import { recordStreamChanges, type SafetyBackupRequest } from '../../safety/createSafetyBackup';
 import { withoutStreamIdentity } from '../../safety/deleteStreamIfUnchanged';
@@ -21,7 +23,6 @@ import {
 import { findReusedSequences } from '../rewrite/nextSequence';
 import { uploadStreams } from '../upload/uploadStreams';
 import { backUpAndDelete, discardSafetyBackup, type SavedStream } from './backUpAndDelete';
-import { buildReplacement } from './buildReplacement';
 import { continueSequences } from './continueSequences';
 import { createStabilityCheck } from './createStabilityCheck';
 import { ReplacementSpace } from './replacementSpace';
@@ -240,4 +241,32 @@ function outcomeOf({ code }: PlainError): 'cancelled' | 'failed' {
 export function notConfirmedError(stream: string, kind: ArchiveSource['kind'] = 'replace'): BackupError {
   const text = `${kind === 'merge' ? 'Merging' : 'Replacing'} stream ${stream} deletes it first. To confirm, specify its name in the option ${optionName('confirm')}.`;
   return new BackupError('confirmationRequired', text, { option: 'confirm' });
+}
+
+/**
+ * Returns the details needed to plan the restore of this stream again. A plan can combine streams from several sources.
+ */
+function buildReplacement({ plan, planned }: { plan: RestorePlan; planned: PlannedStream }): Replacement {
+  const { source, backups } = plan;
+  const { name, renamedFrom = name, upload, nextSequence, merge } = planned;
+  if (upload === undefined) return { source, stream: renamedFrom, overrides: {} };
+  const clearedFields = Object.fromEntries(Object.keys(upload.source.config).map((field) => [field, null]));
+  const { archivePath, folder } = upload.source;
+  const { filter = merge?.options.filter, rename } = upload.rewritten?.changes ?? {};
+  const { until, subjects } = filter ?? {};
+  // A merge is repeated with the stream as it is then, so it records the user's options instead of their effect.
+  const nextSeq = merge ? merge.options.nextSequence?.seq : nextSequence && upload.summary.lastSeq + 1n;
+  return {
+    // The record must outlive the temporary copy of a packed backup.
+    source:
+      backups.find((backup) => backup.contains(archivePath))?.packedFile ??
+      (isInsideFolder(source, archivePath) ? source : folder),
+    stream: renamedFrom,
+    overrides: merge?.options.overrides ?? { config: { ...clearedFields, ...upload.config } },
+    inactive: planned.outputs === 'inactive',
+    ...(rename && { renameBuckets: true }),
+    ...(until && { until: 'seq' in until ? String(until.seq) : until.time }),
+    ...(subjects && { subjects }),
+    ...(nextSeq !== undefined && { nextSequence: String(nextSeq) }),
+  };
 }

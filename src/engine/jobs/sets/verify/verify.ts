@@ -1,30 +1,30 @@
+import { basename, dirname, posix, relative, sep } from 'node:path';
+import { checkFiles, type FileProblem } from '../../../backupSet/check/checkFiles';
+import { findStrayEntries, findUnlistedFiles } from '../../../backupSet/check/checkListing';
+import { archiveFileNames, dataFolder, manifestName } from '../../../backupSet/layout/layout';
 import { listFolder, resemblesSet } from '../../../backupSet/layout/listFolder';
 import { locationOf } from '../../../backupSet/location/locationOf';
 import { withReadLock } from '../../../backupSet/location/withReadLock';
 import { isPartial } from '../../../backupSet/manifest/isPartial';
-import { toFileProblem } from '../../../storage/storedFiles';
-import { basename, dirname } from 'node:path';
-import { checkFiles, type FileProblem } from '../../../backupSet/check/checkFiles';
-import { findStrayEntries, findUnlistedFiles } from '../../../backupSet/check/checkListing';
-import { archiveFileNames, dataFolder, manifestName } from '../../../backupSet/layout/layout';
 import { inspectSource } from '../../../backupSet/read/inspectSource';
-import { isPackedBackup } from '../../../backupSet/read/packedBackup';
+import { findUnpackedBackup, isPackedBackup, unpackBackup } from '../../../backupSet/read/packedBackup';
 import { readAccountFolder } from '../../../backupSet/read/readAccountFolder';
 import { backupSetFolderOf, type BackupSource } from '../../../backupSet/read/source';
 import { StoreDirectoryError } from '../../../backupSet/read/storeDirectory';
 import { VerificationLog } from '../../../catalog/logs/verificationLog';
-import { BackupError, isCancelled, toBackupError } from '../../../errors';
-import { type Emit } from '../../../progress';
+import { toPackedFileError, toPackedFilePaths, type UnpackedCopy } from '../../../disk/packed/unpackedCopy';
+import { BackupError, isCancelled, isDamageCode, toBackupError } from '../../../errors';
+import type { Emit } from '../../../progress';
 import type { VerifiedArchive, VerifyProblem, VerifyResult } from '../../../results/runResults';
 import { joinPath, resolvePath } from '../../../storage/address';
 import { isStorageFailure } from '../../../storage/storage';
+import { toFileProblem } from '../../../storage/storedFiles';
 import { countOf } from '../../../util/text/countOf';
 import type { OperationContext } from '../../run/operationContext';
 import { findDamage } from './isInconclusive';
 import { recordDecryptedStreams, recordVerification, warnIfUploadNotRecorded } from './recordVerification';
 import { toVerifyProblem } from './toVerifyProblem';
 import { verifyArchives } from './verifyArchives';
-import { verifyPackedBackup } from './verifyPackedBackup';
 import type { VerifyRequest } from './verifyRequest';
 
 /**
@@ -189,4 +189,50 @@ async function readSetWithoutManifest(path: string, rejection: unknown): Promise
     problem: new BackupError('archiveDamaged', `${joinPath(path, manifestName)} is missing. ${remedy}`),
     streams: hasData ? await readAccountFolder(joinPath(path, dataFolder), undefined, path) : [],
   };
+}
+
+/**
+ * Verifies a backup folder that was packed with tar, in a temporary copy that is removed afterward. Paths in the result
+ * start with the packed file, as if it were a folder.
+ */
+async function verifyPackedBackup(
+  file: string,
+  verifyFolder: (folder: string, emit: Emit) => Promise<VerifyResult>,
+  ctx: OperationContext,
+): Promise<VerifyResult> {
+  let copy: UnpackedCopy;
+  try {
+    copy = await unpackBackup(file, ctx.signal);
+  } catch (thrown) {
+    const error = toBackupError(thrown);
+    if (!isDamageCode(error.code)) throw error;
+    ctx.emit({ kind: 'message', level: 'error', text: error.message });
+    return {
+      whole: false,
+      source: file,
+      archives: [],
+      problems: [toVerifyProblem(file, file, error)],
+      notBackedUp: [],
+    };
+  }
+  const rename = (text: string) => toPackedFilePaths(copy, text);
+  try {
+    const folder = await findUnpackedBackup(copy);
+    const result = await verifyFolder(folder, (event) =>
+      ctx.emit(event.kind === 'message' ? { ...event, text: rename(event.text) } : event),
+    );
+    const prefix = relative(copy.folder, folder).replaceAll(sep, '/');
+    const renameProblems = (problems: VerifyProblem[]) =>
+      problems.map((each) => ({ ...each, file: posix.join(prefix, each.file), message: rename(each.message) }));
+    const archives = result.archives.map((each) => ({
+      ...each,
+      path: rename(each.path),
+      problems: renameProblems(each.problems),
+    }));
+    return { ...result, source: file, archives, problems: renameProblems(result.problems) };
+  } catch (thrown) {
+    throw toPackedFileError(copy, thrown);
+  } finally {
+    await copy.remove();
+  }
 }

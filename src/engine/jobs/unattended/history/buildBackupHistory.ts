@@ -1,11 +1,11 @@
 import { Catalog } from '../../../catalog/catalog';
-import { mapYielding } from '../../../util/async/eventLoopYielder';
+import { EventLoopYielder, mapYielding } from '../../../util/async/eventLoopYielder';
 import { findSetBeforeLoss } from '../../repairPlan/findSetBeforeLoss';
-import type { OpenFailure } from '../status/backupStatus';
+import type { BackupStatus, OpenFailure, StreamBackupState, StreamStatus } from '../status/backupStatus';
+import { assessLocation, type LocationRecords } from '../status/readStatus';
 import { reportStatus } from '../status/reportStatus';
 import type { BackupHistory, HistoryEvent, HistoryRun, SetEvent } from './backupHistory';
 import { buildTimelines } from './buildTimelines';
-import { combineStatus } from './combineStatus';
 import { listDrillEvents, listRunEvents, type LocationHistory } from './listRunEvents';
 
 /** Builds the history from the records of the readable locations, without reading any file. */
@@ -68,4 +68,48 @@ function findLastGoodBackup(runs: readonly HistoryRun[], catalog: Catalog): SetE
 function describeFailure({ selection, ended, problem }: OpenFailure): string {
   const job = selection === '' ? 'The backup' : `The job "backup ${selection}"`;
   return `${job} did not succeed at ${ended}: ${problem}`;
+}
+
+const worstFirst: readonly StreamBackupState[] = ['damaged', 'reset', 'overdue', 'failed', 'archived', 'missing', 'ok'];
+
+/**
+ * Determines the status of several locations. It includes every problem that `status` reports for a single location, so
+ * a good local backup does not hide a failed off-site one. Only the age is evaluated across locations.
+ *
+ * @param merged The catalog of all locations. It also reveals a reset between backups in different locations.
+ */
+async function combineStatus(
+  merged: Catalog,
+  locations: readonly LocationRecords[],
+  maxAgeMs: number | undefined,
+): Promise<BackupStatus> {
+  const { context } = merged.input;
+  const noRecords = { contextFolder: '', unreadableSets: [], jobs: [], scheduledFailure: undefined, drills: [] };
+  const overall = await assessLocation({ ...noRecords, catalog: merged }, { context, maxAgeMs });
+  const streams = new Map(overall.streams.map((stream) => [stream.name, stream]));
+  const statuses: BackupStatus[] = [];
+  const yielder = new EventLoopYielder();
+  for (const location of locations) {
+    const status = await assessLocation(location, { context });
+    statuses.push(status);
+    for (const stream of status.streams.filter(({ problems }) => problems.length > 0)) {
+      await yielder.yieldIfDue();
+      streams.set(stream.name, addProblems(streams.get(stream.name) ?? stream, stream));
+    }
+  }
+  return {
+    ...overall,
+    streams: [...streams.values()],
+    failedRuns: statuses.flatMap(({ failedRuns }) => failedRuns),
+    unreadableSets: statuses.flatMap(({ unreadableSets }) => unreadableSets),
+    notes: [...new Set(statuses.flatMap(({ notes }) => notes))],
+  };
+}
+
+function addProblems(stream: StreamStatus, { state, problems }: StreamStatus): StreamStatus {
+  return {
+    ...stream,
+    state: worstFirst.find((each) => each === state || each === stream.state) ?? state,
+    problems: [...new Set([...stream.problems, ...problems])],
+  };
 }
