@@ -48,16 +48,25 @@ export async function renderGeneratedPages() {
 
 function renderCommands() {
   const conditions = new Map(contributes.menus.commandPalette.map(({ command, when }) => [command, when]));
-  const rows = contributes.commands
+  const commands = contributes.commands
     // These are copies of other commands for the title bars of views.
     .filter(({ command }) => !command.endsWith('.inTitle'))
-    .map(({ command, title }) => {
-      const condition = conditions.get(command);
-      const availability = condition === undefined ? 'Always' : condition === 'false' ? 'Never' : 'While it applies';
-      return [translate(title), `\`${command}\``, availability];
-    })
-    .sort(([a = ''], [b = '']) => a.localeCompare(b, 'en'));
-  return renderTable(['Command', 'ID', 'In the Command Palette'], rows);
+    .map(({ command, title }) => ({ command, title: translate(title), when: conditions.get(command) }))
+    .sort((a, b) => a.title.localeCompare(b.title, 'en'));
+  const sections = {
+    'In the Command Palette': commands.filter(({ when }) => when === undefined),
+    'In the Command Palette while they apply': commands.filter(({ when }) => when !== undefined && when !== 'false'),
+    'Only in menus': commands.filter(({ when }) => when === 'false'),
+  };
+  return Object.entries(sections)
+    .flatMap(([heading, members]) => [
+      `## ${heading}`,
+      renderTable(
+        ['Command', 'ID'],
+        members.map(({ command, title }) => [title, `\`${command}\``]),
+      ),
+    ])
+    .join('\n\n');
 }
 
 function renderSettings() {
@@ -86,30 +95,38 @@ function renderFlags({ commandTable, flags, commonFlags, connectionFlags, storag
       names.map((name) => {
         const { short, value, multiple, help = '' } = flags[name] ?? {};
         const syntax = `${short === undefined ? '' : `-${short}, `}--${name}${value === undefined ? '' : ` <${value}>`}`;
-        return [`\`${syntax}\``, toMarkdown(flagHelp[name] ?? help) + (multiple ? '; may be repeated' : '')];
+        return [`\`${syntax}${multiple ? '...' : ''}\``, toMarkdown(flagHelp[name] ?? help)];
       }),
     );
+  const listStandardFlags = (/** @type {CommandSpec} */ spec) => spec.flags.filter((name) => !spec.flagHelp?.[name]);
+  const uses = Object.values(commandTable).flatMap(listStandardFlags);
+  const reusedFlags = new Set(uses.filter((name, index) => uses.indexOf(name) < index));
   const commands = Object.entries(commandTable).flatMap(([name, spec]) => {
-    const groups = [
-      '[common](#common-flags)',
-      ...(spec.connects ? ['[connection](#connection-flags)'] : []),
-      ...(spec.isLocal ? [] : ['[object storage](#object-storage-flags)']),
+    const reused = listStandardFlags(spec).filter((flag) => reusedFlags.has(flag));
+    const own = [...new Set([...spec.flags, ...Object.keys(spec.flagHelp ?? {})])].filter(
+      (flag) => !reused.includes(flag),
+    );
+    const accepted = [
+      ...reused.map((flag) => `\`--${flag}\``),
+      ...(spec.connects ? ['[connection flags](#connection-flags)'] : []),
+      ...(spec.isLocal ? [] : ['[object storage flags](#object-storage-flags)']),
     ];
-    const ownFlags = new Set([...spec.flags, ...Object.keys(spec.flagHelp ?? {})]);
     return [
       `## ${name}`,
       `\`jetstream-backup ${[name, ...spec.arguments].join(' ')}\``,
       toMarkdown(spec.description),
-      renderFlagTable([...ownFlags], spec.flagHelp),
-      `It also accepts the ${new Intl.ListFormat('en-GB').format(groups)} flags.`,
+      ...(own.length > 0 ? [renderFlagTable(own, spec.flagHelp)] : []),
+      `It ${own.length > 0 ? 'also ' : ''}accepts ${new Intl.ListFormat('en-GB').format(accepted)}.`,
       ...(spec.modes ?? []).flatMap((mode) => renderMode(name, mode)),
     ];
   });
-  const groups = { Common: commonFlags, Connection: connectionFlags, 'Object storage': storageFlags };
-  const shared = Object.entries(groups).flatMap(([title, group]) => [
-    `## ${title} flags`,
-    renderFlagTable(Object.keys(group)),
-  ]);
+  const groups = {
+    'Flags of several commands': [...reusedFlags].sort(),
+    'Common flags': Object.keys(commonFlags),
+    'Connection flags': Object.keys(connectionFlags),
+    'Object storage flags': Object.keys(storageFlags),
+  };
+  const shared = Object.entries(groups).flatMap(([heading, names]) => [`## ${heading}`, renderFlagTable(names)]);
   return [...commands, ...shared].join('\n\n');
 }
 
