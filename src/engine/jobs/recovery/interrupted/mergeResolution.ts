@@ -32,25 +32,46 @@ export function listSafetyMerges(request: SafetyBackupRequest, operation: Unfini
   }));
 }
 
-/** Runs merges into one stream until one fails. Returns the result of that one, or else of the last that changed the stream. */
+/** Runs merges into one stream until one fails. */
 export async function runMerges(
   target: SafetyBackupRequest,
   requests: readonly RestoreRequest[],
   ctx: OperationContext,
 ): Promise<RestoreResult> {
   const startTime = performance.now();
-  let last: StreamRestoreResult | undefined;
-  const warnings: string[] = [];
+  const results: StreamRestoreResult[] = [];
   for (const request of requests) {
     const merge = { ...request, settings: target.settings };
-    const [result] = (await restore({ ...target, ...merge }, await planRestore(merge, ctx), ctx)).streams;
-    if (last === undefined || result?.outcome !== 'skipped') last = result;
-    warnings.push(...(result?.warnings ?? []));
-    if (result?.error !== undefined) break;
+    results.push(...(await restore({ ...target, ...merge }, await planRestore(merge, ctx), ctx)).streams);
+    if (results.at(-1)?.error !== undefined) break;
   }
+  const streams = results.length > 0 ? [results.reduce(addMergeResult)] : [];
+  return { streams, seconds: (performance.now() - startTime) / 1000 };
+}
+
+/**
+ * Returns the result of two merges into one stream, with the problems of both. The later merge cannot detect what the
+ * earlier one lost, because it starts from the stream as it finds it.
+ */
+export function addMergeResult(earlier: StreamRestoreResult, later: StreamRestoreResult): StreamRestoreResult {
+  const both = [earlier, later];
+  const main = later.outcome === 'skipped' ? earlier : later;
+  const { compared, notComparedBecause } =
+    both.find((each) => each.compared === 'differs') ??
+    both.find((each) => each.outcome === 'restored' && each.compared === 'notCompared') ??
+    main;
+  const warnings = [...new Set(both.flatMap((each) => each.warnings ?? []))];
+  const nextSteps = [...new Set(both.flatMap((each) => each.nextSteps ?? []))];
+  const steps = both.flatMap((each) => each.steps ?? []);
   return {
-    streams: last ? [{ ...last, ...(warnings.length > 0 && { warnings: [...new Set(warnings)] }) }] : [],
-    seconds: (performance.now() - startTime) / 1000,
+    ...main,
+    compared,
+    ...(notComparedBecause !== undefined && { notComparedBecause }),
+    differences: both.flatMap((each) => each.differences),
+    explained: both.flatMap((each) => each.explained),
+    ...(warnings.length > 0 && { warnings }),
+    ...(nextSteps.length > 0 && { nextSteps }),
+    ...(steps.length > 0 && { steps }),
   };
 }
 
