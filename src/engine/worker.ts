@@ -14,7 +14,7 @@ const roleLoaders: Record<ThreadRole, () => Promise<(port: MessagePort, workerFi
   flush: async () => (await import('./transfer/backup/flushThread.js')).serveFlushes,
   hash: async () => (await import('./transfer/threads/hashThread.js')).serveHash,
   storage: async () => (await import('./storage/s3/serveStorage.js')).serveStorage,
-  copy: async () => (await import('./transfer/threads/copySink.js')).serveCopySink,
+  write: async () => (await import('./transfer/threads/verifyingSink.js')).serveVerifyingSink,
 };
 
 const port = parentPort;

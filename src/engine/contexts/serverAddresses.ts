@@ -86,7 +86,7 @@ function splitAddresses(url: string): string[] {
 function parseAddressList(parts: string[]): (ServerAddress | string)[] {
   const firstScheme = parts[0]?.split('://')[0]?.toLowerCase() ?? '';
   const defaultScheme = isWebSocketScheme(firstScheme) && parts[0]?.includes('://') ? firstScheme : 'nats';
-  return parts.map((part) => parseAddress(normalizeAddress(part), serverPorts, defaultScheme));
+  return parts.map((part) => parseServerAddress(normalizeAddress(part), serverPorts, defaultScheme));
 }
 
 /**
@@ -103,7 +103,7 @@ function normalizeAddress(text: string): string {
  * @param defaultPorts The allowed schemes and their default ports.
  * @param defaultScheme Scheme of an address that has none. By default, a scheme is required.
  */
-export function parseAddress<Scheme extends string>(
+export function parseServerAddress<Scheme extends string>(
   text: string,
   defaultPorts: Readonly<Record<Scheme, number>>,
   defaultScheme = '',

@@ -1,6 +1,6 @@
 import { BackupError } from '../errors';
 import type { SocksProxy } from '../model';
-import { parseAddress } from './serverAddresses';
+import { parseServerAddress } from './serverAddresses';
 
 /** Schemes and their default ports. The NATS CLI treats both schemes alike. */
 const proxyPorts = { socks5: 1080, socks5h: 1080 };
@@ -29,7 +29,7 @@ export function formatProxyForDisplay(url: string): string {
 
 /** Returns the proxy, or a string that describes the error. */
 function parseProxy(url: string): SocksProxy | string {
-  const address = parseAddress(url.trim(), proxyPorts);
+  const address = parseServerAddress(url.trim(), proxyPorts);
   if (typeof address === 'string') return address;
   const { host, port, token, user = token, password = '' } = address;
   if (user === undefined) return { host, port };

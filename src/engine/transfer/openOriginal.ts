@@ -14,7 +14,7 @@ import { openArchiveBytes } from './archiveStream';
 import type { IndexedArchive, MergedArchive } from './threads/mergeTask';
 import type { VerifyTask } from './threads/transferTasks';
 import { transferVerify } from './transferVerify';
-import { countPasses } from './writeVerifiedCopy';
+import { countPasses } from './writeVerifiedArchive';
 
 /** Share of a rewrite's progress that the verification of the original accounts for. */
 const verificationShare = 0.25;

@@ -30,18 +30,18 @@ export async function runBucketTask(task: Task, context: TaskContext): Promise<T
   if (task.kind === 'listRevisions')
     return await withSource(task, context, (source) => listRevisions(source, task.name));
   if (task.kind === 'compareBucket') {
-    const backup = await openBackup(bucket, task.from, context);
+    const backup = await openBackedUpBucket(bucket, task.from, context);
     return await withServer(task, task.server, context, async (server) =>
       compareBucket(backup, await server.withStoredSubjects(), task, context),
     );
   }
   if (task.kind === 'planBucketMerge') {
-    const backup = await openBackup(bucket, task.from, context);
+    const backup = await openBackedUpBucket(bucket, task.from, context);
     return await withServer(task, task.server, context, async (server) =>
       planBucketMerge(backup, await WritableBucket.open(server, task.server.force), task, context),
     );
   }
-  const backup = task.from && (await openBackup(bucket, task.from, context));
+  const backup = task.from && (await openBackedUpBucket(bucket, task.from, context));
   return await withServer<TransferResult<Task>>(task, task.server, context, async (server) => {
     const target = await WritableBucket.open(server, task.server.force);
     return await (task.kind === 'planEntries'
@@ -56,11 +56,11 @@ async function withSource<T>(
   body: (source: BucketSource) => Promise<T>,
 ): Promise<T> {
   const { bucket, from } = task;
-  if ('archive' in from) return await body(await openBackup(bucket, from, context));
+  if ('archive' in from) return await body(await openBackedUpBucket(bucket, from, context));
   return await withServer(task, from, context, async (server) => await body(await server.withStoredSubjects()));
 }
 
-async function openBackup(bucket: Bucket, from: BucketArchive<VerifyTask>, context: TaskContext) {
+async function openBackedUpBucket(bucket: Bucket, from: BucketArchive<VerifyTask>, context: TaskContext) {
   return await ArchivedBucket.open(bucket, from.source, await context.openArchive(from.archive));
 }
 

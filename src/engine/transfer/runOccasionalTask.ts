@@ -11,12 +11,12 @@ import type { TransferConnectionPool } from './threads/transferConnectionPool';
 import type { TransferResult, TransferTask } from './threads/transferTasks';
 import type { WriteOutput } from './threads/workerPool';
 import { transferCombine } from './transferCombine';
-import { transferCopy } from './transferCopy';
 import { transferExport } from './transferExport';
 import { transferExtract } from './transferExtract';
 import { transferHash } from './transferHash';
 import { transferMerge } from './transferMerge';
 import { transferRewrite } from './transferRewrite';
+import { transferSetCopy } from './transferSetCopy';
 
 type OccasionalTask = Exclude<TransferTask, { kind: 'backup' | 'readStream' | 'verify' | 'restore' }>;
 
@@ -55,7 +55,7 @@ export async function runOccasionalTask(
     case 'hash':
       return await transferHash(task, emit, signal);
     case 'copy':
-      await transferCopy(task, emit, signal);
+      await transferSetCopy(task, emit, signal);
       return undefined;
     case 'export':
       return await transferExport(task, emit, signal);

@@ -7,7 +7,7 @@ import type { TransferProgress } from '../progress';
 import { containsRange, countSequences } from '../util/sequenceRanges';
 import { openOriginal, type OriginalArchive } from './openOriginal';
 import type { CombineTask, CombineTaskResult } from './threads/incrementTasks';
-import { countPasses, temporaryEncryption, writeStreamCopy } from './writeVerifiedCopy';
+import { countPasses, temporaryEncryption, writeStreamContent } from './writeVerifiedArchive';
 
 /**
  * Verifies the archives of a chain, and writes and verifies one archive with the messages of its last restore point.
@@ -36,14 +36,14 @@ export async function transferCombine(
       return { failedLink: index, error: toPlainError(error) };
     }
   }
-  async function* readMergedMessages(range?: SequenceBounds): MessageBatches {
+  async function* readCombinedMessages(range?: SequenceBounds): MessageBatches {
     for (const [index, original] of originals.entries())
       yield* selectRanges(original.readMessages(countPasses(format), range), links[index]!.ranges);
   }
   const content: StreamContent = {
     config,
     created,
-    messages: readMergedMessages,
+    messages: readCombinedMessages,
     reusableBlocks: originals.flatMap(({ reusableBlocks }, index) =>
       reusableBlocks.filter(({ firstSeq, lastSeq }) =>
         containsRange(links[index]!.ranges, Number(firstSeq), Number(lastSeq)),
@@ -55,10 +55,10 @@ export async function transferCombine(
   };
   const inputBytes = originals.reduce((sum, { summary }) => sum + summary.uncompressedBytes, 0);
   const encryption = temporaryEncryption(task.isEncrypted);
-  const merged = await writeStreamCopy({ ...task, encryption, inputBytes }, content, workerFile);
+  const combined = await writeStreamContent({ ...task, encryption, inputBytes }, content, workerFile);
   const expected = countSequences(links.flatMap(({ ranges }) => ranges));
-  const actual = merged.copy.summary.messages;
-  if (actual === expected && actual === toStreamState(task.state).messages) return merged;
+  const actual = combined.copy.summary.messages;
+  if (actual === expected && actual === toStreamState(task.state).messages) return combined;
   const text = `The increments of stream ${stream} and their base do not have all ${expected} messages of the backup.`;
   throw new BackupError('archiveMismatch', `${text} Use another backup.`);
 }

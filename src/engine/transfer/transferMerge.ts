@@ -19,7 +19,7 @@ import { groupDigits } from '../util/text/groupDigits';
 import { openOriginal, type OriginalArchive } from './openOriginal';
 import type { MergedArchive, MergeTask, MergeTaskResult } from './threads/mergeTask';
 import { findLastMessage, shouldEncryptCopy } from './transferRewrite';
-import { temporaryEncryption, writeStreamCopy } from './writeVerifiedCopy';
+import { temporaryEncryption, writeStreamContent } from './writeVerifiedArchive';
 
 /** Typical number of passes that a merge makes over each archive, for progress reports. */
 const passCount = 3;
@@ -171,7 +171,7 @@ async function writeMerged(
   };
   const encryption = temporaryEncryption(await shouldEncryptCopy(task.backup));
   const inputBytes = backup.archive.summary.uncompressedBytes + summary.uncompressedBytes;
-  const written = await writeStreamCopy({ ...task, format, encryption, inputBytes }, content, workerFile);
+  const written = await writeStreamContent({ ...task, format, encryption, inputBytes }, content, workerFile);
   const merged = written.copy.summary;
   const expected = layout.returning.count + summary.messages + (summary.uncounted ?? 0);
   if (merged.messages !== expected) {

@@ -13,7 +13,7 @@ import { maxBigint } from '../util/bigintBounds';
 import { isServerTime, parseTimeToNanoseconds } from '../util/serverTime';
 import { openOriginal, type OriginalArchive } from './openOriginal';
 import type { RewriteTask, RewriteTaskResult } from './threads/rewriteTask';
-import { countPasses, temporaryEncryption, writeStreamCopy } from './writeVerifiedCopy';
+import { countPasses, temporaryEncryption, writeStreamContent } from './writeVerifiedArchive';
 
 /**
  * Verifies an archive, and writes and verifies a changed copy. A second thread does the latter for a large archive.
@@ -62,7 +62,7 @@ export async function transferRewrite(
   };
   const encryption = temporaryEncryption(await shouldEncryptCopy(task));
   const target = { ...task, format, encryption, inputBytes: summary.uncompressedBytes };
-  const { copy, state } = await writeStreamCopy(target, content, workerFile);
+  const { copy, state } = await writeStreamContent(target, content, workerFile);
   assertNothingLost(task, { ...summary, lastSeq: content.last.seq }, copy.summary, dropped);
   // A verifier cannot rule out removed messages in a V1 archive without an index, but only live ones were copied.
   copy.summary.exact ||= summary.exact;

@@ -10,7 +10,7 @@ import type { JsonObject } from '../model';
 import type { TransferProgress } from '../progress';
 import { salvageStream } from '../serverStore/salvage/salvageStream';
 import type { SalvageTask, SalvageTaskResult } from './threads/salvageTask';
-import { writeStreamCopy } from './writeVerifiedCopy';
+import { writeStreamContent } from './writeVerifiedArchive';
 
 /** Number of times that the blocks of an undamaged stream are read. */
 const usualPasses = 2;
@@ -60,7 +60,7 @@ async function writeArchive(
   // Every supported server restores V1.
   const name = archiveFileNameOf('v1', encryption !== undefined);
   const target = { path: join(folder, name), stream, format: 'v1', encryption, inputBytes, shouldHash: true } as const;
-  const { copy, state } = await writeStreamCopy(target, content, workerFile).catch((error: unknown) => {
+  const { copy, state } = await writeStreamContent(target, content, workerFile).catch((error: unknown) => {
     // Intact blocks are copied without a second scan, so only the verification notices that their bytes have changed.
     const { code, cause } = toBackupError(error);
     throw code === 'internal' && isDamageCode(toBackupError(cause).code) ? createChangedError(stream, cause) : error;

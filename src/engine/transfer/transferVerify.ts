@@ -38,7 +38,7 @@ export async function transferVerify(
   signal: AbortSignal,
   { workerFile, needsHash = true, ...observers }: VerifyOptions = {},
 ): Promise<VerifyTaskResult> {
-  // An increment must first be merged with its ancestors, so that every reader sees a complete stream.
+  // An increment must first be combined with its ancestors, so that every reader sees a complete stream.
   if (task.isIncrement === true)
     throw new BackupError(
       'internal',

@@ -7,7 +7,7 @@ import { Worker } from 'node:worker_threads';
 const maxYoungGenerationMb = 6;
 
 /** The role of a thread: running transfer tasks, assisting a thread that does, or accessing object storage. */
-export type ThreadRole = 'transfer' | 'spool' | 'flush' | 'hash' | 'copy' | 'storage';
+export type ThreadRole = 'transfer' | 'spool' | 'flush' | 'hash' | 'write' | 'storage';
 
 /** Starts a worker thread with the given role. */
 export function startThread(workerFile: string, role: ThreadRole = 'transfer'): Worker {

@@ -135,20 +135,20 @@ function inferStreamOfUndoFile(file: string, consumer: string): string | undefin
  * separator. Tools that do not escape names can also have it inside the stream name.
  */
 function findStreamPrefix(file: string, consumer: string, streams: ReadonlyMap<string, unknown>): string | undefined {
-  const known = listPrefixes(file).filter((prefix) => streams.has(prefix));
+  const known = listPossibleStreamNames(file).filter((prefix) => streams.has(prefix));
   const matchesConsumer = (prefix: string) => isConsumerPart(consumerPartAfter(prefix, file), consumer);
   return known.find(matchesConsumer) ?? known[0];
 }
 
 /** Returns the part of a consumer's file name that stands for its stream, such as `orders` in `orders_consumer_NEW.json`. */
 export function findNamedPrefix(file: string, consumer: string): string | undefined {
-  const prefixes = listPrefixes(file);
+  const prefixes = listPossibleStreamNames(file);
   const exact = prefixes.find((prefix) => isConsumerPart(consumerPartAfter(prefix, file), consumer));
   return exact ?? prefixes.find((prefix) => prefix.startsWith('stream_'));
 }
 
 /** Returns each start of a file name that is followed by `_consumer_`. */
-export function listPrefixes(file: string): string[] {
+export function listPossibleStreamNames(file: string): string[] {
   const name = fileStemOf(file);
   return [...name.matchAll(/_(?=consumer_)/g)].map(({ index }) => name.slice(0, index));
 }

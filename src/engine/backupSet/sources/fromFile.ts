@@ -7,7 +7,7 @@ import { addBackupJson } from './fromData';
 import type { CollectedConfigurations, CollectedFiles } from '../configuration/collectedConfigurations';
 import { backupJsonName, configFolder, manifestName, streamNameOfStandaloneArchive } from '../layout/layout';
 import { readCompressionFormat } from '../../disk/compressionFormat';
-import { listPrefixes, resolveConsumerStreams } from '../configuration/resolveConsumerStreams';
+import { listPossibleStreamNames, resolveConsumerStreams } from '../configuration/resolveConsumerStreams';
 import { toConfigurationProblem, readConfigurationFile } from '../configuration/readConfigurationFile';
 import { listFolder } from '../layout/listFolder';
 import { readConfigurationFiles, readIfConfiguration } from './readConfigurationFiles';
@@ -40,8 +40,8 @@ export async function readFileConfigurations(path: string): Promise<CollectedCon
 
 /** Reads a configuration file. For a consumer, the stream is taken from the stream file in the same folder. */
 async function readTextFile(path: string): Promise<CollectedFiles> {
-  const enclosingSet = await findEnclosingSet(path);
-  const candidates = listPrefixes(path).map((prefix) => joinPath(dirname(path), `${prefix}.json`));
+  const enclosingSet = await findSetOfConfigurationFile(path);
+  const candidates = listPossibleStreamNames(path).map((prefix) => joinPath(dirname(path), `${prefix}.json`));
   const existing = await Promise.all(candidates.map(async (file) => ((await pathExists(file)) ? [file] : [])));
   const [read, ...others] = await Promise.all(
     [path, ...existing.flat()].map((file) => readConfigurationFile(file, enclosingSet)),
@@ -57,7 +57,7 @@ async function readTextFile(path: string): Promise<CollectedFiles> {
  * that it is not the only one. An incomplete search is reported as a problem.
  */
 export async function readSurroundingFiles(path: string): Promise<CollectedFiles> {
-  const enclosingSet = await findEnclosingSet(path);
+  const enclosingSet = await findSetOfConfigurationFile(path);
   const listing = await listFolder(dirname(path));
   const siblings = await resolveConsumerStreams(
     await readConfigurationFiles(listing, (file) => readIfConfiguration(file, enclosingSet)),
@@ -75,7 +75,7 @@ export async function readSurroundingFiles(path: string): Promise<CollectedFiles
 }
 
 /** Returns the backup set whose `config` folder contains the file. Symlinks must not point outside that set. */
-async function findEnclosingSet(path: string): Promise<string | undefined> {
+async function findSetOfConfigurationFile(path: string): Promise<string | undefined> {
   const folder = dirname(path);
   if (basename(folder) !== configFolder) return undefined;
   const isSet = await pathExists(joinPath(parentOf(folder), manifestName));

@@ -30,7 +30,7 @@ import { BackupScheduler } from './backupScheduler';
 import {
   createFailedStreamResult,
   getDurableConsumerConfigs,
-  selectStreams,
+  readSelectedStreams,
   writeConfigurations,
   type SelectedStreams,
 } from './backupStreams';
@@ -120,7 +120,7 @@ async function connectAndBackUp(
     const api = await JetStreamApi.open(server.connection);
     const selected = await (request.selection
       ? selectMatchingStreams(api, request.selection, ctx.emit)
-      : selectStreams(api, request.streams));
+      : readSelectedStreams(api, request.streams));
     const { streams, unsure } = selected;
     if (unsure) ctx.emit({ kind: 'message', level: 'warning', text: mayLackStreams });
     for (const text of describeExpectedResets(request.expectResets, streams))

@@ -26,7 +26,10 @@ export interface SelectedStreams {
 }
 
 /** Returns the requested streams, or all streams of the account, sorted by name. */
-export async function selectStreams(api: JetStreamApi, requested: string[] | undefined): Promise<SelectedStreams> {
+export async function readSelectedStreams(
+  api: JetStreamApi,
+  requested: string[] | undefined,
+): Promise<SelectedStreams> {
   if (requested === undefined) {
     const listing = await api.listStreams();
     const unreachable = listing.missing.map((name) => createFailedStreamResult(name, unavailableStreamError(name)));

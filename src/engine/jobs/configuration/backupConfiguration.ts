@@ -26,7 +26,7 @@ import { isWithin } from '../../storage/address';
 import { throwIfAborted } from '../../util/async/abort';
 import { inParallel } from '../../util/async/inParallel';
 import { checkStreamNames } from '../../util/existingName';
-import { selectStreams } from '../backup/backupStreams';
+import { readSelectedStreams } from '../backup/backupStreams';
 import { reportProgress, type OperationContext } from '../run/operationContext';
 import { StreamCountMeter } from '../run/streamCountMeter';
 import { ServerWatch } from '../server/serverWatch';
@@ -92,7 +92,7 @@ export async function backupConfiguration(
   const watch = await ServerWatch.connect(request, ctx.signal);
   try {
     const api = await JetStreamApi.open(watch.connection);
-    const { streams, unreachable } = await selectStreams(api, request.streams);
+    const { streams, unreachable } = await readSelectedStreams(api, request.streams);
     for (const { name, error } of unreachable) if (error !== undefined) result.failed.push({ stream: name, error });
     const listed = [
       ...streams.map(({ config }) => config.name),

@@ -13,7 +13,7 @@ export function keyOfRevision({ time, revision }: BucketEntry): string {
   return `${time} ${revision}`;
 }
 
-export function compareNewestFirst(a: BucketEntry, b: BucketEntry): number {
+export function compareRevisions(a: BucketEntry, b: BucketEntry): number {
   return Number(a.time < b.time) - Number(a.time > b.time) || Number(b.revision - a.revision);
 }
 
@@ -29,5 +29,5 @@ export function mergeRevisions(backedUp: readonly BackedUpRevision[], live: read
     const onServer = entry === live.at(-1) ? 'current' : 'earlier';
     revisions.set(key, { ...entry, sources: revisions.get(key)?.sources ?? [], onServer });
   }
-  return [...revisions.values()].sort(compareNewestFirst);
+  return [...revisions.values()].sort(compareRevisions);
 }

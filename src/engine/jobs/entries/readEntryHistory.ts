@@ -17,7 +17,7 @@ import { openBackup } from '../source/openBackup';
 import type { EntryHistoryRequest } from './bucketRequests';
 import { taskBaseOf, type BucketRun } from './bucketRun';
 import { fetchBucketArchive, findBucketStream } from './findBucketArchive';
-import { compareNewestFirst, keyOfRevision } from './mergeRevisions';
+import { compareRevisions, keyOfRevision } from './mergeRevisions';
 import type { RevisionCache } from './revisionCache';
 
 /** A backup and its time in milliseconds since 1970. */
@@ -70,7 +70,7 @@ export async function readEntryHistory(
     }
   }
   return {
-    revisions: [...revisions.values()].sort(compareNewestFirst),
+    revisions: [...revisions.values()].sort(compareRevisions),
     backups: sources.size - unreadable.length,
     unreadable,
   };

@@ -33,14 +33,14 @@ export async function readLiveMessages(api: JetStreamApi, stream: string, query:
 }
 
 /** A range of sequences from `begin` (inclusive) to `end` (exclusive). */
-interface SequenceRange {
+interface HalfOpenRange {
   begin: bigint;
   end: bigint;
 }
 
 class LiveMessageReader {
   private readonly concurrency: number;
-  private readonly streamRange: SequenceRange;
+  private readonly streamRange: HalfOpenRange;
 
   constructor(
     private readonly api: JetStreamApi,
@@ -75,7 +75,7 @@ class LiveMessageReader {
    * Returns up to `count` of the last matching messages in a range. Searches backward in growing steps, because matches
    * are usually near the end.
    */
-  private async findLast({ begin, end }: SequenceRange, count: number): Promise<StoredMessage[]> {
+  private async findLast({ begin, end }: HalfOpenRange, count: number): Promise<StoredMessage[]> {
     let found: StoredMessage[] = [];
     let width = BigInt(count);
     for (let to = end; to > begin && found.length < count; width *= 16n) {
@@ -90,7 +90,7 @@ class LiveMessageReader {
    * Returns up to `count` of the last matching messages in a range by subdividing it recursively until each of them has
    * been requested.
    */
-  private async findLastBySubdividing(range: SequenceRange, count: number): Promise<StoredMessage[]> {
+  private async findLastBySubdividing(range: HalfOpenRange, count: number): Promise<StoredMessage[]> {
     const parts = splitRange(range, this.concurrency);
     const firstMessages = await inParallel(parts, parts.length, ({ begin }) => this.readNextMessage(begin));
     const hits = parts.flatMap((part, index) => {
@@ -108,7 +108,7 @@ class LiveMessageReader {
   }
 
   /** Returns up to `count` of the first matching messages in a range. */
-  private async findFirst({ begin, end }: SequenceRange, count: number): Promise<StoredMessage[]> {
+  private async findFirst({ begin, end }: HalfOpenRange, count: number): Promise<StoredMessage[]> {
     const leadingRanges = splitRange({ begin, end: minBigint(begin + BigInt(count), end) }, count);
     const replies = await inParallel(leadingRanges, this.concurrency, (part) => this.readNextMessage(part.begin));
     const bySequence = new Map(replies.flatMap((message) => (message === undefined ? [] : [[message.seq, message]])));
@@ -152,9 +152,9 @@ class LiveMessageReader {
 }
 
 /** Splits a range into at most `count` parts of at least one sequence each. */
-function splitRange({ begin, end }: SequenceRange, count: number): SequenceRange[] {
+function splitRange({ begin, end }: HalfOpenRange, count: number): HalfOpenRange[] {
   const size = maxBigint(1n, (end - begin + BigInt(count) - 1n) / BigInt(count));
-  const parts: SequenceRange[] = [];
+  const parts: HalfOpenRange[] = [];
   for (let from = begin; from < end; from += size) parts.push({ begin: from, end: minBigint(from + size, end) });
   return parts;
 }

@@ -114,16 +114,16 @@ function peersOf(
 
 function withReplicaContents(peer: RecoveryPeer, replicas: ReadonlyMap<string, StreamInfo> | undefined): RecoveryPeer {
   const replica = replicas?.get(peer.server);
-  return replica === undefined ? peer : { ...peer, holds: messageRangeOf(replica) };
+  return replica === undefined ? peer : { ...peer, holds: heldMessagesOf(replica) };
 }
 
-export function messageRangeOf({ state }: StreamInfo): HeldMessages {
+export function heldMessagesOf({ state }: StreamInfo): HeldMessages {
   return { messages: state.messages, firstSeq: String(state.firstSeq), lastSeq: String(state.lastSeq) };
 }
 
 function streamExtentOf(info: StreamInfo): StreamExtent {
   const { messages, firstTime, bytes } = info.state;
-  return { ...messageRangeOf(info), bytes, ...(messages === 0 ? {} : { firstTime }) };
+  return { ...heldMessagesOf(info), bytes, ...(messages === 0 ? {} : { firstTime }) };
 }
 
 /** Indexes the replicas by stream name and server name. */

@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { StreamInfo } from '../../model';
 import type { ServerReport } from '../../nats/cluster/serverReports';
-import { messageRangeOf, replicasByStream } from './buildObservedStreams';
+import { heldMessagesOf, replicasByStream } from './buildObservedStreams';
 
 /** Time for a replica to apply the entries that it has already received. */
 const settleDelayMs = 500;
@@ -52,6 +52,6 @@ function hasSameMessages(a: StreamInfo | undefined, b: StreamInfo | undefined): 
   return (
     a !== undefined &&
     b !== undefined &&
-    Object.values(messageRangeOf(a)).join() === Object.values(messageRangeOf(b)).join()
+    Object.values(heldMessagesOf(a)).join() === Object.values(heldMessagesOf(b)).join()
   );
 }

@@ -121,8 +121,8 @@ function withCurrentCopy(planned: PlannedStream, archives: LocalArchives): Plann
   const { upload } = planned;
   const copy = archives.copyOf(upload?.source.archivePath);
   if (upload?.download === undefined || copy === undefined) return planned;
-  const { path, sha256, identity, merged } = copy;
-  // Merging the same archives again gives the same content, but not the same bytes.
-  const content = merged && { sha256, summary: { ...upload.summary, archiveBytes: merged.summary.archiveBytes } };
+  const { path, sha256, identity, combined } = copy;
+  // Combining the same archives again gives the same content, but not the same bytes.
+  const content = combined && { sha256, summary: { ...upload.summary, archiveBytes: combined.summary.archiveBytes } };
   return { ...planned, upload: { ...upload, ...content, download: { path, sha256 }, identity } };
 }

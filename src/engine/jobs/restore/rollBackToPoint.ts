@@ -11,7 +11,7 @@ import {
   type PointInTimePlan,
   type PointInTimeRequest,
 } from './planPointInTime';
-import type { SavedStream } from './replace/backUpAndDelete';
+import type { SavedOriginal } from './replace/backUpAndDelete';
 import { DeclinedReplacementError, notConfirmedError, replaceWithArchive } from './replace/replaceStream';
 
 export interface RollBackRequest extends PointInTimeRequest {
@@ -40,7 +40,7 @@ export async function rollBackToPoint(request: RollBackRequest, ctx: OperationCo
   const target = { ...request, server: await checkLiveStream(request, ctx.signal) };
   let cut: PlannedCut | undefined;
   const discardCut = () => discardRestorePlan({ streams: cut === undefined ? [] : [cut.planned] });
-  const update = async ({ folder, isPaused }: SavedStream) => {
+  const update = async ({ folder, isPaused }: SavedOriginal) => {
     await discardCut();
     cut = await planCut(target, folder, isPaused, ctx);
     if (cut.summary.dropped > maxDropped) throw moreMessagesError(stream, cut.summary.dropped - maxDropped);

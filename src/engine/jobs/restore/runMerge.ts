@@ -14,7 +14,7 @@ import {
   type PlannedStream,
   type RestorePlan,
 } from './plan/restorePlan';
-import type { SavedStream } from './replace/backUpAndDelete';
+import type { SavedOriginal } from './replace/backUpAndDelete';
 import { DeclinedReplacementError, replaceWithArchive, type ReplaceRequest } from './replace/replaceStream';
 import { buildMergeObservations } from './replace/restoreObservations';
 
@@ -61,7 +61,7 @@ async function mergeStream(
   const { settings, parallel } = request;
   const stream = planned.name;
   let latest = planned;
-  const update = async ({ folder }: SavedStream) => {
+  const update = async ({ folder }: SavedOriginal) => {
     await discardRestorePlan({ streams: [latest] });
     // The server has validated the configuration for the reviewed plan.
     const again = { ...options, settings, parallel, streams: [stream], cleanUp: [], askServer: false };

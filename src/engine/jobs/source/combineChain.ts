@@ -34,14 +34,14 @@ type NeededLink = ChainLink & { ranges: SequenceRange[] };
  * Writes a temporary archive with all messages of an increment. The caller removes it. Damage is recorded for the set
  * that has the damaged archive.
  *
- * @throws BackupError An error of a download or of the merge.
+ * @throws BackupError An error of a download or of an archive.
  */
 export async function combineChain(increment: SourceStream, run: CombineRun): Promise<DownloadedArchive> {
   const { name, config = { name }, state = {}, manifestEntry } = increment;
   const sent = withoutNullFields(config);
   const links = listNeededLinks(increment);
   const bytes = links.reduce((sum, { archiveBytes }) => sum + archiveBytes, 0);
-  const file = await createTemporaryFile('download', `merge the increments of stream ${name}`);
+  const file = await createTemporaryFile('download', `combine the increments of stream ${name}`);
   const copies: DownloadedArchive[] = [];
   try {
     if (!traitsOf(increment.folder).isOnDisk) await downloadLinks(links, bytes, copies, run);
@@ -73,8 +73,8 @@ export async function combineChain(increment: SourceStream, run: CombineRun): Pr
       throw await recordLinkFailure(link, error, run.verifications);
     }
     const { sha256, identity, summary } = result.copy;
-    const merged = { state: result.state, summary, sent };
-    return { ...file, size: identity.size, version: '', sha256, identity, merged };
+    const combined = { state: result.state, summary, sent };
+    return { ...file, size: identity.size, version: '', sha256, identity, combined };
   } catch (error) {
     await file.remove();
     throw error;
@@ -126,7 +126,7 @@ async function downloadLinks(
   copies: DownloadedArchive[],
   { verifications, onProgress, signal }: CombineRun,
 ): Promise<void> {
-  // The merged archive is about as large as its parts.
+  // The combined archive is about as large as its parts.
   await assertDownloadSpace(2 * bytes);
   for (const link of links) {
     const done = copies.reduce((sum, { size }) => sum + size, 0);

@@ -26,7 +26,7 @@ import { combineChain } from './combineChain';
 import { findArchiveToCopy, toDownloadProgress, type NamedArchive, type StreamArchive } from './remoteArchive';
 
 const maxConcurrentDownloads = 8;
-const maxConcurrentLargeMerges = 2;
+const maxConcurrentLargeChains = 2;
 
 /** Each archive's copy, or the problem that prevents reading it, by address. */
 type Outcomes = Map<string, DownloadedArchive | BackupError>;
@@ -49,9 +49,9 @@ export class LocalArchives {
   /** Returns a stream or task that describes its archive's copy. Throws like {@link copyOf}. */
   toLocal<T extends { archivePath?: string }>(item: T): T {
     const copy = this.copyOf(item.archivePath);
-    if (copy?.merged === undefined) return copy === undefined ? item : { ...item, archivePath: copy.path };
-    const { path: archivePath, size: archiveBytes, sha256, merged } = copy;
-    const state = 'state' in item && { state: merged.state };
+    if (copy?.combined === undefined) return copy === undefined ? item : { ...item, archivePath: copy.path };
+    const { path: archivePath, size: archiveBytes, sha256, combined } = copy;
+    const state = 'state' in item && { state: combined.state };
     return { ...item, archivePath, archiveBytes, sha256, ...state, isIncrement: false };
   }
 
@@ -62,7 +62,7 @@ export class LocalArchives {
 }
 
 /**
- * Downloads the remote archives of some streams and merges their increments, unless a copy exists, after checking the free
+ * Downloads the remote archives of some streams and combines their increments, unless a copy exists, after checking the free
  * space for all of them. The problem of a single archive is thrown by `LocalArchives.copyOf`.
  *
  * @throws BackupError `diskFull`, `changedMeanwhile`, `cancelled`, or a failure of the store
@@ -81,8 +81,8 @@ export async function fetchArchives(
     'download',
     needed.map(({ stream, size }) => [stream, size]),
   );
-  const mergeRun = { pool: new WorkerPool(ctx), verifications: new VerificationLog(), signal };
-  const largeMerges = new Semaphore(maxConcurrentLargeMerges);
+  const combineRun = { pool: new WorkerPool(ctx), verifications: new VerificationLog(), signal };
+  const largeChains = new Semaphore(maxConcurrentLargeChains);
   const fetchArchive = async (archive: NamedArchive) => {
     const { increment, path, size } = archive;
     const onProgress = (phase: Phase, bytes: number) =>
@@ -90,14 +90,14 @@ export async function fetchArchives(
     const create = () => {
       if (increment === undefined)
         return downloadArchive(archive, { signal, onProgress: (bytes) => onProgress('download', bytes) });
-      const merge = () => combineChain(increment, { ...mergeRun, onProgress });
-      return size > maxSmallStreamBytes ? largeMerges.run(merge) : merge();
+      const combine = () => combineChain(increment, { ...combineRun, onProgress });
+      return size > maxSmallStreamBytes ? largeChains.run(combine) : combine();
     };
     onProgress(traitsOf(path).isOnDisk ? 'verify' : 'download', 0);
     outcomes.set(path, await copies.get(toCopyRequest(archive), create, signal).catch(toArchiveProblem));
     reportProgress(ctx, meter.end(archive.stream));
   };
-  await inParallel(needed, maxConcurrentDownloads, fetchArchive).finally(() => mergeRun.pool.dispose());
+  await inParallel(needed, maxConcurrentDownloads, fetchArchive).finally(() => combineRun.pool.dispose());
   return new LocalArchives(outcomes);
 }
 
@@ -137,7 +137,7 @@ async function findKnownOutcomes(
 
 function toCopyRequest({ path, sha256, increment }: NamedArchive): CopyRequest<DownloadedArchive> {
   return {
-    // The hashes of an increment's own files determine the merged content.
+    // The hashes of an increment's own files determine the combined content.
     key: `archive ${path} ${increment ? `${increment.sha256} ${increment.backupJsonSha256}` : ''}`,
     isCurrent: async (copy) =>
       increment !== undefined ||

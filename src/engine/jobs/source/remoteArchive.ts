@@ -10,11 +10,11 @@ export type StreamArchive =
 
 export interface NamedArchive extends RemoteFile {
   stream: string;
-  /** Present if the archive must be merged with its ancestors. `size` then includes those. */
+  /** Present if the archive must be combined with its ancestors. `size` then includes those. */
   increment?: SourceStream;
 }
 
-/** Returns a stream's archive if it must be downloaded or merged to be read. */
+/** Returns a stream's archive if it must be downloaded or combined to be read. */
 export function findArchiveToCopy(stream: StreamArchive): NamedArchive | undefined {
   if (!('ancestors' in stream) || stream.archivePath === undefined) return toRemoteArchive(stream);
   return { stream: stream.name, path: stream.archivePath, size: chainBytesOf(stream), increment: stream };

@@ -59,10 +59,10 @@ export interface UploadSource {
  * - `last`: the last chunk was sent. From 2.12.6 on, the stream is then complete and is kept even if no end marker
  *   follows.
  */
-export type RestoreStep = 'asked' | 'accepted' | 'made' | 'last';
+export type UploadStage = 'asked' | 'accepted' | 'made' | 'last';
 
 interface RestoreListener {
-  reached(step: RestoreStep): void;
+  reached(step: UploadStage): void;
   /** Called with the total bytes and chunks that the server has acknowledged. */
   uploaded(bytes: number, chunks: number): void;
   /**
@@ -115,8 +115,8 @@ export async function restoreStream(
   const window = new UploadWindow(connection, { ...rules.restoreWindow, idleTimeoutMs }, operation);
   failure.watchSubjects(window.replySubject);
   const pending: { answer?: Promise<Subject>; subject?: Subject | undefined } = {};
-  let step: RestoreStep = 'asked';
-  const reached = (next: RestoreStep) => listener.reached((step = next));
+  let step: UploadStage = 'asked';
+  const reached = (next: UploadStage) => listener.reached((step = next));
   const sendRequest = async () => {
     reached('asked');
     pending.subject = undefined;
@@ -179,7 +179,7 @@ export async function restoreStream(
 async function abortRestore(
   connection: ServerConnection,
   subject: Subject,
-  step: RestoreStep,
+  step: UploadStage,
   operation: string,
   timeoutMs: number,
 ): Promise<BackupError | undefined> {

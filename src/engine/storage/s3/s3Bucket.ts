@@ -12,7 +12,7 @@ import { StallError } from './httpTransport';
 
 /** The object or prefix that a call of the storage concerns. */
 export interface S3Call {
-  bucket: Bucket;
+  bucket: S3Bucket;
   key: string;
   /** The address, for error messages. */
   path: string;
@@ -31,7 +31,7 @@ const firstRetryDelayMs = 100;
 const requestSlots = new Semaphore(64);
 
 /** A bucket and the client that reaches it. Retries here instead of in the SDK, which does not retry a failed body. */
-export class Bucket {
+export class S3Bucket {
   /** Whether listings request the restore status: `needed` after an archived object was listed, unless `rejected`. */
   restoreStatus: 'unneeded' | 'needed' | 'rejected' = 'unneeded';
   /** Whether the service has required the encryption headers in every request of an upload in parts. */

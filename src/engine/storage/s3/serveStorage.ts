@@ -7,7 +7,7 @@ import type { FromStorageThread, StorageCall, ToStorageThread } from '../storage
 import { createMissingError, downloadObject, readObject } from './downloadObject';
 import { listFolder, statObject } from './listObjects';
 import { removeFolder, removeObject, removeObjects } from './removeObjects';
-import { Bucket, type S3Call } from './s3Bucket';
+import { S3Bucket, type S3Call } from './s3Bucket';
 import { uploadFile, writeObject } from './uploadObject';
 import { VersionHistory } from './versionHistory';
 
@@ -16,7 +16,7 @@ const progressIntervalMs = 100;
 const maxCachedBuckets = 32;
 
 /** The histories of each bucket, by time. */
-const histories = new WeakMap<Bucket, Map<number, VersionHistory>>();
+const histories = new WeakMap<S3Bucket, Map<number, VersionHistory>>();
 
 /** Entry point of the storage thread. */
 export function serveStorage(port: MessagePort): void {
@@ -24,7 +24,7 @@ export function serveStorage(port: MessagePort): void {
   // this thread.
   process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] = 'true';
   const post = (message: FromStorageThread) => port.postMessage(message);
-  const buckets = new Map<string, Bucket>();
+  const buckets = new Map<string, S3Bucket>();
   const aborts = new Map<number, AbortController>();
   const approvals = new Map<number, (error: PlainError | undefined) => void>();
   let nextApprovalId = 0;
@@ -37,10 +37,10 @@ export function serveStorage(port: MessagePort): void {
     if (error !== undefined) throw fromPlainError(error);
   }
 
-  function bucketOf(name: string, settings: S3Settings, path: string): Bucket {
+  function bucketOf(name: string, settings: S3Settings, path: string): S3Bucket {
     const key = JSON.stringify([name, settings]);
     if (!buckets.has(key) && buckets.size >= maxCachedBuckets) buckets.clear();
-    const bucket = buckets.get(key) ?? new Bucket(name, settings, (command) => approveProgram(command, path));
+    const bucket = buckets.get(key) ?? new S3Bucket(name, settings, (command) => approveProgram(command, path));
     buckets.set(key, bucket);
     return bucket;
   }
@@ -86,7 +86,7 @@ export function serveStorage(port: MessagePort): void {
   });
 }
 
-function historyOf(bucket: Bucket, time: number): VersionHistory {
+function historyOf(bucket: S3Bucket, time: number): VersionHistory {
   const byTime = histories.get(bucket) ?? new Map<number, VersionHistory>();
   const history = byTime.get(time) ?? new VersionHistory(time);
   histories.set(bucket, byTime.set(time, history));

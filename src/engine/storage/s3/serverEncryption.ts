@@ -1,7 +1,7 @@
 import { BackupError } from '../../errors';
 import type { S3Settings, ServerSideEncryption } from '../s3Settings';
 import { serviceCodeOf, statusOf } from './diagnoseFailure';
-import type { Bucket } from './s3Bucket';
+import type { S3Bucket } from './s3Bucket';
 
 /** The fields that request server-side encryption, in a request that creates an object. */
 export interface EncryptionFields {
@@ -23,7 +23,7 @@ export function encryptionFieldsOf({ serverSideEncryption, kmsKeyId }: S3Setting
  * again with them.
  */
 export async function sendInUpload<T>(
-  bucket: Bucket,
+  bucket: S3Bucket,
   send: (headers: Record<string, string>) => Promise<T>,
 ): Promise<T> {
   const { ServerSideEncryption, SSEKMSKeyId } = encryptionFieldsOf(bucket.settings);

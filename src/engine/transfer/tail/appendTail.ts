@@ -15,7 +15,7 @@ import type { TransferConnectionPool } from '../threads/transferConnectionPool';
 import type { TailTask, SnapshotRewriteResult } from '../threads/transferTasks';
 import { replaceSnapshot } from './replaceSnapshot';
 import { rewriteSnapshot, type RewrittenSnapshot } from './rewriteSnapshot';
-import { assertSameStream, spoolTail } from './spoolTail';
+import { assertNotRecreated, spoolTail } from './spoolTail';
 
 /**
  * Adds the messages that were published after a V2 snapshot to its archive.
@@ -90,7 +90,7 @@ async function reconcileAndCheckObjects(
 ): Promise<MessageSource> {
   const isOnServer = (subject: string): Promise<boolean> => hasSubject(connection, task.stream, subject);
   const { messages, inconsistent } = await reconcileObjects(merged, tail, isOnServer);
-  await assertSameStream(task, connection);
+  await assertNotRecreated(task, connection);
   if (inconsistent.length === 0) return messages;
   const text =
     `The chunks of ${countOf(inconsistent.length, 'changed object')} do not match the object metadata ` +

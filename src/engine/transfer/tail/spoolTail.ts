@@ -34,7 +34,7 @@ export async function spoolTail(
   }
   writer.end();
   file.end();
-  await assertSameStream(task, connection);
+  await assertNotRecreated(task, connection);
   return last;
 }
 
@@ -43,7 +43,7 @@ export async function spoolTail(
  *
  * @throws BackupError if the stream was deleted or recreated
  */
-export async function assertSameStream({ stream, created }: TailTask, connection: ServerConnection): Promise<void> {
+export async function assertNotRecreated({ stream, created }: TailTask, connection: ServerConnection): Promise<void> {
   const info = await apiRequest(connection, ['STREAM', 'INFO', stream], `Reading stream ${stream}`);
   if (info['created'] === created) return;
   throw new BackupError('changedMeanwhile', 'The stream was recreated during the backup. Back it up again.');

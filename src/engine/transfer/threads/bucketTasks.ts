@@ -26,7 +26,7 @@ export interface BucketArchive<Verification> {
 }
 
 /** The operations on a bucket, each with its inputs. */
-type BucketOperation<Verification> =
+type BucketAction<Verification> =
   | { kind: 'listEntries'; from: BucketServer | BucketArchive<Verification>; query: EntryQuery }
   /** Reads a value into the file at `path`, or else into the task's output. A link is returned without content. */
   | {
@@ -70,7 +70,7 @@ type BucketOperation<Verification> =
  *
  * @typeParam Verification The task that verifies an archive.
  */
-export type BucketTask<Verification> = { stream: string; bucket: Bucket } & BucketOperation<Verification>;
+export type BucketTask<Verification> = { stream: string; bucket: Bucket } & BucketAction<Verification>;
 
 export interface BucketResultsByKind {
   listEntries: EntryPage;

@@ -13,7 +13,7 @@ import type {
   StreamConfig,
   StreamState,
 } from '../../model';
-import type { RestoreStep } from '../../nats/stream/restoreStream';
+import type { UploadStage } from '../../nats/stream/restoreStream';
 import type { SnapshotRequest } from '../../nats/stream/snapshot';
 import type { MessagePage, MessageQuery } from '../../results/messageResults';
 import type { StoreOwner } from '../../serverStore/findStore';
@@ -125,7 +125,7 @@ export interface VerifyTask {
   sent?: Partial<StreamConfig>;
   /** Expected hash from the manifest. An intact archive with a different hash is not the one that was backed up. */
   sha256?: string | undefined;
-  /** True if the archive is an increment that has not been merged with its ancestors. The task then fails. */
+  /** True if the archive is an increment that has not been combined with its ancestors. The task then fails. */
   isIncrement?: boolean;
   /**
    * Whether the archive is small enough to be verified concurrently with other small archives on one thread. Such a
@@ -136,7 +136,7 @@ export interface VerifyTask {
 
 export interface VerifyTaskResult {
   summary: ArchiveSummary;
-  /** Undefined for a temporary archive that this process wrote. See `writeVerifiedCopy`. */
+  /** Undefined for a temporary archive that this process wrote. See `writeVerifiedArchive`. */
   sha256: string | undefined;
   identity: FileIdentity;
 }
@@ -179,7 +179,7 @@ export type RestoreTaskResult = RestoreTaskSuccess | RestoreTaskFailure;
 export interface RestoreTaskFailure {
   error: PlainError;
   /** The last step that was reached, or undefined if no request was sent. */
-  step?: RestoreStep;
+  step?: UploadStage;
   /** The server's error reply to an aborted restore. */
   refusal?: PlainError;
 }
@@ -225,7 +225,7 @@ export interface CopiedFile {
 }
 
 /** A task that copies the files of a backup set to another folder and verifies the copies. */
-export interface CopyTask {
+export interface SetCopyTask {
   kind: 'copy';
   /** Display name of the backup set. */
   stream: string;
@@ -290,7 +290,7 @@ export type TransferTask =
   | RestoreTask
   | RewriteTask
   | ExtractTask
-  | CopyTask
+  | SetCopyTask
   | ExportTask
   | MessagesTask
   | KeyTask

@@ -57,7 +57,7 @@ describe('rewriting a large V2 archive @full', function () {
   ) {
     const config = { name: 'S' };
     const links = Object.entries(rangesByName).map(([name, ranges]) => ({ archivePath: temp(name), ranges }));
-    const task = { kind: 'merge', stream: 'S', config, sent: config, state, links, path: temp('copy'), format: 'v2' };
+    const task = { kind: 'combine', stream: 'S', config, sent: config, state, links, path: temp('copy'), format: 'v2' };
     return transferCombine(task as unknown as CombineTask, emit, neverAborted, workerFile);
   }
 

@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import { toPlainError, type PlainError } from '../../../../src/engine/errors';
 import { classifyLeftover } from '../../../../src/engine/jobs/restore/upload/classifyLeftover';
 import { readReply } from '../../../../src/engine/nats/api/apiRequest';
-import type { RestoreStep } from '../../../../src/engine/nats/stream/restoreStream';
+import type { UploadStage } from '../../../../src/engine/nats/stream/restoreStream';
 
 describe('classifying the leftover of a failed restore', () => {
   const connectionLostError: PlainError = { code: 'connectionLost', message: '' };
   const permissionError: PlainError = { code: 'permissionDenied', message: '' };
   const rejectionError: PlainError = { code: 'serverError', message: '', serverCode: 10062 };
   const nameInUse: PlainError = { code: 'streamExists', message: '', serverCode: 10130 };
-  const steps: (RestoreStep | undefined)[] = [undefined, 'asked', 'accepted', 'made', 'last'];
+  const steps: (UploadStage | undefined)[] = [undefined, 'asked', 'accepted', 'made', 'last'];
 
   /** Returns one row per step, with the results for standalone V1, standalone V2 and a cluster. */
   const classifyEachStep = (failure: { error: PlainError; refusal?: PlainError }) =>

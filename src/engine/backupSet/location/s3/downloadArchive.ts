@@ -17,14 +17,14 @@ import { assertHasManifestObject } from './readUploadState';
 
 /** A local copy of a remote archive, in a private temporary folder. */
 export interface DownloadedArchive extends Omit<TransferredFile, 'sha256'>, TemporaryEntry {
-  /** Undefined for a merged archive. */
+  /** Undefined for a combined archive. */
   sha256: string | undefined;
   identity: FileIdentity;
   /**
-   * Present if the copy is an increment that was merged with its ancestors. `summary` is the result of verifying it for a
+   * Present if the copy is an increment that was combined with its ancestors. `summary` is the result of verifying it for a
    * restore with the configuration `sent`.
    */
-  merged?: { state: JsonObject; summary: ArchiveSummary; sent: StreamConfig };
+  combined?: { state: JsonObject; summary: ArchiveSummary; sent: StreamConfig };
 }
 
 /**

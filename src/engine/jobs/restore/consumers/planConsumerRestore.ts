@@ -18,7 +18,12 @@ import type { ConsumerRestorePlan, ConsumerRestoreRequest } from './consumerRest
 import { findOtherPositions } from './findOtherPositions';
 import { LiveStream } from './liveStream';
 import { planMove } from './planMove';
-import { findOtherSavedConsumers, findUnmatched, readSavedConsumers, type SavedStream } from './readSavedConsumers';
+import {
+  findOtherSavedConsumers,
+  findUnmatched,
+  readSavedConsumers,
+  type StreamWithSavedConsumers,
+} from './readSavedConsumers';
 
 /**
  * Plans putting durable consumers of a live stream at their position in a backup, or after a sequence or time. A consumer
@@ -116,7 +121,7 @@ export async function planConsumerRestore(
   });
 }
 
-async function assertContinues(stream: LiveStream, { source, state }: SavedStream): Promise<void> {
+async function assertContinues(stream: LiveStream, { source, state }: StreamWithSavedConsumers): Promise<void> {
   const reason = await stream.findDivergence(state);
   if (reason === undefined) return;
   const problem = `The positions in ${source} do not apply to stream ${stream.name}, because ${reason}.`;

@@ -19,7 +19,7 @@ import type { ConsumerRestoreRequest } from './consumerRestorePlan';
 const maxSearchedBackups = 200;
 
 /** The durable consumers in a verified backup of a stream. */
-export interface SavedStream {
+export interface StreamWithSavedConsumers {
   source: string;
   consumers: ConsumerSnapshot[];
   state: MessageRange;
@@ -42,7 +42,7 @@ export async function readSavedConsumers(
   needed: readonly string[],
   live: StreamInfo,
   ctx: OperationContext,
-): Promise<SavedStream> {
+): Promise<StreamWithSavedConsumers> {
   const { stream } = request;
   const { source, notes } =
     request.source === undefined
@@ -57,7 +57,7 @@ export async function readSavedConsumers(
       throw verified?.error ?? new BackupError('internal', 'Nothing was verified.');
     return verified;
   };
-  const read = async (): Promise<SavedStream> => {
+  const read = async (): Promise<StreamWithSavedConsumers> => {
     const saved = (await backup.inspect([stream], ctx.signal)).streams.find(({ name }) => name === stream);
     if (saved === undefined) {
       const text = `${source} has no messages of stream ${stream}, so it has no positions of its consumers. Choose another backup.`;

@@ -27,16 +27,16 @@ export function raiseToOriginLimits(
 
 function raiseLimit(stream: PreparedUpload, origins: readonly StreamConfig[]): PreparedUpload {
   const { upload, warnings } = stream;
-  const own = limitOf(upload.config);
-  const [origin] = origins.toSorted((a, b) => limitOf(b) - limitOf(a));
-  if (own <= 0 || origin === undefined || limitOf(origin) <= own) return stream;
+  const own = maxMessageSizeOf(upload.config);
+  const [origin] = origins.toSorted((a, b) => maxMessageSizeOf(b) - maxMessageSizeOf(a));
+  if (own <= 0 || origin === undefined || maxMessageSizeOf(origin) <= own) return stream;
   const warning =
-    `The stream is restored with max_msg_size ${limitOf(origin)} instead of ${own}, because the server rejects a lower ` +
+    `The stream is restored with max_msg_size ${maxMessageSizeOf(origin)} instead of ${own}, because the server rejects a lower ` +
     `limit than that of its origin ${origin.name}.`;
-  const config = { ...upload.config, max_msg_size: limitOf(origin) };
+  const config = { ...upload.config, max_msg_size: maxMessageSizeOf(origin) };
   return { ...stream, upload: { ...upload, config }, warnings: [...warnings, warning] };
 }
 
-function limitOf(config: StreamConfig): number {
+function maxMessageSizeOf(config: StreamConfig): number {
   return Number(config['max_msg_size'] ?? 0);
 }

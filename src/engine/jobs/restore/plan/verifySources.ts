@@ -54,7 +54,7 @@ interface VerificationRequest extends Pick<RestoreRequest, 'overrides' | 'parall
 
 /**
  * Verifies each archive to its last record, and counts the messages that the limits of the new configuration would
- * remove. Remote archives are downloaded and increments are merged first. The upload reads the archive a second time,
+ * remove. Remote archives are downloaded and increments are combined first. The upload reads the archive a second time,
  * because a server that receives a damaged archive can keep part of it.
  *
  * @throws BackupError `cancelled`, `diskFull`, `changedMeanwhile`, or a failure of the store. A problem with an individual stream is reported in its result.
@@ -77,11 +77,11 @@ export async function verifySources(
     const verify = () => pool.run({ ...buildVerifyTask(archives.toLocal(source)), sent, isSmall }, onProgress, signal);
     try {
       const copy = archives.copyOf(source.archivePath);
-      // A server's count of a stream's bytes can be off, so a merged archive has its own state.
-      const described = copy?.merged === undefined ? source : { ...source, state: copy.merged.state };
+      // A server's count of a stream's bytes can be off, so a combined archive has its own state.
+      const described = copy?.combined === undefined ? source : { ...source, state: copy.combined.state };
       // A rewrite verifies the archive itself.
       const isRewritten = findChanges(source) !== undefined;
-      const found = isRewritten ? undefined : (findMergeVerification(copy, sent) ?? (await verify()));
+      const found = isRewritten ? undefined : (findChainVerification(copy, sent) ?? (await verify()));
       const changes = findChanges(source, found?.summary);
       if (changes === undefined) {
         const verified = found ?? (await verify());
@@ -118,10 +118,10 @@ export async function verifySources(
   return results;
 }
 
-/** Returns the result of the verification that was part of a merge, if it applies to the configuration to send. */
-function findMergeVerification(copy: DownloadedArchive | undefined, sent: StreamConfig): VerifyTaskResult | undefined {
-  if (copy?.merged === undefined || !isDeepStrictEqual(copy.merged.sent, sent)) return undefined;
-  return { summary: copy.merged.summary, sha256: copy.sha256, identity: copy.identity };
+/** Returns the result of the verification of a combined chain, if it applies to the configuration to send. */
+function findChainVerification(copy: DownloadedArchive | undefined, sent: StreamConfig): VerifyTaskResult | undefined {
+  if (copy?.combined === undefined || !isDeepStrictEqual(copy.combined.sent, sent)) return undefined;
+  return { summary: copy.combined.summary, sha256: copy.sha256, identity: copy.identity };
 }
 
 /**

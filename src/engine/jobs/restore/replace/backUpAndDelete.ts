@@ -25,7 +25,7 @@ import { assertRollbackPossible } from './rollback';
 const maxAttempts = 3;
 
 /** A stream that is saved and about to be deleted. */
-export interface SavedStream {
+export interface SavedOriginal {
   /** Absolute path of the safety backup or the unverified copy. */
   folder: string;
   lastSeq: bigint;
@@ -41,7 +41,7 @@ interface DeletionHooks {
   /** The backup that is restored afterward, if it is known before the safety backup. */
   replacement?: Replacement | undefined;
   /** Returns the backup that is restored afterward. Runs after each safety backup, and throws to prevent the deletion. */
-  planReplacement?: (saved: SavedStream) => Promise<Replacement>;
+  planReplacement?: (saved: SavedOriginal) => Promise<Replacement>;
   /** If present, a damaged stream is saved as an unverified copy, and deleted if this returns true for the copy's folder. */
   acceptDamage?: ((copy: string) => Promise<boolean>) | undefined;
 }

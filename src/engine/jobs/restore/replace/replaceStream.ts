@@ -22,7 +22,7 @@ import {
 } from '../plan/restorePlan';
 import { findReusedSequences } from '../rewrite/nextSequence';
 import { uploadStreams } from '../upload/uploadStreams';
-import { backUpAndDelete, discardSafetyBackup, type SavedStream } from './backUpAndDelete';
+import { backUpAndDelete, discardSafetyBackup, type SavedOriginal } from './backUpAndDelete';
 import { continueSequences } from './continueSequences';
 import { createStabilityCheck } from './createStabilityCheck';
 import { ReplacementSpace } from './replacementSpace';
@@ -44,7 +44,7 @@ interface ArchiveSource {
   /** The archive that the user has reviewed. Undefined if it exists only after the safety backup. */
   reviewed?: PlannedArchive;
   /** Returns the archive for the stream as it was saved. Throws to prevent the deletion. */
-  update(saved: SavedStream): Promise<PlannedArchive>;
+  update(saved: SavedOriginal): Promise<PlannedArchive>;
   /** See `backUpAndDelete`. */
   acceptDamage?: (copy: string) => Promise<boolean>;
 }
@@ -90,7 +90,7 @@ export async function replaceWithArchive(
     if (planned.needsPlacementProbe === true) await withApi(target, ctx.signal, (api) => probePlacement(api, planned));
   };
   let archive = reviewed;
-  const planReplacement = async (saved: SavedStream) => {
+  const planReplacement = async (saved: SavedOriginal) => {
     // An outdated safety backup only serves as a test, so an archive for it would never be uploaded.
     if (archive === undefined || !saved.isOutdated) archive = await source.update(saved);
     // A server can crash during the safety backup too.

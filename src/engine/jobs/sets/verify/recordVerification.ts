@@ -72,7 +72,7 @@ async function findUnresolvedFailures(
 /** Stores the damage that a restore found in the archive of a set, so that the restore point is not offered again. */
 export async function recordDamage(stream: SourceStream, error: BackupError, log: VerificationLog): Promise<void> {
   const { manifestEntry, folder, archivePath, problem, isIncrement } = stream;
-  // A merge records the damage itself, for the set that has it.
+  // `combineChain` records the damage itself, for the set that has it.
   if (isIncrement === true) return;
   // A problem known before the archive was read needs no record, because every check of the set's files finds it.
   if (manifestEntry === undefined || archivePath === undefined || problem !== undefined || !isDamageCode(error.code))

@@ -10,7 +10,7 @@ import { countOf } from '../../../util/text/countOf';
 import { formatBytes } from '../../../util/text/formatBytes';
 import { optionName } from '../../../util/userTerms';
 import type { BackupRequest } from '../../backup/backupRequest';
-import { selectStreams } from '../../backup/backupStreams';
+import { readSelectedStreams } from '../../backup/backupStreams';
 import { selectMatchingStreams } from '../../backup/selectMatchingStreams';
 import { mayRejectSnapshot } from '../../backup/snapshot/snapshotErrors';
 import type { OperationContext } from '../../run/operationContext';
@@ -50,7 +50,7 @@ export async function previewBackup(request: PreviewRequest, ctx: OperationConte
     const api = await JetStreamApi.open(connection);
     const { streams, unreachable } = await (hasPatternsOrExclusions(request)
       ? selectMatchingStreams(api, request, ctx.emit)
-      : selectStreams(api, request.streams));
+      : readSelectedStreams(api, request.streams));
     await api.detectLeaderVersions(streams);
     const plan = streams.map((info) => previewStream(api, info, request));
     for (const { name, error } of unreachable)

@@ -92,7 +92,7 @@ async function planStream(
     const error = toBackupError(thrown);
     if (!isDamageCode(error.code)) throw error;
     // The error may concern the live stream's archive, so only a verification of its own can blame the backup.
-    await verifyBackup(source, planning, ctx);
+    await verifyMergeSource(source, planning, ctx);
     throw new BackupError(
       'internal',
       `The backup of stream ${source.name} is intact, but could not be merged. ${error.message}`,
@@ -138,14 +138,14 @@ async function planBucket(
   ctx: OperationContext,
 ): Promise<PlannedStream> {
   const { request } = planning;
-  const { source, found } = await verifyBackup(described, planning, ctx);
+  const { source, found } = await verifyMergeSource(described, planning, ctx);
   const { entries, report, warnings } = await findMissingEntries(request, planning, source, bucket, ctx);
   const merge = buildPlannedMerge(source, found.summary, { report, live, entries }, planning);
   const notes = [...describeMergeSource(source, found.summary), ...describeBucketMerge(merge), ...warnings];
   return withoutUpload(entries.length === 0 ? 'skip' : 'merge', merge, notes);
 }
 
-async function verifyBackup(
+async function verifyMergeSource(
   source: SourceStream,
   planning: MergePlanning,
   ctx: OperationContext,

@@ -11,15 +11,15 @@ import type { ArchiveSummary } from '../../model';
 import type { RewriteTask } from './rewriteTask';
 import { serveRing, startRingThread, type ByteSink, type RingThread } from './ringThread';
 
-interface CopyOptions extends Pick<RewriteTask, 'path' | 'stream' | 'sent'> {
+interface SinkOptions extends Pick<RewriteTask, 'path' | 'stream' | 'sent'> {
   /** Descriptor of the file at `path`, which must stay open until the sink is disposed of. */
   file: number;
-  /** A new key, or undefined for an unencrypted copy. */
+  /** A new key, or undefined for an unencrypted archive. */
   key: FileKey | undefined;
   shouldHash: boolean;
 }
 
-interface VerifiedCopy {
+interface SinkResult {
   summary: ArchiveSummary;
   sha256: string | undefined;
 }
@@ -30,32 +30,32 @@ interface VerifiedCopy {
  *
  * @param workerFile Script for a separate thread. If undefined, the calling thread does the work.
  */
-export async function startCopySink(
-  options: CopyOptions,
+export async function startVerifyingSink(
+  options: SinkOptions,
   workerFile: string | undefined,
-): Promise<RingThread<VerifiedCopy>> {
-  const createInline = async (): Promise<RingThread<VerifiedCopy>> => {
-    const sink = await createCopySink(options);
+): Promise<RingThread<SinkResult>> {
+  const createInline = async (): Promise<RingThread<SinkResult>> => {
+    const sink = await createVerifyingSink(options);
     return { ...sink, end: () => new Promise((resolve) => resolve(sink.end())), dispose: () => Promise.resolve() };
   };
   if (workerFile === undefined) return await createInline();
   // A thread that fails to start must not fail the operation.
-  return await startRingThread<VerifiedCopy>(workerFile, 'copy', options).catch(createInline);
+  return await startRingThread<SinkResult>(workerFile, 'write', options).catch(createInline);
 }
 
 /** Entry point of the thread that writes and verifies a rewritten archive. */
-export function serveCopySink(port: MessagePort): void {
-  serveRing(port, createCopySink);
+export function serveVerifyingSink(port: MessagePort): void {
+  serveRing(port, createVerifyingSink);
 }
 
-async function createCopySink({
+async function createVerifyingSink({
   file,
   path,
   stream,
   sent,
   key,
   shouldHash,
-}: CopyOptions): Promise<ByteSink<VerifiedCopy>> {
+}: SinkOptions): Promise<ByteSink<SinkResult>> {
   // Reserve the memory now, so that a thread that cannot get it fails to start.
   loadWasm();
   const verifier = createArchiveVerifier(sent === undefined ? {} : { sent });

@@ -10,7 +10,7 @@ import { hashFile } from '../disk/hashFile';
 import { exclusiveCreateFlags, flush, createPrivateFolder, privateFileMode, writeAllSync } from '../disk/privateFile';
 import { BackupError } from '../errors';
 import type { TransferProgress } from '../progress';
-import type { CopyTask } from './threads/transferTasks';
+import type { SetCopyTask } from './threads/transferTasks';
 
 /**
  * Copies the files of a backup set in order, in the calling thread. Each copy is flushed, read back, and checked
@@ -20,8 +20,8 @@ import type { CopyTask } from './threads/transferTasks';
  * @throws BackupError `archiveMismatch` if a file or its copy differs from what was backed up; `diskFull`,
  * `fileAccess`, `cancelled`. Files that were already written are not removed.
  */
-export async function transferCopy(
-  { stream, from, to, files }: CopyTask,
+export async function transferSetCopy(
+  { stream, from, to, files }: SetCopyTask,
   emit: (progress: TransferProgress) => void,
   signal: AbortSignal,
 ): Promise<void> {

@@ -7,14 +7,14 @@ import { readFileIdentity } from '../disk/archiveFile';
 import { exclusiveCreateFlags, privateFileMode } from '../disk/privateFile';
 import { createKeyForFile, type Encryption } from '../encryption/fileKeys';
 import type { ArchiveFormat, JsonObject } from '../model';
-import { startCopySink, withWriteErrors } from './threads/copySink';
 import type { RewriteTask, RewriteTaskResult } from './threads/rewriteTask';
+import { startVerifyingSink, withWriteErrors } from './threads/verifyingSink';
 import { removeNullFields } from './transferVerify';
 
 /** Minimum uncompressed size at which verifying the copy takes much longer than starting a thread for it. */
 const minThreadedVerificationBytes = 128 * 1024 * 1024;
 
-interface CopyFile extends Pick<RewriteTask, 'path' | 'stream' | 'sent'> {
+interface TargetFile extends Pick<RewriteTask, 'path' | 'stream' | 'sent'> {
   encryption?: Encryption | undefined;
   /**
    * Whether to compute the SHA-256 for a manifest. A temporary archive needs none: its file is private, a read fails if
@@ -34,18 +34,20 @@ export function countPasses(format: ArchiveFormat): number {
 }
 
 /**
- * Writes a stream like {@link writeVerifiedCopy}, with a second thread if it is large.
+ * Writes a stream like {@link writeVerifiedArchive}, with a second thread if it is large.
  *
  * @param target.inputBytes Uncompressed size of the archives that the content comes from.
  */
-export async function writeStreamCopy(
-  target: CopyFile & { format: ArchiveFormat; inputBytes: number },
+export async function writeStreamContent(
+  target: TargetFile & { format: ArchiveFormat; inputBytes: number },
   content: StreamContent,
   workerFile: string,
-): ReturnType<typeof writeVerifiedCopy> {
+): ReturnType<typeof writeVerifiedArchive> {
   const writeArchive = target.format === 'v1' ? writeArchiveV1 : writeArchiveV2;
   const usesThread = target.inputBytes >= minThreadedVerificationBytes && availableParallelism() > 1;
-  return await writeVerifiedCopy(target, usesThread ? workerFile : undefined, (write) => writeArchive(content, write));
+  return await writeVerifiedArchive(target, usesThread ? workerFile : undefined, (write) =>
+    writeArchive(content, write),
+  );
 }
 
 /**
@@ -55,15 +57,15 @@ export async function writeStreamCopy(
  * @param produce Writes the archive, and returns its stream state.
  * @throws BackupError `diskFull`, `fileAccess`; `internal` if the archive fails verification; any error from `produce`
  */
-export async function writeVerifiedCopy(
-  { path, stream, sent, encryption, shouldHash = false }: CopyFile,
+export async function writeVerifiedArchive(
+  { path, stream, sent, encryption, shouldHash = false }: TargetFile,
   workerFile: string | undefined,
   produce: (write: WriteBytes) => Promise<JsonObject>,
 ): Promise<Pick<RewriteTaskResult, 'copy' | 'state'>> {
   const key = await createKeyForFile(encryption);
   const file = withWriteErrors(path, () => openSync(path, exclusiveCreateFlags, privateFileMode));
   async function fillFile() {
-    const sink = await startCopySink({ file, path, stream, key, shouldHash, ...(sent && { sent }) }, workerFile);
+    const sink = await startVerifyingSink({ file, path, stream, key, shouldHash, ...(sent && { sent }) }, workerFile);
     try {
       return { state: await produce((bytes) => sink.write(bytes)), ...(await sink.end()) };
     } finally {

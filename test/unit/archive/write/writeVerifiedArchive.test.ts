@@ -3,7 +3,7 @@ import { createHash, randomBytes } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import type { RewriteTask } from '../../../../src/engine/transfer/threads/rewriteTask';
 import { transferVerify } from '../../../../src/engine/transfer/transferVerify';
-import { writeVerifiedCopy } from '../../../../src/engine/transfer/writeVerifiedCopy';
+import { writeVerifiedArchive } from '../../../../src/engine/transfer/writeVerifiedArchive';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { workerFile } from '../../../support/engine/engineRun';
 import { block, buildStreamMetaFiles, buildTar, createMessages, encodeS2, toBlockFile } from '../makeArchive';
@@ -15,7 +15,7 @@ const threads = {
 };
 
 for (const [title, script] of Object.entries(threads)) {
-  describe(`writeVerifiedCopy ${title}`, () => {
+  describe(`writeVerifiedArchive ${title}`, () => {
     const temp = useTempDir();
     const sent = { name: 'S' };
     let archive: Uint8Array;
@@ -34,7 +34,7 @@ for (const [title, script] of Object.entries(threads)) {
         sent,
         changes: {},
       };
-      return writeVerifiedCopy({ ...task, shouldHash: true }, script, (write) => {
+      return writeVerifiedArchive({ ...task, shouldHash: true }, script, (write) => {
         for (const part of parts) write(part);
         return Promise.resolve({});
       });
