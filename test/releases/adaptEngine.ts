@@ -27,7 +27,7 @@ export type BuiltEngine = Partial<Record<(typeof operationNames)[number], Operat
 
 /**
  * Makes the operations of a release take the current `OperationContext`, and run them with the release's own worker.
- * Releases up to fe4dc63 take the worker in the request and the keys from a global, and yield their events.
+ * Releases up to 0.2.0 take the worker in the request and the keys from a global, and yield their events.
  */
 export function adaptEngine(engine: BuiltEngine, workerFile: string): object {
   const run = async (name: string, operation: Operation, [request, ...args]: unknown[]): Promise<unknown> => {

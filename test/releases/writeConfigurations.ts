@@ -45,7 +45,7 @@ export async function writeUndoFolders(run: FixtureRun): Promise<WrittenItem[]> 
   await deleteStream(run.url, memoryStream);
   const removal = await exportConfiguration(run, 'scratch', (await exportConfiguration(run, 'scratch')).gone);
   assert.equal(removal.removed.length, 1);
-  // Commit 066f190 removes files without keeping a copy.
+  // The earliest build of 0.1.0 removes files without keeping a copy.
   if (run.release.commit !== '066f190')
     addItem('copy of a removed file', 'removedFiles', removal.replaced, [memoryStream]);
 

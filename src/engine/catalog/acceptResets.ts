@@ -62,7 +62,7 @@ export async function recordAcceptances(context: string, resets: readonly Reset[
   }
 }
 
-/** Returns the record that accepts a reset. Release fe4dc63 reads it too, and ignores `seenAt`. */
+/** Returns the record that accepts a reset. Release 0.2.0 reads it too, and ignores `seenAt`. */
 export function toAcceptance({ stream, lost, lastSeen, seenAt }: Reset): ResetAcceptance {
   return {
     stream,

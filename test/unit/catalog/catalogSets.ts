@@ -33,7 +33,7 @@ export interface SetOptions {
   recipients?: string[] | undefined;
   /** Content of each archive. */
   archive?: Buffer;
-  /** Whether to write the manifest in the format of release fcc6d35, without state samples. */
+  /** Whether to write the manifest in the format of release 0.1.0, without state samples. */
   isOldFormat?: boolean;
 }
 

@@ -118,7 +118,7 @@ function resolveStream(read: ParsedFile, streams: StreamFiles): FoundConfigurati
 
 /**
  * Infers a consumer's stream from the file name if the file is in an undo folder, which may hold overwritten consumer
- * files without their stream file (as written by commit 066f190). Returns undefined in other folders, because file
+ * files without their stream file (as written by early builds of 0.1.0). Returns undefined in other folders, because file
  * names there are not reliable enough.
  */
 function inferStreamOfUndoFile(file: string, consumer: string): string | undefined {

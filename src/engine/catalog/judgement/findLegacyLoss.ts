@@ -13,7 +13,7 @@ import {
 const maxSurvivingShare = 0.1;
 
 /**
- * Compares two states by the rules of release fe4dc63. They apply to the sets that have no verdict, so that an upgrade
+ * Compares two states by the rules of release 0.2.0. They apply to the sets that have no verdict, so that an upgrade
  * reports no reset in a location that was healthy before it.
  */
 export function findLegacyLoss(stream: string, older: StreamSample, state: TimedState): Loss | undefined {

@@ -40,7 +40,7 @@ export type ResetAcceptance = {
   from: number;
   /** Time of the last restore point before the accepted reset. It identifies the reset only if `seenAt` is absent. */
   through: number;
-  /** Time at which the latest accepted reset was seen. Absent in the records of release fe4dc63. */
+  /** Time at which the latest accepted reset was seen. Absent in the records of release 0.2.0. */
   seenAt?: number;
 };
 

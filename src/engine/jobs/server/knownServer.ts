@@ -26,7 +26,7 @@ export interface KnownServer {
    * meaningful.
    */
   serverId: string;
-  /** Absent in the operation records of release fe4dc63. */
+  /** Absent in the operation records of release 0.2.0. */
   serverName?: string;
   clusterName?: string;
   /**
