@@ -1,4 +1,5 @@
-# Restores every stream from its latest good restore point. To see the plan first, replace --yes with --dry-run.
+# Repairs every lost stream. Add --confirm=NAME for each stream that must be merged.
+# To see the plan first, replace --yes with --dry-run.
 # Set the image and NATS_URL, suspend the backups, then start the restore:
 #   kubectl patch cronjob jetstream-backup --patch '{"spec": {"suspend": true}}'
 #   kubectl create secret generic jetstream-restore --from-file=restore.creds
@@ -23,12 +24,12 @@ spec:
       containers:
         - name: restore
           image: registry.example.com/jetstream-backup:latest
-          args: [restore, --directory=/backups, --name=prod, --yes]
+          args: [repair, --directory=/backups, --name=prod, --yes]
           env:
             - { name: NATS_URL, value: 'nats://nats.example.com:4222' }
             - { name: NATS_CREDS, value: /etc/jetstream-backup/restore.creds }
           volumeMounts:
-            # Writable, because --existing=replace stores its safety backup here.
+            # Writable, because a merge stores its safety backup here.
             - { name: backups, mountPath: /backups }
             - { name: credentials, mountPath: /etc/jetstream-backup, readOnly: true }
       volumes:

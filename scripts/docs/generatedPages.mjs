@@ -109,7 +109,6 @@ function renderFlags({ commandTable, flags, commonFlags, connectionFlags, storag
     const accepted = [
       ...reused.map((flag) => `\`--${flag}\``),
       ...(spec.connects ? ['[connection flags](#connection-flags)'] : []),
-      ...(spec.isLocal ? [] : ['[object storage flags](#object-storage-flags)']),
     ];
     return [
       `## ${name}`,
@@ -117,6 +116,7 @@ function renderFlags({ commandTable, flags, commonFlags, connectionFlags, storag
       toMarkdown(spec.description),
       ...(own.length > 0 ? [renderFlagTable(own, spec.flagHelp)] : []),
       `It ${own.length > 0 ? 'also ' : ''}accepts ${new Intl.ListFormat('en-GB').format(accepted)}.`,
+      ...(spec.isLocal ? ['It accepts no object storage flags.'] : []),
       ...(spec.modes ?? []).flatMap((mode) => renderMode(name, mode)),
     ];
   });
