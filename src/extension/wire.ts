@@ -85,8 +85,8 @@ export function wire(context: ExtensionContext): RunningExtension {
 
 function createCommandLoader(services: Services, operations: OperationPrompts): LoadCommands {
   const create: LoadCommands = async () => {
-    const { table, rows } = (await import('./commands/index.js')).createCommands(services);
-    return { table, rows: { ...rows, resolveOperation: (selection) => operations.chooseAndResolve(selection) } };
+    const { createCommands } = await import('./commands/index.js');
+    return createCommands(services, (selection) => operations.chooseAndResolve(selection));
   };
   let loading: ReturnType<LoadCommands> | undefined;
   return () => (loading ??= create());

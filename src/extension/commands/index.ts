@@ -156,7 +156,10 @@ export interface CommandServices {
 /**
  * Creates all commands: those that accept an options object, and those that are available only on rows and documents.
  */
-export function createCommands(services: CommandServices): {
+export function createCommands(
+  services: CommandServices,
+  resolveOperation: RowCommand,
+): {
   table: CommandTable;
   rows: Readonly<Record<RowCommandName, RowCommand>>;
 } {
@@ -306,6 +309,7 @@ export function createCommands(services: CommandServices): {
     planChange: createPlanChangeCommand(drafts, createStreamChangePlanner(configurationPrompts)),
     allowProgram: createAllowProgramCommand(connection, retry),
     connectContext: createConnectContextCommand(connection, retry),
+    resolveOperation,
     retry,
   };
   return { table, rows };

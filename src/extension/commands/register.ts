@@ -2,27 +2,14 @@ import type { Disposable } from 'vscode';
 import { commands } from 'vscode';
 import { toBackupError } from '../../engine';
 import type { JetStreamVerbs } from '../api';
-import {
-  apiCommandNames,
-  commandId,
-  messagesCommandNames,
-  recoveryRowCommandNames,
-  rowCommandNames,
-  screenCommandNames,
-  selectionFreeCommandNames,
-  storageCommandNames,
-  titleCommandId,
-  titleCommandNames,
-  type ApiCommandName,
-  type OperationCommandName,
-  type RowCommandName,
-} from '../ids';
+import { commandNames, commandSpecs, type CommandName, type CommandNameIn } from '../commandSpecs';
+import { commandId, type ApiCommandName, type RowCommandName } from '../ids';
 import { Disposables } from '../services/disposables';
 import type { Log } from '../ui/log';
 import type { Notifier } from '../ui/notify';
 import { withBackNavigation } from '../ui/questions/backNavigation';
 import type { CommandTable, RowCommand } from './options/command';
-import { emptySelection, parseSelection } from './options/selection';
+import { emptySelection, parseSelection, type Selection } from './options/selection';
 
 /** A command with its types erased. The command table has already checked them. */
 interface AnyCommand {
@@ -32,7 +19,7 @@ interface AnyCommand {
 /** Returns all commands. Their code is loaded by the first call, so that it does not slow down activation. */
 export type LoadCommands = () => Promise<{
   table: CommandTable;
-  rows: Readonly<Record<RowCommandName | OperationCommandName, RowCommand>>;
+  rows: Readonly<Record<RowCommandName, RowCommand>>;
 }>;
 
 /**
@@ -42,59 +29,35 @@ export type LoadCommands = () => Promise<{
  */
 export function registerCommands(load: LoadCommands, ui: { log: Log; notifier: Notifier }): Disposable {
   const registrations = new Disposables();
-  for (const commandName of apiCommandNames) {
-    const handler = (...args: unknown[]) => {
-      const [first] = args;
-      if (isOptionsObject(first)) return runWithOptions(commandName, load, first, ui.log);
-      return runInteractively(commandName, ui.notifier, async () =>
-        (await load()).table[commandName].prompt(parseSelection(args)),
-      );
-    };
-    registrations.add(commands.registerCommand(commandId(commandName), handler));
-  }
-  for (const commandName of titleCommandNames) {
-    const run = async () => {
+  for (const name of commandNames) {
+    const spec = commandSpecs[name];
+    const prompt = async (selection: Selection) => {
+      if (spec.selection === 'required' && selection === emptySelection) return undefined;
       const { table, rows } = await load();
-      return await (isApiCommand(commandName)
-        ? table[commandName].prompt(emptySelection)
-        : rows[commandName](emptySelection));
+      return await (isApiCommand(name) ? table[name].prompt(selection) : rows[name](selection));
     };
-    const handler = () => runInteractively(commandName, ui.notifier, run);
-    registrations.add(commands.registerCommand(titleCommandId(commandName), handler));
-  }
-  const commandsWithoutRow: readonly (RowCommandName | OperationCommandName)[] = [
-    ...recoveryRowCommandNames,
-    ...messagesCommandNames,
-    ...screenCommandNames,
-    ...storageCommandNames,
-    'applyComparison',
-    'backupAccountConfiguration',
-    'chooseConfigurationFolder',
-    'resolveOperation',
-  ];
-  for (const commandName of rowCommandNames) {
-    const handler = (...args: unknown[]) =>
-      runInteractively(commandName, ui.notifier, async () => {
-        // Parsing fails while the view is refreshing.
-        const isSelectionFree = selectionFreeCommandNames.includes(commandName);
-        const selection = isSelectionFree ? emptySelection : parseSelection(args);
-        if (isSelectionFree || selection !== emptySelection || commandsWithoutRow.includes(commandName))
-          await (await load()).rows[commandName](selection);
-      });
-    registrations.add(commands.registerCommand(commandId(commandName), handler));
+    const handler = (...args: unknown[]) => {
+      if (isApiCommand(name) && isOptionsObject(args[0])) return runWithOptions(name, load, args[0], ui.log);
+      // Parsing fails while the view is refreshing.
+      const run = () => prompt(spec.selection === 'ignored' ? emptySelection : parseSelection(args));
+      return runInteractively(name, ui.notifier, run);
+    };
+    registrations.add(commands.registerCommand(commandId(name), handler));
+    if (spec.hasTitleCommand)
+      registrations.add(commands.registerCommand(`${commandId(name)}.inTitle`, () => handler()));
   }
   return registrations;
 }
 
-function isApiCommand(commandName: string): commandName is ApiCommandName {
-  return apiCommandNames.some((name) => name === commandName);
+function isApiCommand(name: CommandName): name is CommandNameIn<'api'> {
+  return commandSpecs[name].group === 'api';
 }
 
 /** Exposes the commands as functions for the extension's API. */
 export function createApi(load: LoadCommands, log: Log): JetStreamVerbs {
-  const apiEntries = apiCommandNames.map(
-    (commandName) => [commandName, (options: object = {}) => runWithOptions(commandName, load, options, log)] as const,
-  );
+  const apiEntries = commandNames
+    .filter(isApiCommand)
+    .map((name) => [name, (options: object = {}) => runWithOptions(name, load, options, log)] as const);
   return Object.fromEntries(apiEntries) as unknown as JetStreamVerbs;
 }
 
@@ -115,7 +78,7 @@ async function runWithOptions(
 }
 
 async function runInteractively(
-  commandName: ApiCommandName | RowCommandName | OperationCommandName,
+  commandName: CommandName,
   notifier: Notifier,
   run: () => Promise<unknown>,
 ): Promise<unknown> {

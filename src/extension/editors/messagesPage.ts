@@ -1,5 +1,6 @@
 import { bucketOf, redact } from '../../engine/helpers';
-import { commandId, type MessagesCommandName } from '../ids';
+import type { CommandNameIn } from '../commandSpecs';
+import { commandId } from '../ids';
 import type { MessagePages, ShownMessages } from '../services/documents/messagePages';
 import { createCommandTarget } from '../ui/commandTarget';
 import { t } from '../ui/l10n';
@@ -25,7 +26,7 @@ export function createMessagesProvider(pages: MessagePages): PageProvider {
 function buildButtons({ uri, of, query, form, page }: ShownMessages): MessageButtons {
   const canRollBack = 'context' in of && bucketOf(of.stream) === undefined && page.messages.length > 0;
   const targets = [createCommandTarget({ messages: uri.toString() })];
-  const createButton = (title: string, commandName: MessagesCommandName | 'rollBackStream'): PageButton => ({
+  const createButton = (title: string, commandName: CommandNameIn<'messages'> | 'rollBackStream'): PageButton => ({
     title: redact(title),
     command: commandId(commandName),
     targets,

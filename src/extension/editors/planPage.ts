@@ -7,7 +7,8 @@ import {
   type PlannedChange,
 } from '../../engine';
 import { escapeInvisible } from '../../engine/helpers';
-import { commandId, type PlanCommandName } from '../ids';
+import type { CommandNameIn } from '../commandSpecs';
+import { commandId } from '../ids';
 import { renderPlannedConfiguration, hasDiffs } from '../services/documents/planDiffs';
 import type { PlanPage, PlanPages } from '../services/documents/planPages';
 import { createCommandTarget } from '../ui/commandTarget';
@@ -105,7 +106,7 @@ function buildAdviceButtons({ plan, state }: PlanPage): PageButton[] {
   return toStepButtons(steps.slice(0, maxAdviceButtons), plan.context);
 }
 
-function createButton({ uri }: PlanPage, title: string, commandName: PlanCommandName): PageButton {
+function createButton({ uri }: PlanPage, title: string, commandName: CommandNameIn<'plan'>): PageButton {
   return { title, command: commandId(commandName), targets: [createCommandTarget({ plan: uri.toString() })] };
 }
 

@@ -2,14 +2,8 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { commands, workspace } from 'vscode';
 import type { BackupResult, RestoreResult } from '../../../src/extension/api';
-import {
-  commandEffects,
-  commandId,
-  type CommandEffect,
-  type OperationCommandName,
-  type RowCommandName,
-  type ApiCommandName,
-} from '../../../src/extension/ids';
+import { commandNames, commandSpecs } from '../../../src/extension/commandSpecs';
+import { commandId, type RowCommandName, type ApiCommandName } from '../../../src/extension/ids';
 import { startNatsServer, type NatsServer } from '../../support/servers/natsServer';
 import { deleteStream, createSampleStreams, readStream } from '../../support/streams/sampleStreams';
 import { natsServerVersions } from '../../support/servers/tools';
@@ -43,7 +37,7 @@ const optionsByWriteCommand: Partial<Record<ApiCommandName, object>> = {
  * Row and document commands that write to a server. They call the same services as the API commands, so the same
  * permission check applies.
  */
-const documentCommands: (RowCommandName | OperationCommandName)[] = [
+const documentCommands: RowCommandName[] = [
   'applyComparison',
   'applyPlan',
   'applyPlanCreations',
@@ -73,11 +67,8 @@ describe('protected contexts', () => {
 
   it('are enforced for all commands, because every registered command is classified by its effect @quick', async () => {
     const registeredIds = (await commands.getCommands(true)).filter((id) => /^jetstream\.[a-zA-Z]+$/.test(id)).sort();
-    const classified = Object.keys(commandEffects).map((command) => commandId(command as ApiCommandName));
-    assert.deepEqual(registeredIds, classified.sort());
-    const writes = (Object.entries(commandEffects) as [ApiCommandName | RowCommandName, CommandEffect][])
-      .filter(([, effect]) => effect === 'writes' || effect === 'destroys')
-      .map(([command]) => command);
+    assert.deepEqual(registeredIds, commandNames.map(commandId).sort());
+    const writes = commandNames.filter((name) => ['writes', 'destroys'].includes(commandSpecs[name].effect));
     assert.deepEqual(
       writes.sort(),
       [...Object.keys(optionsByWriteCommand), ...documentCommands].sort(),

@@ -1,6 +1,6 @@
 import { commands, env, Uri } from 'vscode';
 import { BackupError, removeAbandonedSet } from '../../../engine';
-import type { BackupRowCommandName } from '../../ids';
+import type { CommandNameIn } from '../../commandSpecs';
 import type { BackupSets } from '../../services/backups/backupSets';
 import { fileUriOf } from '../../services/documents/remoteFiles';
 import type { Settings } from '../../services/settings';
@@ -14,7 +14,7 @@ import { openBackupFile } from './openBackupFile';
 export function createBackupRowCommands(
   sets: BackupSets,
   settings: Settings,
-): Readonly<Record<BackupRowCommandName, RowCommand>> {
+): Readonly<Record<CommandNameIn<'backup'>, RowCommand>> {
   return {
     closeBackupFolder: async ({ paths }) => {
       for (const path of paths) await sets.closeFolder(path);

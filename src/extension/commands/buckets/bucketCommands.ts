@@ -1,5 +1,6 @@
 import { bucketOf, streamNameOf } from '../../../engine/helpers';
-import type { BucketRowCommandName, BucketTarget, EntryTarget } from '../../ids';
+import type { CommandNameIn } from '../../commandSpecs';
+import type { BucketTarget, EntryTarget } from '../../ids';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { ContextGuard } from '../../services/contexts/contextGuard';
 import { t } from '../../ui/l10n';
@@ -23,7 +24,7 @@ export function createBucketCommands(
   services: EntryServices & { backupSets: BackupSets; guard: ContextGuard; log: Log },
   contexts: ContextPrompts,
   writes: WritePrompts,
-): { table: Pick<CommandTable, BucketCommandName>; rows: Readonly<Record<BucketRowCommandName, RowCommand>> } {
+): { table: Pick<CommandTable, BucketCommandName>; rows: Readonly<Record<CommandNameIn<'bucket'>, RowCommand>> } {
   const { buckets, bucketView, entryDocuments } = services;
   const api = createBucketApi(buckets, services.guard);
   const prompts = new BucketPrompts(buckets, services.backupSets, contexts);

@@ -1,13 +1,13 @@
 import type { MessageQuery } from '../../../engine';
 import { isSubjectFilter, parseMessagePosition } from '../../../engine/helpers';
-import type { MessagesCommandName } from '../../ids';
+import type { CommandNameIn } from '../../commandSpecs';
 import type { MessagePages, ShownMessages } from '../../services/documents/messagePages';
 import { runPromptSteps } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
 import type { RowCommand } from '../options/command';
 
 /** Creates the commands that navigate, filter and format a messages document. */
-export function createMessagesCommands(pages: MessagePages): Readonly<Record<MessagesCommandName, RowCommand>> {
+export function createMessagesCommands(pages: MessagePages): Readonly<Record<CommandNameIn<'messages'>, RowCommand>> {
   const goToPage = async (shown: ShownMessages, position: Omit<MessageQuery, 'limit' | 'subject'>) => {
     const { subject, limit, force = false } = shown.query;
     const query = { limit, force, ...(subject === undefined ? {} : { subject }), ...position };

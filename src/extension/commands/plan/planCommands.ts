@@ -1,5 +1,5 @@
 import { BackupError } from '../../../engine';
-import type { PlanCommandName } from '../../ids';
+import type { CommandNameIn } from '../../commandSpecs';
 import { openPlanDiffs } from '../../services/documents/planDiffs';
 import type { PlanPage, PlanPages } from '../../services/documents/planPages';
 import { t } from '../../ui/l10n';
@@ -11,7 +11,7 @@ import type { Selection } from '../options/selection';
 export function createPlanCommands(
   pages: PlanPages,
   prompts: ConfigurationPrompts,
-): Readonly<Record<PlanCommandName, RowCommand>> {
+): Readonly<Record<CommandNameIn<'plan'>, RowCommand>> {
   const createPageCommand =
     (action: (page: PlanPage) => unknown): RowCommand =>
     async (selection) => {

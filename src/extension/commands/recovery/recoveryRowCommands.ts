@@ -1,7 +1,7 @@
 import { window, workspace } from 'vscode';
 import { BackupError, type RecoveryReport } from '../../../engine';
 import { stringifyJson } from '../../../engine/helpers';
-import type { RecoveryRowCommandName } from '../../ids';
+import type { CommandNameIn } from '../../commandSpecs';
 import type { ContextRecovery } from '../../services/recovery/contextRecovery';
 import type { Recoveries } from '../../services/recovery/recoveries';
 import { pickMany, pickOne } from '../../ui/questions/ask';
@@ -16,7 +16,7 @@ import type { SystemContexts } from './systemContexts';
 export function createRecoveryRowCommands(
   { recoveries, reports }: { recoveries: Recoveries; reports: MarkdownReports },
   systemContexts: SystemContexts,
-): Readonly<Record<RecoveryRowCommandName, RowCommand>> {
+): Readonly<Record<CommandNameIn<'recovery'>, RowCommand>> {
   return {
     chooseSystemContext: async (selection) => {
       const context = getSingleContext(selection) ?? recoveries.shown?.context;

@@ -1,4 +1,4 @@
-import type { StorageCommandName } from '../../ids';
+import type { CommandNameIn } from '../../commandSpecs';
 import type { EncryptionKeys } from '../../services/storage/encryptionKeys';
 import { t } from '../../ui/l10n';
 import type { RowCommand } from '../options/command';
@@ -9,7 +9,7 @@ import { setUpEncryption } from './setUpEncryption';
 /** Creates the commands that manage remote locations and encryption keys. */
 export function createStorageCommands(
   services: LocationServices & { keys: EncryptionKeys },
-): Readonly<Record<StorageCommandName, RowCommand>> {
+): Readonly<Record<CommandNameIn<'storage'>, RowCommand>> {
   const { keys, backupSets, notifier } = services;
   const locations = new LocationPrompts(services);
   return {

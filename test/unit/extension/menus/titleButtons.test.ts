@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { selectionFreeCommandNames, titleCommandId, titleCommandNames } from '../../../../src/extension/ids';
+import { commandNames, commandSpecs } from '../../../../src/extension/commandSpecs';
 import { repositoryRoot } from '../../../support/servers/tools';
 
 interface Manifest {
@@ -10,11 +10,16 @@ interface Manifest {
 
 describe('view title buttons', () => {
   const { menus } = (JSON.parse(readFileSync(join(repositoryRoot, 'package.json'), 'utf8')) as Manifest).contributes;
-  const titleCommands = titleCommandNames.map(titleCommandId).sort();
+  const titleCommands = commandNames
+    .filter((name) => commandSpecs[name].hasTitleCommand)
+    .map((name) => `jetstream.${name}.inTitle`)
+    .sort();
 
   it('use dedicated commands, because VS Code passes them the focused row', () => {
     const commands = new Set(menus['view/title']?.map(({ command }) => command));
-    const commandsThatIgnoreRows = selectionFreeCommandNames.map((name) => `jetstream.${name}`);
+    const commandsThatIgnoreRows = commandNames
+      .filter((name) => commandSpecs[name].selection === 'ignored')
+      .map((name) => `jetstream.${name}`);
     assert.deepEqual([...commands].sort(), [...titleCommands, ...commandsThatIgnoreRows].sort());
   });
 
