@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
-import { extensions } from 'vscode';
+import vscode, { extensions } from 'vscode';
+import { registerTools } from '../../src/extension/agents/registerTools';
+import type { ToolServices } from '../../src/extension/agents/tools';
+import type { JetStreamVerbs } from '../../src/extension/api';
 
 describe('the extension @quick', () => {
   it('is installed with its bundled entry point and can be activated', async () => {
@@ -10,4 +13,16 @@ describe('the extension @quick', () => {
     await extension.activate();
     assert.equal(extension.isActive, true);
   });
+
+  for (const [missing, reducedApi] of Object.entries({ lm: undefined, 'lm.registerTool': {} })) {
+    it(`skips its language model tools in an editor without ${missing} @full`, () => {
+      const { lm } = vscode;
+      Object.assign(vscode, { lm: reducedApi });
+      try {
+        assert.doesNotThrow(() => void registerTools({} as JetStreamVerbs, {} as ToolServices).dispose());
+      } finally {
+        Object.assign(vscode, { lm });
+      }
+    });
+  }
 });

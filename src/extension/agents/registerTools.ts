@@ -11,6 +11,8 @@ import { createTools, type ToolServices } from './tools';
 /** Registers the read-only language model tools. They work only in a trusted workspace. */
 export function registerTools(api: JetStreamVerbs, services: ToolServices): Disposable {
   const registrations = new Disposables();
+  // Some editors that are derived from VS Code lack this API, although their version includes it.
+  if ((lm as Partial<typeof lm> | undefined)?.registerTool === undefined) return registrations;
   for (const [name, tool] of Object.entries(createTools(api, services))) {
     registrations.add(
       lm.registerTool<RawOptions>(name, {
