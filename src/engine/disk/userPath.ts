@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { isAbsolute, join, resolve, sep } from 'node:path';
+import { isAbsolute, join, normalize, resolve, sep } from 'node:path';
 import { BackupError } from '../errors';
 import { findHomeFolder } from './userFolders';
 
@@ -15,15 +15,24 @@ const urlSchemePattern = /^(?:[a-z][a-z\d+.-]+:\/\/|s3:)/i;
 export interface PathBase {
   /** Absolute path of the folder that a relative path starts from. Undefined if there is none. */
   folder: string | undefined;
-  /** Whether `folder` is a workspace folder, so that `${workspaceFolder}` refers to it. */
+  /** Whether the path is used in VS Code, where `${workspaceFolder}` refers to `folder`. */
   isWorkspace: boolean;
 }
 
 /**
- * Expands a leading `~`, `${userHome}` or `${workspaceFolder}` in a path that a user wrote. Returns any other path
- * unchanged, and also one whose variable has no value.
+ * Expands a leading `~`, `${userHome}` or `${workspaceFolder}` in a path that a user wrote. A variable without a
+ * value is kept.
+ *
+ * For VS Code, a path on a Windows drive is spelled as in `Uri.fsPath`, with backslashes and a lowercase drive letter.
+ * The views and `when` clauses compare it as text with the paths from dialogs and the Explorer.
  */
-export function expandUserPath(path: string, { folder, isWorkspace }: PathBase): string {
+export function expandUserPath(path: string, base: PathBase): string {
+  const expanded = expandPrefix(path, base);
+  const isOnDrive = isAbsolute(expanded) && /^[a-z]:/i.test(expanded);
+  return base.isWorkspace && isOnDrive ? normalize(expanded).replace(/^./, (drive) => drive.toLowerCase()) : expanded;
+}
+
+function expandPrefix(path: string, { folder, isWorkspace }: PathBase): string {
   const [prefix] = prefixPattern.exec(path) ?? [];
   const value = prefix === '${workspaceFolder}' ? (isWorkspace ? folder : undefined) : findHomeFolder();
   if (prefix === undefined || value === undefined) return path;
@@ -36,7 +45,7 @@ export function expandUserPath(path: string, { folder, isWorkspace }: PathBase):
  * folders that are literally named `~` or `${workspaceFolder}`.
  */
 export function findUnexpandedPath(path: string, base: PathBase): string | undefined {
-  if (base.folder === undefined || expandUserPath(path, base) === path) return undefined;
+  if (base.folder === undefined || expandPrefix(path, base) === path) return undefined;
   const literal = join(base.folder, path);
   return existsSync(literal) ? literal : undefined;
 }
@@ -46,7 +55,7 @@ export function findUnexpandedPath(path: string, base: PathBase): string | undef
  * holds the backups of an earlier release, and stays in use.
  */
 export function findUnsupportedVariable(path: string, base: PathBase): string | undefined {
-  const expanded = expandUserPath(path, base);
+  const expanded = expandPrefix(path, base);
   const prefixLength = expanded === path ? 0 : (prefixPattern.exec(path)?.[0].length ?? 0);
   const [upToVariable, braced, bare] = variablePattern.exec(path.slice(prefixLength)) ?? [];
   if (upToVariable === undefined) return undefined;

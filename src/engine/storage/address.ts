@@ -28,8 +28,11 @@ export function isRemote(path: string): boolean {
 /** Returns whether a path is the given folder or is inside it. Both paths must be absolute or remote. */
 export function isWithin(path: string, folder: string): boolean {
   const separator = isRemote(folder) ? '/' : sep;
+  // Windows ignores case, and VS Code reports drive letters in lowercase.
+  const fold = (text: string) => (separator === '/' ? text : text.replaceAll('/', sep).toLowerCase());
+  const prefix = fold(folder);
   // The root of a drive already ends with a separator.
-  return path === folder || path.startsWith(folder.endsWith(separator) ? folder : folder + separator);
+  return (fold(path) + separator).startsWith(prefix.endsWith(separator) ? prefix : prefix + separator);
 }
 
 /** Appends names, which may contain forward slashes, to a local or remote path. */

@@ -1,6 +1,6 @@
 import { basename } from 'node:path';
 import { BackupError } from '../../../engine';
-import { escapeInvisible } from '../../../engine/helpers';
+import { escapeInvisible, isWithin } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
 import { joinNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
@@ -39,5 +39,6 @@ export async function chooseSets(
 
 /** Returns whether a `confirm` option names a set, by its folder name or its absolute path. */
 export function isSetConfirmed(confirmed: readonly string[], directory: string): boolean {
-  return confirmed.includes(directory) || confirmed.includes(basename(directory));
+  const isSamePath = (path: string) => isWithin(path, directory) && isWithin(directory, path);
+  return confirmed.some(isSamePath) || confirmed.includes(basename(directory));
 }
