@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import type { ConnectionSettings, TlsSettings } from '../../../src/engine/model';
 import { connectServer } from '../../../src/engine/nats/connection/connect';
 import { createCertificate, type Certificate } from '../../support/servers/network/certificates';
+import { imitateBoringSsl } from '../../support/servers/network/imitateBoringSsl';
 import { useCleanUp } from '../../support/disk/cleanUp';
 import { natsCli } from '../../support/servers/natsCli';
 import { startNatsServer } from '../../support/servers/natsServer';
@@ -102,6 +103,29 @@ describe('a connection that requires TLS', () => {
     assert.equal(connection.lostReason, undefined);
     await connection.close();
   });
+});
+
+describe('a connection with the TLS library of desktop VS Code', () => {
+  const { connect, start } = useResources();
+  const registerCleanUp = useCleanUp();
+
+  for (const keyType of ['Ed25519', 'P-521'] as const) {
+    const connectToNewServer = async () => {
+      const certificate = createCertificate('server', { issuer: authority, names: ['127.0.0.1'], keyType });
+      const { port } = await start(newestVersion, writeTlsConfig(certificate));
+      await connect(settingsOf(`127.0.0.1:${port}`, { ca: authority.cert }));
+    };
+
+    it(`accepts a server whose key type is ${keyType}`, async () => {
+      registerCleanUp(imitateBoringSsl(), (undo) => undo());
+      await connectToNewServer();
+    });
+
+    it(`names the signature algorithm as a possible cause if ${keyType} is not offered`, async () => {
+      registerCleanUp(imitateBoringSsl(process.versions.openssl), (undo) => undo());
+      await assert.rejects(connectToNewServer(), { code: 'tlsFailed', message: /may require a signature algorithm/ });
+    });
+  }
 });
 
 describe("a server's certificate", () => {

@@ -280,6 +280,27 @@ describe('access to S3', () => {
     }
   });
 
+  it('accepts an Ed25519 certificate with the TLS library of desktop VS Code', async () => {
+    const authority = createCertificate('authority');
+    const certificate = createCertificate('s3', { issuer: authority, names: ['127.0.0.1'], keyType: 'Ed25519' });
+    const listing = '<ListBucketResult><IsTruncated>false</IsTruncated></ListBucketResult>';
+    const port = await listen(createTlsServer(certificate, (_, response) => response.end(listing)));
+    const imitation = JSON.stringify(require.resolve('../../support/servers/network/imitateBoringSsl'));
+    writeFileSync(
+      home('worker.js'),
+      `require(${imitation}).imitateBoringSsl(); require(${JSON.stringify(workerFile)});`,
+    );
+    writeFileSync(home('ca.pem'), authority.cert);
+    const settings = { endpoint: `https://127.0.0.1:${port}`, credentials: s3.credentials };
+    configure(settings, { AWS_CA_BUNDLE: home('ca.pem') });
+    configureStorage({
+      workerFile: home('worker.js'),
+      settingsOf: () => Promise.resolve(settings),
+      approveProgram: () => Promise.resolve(),
+    });
+    await list();
+  });
+
   it('fails the calls of a storage thread that exits, and starts another', async () => {
     const crashOnce = `const fs = require('fs'), mark = __filename + '.ran';
       if (fs.existsSync(mark)) require(${JSON.stringify(workerFile)}); else fs.writeFileSync(mark, ''), process.exit(3);`;

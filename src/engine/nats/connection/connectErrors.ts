@@ -233,7 +233,11 @@ function describeTlsError(code: string, text: string): string {
 
 function getTlsAdvice(code: string, { webSocketPaths }: ConnectionSettings): string {
   if (untrustedCodePattern.test(code)) return untrustedAdvice;
-  if (/CERTIFICATE_REQUIRED|BAD_CERTIFICATE|HANDSHAKE_FAILURE|UNKNOWN_CA/.test(code)) {
+  // TLS 1.2 has no separate alert for a missing client certificate.
+  if (code.includes('HANDSHAKE_FAILURE')) {
+    return 'The server may require a signature algorithm, cipher or curve that this client lacks, or a client certificate. See the server log for the reason.';
+  }
+  if (/CERTIFICATE_REQUIRED|BAD_CERTIFICATE|UNKNOWN_CA/.test(code)) {
     return 'The server requires a trusted client certificate. Check "cert" and "key" in the context.';
   }
   if (/WRONG_VERSION|PACKET_LENGTH|RECORD/.test(code)) {

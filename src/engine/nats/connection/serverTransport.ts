@@ -4,7 +4,7 @@ import { connect as connectSocket, isIP, type Socket } from 'node:net';
 import {
   checkServerIdentity,
   connect as connectTls,
-  createSecureContext,
+  
   type SecureContext,
   type TLSSocket,
 } from 'node:tls';
@@ -13,6 +13,7 @@ import { getSystemAuthorities } from '../../disk/authorities/systemAuthorities';
 import type { SocksProxy, TlsSettings } from '../../model';
 import { onAbort } from '../../util/async/abort';
 import { mapYielding } from '../../util/async/eventLoopYielder';
+import { createClientTlsContext } from '../../util/createClientTlsContext';
 import { NoGreetingError } from './connectErrors';
 import { MessageInterceptor } from './messageInterceptor';
 import { encodeFrame, FrameDecoder, opcodes } from './webSocketFrames';
@@ -248,12 +249,12 @@ function waitForSocketEvent<T extends Socket>(socket: T, event: 'connect' | 'sec
  */
 async function createTlsContext({ ca, cert, key }: Omit<TlsSettings, 'handshakeFirst'>): Promise<SecureContext> {
   const identity = { ...(cert === undefined ? {} : { cert }), ...(key === undefined ? {} : { key }) };
-  if (ca !== undefined) return createSecureContext({ ...identity, ca });
+  if (ca !== undefined) return createClientTlsContext({ ...identity, ca });
   const { certificates } = await getSystemAuthorities();
   // The NATS CLI trusts every certificate in the system's files, even if it is not a root. The stores of macOS and
   // Windows also contain intermediate certificates that are not trusted on their own.
   const allowPartialTrustChain = certificates.length > 0 && !hasPlatformStore();
-  const context = createSecureContext({ ...identity, allowPartialTrustChain });
+  const context = createClientTlsContext({ ...identity, allowPartialTrustChain });
   // The `ca` option would replace Node's authorities instead of adding to them.
   const nativeContext = context.context as { addCACert(certificate: string): void };
   await mapYielding(certificates, (certificate) => nativeContext.addCACert(certificate));

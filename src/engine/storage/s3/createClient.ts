@@ -1,10 +1,11 @@
 import { S3Client } from '@aws-sdk/client-s3';
 import { Agent as HttpAgent } from 'node:http';
 import { Agent as HttpsAgent } from 'node:https';
-import { createSecureContext, rootCertificates } from 'node:tls';
+import { rootCertificates } from 'node:tls';
 import { readSmallFile } from '../../disk/readJson';
 import { getSystemAuthorities } from '../../disk/authorities/systemAuthorities';
 import { BackupError, messageOf } from '../../errors';
+import { createClientTlsContext } from '../../util/createClientTlsContext';
 import type { S3Settings } from '../s3Settings';
 import { readEnvironment, withProfiles } from './awsProfiles';
 import { HttpTransport } from './httpTransport';
@@ -82,10 +83,10 @@ function parseOrigin(endpoint: string): string {
 
 async function createTlsContext(authoritiesFile: string | undefined) {
   if (authoritiesFile === undefined) {
-    return createSecureContext({ ca: [...rootCertificates, ...(await getSystemAuthorities()).certificates] });
+    return createClientTlsContext({ ca: [...rootCertificates, ...(await getSystemAuthorities()).certificates] });
   }
   const ca = await readSmallFile(authoritiesFile, maxAuthoritiesBytes).catch((error: unknown) => {
     throw new BackupError('storageUnavailable', `the AWS CA bundle is not readable. ${messageOf(error)}`);
   });
-  return createSecureContext({ ca });
+  return createClientTlsContext({ ca });
 }

@@ -15,6 +15,8 @@ export interface CertificateRequest {
   issuer?: Certificate;
   /** Whether the certificate expired an hour ago. By default, it expires in one day. */
   expired?: boolean;
+  /** Type of the key. An issuer cannot have an Ed25519 key. Default: P-256. */
+  keyType?: 'P-256' | 'P-521' | 'Ed25519';
 }
 
 const oids = {
@@ -24,9 +26,11 @@ const oids = {
   ecdsaWithSha256: '2a8648ce3d040302',
 };
 
-/** Creates an X.509 certificate (ECDSA P-256) in memory, so that the tests do not need `openssl`. */
+/** Creates an X.509 certificate in memory, so that the tests do not need `openssl`. */
 export function createCertificate(commonName: string, request: CertificateRequest = {}): Certificate {
-  const { privateKey, publicKey } = generateKeyPairSync('ec', { namedCurve: 'prime256v1' });
+  const { keyType = 'P-256' } = request;
+  const { privateKey, publicKey } =
+    keyType === 'Ed25519' ? generateKeyPairSync('ed25519') : generateKeyPairSync('ec', { namedCurve: keyType });
   const selfIssuer = { name: commonName, key: privateKey };
   const issuer =
     request.issuer === undefined ? selfIssuer : { name: commonNameOf(request.issuer), key: request.issuer.key };
