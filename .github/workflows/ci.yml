@@ -50,21 +50,34 @@ jobs:
       # Bypass npm, because PowerShell would swallow the `--` separator.
       - run: node scripts/test.mjs --unit
 
-  oldest-vscode:
-    runs-on: ubuntu-latest
-    timeout-minutes: 20
+  desktop-vscode:
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - { os: ubuntu-latest, vscode: oldest, display: xvfb-run --auto-servernum }
+          - { os: macos-latest, vscode: desktop }
+          - { os: windows-latest, vscode: desktop }
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 30
     env:
-      JETSTREAM_VSCODE: oldest
+      JETSTREAM_VSCODE: ${{ matrix.vscode }}
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
         with:
           node-version: 20
           cache: npm
+      # The scripts build a NATS program with Go if it has no release for this platform.
+      - uses: actions/setup-go@v5
+        with:
+          go-version: stable
+          cache: false
       - uses: actions/cache/restore@v4
         with:
           path: ~/.cache/jetstream-backup-dev
           key: tools-${{ runner.os }}-${{ hashFiles('scripts/versions.json') }}
       - run: npm ci --no-audit --no-fund
       - run: npm run package
-      - run: xvfb-run --auto-servernum npm test -- host/activation host/backupRestore --vsix jetstream-backup.vsix
+      - run: ${{ matrix.display }} npm test -- host/activation host/backupRestore --vsix jetstream-backup.vsix
+        shell: bash

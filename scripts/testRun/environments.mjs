@@ -45,13 +45,8 @@ export class Environments {
   async prepareOwnPrograms(level) {
     if (level === 'server') return {};
     if (level === 'windows') return await getWindowsPrograms();
-    this.servedVscode ??= Promise.all([getVscodeServer(), getChromium()]);
-    try {
-      await this.servedVscode;
-    } catch (error) {
-      // The host tests also run in desktop VS Code.
-      if (level !== 'host' || (await getDesktopVscode()).path === undefined) throw error;
-    }
+    if (level === 'host' && (await getDesktopVscode()).path !== undefined) return this.vscodeEnv;
+    await (this.servedVscode ??= Promise.all([getVscodeServer(), getChromium()]));
     return this.vscodeEnv;
   }
 }

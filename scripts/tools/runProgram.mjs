@@ -26,14 +26,17 @@ const hangTimeoutMs = 40 * 60_000;
  * @returns {Promise<RunResult>}
  */
 export function runProgram(program, args, options = {}) {
+  // Node starts a batch file, such as VS Code's command line on Windows, only in a shell, and quotes nothing for it.
+  const isBatchFile = program.endsWith('.cmd');
+  const quote = (/** @type {string} */ word) => (isBatchFile ? `"${word}"` : word);
   return new Promise((resolve) => {
-    const child = spawn(program, args, {
+    const child = spawn(quote(program), args.map(quote), {
       cwd: options.cwd,
       env: { ...process.env, ...options.env },
       stdio: options.show ? ['ignore', 'inherit', 'inherit'] : ['ignore', 'pipe', 'pipe'],
       // npm and npx are batch files on Windows. On other systems, use a separate process group so that it can be killed
       // as a unit.
-      shell: process.platform === 'win32' && /^(npm|npx)$/.test(program),
+      shell: isBatchFile || (process.platform === 'win32' && /^(npm|npx)$/.test(program)),
       detached: process.platform !== 'win32',
     });
     /** @type {Buffer[]} */

@@ -13,14 +13,15 @@ const cachePath = join(cacheFolder(), 'vscode');
 /**
  * Returns the path of desktop VS Code, or the reason that it is unavailable, such as no display or an unreachable
  * download host. JETSTREAM_VSCODE=served disables the desktop version, and JETSTREAM_VSCODE=/path/to/code selects an
- * executable. JETSTREAM_VSCODE=oldest selects the oldest version that the manifest allows, and throws instead of
- * falling back to another.
+ * executable. JETSTREAM_VSCODE=oldest selects the oldest version that the manifest allows, and JETSTREAM_VSCODE=desktop
+ * the pinned version. Both throw instead of falling back to another.
  * @returns {Promise<{ path: string } | { path?: never, why: string }>}
  */
 export async function getDesktopVscode() {
   const override = process.env['JETSTREAM_VSCODE'];
   if (override === 'served') return { why: 'JETSTREAM_VSCODE is set to "served"' };
   if (override === 'oldest') return { path: await download(readOldestSupportedVersion()) };
+  if (override === 'desktop') return { path: await download(versions.vscode) };
   if (!hasDisplay()) return { why: 'there is no display (on headless Linux, run: xvfb-run npm test)' };
   if (override) return { path: override };
   if (!isDownloaded() && !(await isHostReachable('https://update.code.visualstudio.com/api/releases/stable'))) {

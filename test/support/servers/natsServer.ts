@@ -2,7 +2,7 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { eventually } from '../eventually';
 import { reportOnFailure } from '../failureDiagnostics';
 import { waitTimeoutMs } from '../waitTimeout';
@@ -160,7 +160,7 @@ function recentLogProblems(log: string): string {
 }
 
 async function waitForPort(child: ChildProcess, folder: string, log: () => string): Promise<number> {
-  const portsFile = join(folder, `nats-server_${child.pid}.ports`);
+  const portsFile = join(folder, `${basename(child.spawnfile)}_${child.pid}.ports`);
   const deadline = Date.now() + waitTimeoutMs;
   while (Date.now() < deadline) {
     if (child.exitCode !== null || child.signalCode !== null) break;
