@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { killGroup } from '../tools/processTree.mjs';
 import { killOnExit } from '../tools/runProgram.mjs';
 
@@ -26,7 +26,7 @@ export async function startNatsServer(program, folder, extraConfig = '') {
   });
   const cancelKillOnExit = killOnExit(child.pid);
   const exited = once(child, 'exit').then(cancelKillOnExit, cancelKillOnExit);
-  const portsFile = join(folder, `nats-server_${child.pid}.ports`);
+  const portsFile = join(folder, `${basename(child.spawnfile)}_${child.pid}.ports`);
   for (let attempt = 0; attempt < 200; attempt++) {
     const url = readServerUrl(portsFile);
     if (url !== undefined) return { url, pid: child.pid, stop };

@@ -117,12 +117,12 @@ describe('a connection with the TLS library of desktop VS Code', () => {
     };
 
     it(`accepts a server whose key type is ${keyType}`, async () => {
-      registerCleanUp(imitateBoringSsl(), (undo) => undo());
+      registerCleanUp(imitateBoringSsl(), (undo) => Promise.resolve(undo()));
       await connectToNewServer();
     });
 
     it(`names the signature algorithm as a possible cause if ${keyType} is not offered`, async () => {
-      registerCleanUp(imitateBoringSsl(process.versions.openssl), (undo) => undo());
+      registerCleanUp(imitateBoringSsl(process.versions.openssl), (undo) => Promise.resolve(undo()));
       await assert.rejects(connectToNewServer(), { code: 'tlsFailed', message: /may require a signature algorithm/ });
     });
   }

@@ -6,14 +6,18 @@ import { resolveUserPath } from '../../../src/engine/disk/userPath';
 import { useTempDir } from '../../support/disk/tempDir';
 
 describe('resolveUserPath', () => {
-  const temp = useTempDir();
+  const tempPath = useTempDir();
+  // VS Code spells Windows drive letters in lowercase.
+  const toFsPath = (path: string) => path.replace(/^[A-Z]:/, (drive) => drive.toLowerCase());
+  const temp = (...names: string[]) => toFsPath(tempPath(...names));
+  const home = toFsPath(homedir());
   const resolveInWorkspace = (path: string, use: 'read' | 'write' = 'write') =>
     resolveUserPath(path, { folder: temp(), isWorkspace: true }, use, 'directory');
 
   it('expands a leading ~, ${userHome} or ${workspaceFolder}', () => {
-    assert.equal(resolveInWorkspace('~'), homedir());
-    assert.equal(resolveInWorkspace('~/b'), join(homedir(), 'b'));
-    assert.equal(resolveInWorkspace('${userHome}/b'), join(homedir(), 'b'));
+    assert.equal(resolveInWorkspace('~'), home);
+    assert.equal(resolveInWorkspace('~/b'), join(home, 'b'));
+    assert.equal(resolveInWorkspace('${userHome}/b'), join(home, 'b'));
     assert.equal(resolveInWorkspace('${workspaceFolder}/b'), temp('b'));
     assert.equal(resolveInWorkspace('${workspaceFolder}-backups'), `${temp()}-backups`);
   });
@@ -57,7 +61,7 @@ describe('resolveUserPath', () => {
     const name = basename(temp());
     mkdirSync(temp('~', name), { recursive: true });
     assert.equal(resolveInWorkspace(`~/${name}`, 'read'), temp('~', name));
-    assert.equal(resolveInWorkspace(`~/${name}`, 'write'), join(homedir(), name));
-    assert.equal(resolveInWorkspace('~', 'read'), homedir());
+    assert.equal(resolveInWorkspace(`~/${name}`, 'write'), join(home, name));
+    assert.equal(resolveInWorkspace('~', 'read'), home);
   });
 });
