@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { BackupError } from '../../../../src/engine/errors';
 import { restoreOriginalSubjects } from '../../../../src/engine/jobs/safety/intakePause';
-import { findAssignedStream, hasLiveStream } from '../../../../src/engine/jobs/server/findAssignedStream';
+import { findAssignedStream, findLiveStream } from '../../../../src/engine/jobs/server/findAssignedStream';
 import type { JetStreamApi } from '../../../../src/engine/nats/api/jetstreamApi';
 
 /** Returns an API that replies "not found" for every stream, and replies to a request for the stream names with `names`. */
@@ -44,19 +44,21 @@ describe('a stream that the server reports as not found', () => {
   });
 });
 
-describe('a stream that a server responds for', () => {
-  const hasOrders = (...args: Parameters<typeof createApi>) =>
-    hasLiveStream(Object.assign(createApi(...args), { findStream: () => Promise.resolve({}) }), 'ORDERS');
+for (const find of [findLiveStream, findAssignedStream])
+  describe(`${find.name} for a stream that a server responds for`, () => {
+    const hasOrders = async (...args: Parameters<typeof createApi>) =>
+      (await find(Object.assign(createApi(...args), { findStream: () => Promise.resolve({}) }), 'ORDERS')) !==
+      undefined;
 
-  it('causes a timeout while the cluster does not list its name', async () => {
-    await assert.rejects(hasOrders(['OTHER']), { code: 'timeout', message: /has deleted stream ORDERS/ });
-  });
+    it('times out while the cluster does not list its name', async () => {
+      await assert.rejects(hasOrders(['OTHER']), { code: 'timeout', message: /has deleted stream ORDERS/ });
+    });
 
-  it('is live if the request for the stream names fails', async () => {
-    assert.equal(await hasOrders(new BackupError('timeout', 'No reply.')), true);
-  });
+    it('returns the stream if the request for the stream names fails', async () => {
+      assert.equal(await hasOrders(new BackupError('timeout', 'No reply.')), true);
+    });
 
-  it('is live on a standalone server, regardless of the stream names', async () => {
-    assert.equal(await hasOrders([], false), true);
+    it('returns the stream on a standalone server, regardless of the stream names', async () => {
+      assert.equal(await hasOrders([], false), true);
+    });
   });
-});

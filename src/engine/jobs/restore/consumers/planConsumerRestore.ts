@@ -12,6 +12,7 @@ import { isStreamPattern, isStreamSelected } from '../../../util/streamSelection
 import { joinFirstNames } from '../../../util/text/joinNames';
 import { optionName } from '../../../util/userTerms';
 import type { OperationContext } from '../../run/operationContext';
+import { findLiveStream } from '../../server/findAssignedStream';
 import { identifyServer } from '../../server/knownServer';
 import { withApi } from '../../server/withApi';
 import type { ConsumerRestorePlan, ConsumerRestoreRequest } from './consumerRestorePlan';
@@ -39,7 +40,7 @@ export async function planConsumerRestore(
   const select = <T extends ConsumerSnapshot>(all: readonly T[]) =>
     all.filter(({ name }) => isStreamSelected(name, { streams: patterns }));
   return await withApi(request, ctx.signal, async (api) => {
-    const info = await api.findStream(liveName);
+    const info = await findLiveStream(api, liveName);
     if (info === undefined) {
       const text = `Stream ${liveName} does not exist. Check its name, or restore the stream, which includes its consumers.`;
       throw new BackupError('streamNotFound', text);

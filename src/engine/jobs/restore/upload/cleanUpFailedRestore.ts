@@ -3,7 +3,7 @@ import type { StreamInfo } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import type { LeftBehind } from '../../../results/runResults';
 import type { RestoreTaskFailure } from '../../../transfer/threads/transferTasks';
-import { classifyStream } from '../../server/findAssignedStream';
+import { isAssignedInCluster } from '../../server/findAssignedStream';
 import { retryRequest } from '../../server/retryRequest';
 import type { PlannedUpload } from '../plan/restorePlan';
 import { holdsOnlyArchiveData, isLoadedFromExistingFiles, type PossibleLeftover } from './classifyLeftover';
@@ -29,7 +29,7 @@ export async function cleanUpFailedRestore(
   if (leftover === 'nothing') return leftover;
   const stream = upload.config.name;
   const checkAndCleanUp = async (): Promise<LeftBehind | StreamInfo> => {
-    const found = await findLeftover(api, stream);
+    const found = (await api.findStream(stream)) ?? ((await isAssignedInCluster(api, stream)) ? 'name' : undefined);
     if (found === undefined) return leftover === 'all' ? 'unknown' : 'nothing';
     if (found !== 'name' && isLoadedFromExistingFiles(found, upload, failure)) return found;
     const isFromThisRestore = leftover === 'part' && (found === 'name' || holdsOnlyArchiveData(found.state, upload));
@@ -51,15 +51,6 @@ export async function cleanUpFailedRestore(
   } catch {
     return 'unknown';
   }
-}
-
-/**
- * Returns the stream's info, `name` if a cluster has the name assigned but no server responds for it, or undefined if
- * the stream does not exist.
- */
-async function findLeftover(api: JetStreamApi, stream: string): Promise<StreamInfo | 'name' | undefined> {
-  const info = await api.findStream(stream);
-  return info ?? ((await classifyStream(api, stream, info)) === 'nameOnly' ? 'name' : undefined);
 }
 
 async function deleteIfExists(api: JetStreamApi, stream: string): Promise<void> {

@@ -20,7 +20,7 @@ import { withFinalPeriod } from '../../../util/text/withFinalPeriod';
 import { reportProgress, type OperationContext } from '../../run/operationContext';
 import type { RunMeter } from '../../run/runMeter';
 import { stopCreatorAdvice } from '../../server/emptyStreams';
-import { hasLiveStream } from '../../server/findAssignedStream';
+import { findLiveStream } from '../../server/findAssignedStream';
 import type { KnownServer } from '../../server/knownServer';
 import { retryRequest } from '../../server/retryRequest';
 import type { ServerLockHandle } from '../../server/serverLock';
@@ -203,10 +203,10 @@ export class StreamRestorer {
       throwIfAborted(this.ctx.signal, description);
       // The plan may be minutes old. A stream that was created since then must not be mistaken for the leftover of a
       // failure.
-      const exists = await retryRequest(this.api.connection, description, this.ctx.signal, () =>
-        hasLiveStream(this.api, stream),
+      const existing = await retryRequest(this.api.connection, description, this.ctx.signal, () =>
+        findLiveStream(this.api, stream),
       );
-      if (exists) {
+      if (existing !== undefined) {
         throw new BackupError('streamExists', `Stream ${stream} already exists`, { serverCode: 10058 });
       }
       throwIfAborted(this.ctx.signal, description);
