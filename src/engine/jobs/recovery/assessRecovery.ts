@@ -25,7 +25,7 @@ import { assessStreams } from './assessStreams';
 import { awaitElections, awaitMetaLeader } from './awaitElections';
 import { buildObservedStreams, selectCurrentStates } from './buildObservedStreams';
 import { checkConsumers } from './checkConsumers';
-import { discoverStreams, listStreamsIfMetaLeader } from './discoverStreams';
+import { discoverStreams, listStreamsIfMetaLeader, type ListedStreams } from './discoverStreams';
 import { findDifferingReplicas } from './findDifferingReplicas';
 import { evaluateMetaQuorum, findUnmatchedServers, selectOwnAccount } from './metaGroup';
 import type { RecoveryRequest } from './recoveryRequest';
@@ -33,6 +33,36 @@ import { findRestoreLeftovers, type AccountObservation } from './restoreLeftover
 import { ServerStatusTracker } from './serverStatusTracker';
 import { querySystemAccount, type SystemAccount } from './systemAccount';
 import { addressedDomainOf } from './systemPairing';
+
+interface AssessmentRun {
+  request: RecoveryRequest;
+  api: JetStreamApi;
+  system: SystemAccount;
+  /** Undefined if the meta group has no leader. */
+  listing: StreamListing | undefined;
+  backedUp: string[];
+  assessedAt: Date;
+  signal: AbortSignal;
+}
+
+interface AccountReports {
+  own: ServerReport[];
+  /** The reports as they were last read, which is later than `own` if replicas seemed to differ. */
+  latestReports: ServerReport[];
+  unmatched: ServerReport[];
+  differing: ReadonlyMap<string, string[]>;
+  isAccountUnknown: boolean;
+  areComplete: boolean;
+}
+
+interface Observation {
+  listed: ListedStreams;
+  servers: ServerStatusTracker;
+  leftByRestores: { found: ReadonlyMap<string, LeftByRestore>; notKnown: string[] };
+  meta: RecoveryPicture['quorumOfMeta'];
+  /** Name of the server that hosts the streams. Undefined in a cluster. */
+  standaloneServer: string | undefined;
+}
 
 /**
  * Determines for each stream of an account whether it would survive a failure and how to recover it. Changes nothing.
@@ -48,8 +78,7 @@ export async function assessRecovery(request: RecoveryRequest, ctx: OperationCon
 
 /** @param awaitsMetaLeader Whether to start again if the meta group turns out to have been electing a leader. */
 async function assess(request: RecoveryRequest, signal: AbortSignal, awaitsMetaLeader = true): Promise<RecoveryReport> {
-  const { settings, catalog } = request;
-  const backedUp = [...((await catalog?.selectRecoveryBackups())?.keys() ?? [])];
+  const backedUp = [...((await request.catalog?.selectRecoveryBackups())?.keys() ?? [])];
   const watch = await ServerWatch.connect(request, signal);
   let systemRequest: Promise<SystemAccount> | undefined;
   try {
@@ -58,90 +87,17 @@ async function assess(request: RecoveryRequest, signal: AbortSignal, awaitsMetaL
     systemRequest = querySystemAccount(api, request.systemSettings, signal);
     const [listing, system] = await Promise.all([listStreamsIfMetaLeader(api), systemRequest]);
     throwIfAborted(signal, 'The assessment');
-    const names = new Set(
-      listing === undefined ? backedUp : assignedStreamsOf(listing).map(({ config }) => config.name),
-    );
-    const { account } = system;
-    const own = selectOwnAccount(system.own, account, names);
-    const unmatched = findUnmatchedServers(system);
-    // If no server confirms the account's ID, the account can be identified only by its stream names.
-    const isAccountUnknown =
-      own.length > 0 && own.every(({ accounts }) => accounts.length === 0) && account === undefined;
-    let latestReports = own;
-    const differing = await findDifferingReplicas(
-      own,
-      async () => (latestReports = selectOwnAccount(await system.rereadReports(), account, names)),
-    );
-    const areComplete = own.length > 0 && !isAccountUnknown && unmatched.length === 0 && hasAllReports(own);
-    const listed = await discoverStreams(api, listing, { reports: own, areComplete }, backedUp, signal);
-    // Server reports already show which servers are offline, so there is no need to wait for elections.
-    const elected = own.length > 0 ? undefined : await awaitElections(api, listed.streams, signal);
-    const streams = listed.streams.map((info) => elected?.get(info.config.name) ?? info);
-    // If a server other than the connected one handles the API, only its API prefix is known.
-    const homeServer = own[0]?.name ?? (api.isHandledLocally ? api.server.serverName : settings.apiPrefix);
-    const observeServers = async (time: Date, infos: readonly StreamInfo[]) => {
-      const servers = new ServerStatusTracker(own, time.getTime());
-      if (api.isHandledLocally || !api.clustered) servers.markResponding(homeServer);
-      for (const name of [...listed.leaders, ...unmatched.map(({ name }) => name)]) servers.markResponding(name);
-      await mapYielding(infos, (info) => servers.recordStream(info, elected?.has(info.config.name)));
-      if (own.length === 0) await confirmOfflineServers(api, servers);
-      return servers;
-    };
-    const servers = await observeServers(assessedAt, streams);
-    const leftByRestores = await findLeftovers(api, listing && { listing, servers }, observeServers, request, signal);
-    const meta = evaluateMetaQuorum(system, servers);
-    const canElect = own.length === 0 || servers.list().filter(({ online }) => online).length >= (meta?.needed ?? 0);
+    const run = { request, api, system, listing, backedUp, assessedAt, signal };
+    const reports = await readAccountReports(run);
+    const observation = await observeAccount(run, reports);
+    const { servers, meta } = observation;
+    const canElect =
+      reports.own.length === 0 || servers.list().filter(({ online }) => online).length >= (meta?.needed ?? 0);
     const lacksLeader = listing === undefined || meta?.held === false;
     if (awaitsMetaLeader && lacksLeader && canElect && (await awaitMetaLeader(api, assessedAt.getTime(), signal))) {
       return await assess(request, signal, false);
     }
-    const clustered = api.clustered || meta !== undefined;
-    const ownAccount = account ?? own.flatMap(({ accounts }) => accounts)[0]?.id;
-    const keptOffline = listing?.keptOffline ?? {};
-    const standaloneServer = clustered ? undefined : homeServer;
-    const live = {
-      time: assessedAt.getTime(),
-      deployment: deploymentOf(identifyServer(api, [])),
-      streams: await selectCurrentStates({ streams, silent: listed.silent, keptOffline }, servers, standaloneServer),
-      // The listing may omit a stream if streams were created or deleted concurrently.
-      isComplete: listing !== undefined && !listing.unsure,
-    };
-    const backups = catalog === undefined ? new Map<string, never>() : await judgeLiveAccount(catalog, live);
-    const withRepair = createRepairLookup(catalog === undefined ? [] : await planRepair(catalog, live));
-    const backupOnlyStreams = live.isComplete ? findBackupOnlyStreams(live.streams, backups).map(withRepair) : [];
-    const clusterState: RecoveryPicture = {
-      context: settings.context,
-      ...(own.length > 0 && request.systemSettings && { systemContext: request.systemSettings.context }),
-      ...(ownAccount === undefined ? {} : { account: ownAccount }),
-      at: assessedAt.toISOString(),
-      serverVersion: api.rules.version,
-      clustered,
-      // Only a meta leader can list streams, so a listing implies a quorum.
-      ...(clustered ? { quorumOfMeta: meta ?? { held: listing !== undefined } } : {}),
-      servers: servers.list(),
-      allServers: own.length > 0,
-      notKnown: [
-        // A standalone server has no meta group and no other replicas, so it needs no system context.
-        ...(clustered || request.systemSettings !== undefined ? system.notKnown : []),
-        ...describeUnmatchedServers(unmatched),
-        ...describeOmissions(listing, listed.notQueried, { isAccountUnknown, areComplete }),
-        ...leftByRestores.notKnown,
-      ],
-      ...(backupOnlyStreams.length === 0 ? {} : { onlyInBackups: backupOnlyStreams }),
-    };
-    const found = {
-      ...listed,
-      streams,
-      keptOffline,
-      leftByRestores: leftByRestores.found,
-      reports: latestReports,
-      differing,
-      backups,
-    };
-    const observedStreams = await mapYielding(buildObservedStreams(found, servers, standaloneServer), withRepair);
-    const checked = await checkConsumers(api, observedStreams, listing?.streams ?? [], signal);
-    clusterState.notKnown.push(...checked.notKnown);
-    return { ...clusterState, streams: await assessStreams(checked.streams, clusterState) };
+    return await buildReport(run, reports, observation);
   } finally {
     await watch.close();
     await systemRequest?.then(
@@ -149,6 +105,115 @@ async function assess(request: RecoveryRequest, signal: AbortSignal, awaitsMetaL
       () => undefined,
     );
   }
+}
+
+/** Selects the account's part of the servers' own reports. There are no reports without a system account. */
+async function readAccountReports({ system, listing, backedUp }: AssessmentRun): Promise<AccountReports> {
+  const names = new Set(listing === undefined ? backedUp : assignedStreamsOf(listing).map(({ config }) => config.name));
+  const { account } = system;
+  const own = selectOwnAccount(system.own, account, names);
+  const unmatched = findUnmatchedServers(system);
+  // If no server confirms the account's ID, the account can be identified only by its stream names.
+  const isAccountUnknown =
+    own.length > 0 && own.every(({ accounts }) => accounts.length === 0) && account === undefined;
+  let latestReports = own;
+  const differing = await findDifferingReplicas(
+    own,
+    async () => (latestReports = selectOwnAccount(await system.rereadReports(), account, names)),
+  );
+  const areComplete = own.length > 0 && !isAccountUnknown && unmatched.length === 0 && hasAllReports(own);
+  return { own, latestReports, unmatched, differing, isAccountUnknown, areComplete };
+}
+
+/** Finds the account's streams, and the state of the servers that host them. */
+async function observeAccount(
+  { request, api, system, listing, backedUp, assessedAt, signal }: AssessmentRun,
+  { own, unmatched, areComplete }: AccountReports,
+): Promise<Observation> {
+  const listed = await discoverStreams(api, listing, { reports: own, areComplete }, backedUp, signal);
+  // Server reports already show which servers are offline, so there is no need to wait for elections.
+  const elected = own.length > 0 ? undefined : await awaitElections(api, listed.streams, signal);
+  const streams = listed.streams.map((info) => elected?.get(info.config.name) ?? info);
+  // If a server other than the connected one handles the API, only its API prefix is known.
+  const homeServer = own[0]?.name ?? (api.isHandledLocally ? api.server.serverName : request.settings.apiPrefix);
+  const observeServers = async (time: Date, infos: readonly StreamInfo[]) => {
+    const servers = new ServerStatusTracker(own, time.getTime());
+    if (api.isHandledLocally || !api.clustered) servers.markResponding(homeServer);
+    for (const name of [...listed.leaders, ...unmatched.map(({ name }) => name)]) servers.markResponding(name);
+    await mapYielding(infos, (info) => servers.recordStream(info, elected?.has(info.config.name)));
+    if (own.length === 0) await confirmOfflineServers(api, servers);
+    return servers;
+  };
+  const servers = await observeServers(assessedAt, streams);
+  const leftByRestores = await findLeftovers(api, listing && { listing, servers }, observeServers, request, signal);
+  const meta = evaluateMetaQuorum(system, servers);
+  const standaloneServer = api.clustered || meta !== undefined ? undefined : homeServer;
+  return { listed: { ...listed, streams }, servers, leftByRestores, meta, standaloneServer };
+}
+
+function buildPicture(
+  { request, api, system, listing, assessedAt }: AssessmentRun,
+  reports: AccountReports,
+  { listed, servers, leftByRestores, meta, standaloneServer }: Observation,
+): RecoveryPicture {
+  const { own, unmatched } = reports;
+  const clustered = standaloneServer === undefined;
+  const ownAccount = system.account ?? own.flatMap(({ accounts }) => accounts)[0]?.id;
+  return {
+    context: request.settings.context,
+    ...(own.length > 0 && request.systemSettings && { systemContext: request.systemSettings.context }),
+    ...(ownAccount === undefined ? {} : { account: ownAccount }),
+    at: assessedAt.toISOString(),
+    serverVersion: api.rules.version,
+    clustered,
+    // Only a meta leader can list streams, so a listing implies a quorum.
+    ...(clustered ? { quorumOfMeta: meta ?? { held: listing !== undefined } } : {}),
+    servers: servers.list(),
+    allServers: own.length > 0,
+    notKnown: [
+      // A standalone server has no meta group and no other replicas, so it needs no system context.
+      ...(clustered || request.systemSettings !== undefined ? system.notKnown : []),
+      ...describeUnmatchedServers(unmatched),
+      ...describeOmissions(listing, listed.notQueried, reports),
+      ...leftByRestores.notKnown,
+    ],
+  };
+}
+
+/** Compares the observed streams with their backups, and assesses each stream. */
+async function buildReport(
+  run: AssessmentRun,
+  reports: AccountReports,
+  observation: Observation,
+): Promise<RecoveryReport> {
+  const { api, listing, assessedAt, signal } = run;
+  const { catalog } = run.request;
+  const { listed, servers, leftByRestores, standaloneServer } = observation;
+  const keptOffline = listing?.keptOffline ?? {};
+  const live = {
+    time: assessedAt.getTime(),
+    deployment: deploymentOf(identifyServer(api, [])),
+    streams: await selectCurrentStates({ ...listed, keptOffline }, servers, standaloneServer),
+    // The listing may omit a stream if streams were created or deleted concurrently.
+    isComplete: listing !== undefined && !listing.unsure,
+  };
+  const backups = catalog === undefined ? new Map<string, never>() : await judgeLiveAccount(catalog, live);
+  const withRepair = createRepairLookup(catalog === undefined ? [] : await planRepair(catalog, live));
+  const backupOnlyStreams = live.isComplete ? findBackupOnlyStreams(live.streams, backups).map(withRepair) : [];
+  const clusterState = buildPicture(run, reports, observation);
+  if (backupOnlyStreams.length > 0) clusterState.onlyInBackups = backupOnlyStreams;
+  const found = {
+    ...listed,
+    keptOffline,
+    leftByRestores: leftByRestores.found,
+    reports: reports.latestReports,
+    differing: reports.differing,
+    backups,
+  };
+  const observedStreams = await mapYielding(buildObservedStreams(found, servers, standaloneServer), withRepair);
+  const checked = await checkConsumers(api, observedStreams, listing?.streams ?? [], signal);
+  clusterState.notKnown.push(...checked.notKnown);
+  return { ...clusterState, streams: await assessStreams(checked.streams, clusterState) };
 }
 
 /** Returns a function that adds its part of the repair plan to a stream. */
@@ -190,7 +255,7 @@ async function findLeftovers(
   observeServers: (time: Date, streams: readonly StreamInfo[]) => Promise<ServerStatusTracker>,
   { failures = new Map() }: RecoveryRequest,
   signal: AbortSignal,
-): Promise<{ found: ReadonlyMap<string, LeftByRestore>; notKnown: string[] }> {
+): Promise<Observation['leftByRestores']> {
   if (firstObservation === undefined || !api.clustered) return { found: new Map(), notKnown: [] };
   const observeAgain = async () => {
     const listing = await api.listStreams();
@@ -221,7 +286,7 @@ function findBackupOnlyStreams(
 function describeOmissions(
   listing: StreamListing | undefined,
   notQueried: readonly string[],
-  { isAccountUnknown, areComplete }: { isAccountUnknown: boolean; areComplete: boolean },
+  { isAccountUnknown, areComplete }: AccountReports,
 ): string[] {
   const unstableListingNote =
     'A stream may be missing from this report, because streams were created or deleted during the listing.';

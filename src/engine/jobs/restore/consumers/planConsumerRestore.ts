@@ -2,8 +2,8 @@ import { toLiveSample } from '../../../catalog/streamSample';
 import { firstUnacknowledgedSequence, isOnHold } from '../../../config/fields/consumerSettings';
 import { isUsersDurableConsumer } from '../../../config/names/serverOwned';
 import { BackupError, toPlainError } from '../../../errors';
-import type { ConsumerSnapshot, MessageFilter } from '../../../model';
-import { compareNames, maxConcurrentApiRequests } from '../../../nats/api/jetstreamApi';
+import type { ConsumerSnapshot, MessageFilter, StreamInfo } from '../../../model';
+import { compareNames, maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
 import type { ConsumerMove } from '../../../results/consumerResults';
 import { throwIfAborted } from '../../../util/async/abort';
 import { inParallel } from '../../../util/async/inParallel';
@@ -26,6 +26,18 @@ import {
   type StreamWithSavedConsumers,
 } from './readSavedConsumers';
 
+/** The selected consumers of the live stream. */
+interface LiveConsumers {
+  info: StreamInfo;
+  existing: ConsumerSnapshot[];
+  offline: string[];
+  /** Names and patterns of the consumers that must come from a backup. */
+  needed: string[];
+}
+
+/** The consumers to move, by name. */
+type Chosen = ReadonlyMap<string, ConsumerSnapshot>;
+
 /**
  * Plans putting durable consumers of a live stream at their position in a backup, or after a sequence or time. A consumer
  * that cannot be moved is rejected in the plan.
@@ -36,22 +48,10 @@ export async function planConsumerRestore(
   request: ConsumerRestoreRequest,
   ctx: OperationContext,
 ): Promise<ConsumerRestorePlan> {
-  const { consumers: patterns, until, source, renameTo: liveName = request.stream, startSequence = false } = request;
-  const select = <T extends ConsumerSnapshot>(all: readonly T[]) =>
-    all.filter(({ name }) => isStreamSelected(name, { streams: patterns }));
+  const { until, source, renameTo: liveName = request.stream, startSequence = false } = request;
   return await withApi(request, ctx.signal, async (api) => {
-    const info = await findLiveStream(api, liveName);
-    if (info === undefined) {
-      const text = `Stream ${liveName} does not exist. Check its name, or restore the stream, which includes its consumers.`;
-      throw new BackupError('streamNotFound', text);
-    }
-    const listing = await api.readConsumerListing(liveName);
-    const existing = select(listing.consumers).filter(({ config }) => isUsersDurableConsumer(config));
-    const offline = listing.missing.filter((name) => isStreamSelected(name, { streams: patterns }));
-    const liveNames = [...existing.map(({ name }) => name), ...offline];
-    // A backup that was taken after an interrupted restore has no position of a consumer that is still on hold.
-    const held = existing.filter(({ config }) => isOnHold(config)).map(({ name }) => name);
-    const needed = until === undefined ? [...new Set([...patterns, ...held])] : findUnmatched(patterns, liveNames);
+    const live = await readLiveConsumers(api, liveName, request);
+    const { info, existing, offline, needed } = live;
     const saved =
       needed.length > 0 || source !== undefined ? await readSavedConsumers(request, needed, info, ctx) : undefined;
 
@@ -61,7 +61,10 @@ export async function planConsumerRestore(
     const untilSeq = until && (await findSequenceAfter(stream, until));
     const lastSavedSeq = BigInt(saved?.state.lastSeq ?? 0);
     const chosen = new Map(
-      [...(until === undefined ? [] : existing), ...select(saved?.consumers ?? [])].map((each) => [each.name, each]),
+      [...(until === undefined ? [] : existing), ...selectConsumers(saved?.consumers ?? [], request)].map((each) => [
+        each.name,
+        each,
+      ]),
     );
     const planned = await inParallel(
       [...chosen.values()].filter(({ name }) => !offline.includes(name)),
@@ -72,38 +75,13 @@ export async function planConsumerRestore(
         return planMove(stream, { name: consumer.name, config: consumer.config, nextSeq }, startSequence);
       },
     );
-    const rejected = [
-      ...offline.map((name) =>
-        reject(name, 'timeout', `Consumer ${name} does not respond. Start its servers, or delete it, and try again.`),
-      ),
-      ...findUnmatched(needed, [...chosen.keys()]).map((name) =>
-        reject(
-          name,
-          'notABackup',
-          `${saved?.source} has no durable consumer ${name} of stream ${request.stream}. Check the name, or choose another backup.`,
-        ),
-      ),
+    const rejected = rejectUnavailable(request, live, chosen, saved);
+    const notes = [
+      ...(saved?.notes ?? []),
+      ...describeUntouched(live, chosen),
+      ...describeRemovedMessages(stream, until, untilSeq ?? lastSavedSeq),
+      ...(await describeOtherSaved(request, live, chosen, ctx.signal)),
     ];
-    const untouched = existing.map(({ name }) => name).filter((name) => !chosen.has(name) && !needed.includes(name));
-    const notes = [...(saved?.notes ?? [])];
-    if (untouched.length > 0)
-      notes.push(`These consumers are not in the backup, and are not changed: ${joinFirstNames(untouched, 10)}.`);
-    if (saved !== undefined && until === undefined && stream.info.state.firstSeq > lastSavedSeq && lastSavedSeq > 0n)
-      notes.push(
-        'The stream no longer has any message of the backup, so the two cannot be compared. No message is skipped.',
-      );
-    const looksFurther = until === undefined && source === undefined && patterns.some(isStreamPattern);
-    const others = looksFurther
-      ? await findOtherSavedConsumers(request, new Set([...chosen.keys(), ...liveNames]), ctx.signal)
-      : [];
-    if (others.length > 0)
-      notes.push(
-        `These consumers are missing too, but only other backups have them: ${joinFirstNames(others, 10)}. Name them to restore them.`,
-      );
-    if (until !== undefined && 'time' in until && untilSeq === stream.info.state.firstSeq && untilSeq > 1n)
-      notes.push(
-        `The stream no longer has its messages before sequence ${untilSeq}, some of which may be from after that time.`,
-      );
     const consumers = [...planned.map(({ move }) => move), ...rejected].sort((a, b) => compareNames(a.name, b.name));
     const otherPositions = await findOtherPositions(request, stream, { moves: consumers, chosen }, ctx.signal);
     return {
@@ -120,6 +98,83 @@ export async function planConsumerRestore(
       state: toLiveSample(stream.info),
     };
   });
+}
+
+function selectConsumers<T extends ConsumerSnapshot>(all: readonly T[], { consumers }: ConsumerRestoreRequest): T[] {
+  return all.filter(({ name }) => isStreamSelected(name, { streams: consumers }));
+}
+
+async function readLiveConsumers(
+  api: JetStreamApi,
+  liveName: string,
+  request: ConsumerRestoreRequest,
+): Promise<LiveConsumers> {
+  const { consumers: patterns, until } = request;
+  const info = await findLiveStream(api, liveName);
+  if (info === undefined) {
+    const text = `Stream ${liveName} does not exist. Check its name, or restore the stream, which includes its consumers.`;
+    throw new BackupError('streamNotFound', text);
+  }
+  const listing = await api.readConsumerListing(liveName);
+  const existing = selectConsumers(listing.consumers, request).filter(({ config }) => isUsersDurableConsumer(config));
+  const offline = listing.missing.filter((name) => isStreamSelected(name, { streams: patterns }));
+  const liveNames = [...existing.map(({ name }) => name), ...offline];
+  // A backup that was taken after an interrupted restore has no position of a consumer that is still on hold.
+  const held = existing.filter(({ config }) => isOnHold(config)).map(({ name }) => name);
+  const needed = until === undefined ? [...new Set([...patterns, ...held])] : findUnmatched(patterns, liveNames);
+  return { info, existing, offline, needed };
+}
+
+function rejectUnavailable(
+  request: ConsumerRestoreRequest,
+  { offline, needed }: LiveConsumers,
+  chosen: Chosen,
+  saved?: SavedStream,
+): ConsumerMove[] {
+  return [
+    ...offline.map((name) =>
+      reject(name, 'timeout', `Consumer ${name} does not respond. Start its servers, or delete it, and try again.`),
+    ),
+    ...findUnmatched(needed, [...chosen.keys()]).map((name) =>
+      reject(
+        name,
+        'notABackup',
+        `${saved?.source} has no durable consumer ${name} of stream ${request.stream}. Check the name, or choose another backup.`,
+      ),
+    ),
+  ];
+}
+
+function describeUntouched({ existing, needed }: LiveConsumers, chosen: Chosen): string[] {
+  const untouched = existing.map(({ name }) => name).filter((name) => !chosen.has(name) && !needed.includes(name));
+  if (untouched.length === 0) return [];
+  return [`These consumers are not in the backup, and are not changed: ${joinFirstNames(untouched, 10)}.`];
+}
+
+/** @param seq The first sequence after `until` or, without it, the last sequence of the backup. */
+function describeRemovedMessages({ info }: LiveStream, until: MessageFilter['until'], seq: bigint): string[] {
+  if (until === undefined && info.state.firstSeq > seq && seq > 0n)
+    return [
+      'The stream no longer has any message of the backup, so the two cannot be compared. No message is skipped.',
+    ];
+  if (until !== undefined && 'time' in until && seq === info.state.firstSeq && seq > 1n)
+    return [`The stream no longer has its messages before sequence ${seq}, some of which may be from after that time.`];
+  return [];
+}
+
+async function describeOtherSaved(
+  request: ConsumerRestoreRequest,
+  { existing, offline }: LiveConsumers,
+  chosen: Chosen,
+  signal: AbortSignal,
+): Promise<string[]> {
+  const { consumers: patterns, until, source } = request;
+  if (until !== undefined || source !== undefined || !patterns.some(isStreamPattern)) return [];
+  const known = new Set([...chosen.keys(), ...existing.map(({ name }) => name), ...offline]);
+  const others = await findOtherSavedConsumers(request, known, signal);
+  if (others.length === 0) return [];
+  const names = joinFirstNames(others, 10);
+  return [`These consumers are missing too, but only other backups have them: ${names}. Name them to restore them.`];
 }
 
 async function assertContinues(stream: LiveStream, { source, state }: StreamWithSavedConsumers): Promise<void> {

@@ -25,6 +25,16 @@ export interface PlannedMove {
   resetSeq: bigint | undefined;
 }
 
+interface Situation extends Pick<PlannedMove, 'target' | 'existing'> {
+  config: ConsumerConfig;
+  /** The lowest sequence that `config` lets the consumer deliver. */
+  start: bigint;
+  isAhead: boolean;
+  effect: PositionEffect;
+}
+
+type MoveMethod = Pick<ConsumerMove, 'action'> & Partial<ConsumerMove> & { resetSeq?: bigint };
+
 const startSequenceWarning =
   'Its deliver policy becomes by_start_sequence. An application that creates this consumer with its usual configuration will then fail, until the consumer is deleted.';
 
@@ -43,22 +53,12 @@ export async function planMove(
   requested: ConsumerTarget,
   allowsStartSequence: boolean,
 ): Promise<PlannedMove> {
-  const { name } = requested;
   const { retention = 'limits' } = stream.info.config;
-  const { firstSeq, lastSeq } = stream.info.state;
-  const existing = await stream.findConsumer(name);
-  const config = existing?.config ?? requested.config;
-  const start = await findConfiguredStart(stream, config);
-  const isAhead = existing !== undefined && (await findConsumersAhead(stream.api, stream.info, [existing])).length > 0;
-  // Such a consumer is moved back as far as its configuration allows, unless that start is beyond the stream's end too.
-  const nextSeq =
-    isAhead && start <= lastSeq + 1n ? maxBigint(requested.nextSeq, maxBigint(start, firstSeq)) : requested.nextSeq;
-  const target = { ...requested, nextSeq };
+  const { lastSeq } = stream.info.state;
+  const situation = await readSituation(stream, requested);
+  const { target, existing, config, start, isAhead, effect } = situation;
+  const { nextSeq } = target;
   const previousSeq = existing && firstUnacknowledgedSequence(existing, existing.position.delivered.stream);
-  const effect =
-    existing === undefined
-      ? await measureCreation(stream, target, start)
-      : await measureReset(stream, existing, nextSeq);
   const { redelivered, skipped } = effect;
   // A stream with limits retention also keeps the messages that a lost consumer had acknowledged.
   const shownEffect = existing === undefined && retention === 'limits' ? { ...effect, skipped: 0 } : effect;
@@ -68,39 +68,70 @@ export async function planMove(
   // A message that has used up its deliveries is not pending, but stays in the stream until a reset passes it.
   const stored =
     retention === 'limits' || isUnchanged ? 0 : (await stream.countMessages(start, nextSeq - 1n, config)).count;
-  const storedWarning = `The stream has ${countOf(stored, 'earlier message')} for this consumer, and can delete those that no other consumer needs.`;
-  const toPlan = (
-    action: ConsumerMove['action'],
-    resetSeq?: bigint,
-    fields: Partial<ConsumerMove> = {},
-  ): PlannedMove => {
-    const positions = {
-      ...(previousSeq !== undefined && { previousSeq: String(previousSeq) }),
-      ...(isAhead && { wasAhead: true as const }),
-      nextSeq: String(nextSeq),
-    };
-    const warnings = [
-      ...(stored > skipped ? [storedWarning] : []),
-      ...(isAhead && nextSeq > firstSeq && nextSeq > 1n ? [aheadWarning] : []),
-      ...describePause(config),
-      ...(fields.warnings ?? []),
-    ];
-    const move = { name, action, ...positions, ...shownEffect, deletesMessages: stored > 0, ...fields, warnings };
-    return { move, target, existing, resetSeq };
+  const { resetSeq, action, ...fields }: MoveMethod = isUnchanged
+    ? { action: 'unchanged', ...(nextSeq >= (previousSeq ?? 0n) && { removed: 0 }) }
+    : await chooseMethod(stream, situation, allowsStartSequence);
+  const move: ConsumerMove = {
+    name: target.name,
+    action,
+    ...(previousSeq !== undefined && { previousSeq: String(previousSeq) }),
+    ...(isAhead && { wasAhead: true }),
+    nextSeq: String(nextSeq),
+    ...shownEffect,
+    deletesMessages: stored > 0,
+    ...fields,
+    warnings: [...describeSideEffects(stream, situation, stored), ...(fields.warnings ?? [])],
   };
-  if (isUnchanged) return toPlan('unchanged', undefined, nextSeq >= (previousSeq ?? 0n) ? { removed: 0 } : {});
+  return { move, target, existing, resetSeq };
+}
 
+async function readSituation(stream: LiveStream, requested: ConsumerTarget): Promise<Situation> {
+  const { firstSeq, lastSeq } = stream.info.state;
+  const existing = await stream.findConsumer(requested.name);
+  const config = existing?.config ?? requested.config;
+  const start = await findConfiguredStart(stream, config);
+  const isAhead = existing !== undefined && (await findConsumersAhead(stream.api, stream.info, [existing])).length > 0;
+  // Such a consumer is moved back as far as its configuration allows, unless that start is beyond the stream's end too.
+  const nextSeq =
+    isAhead && start <= lastSeq + 1n ? maxBigint(requested.nextSeq, maxBigint(start, firstSeq)) : requested.nextSeq;
+  const target = { ...requested, nextSeq };
+  const effect =
+    existing === undefined
+      ? await measureCreation(stream, target, start)
+      : await measureReset(stream, existing, nextSeq);
+  return { target, existing, config, start, isAhead, effect };
+}
+
+async function chooseMethod(
+  stream: LiveStream,
+  situation: Situation,
+  allowsStartSequence: boolean,
+): Promise<MoveMethod> {
+  const { target, existing, config, start, isAhead, effect } = situation;
+  const { nextSeq } = target;
   const obstacle = await findResetObstacle(stream, config, nextSeq, start);
-  if (existing === undefined && skipped === 0 && obstacle?.isConfigured !== true) return toPlan('create');
+  if (existing === undefined && effect.skipped === 0 && obstacle?.isConfigured !== true) return { action: 'create' };
   // Without an obstacle, a sequence below the start has no message.
-  if (obstacle === undefined) return toPlan(existing === undefined ? 'create' : 'reset', maxBigint(nextSeq, start));
-  if (isAhead && !obstacle.isConfigured && retention !== 'interest' && nextSeq <= maxBigint(start, firstSeq))
-    return toPlan('recreate', undefined, { warnings: [restartWarning] });
+  if (obstacle === undefined)
+    return { action: existing === undefined ? 'create' : 'reset', resetSeq: maxBigint(nextSeq, start) };
+  const isAtStart = nextSeq <= maxBigint(start, stream.info.state.firstSeq);
+  if (isAhead && !obstacle.isConfigured && stream.info.config.retention !== 'interest' && isAtStart)
+    return { action: 'recreate', warnings: [restartWarning] };
+  return planStartSequence(stream, situation, obstacle.reason, allowsStartSequence);
+}
 
-  const refusal = `Consumer ${name} cannot be moved to sequence ${nextSeq}, because ${obstacle.reason}.`;
-  const refuse = (advice: string, option?: string) => {
+/** Gives a start sequence to a consumer that cannot be reset, or rejects the move. */
+function planStartSequence(
+  stream: LiveStream,
+  { target, existing }: Situation,
+  reason: string,
+  allowsStartSequence: boolean,
+): MoveMethod {
+  const { retention } = stream.info.config;
+  const refusal = `Consumer ${target.name} cannot be moved to sequence ${target.nextSeq}, because ${reason}.`;
+  const refuse = (advice: string, option?: string): MoveMethod => {
     const error = new BackupError('notSupported', `${refusal} ${advice}`, option === undefined ? {} : { option });
-    return toPlan('refused', undefined, { error: toPlainError(error) });
+    return { action: 'refused', error: toPlainError(error) };
   };
   if (retention === 'workqueue')
     return refuse(
@@ -114,14 +145,25 @@ export async function planMove(
     const advice = `With ${optionName('startSequence')}, it is created with that start sequence instead.`;
     return refuse(`${advice} ${startSequenceWarning}`, 'startSequence');
   }
-  return toPlan(existing === undefined ? 'createWithStart' : 'recreateWithStart', undefined, {
-    warnings: [`It cannot be reset, because ${obstacle.reason}. ${startSequenceWarning}`],
-  });
+  return {
+    action: existing === undefined ? 'createWithStart' : 'recreateWithStart',
+    warnings: [`It cannot be reset, because ${reason}. ${startSequenceWarning}`],
+  };
 }
 
-function describePause(config: ConsumerConfig): string[] {
+/** @param stored Number of the consumer's messages before its target that the stream can delete. */
+function describeSideEffects(
+  stream: LiveStream,
+  { target, config, isAhead, effect }: Situation,
+  stored: number,
+): string[] {
+  const storedWarning = `The stream has ${countOf(stored, 'earlier message')} for this consumer, and can delete those that no other consumer needs.`;
   const until = textOf(config['pause_until']);
-  return Date.parse(until) > Date.now() && !isOnHold(config) ? [`It stays paused until ${until}.`] : [];
+  return [
+    ...(stored > effect.skipped ? [storedWarning] : []),
+    ...(isAhead && target.nextSeq > maxBigint(stream.info.state.firstSeq, 1n) ? [aheadWarning] : []),
+    ...(Date.parse(until) > Date.now() && !isOnHold(config) ? [`It stays paused until ${until}.`] : []),
+  ];
 }
 
 /** Returns the lowest sequence that a consumer's configuration lets it deliver. */
