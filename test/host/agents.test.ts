@@ -64,6 +64,22 @@ describe('language model tools', () => {
     assert.ok(report.healthy + report.notHealthy.length >= 3);
   });
 
+  it('mark the backup that repairs a lost stream until the loss is accepted', async () => {
+    const options = { context, streams: ['EVENTS'] };
+    const backUp = () => commands.executeCommand<{ directory: string }>('jetstream.backupStream', options);
+    const listRepairs = async () =>
+      (await invokeTool<{ path: string; repairs?: string[] }[]>('backups', { context })).flatMap(({ path, repairs }) =>
+        repairs === undefined ? [] : { path, repairs },
+      );
+    await backUp();
+    const { directory } = await backUp();
+    await withClient(server.url, (_, jsm) => jsm.streams.purge('EVENTS'));
+    await backUp();
+    assert.deepEqual(await listRepairs(), [{ path: directory, repairs: ['EVENTS'] }]);
+    await commands.executeCommand('jetstream.acceptReset', options);
+    assert.deepEqual(await listRepairs(), []);
+  });
+
   it('reject paths outside the open folders, including through a symbolic link @quick', async () => {
     const link = join(workspace.workspaceFolders?.[0]?.uri.fsPath ?? '', 'agents-link');
     symlinkSync(outsideFolder(), link, 'junction');

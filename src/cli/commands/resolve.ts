@@ -15,7 +15,7 @@ import { countOf, isStreamSelected } from '../../engine/helpers';
 import { approvePlan } from '../approvePlan';
 import { readVersion } from '../installation';
 import { findBackupLocation, findSafetyLocation } from '../locations';
-import { type Outcome } from '../output';
+import { warnOfResult, type Outcome } from '../output';
 import type { Invocation } from '../readArguments';
 import { resolveWritableSettings } from '../resolveConnection';
 import { usageError } from '../usageError';
@@ -28,9 +28,12 @@ export async function runResolve(invocation: Invocation, ctx: OperationContext):
   const safetyFolder = findSafetyLocation(invocation);
   const found = await findOperations(safetyFolder);
   const problems = found.problems.map(({ message }) => message);
-  const operations = found.operations.filter(
-    ({ context, stream }) => context === settings.context && isStreamSelected(stream, invocation),
-  );
+  const own = found.operations.filter(({ context }) => context === settings.context);
+  for (const pattern of invocation.exclude ?? []) {
+    if (!own.some(({ stream }) => isStreamSelected(stream, { streams: [pattern] })))
+      warnOfResult(invocation, `--exclude ${pattern} matches no stream with an unfinished operation.`);
+  }
+  const operations = own.filter(({ stream }) => isStreamSelected(stream, invocation));
   if (operations.length === 0) {
     const summary = `${safetyFolder} has no unfinished operation of ${settings.context}.`;
     return { status: 'failed', details: problems, summary, result: { operations: [] } };

@@ -46,6 +46,13 @@ export function describeUnmatchedPatterns({ streams = [] }: StreamSelection, sel
     .map((pattern) => `--stream ${pattern} selects no stream.`);
 }
 
+/** Returns a warning for each exclusion that matches none of the available streams. */
+export function describeUnmatchedExclusions({ exclude = [] }: StreamSelection, available: readonly string[]): string[] {
+  return exclude
+    .filter((pattern) => !available.some((name) => matchesPattern(name, pattern)))
+    .map((pattern) => `--exclude ${pattern} matches no stream, so it excludes nothing.`);
+}
+
 /** Returns whether a name matches a pattern in which `*` stands for any text. */
 export function matchesPattern(name: string, pattern: string): boolean {
   const [prefix = '', ...parts] = pattern.split('*');

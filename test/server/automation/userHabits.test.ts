@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { existsSync, mkdirSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { promisify } from 'node:util';
 import { toolFile, useTool } from '../../support/engine/useTool';
 import { startNatsServer, type NatsServer } from '../../support/servers/natsServer';
-import { natsCliPath, natsServerVersions } from '../../support/servers/tools';
+import { natsCliPath, natsServerPath, natsServerVersions } from '../../support/servers/tools';
 import { writeContextFiles } from '../../support/vscode/contextFiles';
 
 const config = `accounts {
@@ -64,6 +64,47 @@ describe('the command-line tool with the habits of the NATS CLI and restic', () 
     for (const args of [['repair'], ['restore', '--existing=skip']])
       assert.match((await run(0, ...args, '-q', '--exclude=LOG')).out, /--exclude LOG matches no stream/);
     assert.doesNotMatch((await run(0, 'backup', '--exclude=LOGS')).out, /Warning/);
+  });
+
+  it('warns of an exclusion that matches nothing in a drill, a status and a resolution', async () => {
+    await run(0, 'backup');
+    await nats('backup account of-cli --force');
+    const drill = ['drill', '--server-binary', natsServerPath(server.version)];
+    for (const args of [drill, [...drill, 'of-cli'], ['status']]) {
+      const { log } = await run(0, ...args, '--exclude=LOG', '--exclude=LOGS');
+      assert.deepEqual(
+        log.match(/--exclude \S+ matches no stream/g),
+        ['--exclude LOG matches no stream'],
+        args.join(' '),
+      );
+    }
+    const { log } = await run(1, 'restore', '--resolve=finish', '--exclude=LOG');
+    assert.match(log, /--exclude LOG matches no stream with an unfinished operation/);
+  });
+
+  it('ignores folders and a manifest that cannot belong to a backup of the NATS CLI', async () => {
+    await nats('stream add data --subjects data --defaults');
+    await nats('backup account of-cli --force');
+    for (const name of ['New folder', 'config']) mkdirSync(folder('of-cli', name));
+    writeFileSync(folder('of-cli', 'config', 'nats.conf'), 'jetstream {}');
+    writeFileSync(folder('of-cli', 'manifest.json'), '["ORDERS", "LOGS", "data"]');
+    await deleteStreams();
+    await nats('stream rm data -f');
+    await run(0, 'restore', 'of-cli', '--yes');
+    assert.deepEqual(await listStreams(), ['LOGS', 'ORDERS', 'data']);
+    rmSync(folder('of-cli', 'config'), { recursive: true });
+    await run(0, 'verify', 'of-cli');
+    await run(0, 'apply', 'of-cli', '--dry-run');
+    mkdirSync(folder('of-cli', 'CACHE'));
+    assert.match((await run(4, 'verify', 'of-cli')).out, /CACHE is empty/);
+  });
+
+  it('reports the damaged manifest of a renamed set that also contains a backup of the NATS CLI', async () => {
+    const { out } = await run(0, 'backup', '--json');
+    renameSync((JSON.parse(out) as { result: { directory: string } }).result.directory, folder('kept'));
+    await nats('backup stream LOGS kept/LOGS');
+    writeFileSync(folder('kept', 'manifest.json'), '[]');
+    assert.match((await run(4, 'verify', 'kept')).out, /manifest\.json/);
   });
 
   it('spells out --keep-deleted, and warns if it is under a day', async () => {

@@ -100,6 +100,20 @@ describe('a restore without a source', () => {
     });
   });
 
+  it('names the earliest time that works if --before is too early', async () => {
+    await site.create('ORDERS');
+    await publishAndBackUp(10);
+    await publishAndBackUp(5);
+    for (const selection of [[], ['--stream', 'ORDERS']]) {
+      await site.wipe();
+      const refusal = await site.run(1, 'restore', ...selection, '--before', '2020-01-01 10:00', '--yes');
+      const [, time] = /specify a time after (\S+Z)\./.exec(refusal) ?? [];
+      assert.ok(time, refusal);
+      await site.run(0, 'restore', ...selection, '--before', new Date(Date.parse(time) + 1).toISOString(), '--yes');
+      assert.deepEqual(await site.countMessages(), { ORDERS: 10 });
+    }
+  });
+
   it('takes the last backup before the time of --before, and names the streams that are newer', async () => {
     await site.create('ORDERS');
     await publishAndBackUp(10);

@@ -74,6 +74,28 @@ describe('the command-line tool with --as-of', () => {
     });
   }
 
+  it('repairs a recreated bucket from deleted backups, without writing to their location', async () => {
+    const location = `s3://${await s3.store.createBucket({ isVersioned: true })}/nats`;
+    await backUp(location, 'old');
+    const asOf = now();
+    for (const key of await s3.keys(location)) await s3.delete(`${location}/${key}`);
+    await deleteStream(url(), 'KV_settings');
+    await withClient(url(), async (nc) => (await nc.jetstream().views.kv('settings')).put('new', 'value of new'));
+    const repair = ['repair', '--yes', '--confirm', 'KV_settings', '--safety-directory', folder('safety')];
+    await assertFails(location, repair, 1, /--as-of <time>/);
+
+    const { code, out, requests } = await run(location, [...repair, ...asOf]);
+    assert.equal(code, 0, out);
+    assert.deepEqual(
+      requests.filter(({ method }) => !/^(GET|HEAD)$/.test(method)),
+      [],
+    );
+    await withClient(url(), async (nc) => {
+      const bucket = await nc.jetstream().views.kv('settings');
+      for (const key of ['old', 'new']) assert.equal((await bucket.get(key))?.string(), `value of ${key}`);
+    });
+  });
+
   it('is rejected by every other command', async () => {
     const others = Object.keys(commandTable).filter(
       (name) => !/^(list|verify|restore|repair|get|drill|copy)$/.test(name),

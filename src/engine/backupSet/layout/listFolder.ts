@@ -7,6 +7,7 @@ import { listFolderEntries, type FolderEntries } from '../../storage/listFolderE
 import { isStorageFailure } from '../../storage/storage';
 import { pathExists, readStoredSize } from '../../storage/storedFiles';
 import { inParallel } from '../../util/async/inParallel';
+import { findExistingNameProblem } from '../../util/existingName';
 import {
   archiveFileNames,
   backupJsonName,
@@ -76,10 +77,7 @@ export async function listFolderIfExists(path: string, signal?: AbortSignal): Pr
  * @throws BackupError `fileAccess`, or an error of object storage.
  */
 export async function listFolder(path: string, signal?: AbortSignal): Promise<FolderListing> {
-  return classifyEntries(path, await listFolderEntries(path, signal));
-}
-
-export function classifyEntries(path: string, entries: FolderEntries): FolderListing {
+  const entries = await listFolderEntries(path, signal);
   const { files, folders, linkedFolders } = entries;
   for (const names of [files, folders, linkedFolders]) names.sort();
   const listing = {
@@ -89,19 +87,29 @@ export function classifyEntries(path: string, entries: FolderEntries): FolderLis
     hasBackupJson: files.includes(backupJsonName),
     archives: withoutDecryptedCopies(archiveFileNames.filter((name) => files.includes(name))),
   };
-  return listing.hasManifest && hasForeignLayout(listing) ? { ...listing, hasManifest: false } : listing;
+  return listing.hasManifest && (await hasForeignLayout(listing, signal))
+    ? { ...listing, hasManifest: false }
+    : listing;
 }
 
 /**
  * Returns whether a folder has archives or subfolders, but neither the name nor any subfolder of a set. Its
  * `manifest.json` then belongs to another program, and must not count as a damaged manifest.
  */
-function hasForeignLayout(listing: FolderListing): boolean {
+async function hasForeignLayout(listing: FolderListing, signal?: AbortSignal): Promise<boolean> {
   const name = basename(listing.path);
   const folders = [...listing.folders, ...listing.linkedFolders].filter((folder) => !isSystemFolderName(folder));
-  const hasSetFolder = folders.includes(dataFolder) || folders.includes(configFolder);
-  if (hasSetFolder || isSetFolderName(name) || isPartialFolderName(name)) return false;
-  return folders.length > 0 || isStreamFolder(listing) || listing.files.some(streamNameOfStandaloneArchive);
+  const setFolders = folders.filter((folder) => folder === dataFolder || folder === configFolder);
+  const hasOtherContent =
+    folders.length > setFolders.length || isStreamFolder(listing) || listing.files.some(streamNameOfStandaloneArchive);
+  if (!hasOtherContent || isSetFolderName(name) || isPartialFolderName(name)) return false;
+  return !(await listSubfolders(listing.path, setFolders, undefined, signal)).some(mayBelongToSet);
+}
+
+/** Distinguishes a set's `data` or `config` folder, even a damaged one, from a stream or other files under that name. */
+function mayBelongToSet(listing: FolderListingResult): boolean {
+  if ('problem' in listing || isEmptyFolder(listing) || listing.files.some(isConfigurationFileName)) return true;
+  return basename(listing.path) === dataFolder && !isStreamFolder(listing);
 }
 
 /**
@@ -145,9 +153,15 @@ export function resemblesSet({ path, folders }: FolderListing): boolean {
   return isSetFolderName(basename(path)) || (folders.includes(dataFolder) && folders.includes(configFolder));
 }
 
-/** Returns whether other software added a folder, such as `@eaDir`, that is not the folder of a stream with that name. */
+/**
+ * Returns whether other software added a folder that is not a stream's: one such as `@eaDir`, or an empty one with a name
+ * that no stream can have, such as `New folder`.
+ */
 export function isSystemFolder(listing: FolderListingResult): boolean {
-  return isSystemFolderName(basename(listing.path)) && ('problem' in listing || !isStreamFolder(listing));
+  const name = basename(listing.path);
+  if ('problem' in listing) return isSystemFolderName(name);
+  if (isEmptyFolder(listing) && findExistingNameProblem(name) !== undefined) return true;
+  return isSystemFolderName(name) && !isStreamFolder(listing);
 }
 
 /** Returns a description and remedy if a missing file exists under a name that differs only in letter case. */

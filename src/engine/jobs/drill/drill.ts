@@ -29,9 +29,9 @@ export async function drill(request: DrillRequest, ctx: OperationContext): Promi
   const { source, parallel } = request;
   assertServerVersion(request.serverVersion);
   const run = { ...ctx, parallel };
-  if (typeof source !== 'string') return await runDrill(request, await selectBackups(source, request, ctx.signal), run);
+  if (typeof source !== 'string') return await runDrill(request, await selectBackups(source, request, ctx), run);
   const backup = openBackup(source);
-  const selectAndRun = async () => await runDrill(request, await selectBackups(backup, request, ctx.signal), run);
+  const selectAndRun = async () => await runDrill(request, await selectBackups(backup, request, ctx), run);
   return await backup.read(selectAndRun, ctx.signal).finally(() => backup.close());
 }
 

@@ -10,6 +10,8 @@ import type { StreamDrillResult } from '../../results/drillResults';
 import { joinPath } from '../../storage/address';
 import { groupBy } from '../../util/groupBy';
 import { describeUnmatchedPatterns, isStreamSelected, type StreamSelection } from '../../util/streamSelection';
+import type { OperationContext } from '../run/operationContext';
+import { reportUnmatchedSelection } from '../run/reportUnmatchedSelection';
 import type { OpenedBackup } from '../source/openBackup';
 import { openBackup } from '../source/openBackup';
 import type { DrillRequest } from './drillRequest';
@@ -29,6 +31,8 @@ export interface BackupSelection {
   backups: SelectedBackup[];
   /** Results of the selected streams that have no backup to restore. */
   unavailable: StreamDrillResult[];
+  /** Names of all streams in the source, including those that are not selected. */
+  known: string[];
   gaps: string[];
   notes: string[];
 }
@@ -42,12 +46,13 @@ export interface BackupSelection {
 export async function selectBackups(
   source: OpenedBackup | Exclude<DrillRequest['source'], string>,
   request: StreamSelection,
-  signal: AbortSignal,
+  { signal, emit }: OperationContext,
 ): Promise<BackupSelection> {
   const selection = await ('path' in source
     ? selectFromSource(source, request, signal)
     : selectLatest(source, request, signal));
-  const { backups, unavailable, gaps, notes } = selection;
+  const { backups, unavailable, known, gaps, notes } = selection;
+  reportUnmatchedSelection({ exclude: request.exclude }, known, emit);
   const streams = backups.flatMap((backup) => backup.streams);
   if (streams.length === 0 && unavailable.every(({ outcome }) => outcome === 'skipped')) {
     const place = 'path' in source ? source.path : joinPath(source.location, contextFolderName(source.context));
@@ -80,8 +85,9 @@ async function selectLatest(
     backups.push(...part.backups);
     unavailable.push(...part.unavailable);
   }
+  const known = [...stored.catalog.histories.keys(), ...stored.catalog.listFailedStreams()];
   // A drill tests the backups that it selects. `status` reports those that it passes over.
-  return { backups, unavailable, gaps: found.gaps, notes: [...found.notes, ...found.omissions] };
+  return { backups, unavailable, known, gaps: found.gaps, notes: [...found.notes, ...found.omissions] };
 }
 
 async function selectFromSource(
@@ -111,6 +117,7 @@ async function selectFromSource(
   return {
     backups: streams.length === 0 ? [] : [{ source, opened, setFolder, manifest, streams }],
     unavailable,
+    known: [...inspected.streams.map(({ name }) => name), ...entries.keys(), ...configurationOnly],
     gaps: problem === undefined ? [] : [`The set could not be checked against its manifest. ${problem.message}`],
     notes: [],
   };

@@ -1,5 +1,10 @@
 import type { Emit } from '../../progress';
-import { describeUnmatchedPatterns, isStreamSelected, type StreamSelection } from '../../util/streamSelection';
+import {
+  describeUnmatchedExclusions,
+  describeUnmatchedPatterns,
+  isStreamSelected,
+  type StreamSelection,
+} from '../../util/streamSelection';
 
 /**
  * Warns of each pattern that selects no stream, and of each exclusion that omits none.
@@ -8,9 +13,7 @@ import { describeUnmatchedPatterns, isStreamSelected, type StreamSelection } fro
  */
 export function reportUnmatchedSelection(selection: StreamSelection, available: readonly string[], emit: Emit): void {
   const selected = available.filter((name) => isStreamSelected(name, selection));
-  const exclusions = (selection.exclude ?? [])
-    .filter((pattern) => !available.some((name) => isStreamSelected(name, { streams: [pattern] })))
-    .map((pattern) => `--exclude ${pattern} matches no stream, so it excludes nothing.`);
+  const exclusions = describeUnmatchedExclusions(selection, available);
   for (const text of [...describeUnmatchedPatterns(selection, selected), ...exclusions])
     emit({ kind: 'message', level: 'warning', text, affectsResult: true });
 }

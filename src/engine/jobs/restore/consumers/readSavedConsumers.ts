@@ -131,7 +131,7 @@ async function chooseBackup(
   if (diverged !== undefined) return { source: diverged, notes: [] };
   const { context } = catalog.input;
   const problem = catalog.histories.has(stream)
-    ? `No good backup of stream ${stream} in ${context}${before === undefined ? '' : ` from before ${new Date(before).toISOString()}`} has ${needed.length === 1 ? 'a consumer' : 'all of the consumers'} ${joinNames(needed)}. Up to ${maxSearchedBackups} of the latest were searched. Check the names`
+    ? `No good backup of stream ${stream} in ${context}${before === undefined ? '' : ` from before ${new Date(before).toISOString()}`} has ${needed.length === 1 ? 'a consumer' : 'all of the consumers'} ${joinNames(needed)}. Up to ${maxSearchedBackups} of the latest were searched. Check the names${before === undefined ? '' : ', specify a later time'}`
     : `There is no backup of stream ${stream} in ${context}. Check the location and the name of the backups`;
   throw new BackupError('notABackup', `${problem}, or specify a backup as the source.`);
 }
