@@ -1,5 +1,5 @@
 // Identifiers that `package.json` and the code share.
-import type { Bucket } from '../engine';
+import type { Bucket, NextStep } from '../engine';
 import type { RowAction } from '../webview/protocol/restoreReview';
 import type { JetStreamVerbs } from './api';
 import type { CommandName } from './commandSpecs';
@@ -68,6 +68,8 @@ export interface CommandTarget {
   readonly path?: string;
   /** The action that the review of a restore preselects for existing streams. */
   readonly restoreAction?: RowAction;
+  /** The advice that a button follows. The command applies those of its fields that select no item. */
+  readonly step?: NextStep;
   /** Set for a row that groups the backups of a context. It is never selected together with other kinds of rows. */
   readonly isGroup?: true;
   /** URI of a plan document. */
