@@ -108,7 +108,8 @@ eachServer('the comparison of a drill', (server, version) => {
   /** Runs the steps of a drill, but changes the expectation about the stream after the plan. */
   async function drillChanged(source: string, change: (upload: PlannedUpload) => PlannedUpload, stream = 'LOG') {
     const run = { ...createContext(signal), parallel: 1 };
-    const backup = (await selectBackups(openBackup(source), { streams: [stream] }, signal)).backups[0]!;
+    const backup = (await selectBackups(openBackup(source), { streams: [stream] }, { signal, emit: () => undefined }))
+      .backups[0]!;
     const [findings] = await withDrillServer(natsServerPath(version), signal, async (drillServer) => {
       const original = await planIsolatedRestore(backup, drillServer, run);
       const streams = original.streams.map((each) => {

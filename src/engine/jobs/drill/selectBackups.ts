@@ -46,7 +46,7 @@ export interface BackupSelection {
 export async function selectBackups(
   source: OpenedBackup | Exclude<DrillRequest['source'], string>,
   request: StreamSelection,
-  { signal, emit }: OperationContext,
+  { signal, emit }: Pick<OperationContext, 'signal' | 'emit'>,
 ): Promise<BackupSelection> {
   const selection = await ('path' in source
     ? selectFromSource(source, request, signal)

@@ -1,13 +1,7 @@
 import { ErrorCode, NatsError, type ConnectionOptions, type ServerInfo } from 'nats';
 import { NodeTransport } from 'nats/lib/src/node_transport';
 import { connect as connectSocket, isIP, type Socket } from 'node:net';
-import {
-  checkServerIdentity,
-  connect as connectTls,
-  
-  type SecureContext,
-  type TLSSocket,
-} from 'node:tls';
+import { checkServerIdentity, connect as connectTls, type SecureContext, type TLSSocket } from 'node:tls';
 import { hasPlatformStore } from '../../disk/authorities/platformAuthorities';
 import { getSystemAuthorities } from '../../disk/authorities/systemAuthorities';
 import type { SocksProxy, TlsSettings } from '../../model';

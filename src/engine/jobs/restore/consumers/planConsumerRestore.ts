@@ -129,7 +129,7 @@ function rejectUnavailable(
   request: ConsumerRestoreRequest,
   { offline, needed }: LiveConsumers,
   chosen: Chosen,
-  saved?: SavedStream,
+  saved?: StreamWithSavedConsumers,
 ): ConsumerMove[] {
   return [
     ...offline.map((name) =>
