@@ -52,10 +52,7 @@ export class ProgressDisplay {
 
 /** Formats the bar with as many figures as fit, the most useful first. */
 function formatBar(progress: RunProgress, width: number): string {
-  const { phase, bytes, total, streamsDone, streamsTotal, bytesPerSecond, secondsLeft = 0 } = progress;
-  // A stream is still being checked after its last byte.
-  const maxFraction = streamsDone < streamsTotal ? 0.99 : 1;
-  const fraction = Math.min(maxFraction, total > 0 ? bytes / total : streamsDone / Math.max(1, streamsTotal));
+  const { phase, fraction = 0, bytes, total, streamsDone, streamsTotal, bytesPerSecond, secondsLeft = 0 } = progress;
   const bar = '#'.repeat(Math.floor(fraction * barWidth)).padEnd(barWidth, '-');
   const figures = [
     secondsLeft > 0 && fraction < 1 && `${formatClock(secondsLeft)} left`,

@@ -81,6 +81,8 @@ export class RateLimiter<T> {
 /** Progress of a run over one or more streams. */
 export interface RunProgress {
   phase: Phase;
+  /** Completed part of the run, from 0 to 1. It is 1 only when all streams are done. Absent if it is unknown. */
+  fraction?: number;
   streamsDone: number;
   streamsTotal: number;
   /** Bytes processed for active and completed streams. */

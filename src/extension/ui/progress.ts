@@ -89,11 +89,14 @@ async function withNotificationProgress<T>(
   return await window.withProgress(options, async (progress, token) => {
     token.onCancellationRequested(cancel);
     let reportedPercent = 0;
+    let hasRestarted = false;
     render = (run, idleSeconds) => {
       const percent = percentOf(run) ?? reportedPercent;
+      // VS Code's bar cannot move back. If another step follows a complete one, a negative increment makes it indeterminate.
+      hasRestarted ||= reportedPercent >= 99 && percent < 99;
       progress.report({
         message: describeProgress(run, idleSeconds),
-        increment: Math.max(0, percent - reportedPercent),
+        increment: hasRestarted ? -100 : Math.max(0, percent - reportedPercent),
       });
       reportedPercent = Math.max(reportedPercent, percent);
     };

@@ -7,12 +7,6 @@ import { countOf } from './format';
 /** Number of seconds without a progress report after which the transfer rate is considered stale. */
 export const staleAfterSeconds = 3;
 
-/**
- * Fixed weight in bytes that each stream adds to the progress percentage. It is roughly the amount of data that can be
- * transferred in the time that it takes to process an empty stream.
- */
-const overheadBytesPerStream = 256 * 1024;
-
 /** Phases that report no progress. */
 const phasesWithoutProgress: ReadonlySet<Phase> = new Set(['recover', 'wait', 'flush']);
 
@@ -56,16 +50,9 @@ export function describeProgress(progress: RunProgress, idleSeconds = 0): string
   return sanitizeLine(parts.filter((part) => part !== '').join(' · '));
 }
 
-/**
- * Returns the completion percentage, or undefined if the total size is unknown. It is based on bytes and on the stream
- * count, which dominates if the streams are small. It stays below 100 until all streams are done, because a live stream
- * can grow during the operation.
- */
-export function percentOf({ bytes, total, streamsDone, streamsTotal }: RunProgress): number | undefined {
-  if (streamsDone === streamsTotal && streamsTotal > 0) return 100;
-  const weightedDone = bytes + streamsDone * overheadBytesPerStream;
-  const weightedTotal = total + Math.max(0, streamsTotal - 1) * overheadBytesPerStream;
-  return total > 0 ? Math.min(99, Math.floor((weightedDone * 100) / weightedTotal)) : undefined;
+/** Returns the completion percentage, or undefined if it is unknown. */
+export function percentOf({ fraction }: RunProgress): number | undefined {
+  return fraction === undefined ? undefined : Math.floor(fraction * 100);
 }
 
 function describePhase(phase: Phase, streams: string, idleSeconds: number): string {

@@ -53,6 +53,7 @@ describe('the help of the command-line tool', () => {
 describe('ProgressDisplay', () => {
   const progress = {
     phase: 'backup' as const,
+    fraction: 0.5,
     streamsDone: 1,
     streamsTotal: 2,
     bytes: 1,

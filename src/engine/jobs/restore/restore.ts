@@ -1,4 +1,5 @@
 import { BackupError } from '../../errors';
+import type { RunProgress } from '../../progress';
 import type { RestoreResult, StreamRestoreResult } from '../../results/runResults';
 import { pathExists } from '../../storage/storedFiles';
 import type { OperationContext } from '../run/operationContext';
@@ -11,6 +12,7 @@ import { replaceStream, type ReplaceRequest } from './replace/replaceStream';
 import { buildRestoreObservations } from './replace/restoreObservations';
 import { runMerge } from './runMerge';
 import { uploadStreams } from './upload/uploadStreams';
+import { maxUnfinishedFraction, weightOf } from '../run/runMeter';
 
 /**
  * Runs a restore plan. Each stream that the plan replaces is backed up, verified, deleted and then
@@ -49,27 +51,85 @@ async function executePlan(request: ReplaceRequest, plan: RestorePlan, ctx: Oper
   const startTime = performance.now();
   const streams: StreamRestoreResult[] = [];
   let { server } = plan;
+  // Without a replacement or a merge, the progress of the only upload covers the plan.
+  const meter = plan.streams.some(runsAlone) ? new PlanMeter(plan.streams) : undefined;
   // Follow the plan's order, so that origins exist before the streams that mirror or source them.
   for (const batch of splitIntoBatches(plan.streams)) {
+    const batchCtx = meter?.startBatch(batch, ctx) ?? ctx;
     const [first] = batch;
     if (first === undefined || !runsAlone(first)) {
       // Take the time before the restore. These streams do not exist yet, so every backup of the restored streams will
       // be newer.
       const time = Date.now();
-      const results = (await uploadStreams(request, { ...plan, server, streams: batch }, ctx)).streams;
+      const results = (await uploadStreams(request, { ...plan, server, streams: batch }, batchCtx)).streams;
       await recordStreamChanges(request, plan, buildRestoreObservations(batch, results, time));
       streams.push(...results);
       continue;
     }
     const current = { ...plan, server };
     const result = await (first.merge
-      ? runMerge(request, current, first, first.merge, ctx)
-      : replaceStream(request, current, first, ctx));
+      ? runMerge(request, current, first, first.merge, batchCtx)
+      : replaceStream(request, current, first, batchCtx));
     streams.push(result);
     if (result.replaced !== undefined && result.replaced.now !== 'asItWas')
       server = omitStreamFromIdentity(server, first.name);
   }
   return { streams, seconds: (performance.now() - startTime) / 1000 };
+}
+
+/** Turns the progress of each step of a plan, such as a safety backup or an upload, into that of the whole plan. */
+class PlanMeter {
+  private readonly total: Workload;
+  private started: Workload = { streams: 0, weight: 0 };
+  private fraction = 0;
+
+  constructor(streams: readonly PlannedStream[]) {
+    this.total = measureWorkload(streams);
+  }
+
+  /** Returns the context for the next batch. All earlier batches count as done. */
+  startBatch(batch: readonly PlannedStream[], ctx: OperationContext): OperationContext {
+    const { started: done, total } = this;
+    const { streams, weight } = measureWorkload(batch);
+    this.started = { streams: done.streams + streams, weight: done.weight + weight };
+    const isAlone = batch.some(runsAlone);
+    const toPlanProgress = ({ phase, fraction = 0, streamsDone, bytesPerSecond, active }: RunProgress): RunProgress => {
+      // The safety backup is the first half of a replacement. Any other step, such as a rollback, holds the bar.
+      const isUpload = phase === 'upload' || phase === 'recover';
+      const halves = isUpload ? 1 + fraction : phase === 'backup' || phase === 'store' ? fraction : 0;
+      const doneWeight = done.weight + weight * (isAlone ? halves / 2 : fraction);
+      this.fraction = Math.min(maxUnfinishedFraction, Math.max(this.fraction, doneWeight / total.weight));
+      return {
+        phase,
+        fraction: this.fraction,
+        streamsDone: done.streams + (isUpload || !isAlone ? Math.min(streams, streamsDone) : 0),
+        streamsTotal: total.streams,
+        // The bytes of one step would contradict the percentage.
+        bytes: 0,
+        total: 0,
+        bytesPerSecond,
+        active,
+      };
+    };
+    return {
+      ...ctx,
+      emit: (event) =>
+        ctx.emit(event.kind === 'progress' ? { ...event, progress: toPlanProgress(event.progress) } : event),
+    };
+  }
+}
+
+interface Workload {
+  streams: number;
+  weight: number;
+}
+
+function measureWorkload(streams: readonly PlannedStream[]): Workload {
+  const written = streams.filter((planned) => planned.action === 'restore' || runsAlone(planned));
+  const weights = written.map(({ upload, merge }) =>
+    weightOf(upload?.summary.archiveBytes ?? merge?.source.archiveBytes ?? 0),
+  );
+  return { streams: written.length, weight: weights.reduce((sum, weight) => sum + weight, 0) };
 }
 
 function runsAlone({ action, merge }: PlannedStream): boolean {

@@ -3,10 +3,25 @@ import type { Phase, RunProgress, TransferProgress } from '../../progress';
 /** Length of the sliding window for the transfer rate, in milliseconds. */
 const rateWindowMs = 5000;
 
+/** Weight that each stream has besides its size: about the bytes that can be transferred while an empty stream is processed. */
+const overheadBytesPerStream = 256 * 1024;
+
+/** Highest fraction while a stream is unfinished. A live stream can grow, and each is checked after its last byte. */
+export const maxUnfinishedFraction = 0.99;
+
+/** Returns a stream's weight in the completed fraction of a run. */
+export function weightOf(expectedBytes: number): number {
+  return expectedBytes + overheadBytesPerStream;
+}
+
 interface StreamProgress {
   bytes: number;
   total: number;
+  weight: number;
+  doneWeight: number;
 }
+
+const noProgress: Readonly<StreamProgress> = { bytes: 0, total: 0, weight: 0, doneWeight: 0 };
 
 /** The progress of the run at one point in time. */
 interface ProgressSample {
@@ -25,28 +40,36 @@ export class RunMeter {
    * Transferred and expected bytes summed over all streams. The sums are updated incrementally, because a run can have
    * thousands of streams.
    */
-  private readonly totals: StreamProgress = { bytes: 0, total: 0 };
+  private readonly totals: StreamProgress = { ...noProgress };
+  private readonly passes: readonly [Phase, ...Phase[]];
   private phase: Phase;
 
   /**
    * Creates a meter for a known set of streams.
    *
+   * @param phases The first phase, or all phases in which each stream's bytes are counted again from zero.
    * @param expected Expected size of each stream in bytes, or 0 if unknown.
    */
   constructor(
-    phase: Phase,
+    phases: Phase | readonly [Phase, ...Phase[]],
     expected: Iterable<readonly [stream: string, bytes: number]>,
     private readonly now: () => number = () => performance.now(),
   ) {
-    this.phase = phase;
-    for (const [stream, total] of expected) this.setStreamProgress(stream, { bytes: 0, total });
+    this.passes = typeof phases === 'string' ? [phases] : phases;
+    this.phase = this.passes[0];
+    for (const [stream, total] of expected)
+      this.setStreamProgress(stream, { ...noProgress, total, weight: weightOf(total) });
   }
 
   report(progress: TransferProgress): RunProgress {
     this.phase = progress.phase;
     this.active.add(progress.stream);
     // A live stream may have grown since its size was queried.
-    this.setStreamProgress(progress.stream, { bytes: progress.bytes, total: Math.max(progress.total, progress.bytes) });
+    const total = Math.max(progress.total, progress.bytes);
+    const weight = this.progressByStream.get(progress.stream)?.weight ?? weightOf(total);
+    const donePasses = Math.max(0, this.passes.indexOf(progress.phase)) + progress.bytes / Math.max(1, total);
+    const doneWeight = Math.floor((weight * donePasses) / this.passes.length);
+    this.setStreamProgress(progress.stream, { bytes: progress.bytes, total, weight, doneWeight });
     return this.current();
   }
 
@@ -54,13 +77,15 @@ export class RunMeter {
   end(stream: string): RunProgress {
     this.finishedCount += 1;
     this.active.delete(stream);
-    const { bytes } = this.progressByStream.get(stream) ?? { bytes: 0 };
-    this.setStreamProgress(stream, { bytes, total: bytes });
+    const { bytes, weight } = this.progressByStream.get(stream) ?? noProgress;
+    this.setStreamProgress(stream, { bytes, total: bytes, weight, doneWeight: weight });
     return this.current();
   }
 
   current(): RunProgress {
-    const { bytes, total } = this.totals;
+    const { bytes, total, weight, doneWeight } = this.totals;
+    const isFinished = this.finishedCount >= this.progressByStream.size;
+    const fraction = isFinished ? 1 : Math.min(maxUnfinishedFraction, doneWeight / weight);
     const rate = this.sampleRate(bytes);
     const bytesPerSecond = rate.bytes;
     // Small streams take a fixed server time each, regardless of their size.
@@ -68,6 +93,7 @@ export class RunMeter {
     const secondsLeft = Math.max((total - bytes) / bytesPerSecond, secondsLeftByStreamCount);
     return {
       phase: this.phase,
+      ...((total > 0 || this.finishedCount > 0) && { fraction }),
       streamsDone: this.finishedCount,
       streamsTotal: this.progressByStream.size,
       bytes,
@@ -79,9 +105,9 @@ export class RunMeter {
   }
 
   private setStreamProgress(stream: string, streamProgress: StreamProgress): void {
-    const before = this.progressByStream.get(stream) ?? { bytes: 0, total: 0 };
-    this.totals.bytes += streamProgress.bytes - before.bytes;
-    this.totals.total += streamProgress.total - before.total;
+    const before = this.progressByStream.get(stream) ?? noProgress;
+    for (const key of ['bytes', 'total', 'weight', 'doneWeight'] as const)
+      this.totals[key] += streamProgress[key] - before[key];
     this.progressByStream.set(stream, streamProgress);
   }
 

@@ -21,6 +21,7 @@ export class StreamCountMeter {
     const { phase, done, total } = this;
     this.limiter.push({
       phase,
+      fraction: done / total,
       streamsDone: done,
       streamsTotal: total,
       bytes: 0,

@@ -5,6 +5,7 @@ import { describeProgress } from '../../../../src/extension/ui/progressText';
 describe('describeProgress', () => {
   const createProgress = (phase: RunProgress['phase']): RunProgress => ({
     phase,
+    fraction: 0.99,
     streamsDone: 0,
     streamsTotal: 1,
     bytes: 99 * 1024,
@@ -35,16 +36,14 @@ describe('describeProgress', () => {
   });
 
   it('shows the disk flush phase after all streams have finished', () => {
-    const flushing = { ...createProgress('flush'), streamsDone: 10_000, streamsTotal: 10_000, total: 0, active: [] };
+    const flushing = {
+      ...createProgress('flush'),
+      fraction: 1,
+      streamsDone: 10_000,
+      streamsTotal: 10_000,
+      total: 0,
+      active: [],
+    };
     assert.equal(describeProgress(flushing, 5), '100 % · 10,000 of 10,000 streams · Writing to disk for 5 s');
-  });
-
-  it('shows 50% after half of many small streams, and bases the percentage mostly on bytes for large streams', () => {
-    assert.match(describeProgress({ ...createProgress('backup'), streamsDone: 150, streamsTotal: 300 }), /^50 % · /);
-    const large = { bytes: 50 * 2 ** 30, total: 100 * 2 ** 30 };
-    assert.match(
-      describeProgress({ ...createProgress('backup'), ...large, streamsDone: 0, streamsTotal: 300 }),
-      /^49 % · /,
-    );
   });
 });

@@ -28,6 +28,32 @@ describe('RunMeter', () => {
     assert.deepEqual(done.active, []);
   });
 
+  const counts = { archiveBytes: 0, chunks: 0 };
+
+  it('weighs small streams by their number and large streams by their size', () => {
+    const empty = Array.from({ length: 300 }, (_, index) => [`S${index}`, 0] as const);
+    const small = new RunMeter('backup', empty);
+    for (const [name] of empty.slice(150)) small.end(name);
+    assert.equal(small.current().fraction, 0.5);
+    const total = 100 * 2 ** 30;
+    const large = new RunMeter('backup', [['LARGE', total], ...empty]);
+    const { fraction = 0 } = large.report({ stream: 'LARGE', phase: 'backup', bytes: total / 2, total, ...counts });
+    assert.equal(Math.floor(fraction * 100), 49);
+  });
+
+  it('continues the fraction when a second pass counts the bytes again', () => {
+    const meter = new RunMeter(['backup', 'store'], [['A', 1000]]);
+    const reports = [
+      meter.report({ stream: 'A', phase: 'backup', bytes: 1000, total: 1000, ...counts }),
+      ...[0, 50, 100].map((bytes) => meter.report({ stream: 'A', phase: 'store', bytes, total: 100, ...counts })),
+      meter.end('A'),
+    ];
+    assert.deepEqual(
+      reports.map(({ fraction }) => fraction),
+      [0.5, 0.5, 0.75, 0.99, 1],
+    );
+  });
+
   it('includes the remaining empty streams in the time estimate', () => {
     let now = 0;
     const expected = Array.from({ length: 300 }, (_, index) => [`S${index}`, index === 0 ? 1000 : 0] as const);

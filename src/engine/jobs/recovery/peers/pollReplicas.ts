@@ -82,6 +82,7 @@ export async function pollReplicas(
       bytes: 0,
       total: 0,
       bytesPerSecond: 0,
+      fraction: (statuses.length - active.length) / Math.max(1, names.length),
       streamsDone: statuses.length - active.length,
       streamsTotal: names.length,
       active: active.map(({ outcome }) => outcome.name),
