@@ -58,7 +58,7 @@ export async function runAssess(invocation: Invocation, ctx: OperationContext): 
 
 function formatStreamTable({ streams, onlyInBackups = [] }: RecoveryReport): string[] {
   const formatTime = (backup: VerifiedBackup | undefined) =>
-    restorableBackupOf(backup)?.takenAt.replace(/\.\d+Z$/, 'Z') ?? 'none';
+    restorableBackupOf(backup)?.startedAt.replace(/\.\d+Z$/, 'Z') ?? 'none';
   const toRow = ({ name, verdict, hasSingleCopy, current, replicas, lastVerifiedBackup, repair }: StreamRecovery) => [
     name,
     hasSingleCopy ? `${verdict} (single copy)` : hasLostData({ verdict }) ? 'data loss' : verdict,

@@ -34,7 +34,7 @@ export interface CatalogSet {
   mayLackStreams: boolean;
   /** Errors of the requested streams that were not saved or only in part, by stream name. */
   failures: ReadonlyMap<string, PlainError>;
-  /** Absent in a safety backup, and in the sets of release fe4dc63 and earlier. */
+  /** Absent in a safety backup, and in the sets of release 0.2.0 and earlier. */
   verdict?: SetVerdict;
   /** See `SetSummary.isAfterLoss`. */
   isAfterLoss?: true;
@@ -87,6 +87,7 @@ export function isSalvaged({ set }: RestorePoint): boolean {
 export function toVerifiedBackup({ set, takenAt, sample, consumers }: DataRestorePoint): VerifiedBackup {
   return {
     directory: set.directory,
+    startedAt: new Date(set.started).toISOString(),
     takenAt,
     ...messageRangeOf(sample),
     replicas: numberOf(sample.config['num_replicas']) || 1,

@@ -136,6 +136,8 @@ export type SafetyReason = 'replace' | 'delete' | 'purge' | 'deleteMessage' | 'd
 export interface VerifiedBackup extends MessageRange {
   /** Absolute path of the set, to be used as the source of a restore. */
   directory: string;
+  /** Start of the set. Texts name a backup by this time, which is the same for all its streams. */
+  startedAt: string;
   /** Start of the snapshot. */
   takenAt: string;
   /** Number of replicas in the stream's configuration. */

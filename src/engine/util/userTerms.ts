@@ -32,7 +32,12 @@ export function optionName(name: string, part?: string): string {
   return (part && names?.get(`${name}.${part}`)) ?? names?.get(name) ?? `"${name}"`;
 }
 
+/** Returns whether messages may name the flags of the command-line tool. */
+export function isCommandLine(): boolean {
+  return readTerms() !== undefined;
+}
+
 /** Returns the option that specifies the stream of a consumer file. Undefined in VS Code, which prompts instead. */
 export function consumerStreamOptionName(): string | undefined {
-  return readTerms() === undefined ? undefined : '--stream';
+  return isCommandLine() ? '--stream' : undefined;
 }

@@ -144,7 +144,7 @@ describe('deleting and pruning in a bucket', () => {
     await s3.put(`${newest}/${archive}`, Buffer.alloc(largeArchive.length));
     const sets = await prune();
     assert.deepEqual(deletedSetDirectories(sets), []);
-    assert.match(sets[1]?.why ?? '', /has changed since it was uploaded\. Verify that backup, or prune with --rehash/);
+    assert.match(sets[1]?.why ?? '', /has changed since it was uploaded\. Verify that backup, then prune again/);
     assert.deepEqual(deletedSetDirectories(await prune(true)), [oldest]);
     assert.equal((await readRestorePoints(location)).get('A')?.directory, older);
   });

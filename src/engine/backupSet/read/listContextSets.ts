@@ -12,6 +12,7 @@ import { groupBy } from '../../util/groupBy';
 import { inParallel } from '../../util/async/inParallel';
 import { locationOf } from '../location/locationOf';
 import { readManifest } from '../manifest/manifestFile';
+import { isCommandLine } from '../../util/userTerms';
 
 const maxConcurrentRequests = 16;
 
@@ -125,6 +126,6 @@ async function listIfReadable(folder: string): Promise<FolderListing | undefined
 export function suggestAsOf(location: string): string {
   if (traitsOf(location).isOnDisk) return '';
   return asOfTimeOf(location) === undefined
-    ? ` If the backups were deleted or overwritten in a versioned bucket, read the earlier versions with --as-of <time>.`
+    ? ` If the backups were deleted or overwritten in a versioned bucket, read the earlier versions with ${isCommandLine() ? '--as-of <time>' : 'Show Location as of a Time'}.`
     : ' Choose a time after a backup had finished, and before the backups were deleted.';
 }

@@ -7,7 +7,7 @@ import { maxSmallTransfersPerWorker } from '../../transfer/threads/workerPool';
 import { EventLoopYielder } from '../../util/async/eventLoopYielder';
 import { inParallel } from '../../util/async/inParallel';
 import { Semaphore } from '../../util/async/semaphore';
-import { optionName } from '../../util/userTerms';
+import { isCommandLine } from '../../util/userTerms';
 import { maxSmallStreamBytes } from '../run/inFlightLimiter';
 import { RunMeter } from '../run/runMeter';
 import { createEmptyStreamResult, createFailedStreamResult } from './backupStreams';
@@ -68,7 +68,7 @@ export class BackupScheduler {
       (backup): backup is ListedStream => backup.info !== undefined && backup.result.outcome === 'configurationOnly',
     );
     const meter = new RunMeter(
-      'backup',
+      run.set.uploadStream === undefined ? 'backup' : ['backup', 'store'],
       readable.map(({ info }) => [info.config.name, info.state.bytes]),
     );
     const scheduler = new BackupScheduler(
@@ -203,11 +203,14 @@ export class BackupScheduler {
 
   private skipMemoryStreamData(backup: ListedStream, readerProblem?: string): StreamBackup {
     const name = backup.info.config.name;
+    const remedy = isCommandLine()
+      ? 'the option --memory-streams saves its messages too'
+      : 'a schedule or a task can be set to save its messages too: see "Memory streams" in the manual';
     const text =
       `Only the configuration of stream ${name} was saved, because nats-server ${this.run.api.rules.version} cannot ` +
       'snapshot memory streams. That requires version 2.15 or later.' +
       (readerProblem === undefined
-        ? ` With limits retention, the option ${optionName('memoryStreams')} saves its messages too.`
+        ? ` With limits retention, ${remedy}.`
         : ` Reading it through a consumer was not possible either. ${readerProblem}`);
     this.run.emit({ kind: 'message', level: 'warning', text });
     const errors = mergeIntoErrorField([backup.result.error, { code: 'notSupported', message: text }]);

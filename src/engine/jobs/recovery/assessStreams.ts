@@ -117,7 +117,7 @@ function assessRestoreLeftover(stream: SeenStream, left: LeftByRestore): StreamV
     return { verdict: 'leftByRestore', why: `${seen} ${advice} to free the name.`, command };
   }
   const options = { source: backup.directory, streams: [name], existing: 'replace' as const, nextSequence: 'auto' };
-  const why = `${seen} Replace the stream with the backup from ${backup.takenAt}.`;
+  const why = `${seen} Replace the stream with the backup from ${backup.startedAt}.`;
   return { verdict: 'leftByRestore', why, command: { id: 'restoreStream', options } };
 }
 

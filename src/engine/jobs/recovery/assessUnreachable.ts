@@ -23,7 +23,7 @@ export function assessUnreachable(stream: SeenStream, streamsByName: StreamsByNa
   const partialCopies = findReachable(stream.sourcedBy, streamsByName).map((copy) => copy.name);
   const partialCopyNote = partialCopies.length === 0 ? '' : ` Some of its messages are in ${partialCopies.join(', ')}.`;
   if (backup !== undefined) {
-    const restoreAdvice = `restore the backup from ${backup.takenAt} with ${countOf(backup.messages, 'message')}`;
+    const restoreAdvice = `restore the backup from ${backup.startedAt} with ${countOf(backup.messages, 'message')}`;
     return {
       verdict: 'restoreFromBackup',
       why: `${startAdvice}. Otherwise, ${restoreAdvice}.${describeBackupCaveat(backup)}${damageNote}${describeOpenLosses(lastVerifiedBackup, backup)}${salvageNote}${describeMirrorAhead(stream, streamsByName)}${partialCopyNote}`,
@@ -119,7 +119,7 @@ function compareWithBackup(mirror: SeenStream, backup: VerifiedBackup | undefine
     ...(backup.withoutConsumers ? [] : ["the stream's consumers"]),
   ];
   return (
-    `The mirror reaches sequence ${lastSeqOf(mirror)}, but the backup from ${backup.takenAt} ends at ${backup.lastSeq}.` +
+    `The mirror reaches sequence ${lastSeqOf(mirror)}, but the backup from ${backup.startedAt} ends at ${backup.lastSeq}.` +
     (onlyInBackup.length === 0 ? '' : ` Only the backup has ${onlyInBackup.join(' and ')}.`)
   );
 }

@@ -39,6 +39,6 @@ export function describeOpenLosses(recorded: VerifiedBackup | undefined, chosen:
   );
 }
 
-function describeBackup({ takenAt, messages }: VerifiedBackup): string {
-  return `${takenAt} with ${countOf(messages, 'message')}`;
+function describeBackup({ startedAt, messages }: VerifiedBackup): string {
+  return `${startedAt} with ${countOf(messages, 'message')}`;
 }

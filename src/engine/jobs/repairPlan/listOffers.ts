@@ -33,7 +33,7 @@ export function listOffers(
     if (safety !== undefined && !isStillLive(safety, base, live, catalog.input.now))
       offer('safety', safety, `The safety backup from ${describeNewerMessages(safety)}`);
     if (base !== point) {
-      const text = `A salvaged set is used, because it continues the backup from ${base.takenAt}, which has only ${countMessages(base)}.`;
+      const text = `A salvaged set is used, because it continues the backup from ${toVerifiedBackup(base).startedAt}, which has only ${countMessages(base)}.`;
       offer('regular', base, text);
     }
   }
@@ -67,14 +67,14 @@ function listBeforeOtherLosses({ resets, partialLosses }: StreamHistory, chosen:
 }
 
 function describeOtherLoss(other: DataRestorePoint, chosen: DataRestorePoint): string {
-  const contents = `The backup from ${other.takenAt} has ${countMessages(other)} from before`;
+  const contents = `The backup from ${toVerifiedBackup(other).startedAt} has ${countMessages(other)} from before`;
   return other.time < chosen.time
     ? `The chosen backup has ${countMessages(chosen)}, and was itself taken after a loss. ${contents} that loss.`
     : `${contents} a later loss.`;
 }
 
 function describeNewerMessages(point: DataRestorePoint): string {
-  return `${point.takenAt} has newer messages: ${countMessages(point)}, up to sequence ${point.sample.lastSeq}.`;
+  return `${toVerifiedBackup(point).startedAt} has newer messages: ${countMessages(point)}, up to sequence ${point.sample.lastSeq}.`;
 }
 
 function countMessages({ sample }: DataRestorePoint): string {

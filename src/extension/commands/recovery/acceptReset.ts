@@ -90,10 +90,10 @@ function describeAcceptance(streams: readonly SavedStream[]): string {
   return [...lines, ...overflowNote, '', effect].join('\n');
 }
 
-function describeReset({ lastVerifiedBackup: { takenAt, messages, isDamaged, reset } }: SavedStream): string {
+function describeReset({ lastVerifiedBackup: { startedAt, messages, isDamaged, reset } }: SavedStream): string {
   const text = t(
     'The last backup before the loss is from {0} and has {1}.',
-    describeTime(Date.parse(takenAt)),
+    describeTime(Date.parse(startedAt)),
     countOf(messages, 'message'),
   );
   const count = reset?.count ?? 1;

@@ -62,13 +62,13 @@ export async function formatRecoveryMarkdown(
 
 function formatSavedStream({ name, lastVerifiedBackup: backup, repair }: SavedStream): string {
   return backup.reset === undefined
-    ? `- ${escapeMarkdown(name)}, ${backup.takenAt}`
+    ? `- ${escapeMarkdown(name)}, ${backup.startedAt}`
     : `- ${escapeMarkdown(name)}: ${escapeMarkdown(describeReset(backup, repair))}`;
 }
 
 function formatStreamRow(stream: StreamRecovery, { unreadLocations }: RecoveryReport): string {
   const { name, current, replicas, lastVerifiedBackup, why } = stream;
   const backup =
-    restorableBackupOf(lastVerifiedBackup)?.takenAt ?? (unreadLocations === undefined ? t('none') : t('unknown'));
+    restorableBackupOf(lastVerifiedBackup)?.startedAt ?? (unreadLocations === undefined ? t('none') : t('unknown'));
   return `| ${escapeMarkdown(name)} | ${formatRecoveryStatus(stream)} | ${t('{0} of {1}', current, replicas)} | ${backup} | ${escapeMarkdown(why)} |`;
 }

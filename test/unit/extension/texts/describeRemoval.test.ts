@@ -35,6 +35,7 @@ describe('the confirmation for removing a peer', () => {
   it('does not offer to restore a stream that would lose only its newest messages', () => {
     const lastVerifiedBackup = {
       directory: '/set',
+      startedAt: '2026-12-01T12:00:00Z',
       takenAt: '2026-12-01T12:00:00Z',
       messages: 1,
       replicas: 1,

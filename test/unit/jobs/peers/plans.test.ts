@@ -108,7 +108,14 @@ describe('buildRemovalPlan', () => {
   });
 
   it('lists a stream once, with its newest backup, if two contexts belong to its account', async () => {
-    const backup = { messages: 1, firstSeq: '1', lastSeq: '1', replicas: 1, takenAt: '2025-01-01T00:00:00Z' };
+    const backup = {
+      messages: 1,
+      firstSeq: '1',
+      lastSeq: '1',
+      replicas: 1,
+      startedAt: '2025-01-01T00:00:00Z',
+      takenAt: '2025-01-01T00:00:00Z',
+    };
     const saved = { ...createStream('n3-'), lastVerifiedBackup: { ...backup, directory: '/second' } };
     const topology = { ...createTopology('n1 n2 n3-'), account: 'APP' };
     const second = await buildReport({ ...topology, context: 'second' }, saved);

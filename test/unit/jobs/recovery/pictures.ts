@@ -17,6 +17,7 @@ export const idleServer = {
 export const noon = '2026-12-01T12:00:00.5Z';
 export const sampleBackup: VerifiedBackup = {
   directory: '/backups/set',
+  startedAt: noon,
   takenAt: noon,
   messages: 10,
   firstSeq: '1',

@@ -9,7 +9,13 @@ import { createRepair, createStream, createTopology, sampleBackup } from './pict
 
 const reset = { reason: 'it was emptied', count: 1 };
 const damaged: VerifiedBackup = { ...sampleBackup, directory: '/damaged', isDamaged: true, reset };
-const later = { ...sampleBackup, directory: '/later', takenAt: '2026-12-02T12:00:00Z', messages: 3 };
+const later = {
+  ...sampleBackup,
+  directory: '/later',
+  startedAt: '2026-12-02T12:00:00Z',
+  takenAt: '2026-12-02T12:00:00Z',
+  messages: 3,
+};
 
 async function assess(seen: SeenStream[], onlyInBackups: SavedStream[] = []) {
   const topology = createTopology('n1 n2 n3-');

@@ -116,7 +116,7 @@ function findRemainingLoss(repair: StreamRepair, { plan, streams }: RepairResult
   if (backup === undefined || attempt === undefined) return report(why, listRepairSteps(repair));
   const { error } = attempt;
   if (error === undefined && !isSameBackup) {
-    const contents = `The backup from ${backup.takenAt} has ${countOf(backup.messages, 'message')} from before it.`;
+    const contents = `The backup from ${backup.startedAt} has ${countOf(backup.messages, 'message')} from before it.`;
     return report(`Another data loss is still open. ${contents}`, listRepairSteps(repair));
   }
   const text = 'Its data loss is still open.';

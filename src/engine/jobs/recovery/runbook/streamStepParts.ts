@@ -74,8 +74,8 @@ export function describeSalvagedSets(
 }
 
 /** Returns `at <time>`, or `between <time> and <time>` if the backups were taken more than a minute apart. */
-export function describeBackupTimes(backups: Iterable<Pick<VerifiedBackup, 'takenAt'>>): string {
-  const times = Array.from(backups, ({ takenAt }) => takenAt).sort();
+export function describeBackupTimes(backups: Iterable<Pick<VerifiedBackup, 'startedAt'>>): string {
+  const times = Array.from(backups, ({ startedAt }) => startedAt).sort();
   const from = times[0] ?? '';
   const to = times.at(-1) ?? '';
   return Date.parse(to) - Date.parse(from) > 60_000 ? `between ${from} and ${to}` : `at ${from}`;

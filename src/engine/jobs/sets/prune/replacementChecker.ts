@@ -12,17 +12,20 @@ import { traitsOf } from '../../../storage/traits';
 import { mapYielding } from '../../../util/async/eventLoopYielder';
 import { inParallel } from '../../../util/async/inParallel';
 import { groupBy } from '../../../util/groupBy';
+import { isCommandLine } from '../../../util/userTerms';
 
 const maxConcurrentSets = 8;
+
+const verifyAdvice = `Verify that backup, ${isCommandLine() ? 'or prune with --rehash' : 'then prune again'}.`;
 
 /** Reasons why a restore point cannot replace an older one, each as the end of a sentence about its set. */
 const doubts = {
   deleted: 'was deleted by another process. Prune again.',
   busy: 'is being uploaded or deleted. Prune again in ten minutes.',
   damaged: 'has failed a verification. Prune again.',
-  changed: 'has changed since it was uploaded. Verify that backup, or prune with --rehash.',
+  changed: `has changed since it was uploaded. ${verifyAdvice}`,
   archived: 'cannot be checked, because the record of its upload is in an archive storage class. Thaw that backup.',
-  unrecorded: 'has no record of its upload. Verify that backup, or prune with --rehash.',
+  unrecorded: `has no record of its upload. ${verifyAdvice}`,
 };
 
 /** A kept restore point, or an ancestor of one, that must be intact for older restore points to be removed. */

@@ -12,6 +12,7 @@ import type { VerifyProblem, VerifyResult } from '../../../results/runResults';
 import { isReadOnlyFailure } from '../../../storage/storage';
 import { describeOmittedBlock } from '../../source/describeOmittedBlock';
 import { buildNotRestorableField } from '../../source/notRestorable';
+import { isCommandLine } from '../../../util/userTerms';
 
 /**
  * Stores the outcome of verifying all or part of a set. An unreadable file is recorded as neither intact nor damaged.
@@ -123,7 +124,7 @@ export function warnIfUploadNotRecorded(error: unknown, emit: Emit): void {
   if (error === undefined || isReadOnlyFailure(error)) return;
   const text =
     `The backup is intact, but the record of its upload was not written. ${messageOf(error)} ` +
-    'Until a verification writes that record, prune relies on this backup only with --rehash.';
+    `Until a verification writes that record, prune ${isCommandLine() ? 'relies on this backup only with --rehash' : 'does not rely on this backup'}.`;
   emit({ kind: 'message', level: 'warning', text });
 }
 

@@ -28,16 +28,18 @@ import { copyStoreAdvice } from '../../repairPlan/listCautions';
 import { assessStream } from './assessStream';
 import type { BackupStatus, StreamStatus, HeldSet } from './backupStatus';
 import { findOpenJobs } from './findOpenJobs';
+import { isCommandLine } from '../../../util/userTerms';
 
+const deletedRule = isCommandLine() ? '--keep-deleted' : 'a custom rule that includes "deleted"';
 const resolveReset = 'Restore the lost messages or accept the loss.';
-const releaseSafetyBackup = 'Back up the stream or, if it was deleted, prune with --keep-deleted.';
+const releaseSafetyBackup = `Back up the stream or, if it was deleted, prune with ${deletedRule}.`;
 
 /** The action that releases a set, for each reason that does not depend on the retention rule. */
 const releases: Partial<Record<KeepReason, string>> = {
   beforeReset: resolveReset,
   afterReset: resolveReset,
   beforePartialLoss: 'Prune 30 days after the loss.',
-  deleted: 'Prune with --keep-deleted.',
+  deleted: `Prune with ${deletedRule}.`,
   beforeKeyChange: 'Verify a newer backup with the private key.',
   onlyCopy: releaseSafetyBackup,
   neededSafety: releaseSafetyBackup,

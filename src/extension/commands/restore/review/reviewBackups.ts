@@ -71,8 +71,8 @@ export class ReviewBackups {
   }
 }
 
-export function toReviewSource({ directory: source, takenAt, safety }: VerifiedBackup): ReviewSource {
-  const time = describeTimestamp(takenAt);
+export function toReviewSource({ directory: source, startedAt, safety }: VerifiedBackup): ReviewSource {
+  const time = describeTimestamp(startedAt);
   if (safety === 'salvage') return { source, name: t('the set that was salvaged at {0}', time) };
   return {
     source,
