@@ -143,7 +143,7 @@ describe('the prompts and documents of keys and objects', () => {
     const texts = await Promise.all(
       [original, modified].map(async (uri) => (await workspace.openTextDocument(uri)).getText()),
     );
-    assert.deepEqual(texts, ['good', 'bad']);
+    assert.deepEqual(texts, ['bad', 'good']);
     await cli().putKeys({ mode: 'newer' });
     await commands.executeCommand('jetstream.restoreEntry', modified);
     await prompts.notification(/^Could not restore "mode"\. .*changed/);

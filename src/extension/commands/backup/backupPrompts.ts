@@ -35,10 +35,13 @@ export class BackupPrompts {
    * Returns the selection for each context, or prompts for a context if nothing is selected. Returns undefined if the
    * user cancels.
    */
-  async resolveSelectedContexts({ contexts }: Selection): Promise<SelectedContext[] | undefined> {
+  async resolveSelectedContexts(
+    { contexts }: Selection,
+    title = t('Back up from which context?'),
+  ): Promise<SelectedContext[] | undefined> {
     const selected: SelectedContext[] = [];
     for (const each of contexts.length === 0 ? [undefined] : contexts) {
-      const context = await this.contexts.chooseContextToConnect(each?.context, t('Back up from which context?'));
+      const context = await this.contexts.chooseContextToConnect(each?.context, title);
       if (context === undefined) return undefined;
       selected.push({ ...each, context });
     }

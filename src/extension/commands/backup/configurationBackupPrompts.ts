@@ -55,7 +55,8 @@ export class ConfigurationBackupPrompts {
   async backUp(selection: Selection): Promise<void> {
     const requests: FolderBackupRequest[] = [];
     let backupFolder: string | undefined;
-    for (const each of (await this.backups.resolveSelectedContexts(selection)) ?? []) {
+    const title = t('Save the configuration of which context?');
+    for (const each of (await this.backups.resolveSelectedContexts(selection, title)) ?? []) {
       let directory: string | undefined;
       if (this.hasKnownFolder(each.context)) directory = await this.folders.chooseForSave(each.context);
       else {

@@ -42,10 +42,7 @@ export function summarizeBackup(
     destination,
     ...describeFindings(findings.filter(({ kind }) => kind !== 'loss' && kind !== 'canceled')),
   ]);
-  const headline =
-    canceled === '' || countProblems(assessment) > 0
-      ? buildHeadline(assessment, conclusion, ...saved, destination)
-      : joinSentences([saved.find(Boolean) || t('Nothing was saved.'), canceled]);
+  const headline = buildHeadline(assessment, conclusion, ...saved, describeUnsavedContexts(result), destination);
   return { text, headline, needsAttention: needsAttention(assessment) };
 }
 

@@ -48,7 +48,7 @@ export class EntryActions {
   }
 
   async compare(entry: EntryTarget): Promise<void> {
-    const pair = await this.choosePair(entry);
+    const pair = await this.choosePair(entry, t('Diff with Server'));
     if (pair === undefined) return;
     const sides = await withLeafNodeConsent({ ...entry, ...pair }, (target) =>
       this.services.entryDocuments.compare(target),
@@ -70,7 +70,7 @@ export class EntryActions {
   }
 
   async compareBucket(bucket: BucketTarget): Promise<void> {
-    const pair = await this.choosePair(bucket);
+    const pair = await this.choosePair(bucket, t('Compare Bucket with Server'));
     if (pair === undefined) return;
     await withLeafNodeConsent(pair, (origin) =>
       this.services.bucketView.show({ kind: 'comparison', origin, filter: '', limit: differencePageSize }),
@@ -78,7 +78,7 @@ export class EntryActions {
   }
 
   /** Prompts for the missing side of a comparison. A backup in a context's folder is compared with that context. */
-  private async choosePair(target: BucketTarget): Promise<BucketPair | undefined> {
+  private async choosePair(target: BucketTarget, title: string): Promise<BucketPair | undefined> {
     const question = t('Compare {0} with which backup?', streamNameOf(target.bucket));
     const source =
       target.source === undefined
@@ -87,7 +87,7 @@ export class EntryActions {
     if (source === undefined) return undefined;
     const known = target.context ?? (await this.services.fileContexts.findContextByFolder(source));
     const backup = { ...target, source, ...(known !== undefined && { context: known }) };
-    const context = await this.prompts.chooseContext(backup, t('Compare with Server'));
+    const context = await this.prompts.chooseContext(backup, title);
     return context === undefined ? undefined : { ...backup, context };
   }
 }

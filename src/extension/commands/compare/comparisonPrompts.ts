@@ -48,7 +48,7 @@ export class ComparisonPrompts {
     const selected = getSingleContext(selection);
     const [first, ...additionalSources] = selection.sources;
     if (additionalSources.length > 0 && !areFilesInSameFolder(selection, this.folders)) {
-      const advice = t('Compare one backup at a time with the server, or compare two backups with each other.');
+      const advice = t('Diff one backup at a time with the server, or diff two backups with each other.');
       throw await createTooManySourcesError(pathsOf(selection), advice);
     }
     const source = first?.source ?? (await this.chooseSource(selected));
@@ -57,7 +57,7 @@ export class ComparisonPrompts {
     const context = await this.prompts.targets.choose(
       knownContext,
       [source],
-      t('Compare {0} with which context?', await readSourceDisplayName(source)),
+      t('Diff {0} with which context?', await readSourceDisplayName(source)),
     );
     if (context === undefined) return;
     const streams = streamNamesOf(first) ?? selection.contexts[0]?.streams;
@@ -83,13 +83,13 @@ export class ComparisonPrompts {
 
   async compareBackups(selection: Selection): Promise<void> {
     const sides = buildComparisonSides(selection);
-    if (sides.length > 2) throw await createTooManySourcesError(pathsOf(selection), t('Select two to compare.'));
+    if (sides.length > 2) throw await createTooManySourcesError(pathsOf(selection), t('Select two to diff.'));
     while (sides.length < 2) {
       const [first] = sides;
       const question =
         first === undefined
-          ? t('Compare which backup?')
-          : t('Compare {0} with which backup?', await readSourceDisplayName(first.source));
+          ? t('Diff which backup?')
+          : t('Diff {0} with which backup?', await readSourceDisplayName(first.source));
       const source = await chooseBackup(this.sets, question, 'configuration', { without: first?.source });
       if (source === undefined) return;
       sides.push({ ...first, source });
@@ -135,7 +135,7 @@ export class ComparisonPrompts {
       .flatMap(({ path, opened }) => (opened ? configurationFolderOf(path, context) : []));
     return (
       opened.find((folder) => existsSync(folder)) ??
-      (await chooseBackup(this.sets, t('Compare which backup with {0}?', context), 'configuration'))
+      (await chooseBackup(this.sets, t('Diff which backup with {0}?', context), 'configuration'))
     );
   }
 
@@ -144,9 +144,9 @@ export class ComparisonPrompts {
     const listed = (await this.sets.listAll()).filter(({ kind }) => kind === 'configurationFolder');
     const folders = [...new Set([...mapped, ...listed].map(({ path }) => path))];
     if (folders.length === 1) return folders[0];
-    const chooseListed = () => chooseBackup(this.sets, t('Compare which backup with a server?'), 'configuration');
+    const chooseListed = () => chooseBackup(this.sets, t('Diff which backup with a server?'), 'configuration');
     if (mapped.length === 0) return await chooseListed();
-    const chosen = await pickOne<string | null>(t('Configuration'), t('Compare which files with a server?'), [
+    const chosen = await pickOne<string | null>(t('Configuration'), t('Diff which files with a server?'), [
       ...folders.map((path) => ({ label: workspace.asRelativePath(path), value: path })),
       { label: t('Choose a Backup…'), value: null },
     ]);

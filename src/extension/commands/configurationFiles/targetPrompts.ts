@@ -30,7 +30,9 @@ export class TargetPrompts {
     const [context, ...others] = new Set(found.map((each) => each.context));
     if (context !== undefined && others.length === 0) return await this.contexts.chooseContextToConnect(context, title);
     const owners = [...new Set(found.flatMap((each) => each.owners))];
-    return await this.contexts.chooseExplicitly(title, describeOwners(owners), (name) => owners.includes(name));
+    const isLikely = (name: string) =>
+      owners.length > 0 ? owners.includes(name) : sources.some((source) => isNamedInPath(name, source));
+    return await this.contexts.chooseExplicitly(title, describeOwners(owners), isLikely);
   }
 
   /** Prompts for a context, and lists those that the sources belong to last. */
@@ -74,4 +76,10 @@ export class TargetPrompts {
 
 function describeOwners(owners: readonly string[]): string {
   return owners.length === 0 ? t('Which context?') : t('Which context? The files belong to {0}.', joinNames(owners));
+}
+
+/** Returns whether a path in the workspace has the words of a context's name, as `nats/prod/orders.json` has `prod`. */
+function isNamedInPath(context: string, path: string): boolean {
+  const toWords = (text: string) => ` ${text.toLowerCase().replaceAll(/[\\/._-]+/g, ' ')} `;
+  return toWords(workspace.asRelativePath(path)).includes(toWords(context));
 }

@@ -84,10 +84,7 @@ export class ConfigurationPrompts {
 
   /** Restores the configuration of the given streams and their consumers from a source that the user chooses. */
   async restoreForStreams(context: string, streams: string[]): Promise<RestoreConfigurationResult | undefined> {
-    const source = await this.sources.choose(
-      context,
-      t('Restore the configuration of {0} from which source?', streams.join(', ')),
-    );
+    const source = await this.sources.choose(context, t('Apply which configuration of {0}?', streams.join(', ')));
     if (source === undefined) return undefined;
     return await this.review({ context, source, streams, updateStreams: true, confirmed: [] });
   }

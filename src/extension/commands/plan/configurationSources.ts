@@ -58,7 +58,12 @@ function buildBackupSetChoices(backup: ListedBackup, context: string): Choice<st
   const streams = countOf(outcomes.backedUp + outcomes.configurationOnly, 'stream');
   const description = from === context ? streams : `${from}, ${streams}`;
   return [
-    { label: t('Backup from {0}', describeTime(backup.time)), description, detail: backup.path, value: backup.path },
+    {
+      label: t('Backup taken at {0}', describeTime(backup.time)),
+      description,
+      detail: backup.path,
+      value: backup.path,
+    },
   ];
 }
 

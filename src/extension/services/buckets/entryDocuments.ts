@@ -43,14 +43,14 @@ export class EntryDocuments implements Disposable {
     return content;
   }
 
-  /** Opens an entry in the diff editor, with the backup on the left and the server on the right. */
+  /** Opens an entry in the diff editor, with the server on the left, so that green marks what a restore adds. */
   async compare(target: EntryTarget & BucketPair): Promise<[backup: EntryContent, server: EntryContent]> {
     const { bucket, name, context, force } = target;
     const live = { bucket, name, context, ...(force && { force }) };
     const backup = await readEntryContent(this.buckets, target, {});
     const server = await readEntryContent(this.buckets, live, {});
-    const title = sanitizeLine(t('{0} (backup ↔ {1})', shortenEntryName(name), context));
-    const sides = [this.store(target, backup), this.store(live, server)];
+    const title = sanitizeLine(t('{0} (live in {1}) ↔ backup', shortenEntryName(name), context));
+    const sides = [this.store(live, server), this.store(target, backup)];
     await commands.executeCommand('vscode.diff', ...sides, title, openOptions);
     return [backup, server];
   }
@@ -65,8 +65,8 @@ export class EntryDocuments implements Disposable {
   }
 
   /**
-   * Returns the entry that an editor shows. For a diff, VS Code names only the right side. The result is then the left
-   * side, with the server's revision that the right side shows.
+   * Returns the entry that an editor shows. For a diff, that is the backup on the right side, with the server's revision
+   * that the left side shows.
    */
   findShownEntry(document: string): EntryTarget {
     const { activeTabGroup, all } = window.tabGroups;
@@ -74,9 +74,9 @@ export class EntryDocuments implements Disposable {
       .map(({ activeTab }) => activeTab?.input as { modified?: Uri; uri?: Uri } | undefined)
       .find((each) => (each?.modified ?? each?.uri)?.toString() === document);
     if (!(input instanceof TabInputTextDiff)) return requireEntry(Uri.parse(document, true));
-    const server = this.contents.get(document);
+    const server = this.contents.get(input.original.toString());
     const seen = server !== undefined && server.kind !== 'missing' && { expectedRevision: server.entry.revision };
-    return { ...requireEntry(input.original), ...seen };
+    return { ...requireEntry(input.modified), ...seen };
   }
 
   dispose(): void {
