@@ -99,7 +99,7 @@ describe('Keys and objects in the workbench', () => {
       await vscode.readRowTooltip('Backups', /notes/, 'bucket-tooltip'),
       /^\*\*notes\*\* \$\(bug\) \[a\] ?\(b\)\.md/,
     );
-    const entries = ['Open', 'Compare with Server', 'Show History', 'Save As…', 'Restore…'];
+    const entries = ['Open', 'Diff with Server', 'Show History', 'Save As…', 'Restore…'];
     assert.deepEqual(await vscode.readMenuEntries('Backups', /^reports/), entries);
     await (await vscode.treeRow('Backups', /^reports/)).locator('.label-name').click();
     await eventually(async () => assert.match(await vscode.editorText(), /The content is binary/));
@@ -155,7 +155,7 @@ describe('Keys and objects in the workbench', () => {
       assert.deepEqual(values, [goodFlags, 'db1', 'app']);
 
       await vscode.clickRowButton(view, /^db\.user/, 'Show History');
-      await vscode.treeRow('Revision History', /^No value was found/);
+      await vscode.treeRow('Revision History', /^No backup has a value/);
       await vscode.clickRowButton('Backups', /^feature\.flags/, 'Show History');
       await vscode.treeRow('Revision History', /^Revision 1/);
       await vscode.screenshot(`bucket-history-${theme}`);

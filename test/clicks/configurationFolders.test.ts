@@ -43,7 +43,7 @@ describe('the configuration folders of staging and prod', () => {
     await vscode.page.keyboard.type('1000');
     await vscode.page.keyboard.press('Control+s');
     await vscode.expandTreeRow('Contexts', /^staging/);
-    await eventually(async () => assert.equal(await vscode.rowBadge('Contexts', /^ORDERS500/), 'M'));
+    await eventually(async () => assert.equal(await vscode.rowBadge('Contexts', /^ORDERSdiffers/), 'M'));
     await lens('Apply to staging').waitFor();
     await vscode.screenshot('folders-drift');
 
@@ -77,6 +77,15 @@ describe('the configuration folders of staging and prod', () => {
       '.vscode/settings.json',
       ...names.map((name) => `infra/nats/staging/stream_${name}.json`),
     ]);
+  });
+
+  it("list the context first that a file's path names", async () => {
+    write('workspace/nats/staging/stream_OTHER.json', { name: 'OTHER', subjects: ['other'] });
+    await open();
+    await openFile('stream_OTHER.json');
+    await lens('Apply to…').click();
+    await vscode.quickPickRow('prod').waitFor();
+    assert.match(await vscode.quickInput.locator('.monaco-list-row[data-index="0"]').innerText(), /^\s*staging/);
   });
 
   it("follow each root's own setting in a multi-root workspace, including the Explorer's menu", async () => {

@@ -37,11 +37,17 @@ describe('configuration drift', () => {
     await overwriteChangedFile();
   });
 
+  async function waitForDrift(state: string): Promise<void> {
+    await eventually(async () =>
+      assert.match(await vscode.readRowTooltip('Contexts', /^Configuration files/), new RegExp(`State: ${state}`)),
+    );
+  }
+
   async function backUpConfiguration(): Promise<void> {
     await vscode.runCommand('NATS JetStream: Save Configuration…');
     await vscode.pickQuickPick('jetstream-backups/local/config');
     await vscode.waitForNotification(/Configuration of local: 5 files written/);
-    await vscode.treeRow('Backups', /^Configuration files3 streams, 2 consumers/);
+    await vscode.treeRow('Backups', /^Configuration files3 streams/);
     const menu = await vscode.readMenuEntries('Backups', /^Configuration files/);
     for (const entry of [
       'Diff Configuration with Server',
@@ -77,16 +83,17 @@ describe('configuration drift', () => {
     rmSync(file('stream_EVENTS.json'));
     rmSync(file('stream_ORDERS_consumer_DISPATCH.json'));
     await vscode.expandTreeRow('Contexts', /^local/);
-    await vscode.expandTreeRow('Contexts', /^ORDERS500/);
-    await vscode.treeRow('Contexts', /^OLDnot on the server/);
-    await vscode.expandTreeRow('Contexts', /^Configuration files1 differs · 2 without a file · 2 not on the server/);
-    await vscode.treeRow('Contexts', /^RETURNSnot on the server/);
-    const rows = [/^ORDERS500/, /^EVENTS54/, /^RETURNS/, /^OLD/, /^DISPATCH/, /^NEW/, /^KV_settings/];
+    await vscode.expandTreeRow('Contexts', /^ORDERSdiffers/);
+    await vscode.treeRow('Contexts', /^OLDmissing/);
+    await waitForDrift('1 differs · 2 not on the server · 2 without a file');
+    await vscode.expandTreeRow('Contexts', /^Configuration files1 differs/);
+    await vscode.treeRow('Contexts', /^RETURNSmissing/);
+    const rows = [/^ORDERSdiffers/, /^EVENTSno file/, /^RETURNS/, /^OLD/, /^DISPATCH/, /^NEW/, /^KV_settings/];
     await eventually(async () => {
       const badges = await Promise.all(rows.map((row) => vscode.rowBadge('Contexts', row)));
       assert.deepEqual(badges, ['M', 'U', 'D', 'D', 'U', '', '']);
     });
-    const tooltip = await vscode.readRowTooltip('Contexts', /^ORDERS500/, 'drift-tooltip');
+    const tooltip = await vscode.readRowTooltip('Contexts', /^ORDERSdiffers/, 'drift-tooltip');
     assert.match(tooltip, /Differs from stream_ORDERS\.json in 1 field/);
     assert.match(tooltip, /max_msgs: -1 → 9007199254740993\n/);
     const activity = vscode.page.locator('.activitybar').getByRole('tab', { name: 'JetStream' });
@@ -95,29 +102,29 @@ describe('configuration drift', () => {
   }
 
   async function createMissingStream(): Promise<void> {
-    assert.deepEqual(await vscode.readMenuEntries('Contexts', /^RETURNSnot/), [
+    assert.deepEqual(await vscode.readMenuEntries('Contexts', /^RETURNSmissing/), [
       'Apply Configuration…',
       'Reveal in Explorer View',
       'Copy Path',
     ]);
-    await vscode.clickRowButton('Contexts', /^RETURNSnot/, 'Apply Configuration…');
+    await vscode.clickRowButton('Contexts', /^RETURNSmissing/, 'Apply Configuration…');
     await eventually(async () => assert.match(await vscode.editorText(), /RETURNS\s+will\s+be\s+empty/));
     await locatePageButton(vscode, 'Apply (1)').click();
-    await vscode.treeRow('Contexts', /^Configuration files1 differs · 2 without a file · 1 not on the server/);
+    await waitForDrift('1 differs · 1 not on the server · 2 without a file');
     await vscode.treeRow('Contexts', /^RETURNS0 messages/);
     await withClient(server.url, (_, jsm) => jsm.streams.info('RETURNS'));
   }
 
   async function overwriteChangedFile(): Promise<void> {
-    await (await vscode.treeRow('Contexts', /^ORDERSmax_msgs/)).click();
+    await (await vscode.treeRow('Contexts', /^ORDERS1 field/)).click();
     await waitForDiff();
     // The notification offers "Show Source Control" only after VS Code has opened the repository.
     await vscode.page.locator('.statusbar-item[id^="status.scm"]').first().waitFor();
-    await vscode.runContextMenuEntry('Contexts', /^ORDERSmax_msgs/, 'Save Configuration…');
+    await vscode.runContextMenuEntry('Contexts', /^ORDERS1 field/, 'Save Configuration…');
     await vscode.waitForDialog('Overwrite 1 file with the configuration of local?');
     await vscode.screenshot('configuration-overwrite');
     await vscode.answerDialog('Overwrite');
-    await vscode.treeRow('Contexts', /^Configuration files1 without a file · 1 not on the server/);
+    await waitForDrift('1 not on the server · 1 without a file');
     await vscode.clickNotification(/2 files written/, 'Show Source Control');
     await vscode.page.locator('.scm-view .monaco-list-row').filter({ hasText: 'stream_ORDERS.json' }).first().waitFor();
     await vscode.screenshot('configuration-source-control');

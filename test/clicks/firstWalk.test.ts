@@ -112,8 +112,9 @@ describe('the steps of the README in a new profile', () => {
     await vscode.waitForNotification(
       /Backups of prod are scheduled, with a run now .* They are encrypted and saved in s3:/,
     );
-    await vscode.treeRow('Backups', /3 streams · .*encrypted/);
-    await vscode.treeRow('Contexts', new RegExp(`^prod.*next backup .*${time}`));
+    await vscode.treeRow('Backups', { name: /encrypted, .*3 streams/ });
+    await vscode.treeRow('Contexts', /^prod.*scheduled/);
+    assert.match(await vscode.readRowTooltip('Contexts', /^prod/), new RegExp(`Next backup: .*${time}`));
     await vscode.screenshot('first-walk-schedule');
   }
 

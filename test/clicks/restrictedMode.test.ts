@@ -35,8 +35,8 @@ describe('Restricted Mode', () => {
   });
 
   it('does not let an untrusted workspace choose the context or the backup folder', async () => {
-    await eventually(async () => assert.deepEqual(await vscode.treeRows('Contexts'), [`mine | ${url}`]));
-    await vscode.treeRow('Backups', / · 2 streams · /);
+    await eventually(async () => assert.deepEqual(await vscode.treeRows('Contexts'), ['mine']));
+    await vscode.treeRow('Backups', /:\d\d2 streams/);
     // The view has the set and the configuration folder of "mine", each in the group of its context.
     await eventually(async () => assert.equal((await vscode.treeRows('Backups')).length, 4));
     assert.ok(!(await vscode.readMenuEntries('Backups', /^mine/)).includes('Restore Streams…'));
@@ -52,7 +52,7 @@ describe('Restricted Mode', () => {
 
     await vscode.runCommand('Workspaces: Manage Workspace Trust');
     await vscode.page.locator('.workspace-trust-editor').getByRole('button', { name: 'Trust', exact: true }).click();
-    await vscode.treeRow('Backups', / · 1 stream · /);
+    await vscode.treeRow('Backups', /:\d\d1 stream/);
     await eventually(async () => assert.equal((await vscode.treeRows('Backups')).length, 2));
   });
 });

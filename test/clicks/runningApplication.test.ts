@@ -67,7 +67,7 @@ describe('a stream whose application is running', () => {
       const vscode = cleanUp(await openWithContexts(temp(), { test: { url } }), (each) => each.close());
       const { review } = vscode;
       await vscode.openContainer('JetStream');
-      await vscode.runContextMenuEntry('Backups', /(ORDERS| stream) ·/, 'Restore Streams…');
+      await vscode.runContextMenuEntry('Backups', /\d1 stream/, 'Restore Streams…');
       await review.choose('ORDERS', 'Replace');
       await review.waitFor(/restart the clients.*worker on ORDERS.*New messages continue/s);
       await review.field('ORDERS', 'Next sequence').fill('5');

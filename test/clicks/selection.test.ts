@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { describeAge } from '../../src/extension/ui/format';
+import { describeTime } from '../../src/extension/ui/format';
 import { useCleanUp } from '../support/disk/cleanUp';
 import { useTempDir } from '../support/disk/tempDir';
 import { startNatsServer } from '../support/servers/natsServer';
@@ -20,8 +20,8 @@ describe('row selection in the workbench', () => {
     const vscode = cleanUp(await openWithContexts(temp(), { local: { url } }), (each) => each.close());
     await vscode.openContainer('JetStream');
     for (const day of ['2026-11-23', '2026-11-24']) {
-      const age = describeAge(Date.parse(`${day}T12:00:00Z`), Date.now());
-      await vscode.expandTreeRow('Backups', new RegExp(`:\\d\\d${age} · 2 streams`));
+      const minute = describeTime(Date.parse(`${day}T12:00:00Z`)).slice(0, -':00'.length);
+      await vscode.expandTreeRow('Backups', `${minute}2 streams`);
     }
 
     // Refreshing the rows keeps them selected.
@@ -34,7 +34,7 @@ describe('row selection in the workbench', () => {
     await vscode.chooseMenuEntry('Back Up Streams…');
     await vscode.waitForNotification(/Backed up and verified 2 streams/);
     // VS Code forgets the rows of a view while it reloads them, so wait for the new set before selecting any.
-    await vscode.treeRow('Backups', /(just now|min ago) · 2 streams/);
+    await vscode.treeRow('Backups', /^(?!2026-11-2).*\d2 streams/);
 
     for (const name of ['CACHE', 'KV_CONF']) await deleteStream(url, name);
     await vscode.selectTreeRows('Backups', [/^CACHE2 messages/, /^KV_CONF2 messages/]);

@@ -43,7 +43,7 @@ describe('Replace operations whose process was killed', () => {
     const vscode = cleanUp(await openWithContexts(temp(), { shop: { url: relay.url } }), (each) => each.close());
     await vscode.openContainer('JetStream');
     await vscode.view('Recovery').locator('.pane-header').click();
-    await vscode.treeRow('Recovery', /^Unfinished replacement of ORDERS/);
+    await vscode.treeRow('Recovery', /^ORDERSunfinished replace/);
     await vscode.waitForNotification(/replacement of stream EVENTS in shop.*did not finish/);
     await vscode.screenshot('unfinished-reported');
     await vscode.clickNotification(/replacement of stream ORDERS in shop.*did not finish/, 'Roll Back…');
@@ -51,7 +51,7 @@ describe('Replace operations whose process was killed', () => {
     await vscode.screenshot('unfinished-roll-back');
     await vscode.answerDialog('Roll Back');
     await vscode.waitForNotification(/Restored ORDERS into shop: 2 messages/);
-    await vscode.waitForTreeRowRemoval('Recovery', /^Unfinished replacement of ORDERS/);
+    await vscode.waitForTreeRowRemoval('Recovery', /^ORDERSunfinished replace/);
     assert.deepEqual(await readPayloads(url, 'ORDERS'), ['old', 'new']);
 
     // The review of a restore reports the operation even though it skips the stream.
@@ -65,7 +65,7 @@ describe('Replace operations whose process was killed', () => {
     await vscode.page.keyboard.press('Escape');
     await vscode.review.close();
 
-    await vscode.clickRowButton('Recovery', /^Unfinished replacement of EVENTS/, 'Resolve Unfinished Operation…');
+    await vscode.clickRowButton('Recovery', /^EVENTSunfinished replace/, 'Resolve Unfinished Operation…');
     await vscode.screenshot('unfinished-choices');
     await vscode.pickQuickPick('Finish…');
     await vscode.waitForDialog(/Finish the operation on stream EVENTS in shop\?.*existing stream will be deleted/);
@@ -73,7 +73,7 @@ describe('Replace operations whose process was killed', () => {
     await vscode.answerDialog('Delete and Replace');
     await vscode.typeInput('EVENTS');
     await vscode.waitForNotification(/Restored EVENTS into shop: 1 message/);
-    await vscode.waitForTreeRowRemoval('Recovery', /^Unfinished replacement of EVENTS/);
+    await vscode.waitForTreeRowRemoval('Recovery', /^EVENTSunfinished replace/);
     await publish('EVENTS', 'next');
     assert.deepEqual(await readPayloads(url, 'EVENTS'), ['old', 'next']);
 

@@ -45,13 +45,12 @@ export async function takePictures(version: string, target: string): Promise<voi
 }
 
 async function showRestore(vscode: VscodePage): Promise<void> {
-  await vscode.widenSideBar(480);
   await vscode.runContextMenuEntry('Contexts', /^shop/, 'Back Up Account');
-  await vscode.expandTreeRow('Backups', / · 3 streams/);
+  await vscode.expandTreeRow('Backups', /\d3 streams/);
   await vscode.runContextMenuEntry('Backups', /^ORDERS/, 'Restore Streams…');
   await restoreOrdersUnderNewName(vscode);
   await vscode.expandTreeRow('Contexts', /^shop/);
-  await vscode.expandTreeRow('Contexts', /^ORDERS\d/);
+  await vscode.expandTreeRow('Contexts', /^ORDERSbackup/);
   await vscode.treeRow('Contexts', /^NEW/);
 }
 
@@ -99,7 +98,6 @@ async function showLoss(vscode: VscodePage, cluster: Cluster): Promise<void> {
     await jsm.streams.add(config);
   });
   await vscode.openContainer('JetStream');
-  await vscode.widenSideBar(360);
   await (await vscode.treeRow('Contexts', /^3 streams lost data/)).click();
   await vscode.review.waitFor(/3 streams will be restored/);
 }

@@ -13,6 +13,18 @@ export function countOf(count: number | bigint, noun: string): string {
   return t(englishText.replace(number, '{0}'), number);
 }
 
+const compactNumbers = new Intl.NumberFormat('en', { notation: 'compact' });
+
+/** Rounds a count to at most four characters: `999`, `1.2K`, `35M`. */
+export function abbreviateCount(count: number | bigint): string {
+  return compactNumbers.format(count);
+}
+
+/** Formats a message count for a tree row: `1.2K messages`. */
+export function abbreviateMessageCount(count: number): string {
+  return count === 1 ? countOf(count, 'message') : t('{0} messages', abbreviateCount(count));
+}
+
 /** Counts the messages, keys or objects of a merge. */
 export function countMerged(count: number, unit: 'message' | 'key' | 'object'): string {
   return unit === 'message' ? countOf(count, 'message') : countOf(count, unit === 'key' ? 'key' : 'object');

@@ -27,7 +27,6 @@ export class DataLossRow extends Row {
     const title = t('Restore Lost Streams…');
     const item = new TreeItem(formatLostCount(this.listLost().length));
     item.id = `${this.context}//loss`;
-    item.description = title;
     item.iconPath = dataLossIcon;
     item.contextValue = 'dataLoss';
     item.command = { command: commandId('restoreLostStreams'), title, arguments: [this] };
@@ -45,5 +44,5 @@ export class DataLossRow extends Row {
 
 function describeBackup({ name, backup }: LostStream): TooltipLine {
   if (backup === undefined) return [name, t('damaged or unverified')];
-  return [name, joinWithDots(countOf(backup.messages, 'message'), describeTimestamp(backup.takenAt))];
+  return [name, joinWithDots(countOf(backup.messages, 'message'), describeTimestamp(backup.startedAt))];
 }

@@ -3,8 +3,8 @@ import { reasonOf, type BackupError, type ErrorCode } from '../../engine';
 import type { CommandTarget } from '../ids';
 import { withLocalTimes } from '../ui/format';
 import { t } from '../ui/l10n';
-import { SanitizedMarkdownString } from '../ui/markdown';
 import { Row } from './row';
+import { buildTooltip } from './buildTooltip';
 
 /** Row title for each error code. */
 const titleByErrorCode: Partial<Record<ErrorCode, string>> = {
@@ -30,7 +30,7 @@ const titleByErrorCode: Partial<Record<ErrorCode, string>> = {
 /** The errors that have their own commands in a row's menu. The code is part of the row's context value. */
 const codesWithCommands: readonly ErrorCode[] = ['storageUnavailable', 'storageDenied', 'keyRequired'];
 
-/** A row for a branch that failed to load. It shows the reason and offers a retry. */
+/** A row for a branch that failed to load. It offers a retry, and has the reason in its tooltip. */
 export class ErrorRow extends Row {
   constructor(
     parent: Row | undefined,
@@ -52,7 +52,8 @@ export class ErrorRow extends Row {
 
   override item(): TreeItem {
     const item = new TreeItem(this.title);
-    item.description = this.context === undefined ? this.error.message : reasonOf(this.error);
+    // Without a specific title, even the truncated reason is more useful than none.
+    if (this.title === t('Error')) item.description = this.reason;
     item.iconPath = this.needsConsent
       ? new ThemeIcon('shield')
       : new ThemeIcon('error', new ThemeColor('list.errorForeground'));
@@ -66,16 +67,22 @@ export class ErrorRow extends Row {
   }
 
   override tooltip(): MarkdownString {
-    return new SanitizedMarkdownString().appendText(withLocalTimes(this.error.message));
+    return buildTooltip(this.title, [], { text: this.reason });
+  }
+
+  private get reason(): string {
+    return this.context === undefined ? this.error.message : reasonOf(this.error);
   }
 }
 
 /** A row that marks an empty branch or shows a note. */
 export class InfoRow extends Row {
+  /** @param explanation The full text, for the tooltip. */
   constructor(
     parent: Row | undefined,
     readonly text: string,
     private readonly icon = 'info',
+    private readonly explanation?: string,
   ) {
     super(parent);
   }
@@ -85,5 +92,11 @@ export class InfoRow extends Row {
     item.iconPath = new ThemeIcon(this.icon);
     item.contextValue = 'info';
     return item;
+  }
+
+  override tooltip(): MarkdownString | undefined {
+    return this.explanation === undefined
+      ? undefined
+      : buildTooltip(this.text, [], { text: this.explanation, icon: 'info' });
   }
 }

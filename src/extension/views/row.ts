@@ -35,7 +35,12 @@ export abstract class Row implements CommandTarget {
 
   constructor(readonly parent: Row | undefined) {}
 
-  /** Returns the tree item. It is called for every row of a branch at the same time, so it must not perform I/O. */
+  /**
+   * Returns the tree item. It is called for every row of a branch at the same time, so it must not perform I/O.
+   *
+   * At the default width of the side bar, a name of 12 characters leaves room for a description of about 15. Show the
+   * most important fact, or two short ones, and put the rest in the tooltip.
+   */
   abstract item(): TreeItem;
 
   /** Returns the tree item for VS Code, and records it as the rendered appearance. */

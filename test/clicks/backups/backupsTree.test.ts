@@ -69,14 +69,14 @@ describe('the Backups view in the workbench', () => {
     await runNatsCliOrThrow(['--server', url, 'account', 'backup', account, '--force']);
     const vscode = await openBackupsView();
     const menuOf = (row: RegExp) => vscode.readMenuEntries('Backups', row);
-    const setRow = /^\d{4}-.* · 3 streams/;
-    const oldRow = /^old.* · data/;
-    const accountRow = /^account.* · 3 streams/;
+    const setRow = /^\d{4}-.*3 streams/;
+    const oldRow = /^old(just now|.* ago)/;
+    const accountRow = /^account(just now|.* ago)/;
 
     assert.deepEqual(await menuOf(setRow), setMenu);
     assert.deepEqual(await menuOf(/being written$/), fileMenu);
     await writing.discard();
-    await vscode.waitForTreeRowRemoval('Backups', /being written/);
+    await vscode.waitForTreeRowRemoval('Backups', /running/);
     assert.deepEqual(await menuOf(oldRow), [...backupMenu, ...fileMenu]);
     await vscode.expandTreeRow('Backups', oldRow);
     assert.deepEqual(await menuOf(/^EVENTSconfiguration only/), [...configurationMenu, 'Open File…', ...fileMenu]);
@@ -98,7 +98,7 @@ describe('the Backups view in the workbench', () => {
       .view('Backups')
       .getByRole('treeitem', { name: /^ORDERS,/, expanded: false })
       .waitFor();
-    await vscode.expandTreeRow('Backups', /^ORDERS500 messages · \d+ KiB$/);
+    await vscode.expandTreeRow('Backups', /^ORDERS500 messages$/);
     await (await vscode.treeRow('Backups', /^stream_ORDERS\.json/)).click();
     await eventually(async () => assert.match(await vscode.editorText(), /"name": "ORDERS"/));
     await vscode.screenshotInBothThemes('backups');
@@ -142,11 +142,11 @@ describe('the Backups view in the workbench', () => {
     truncateSync(join(damaged, 'data', 'EVENTS', 'stream.tar.s2'), 5);
     const kept = await createSampleSet(backups(), ['A', 'B', 'C'], ['C']);
     const abandoned = await createAbandonedSet(backups(), temp('staging'));
-    const damagedRow = /^2026-01-0.* days ago · 1 stream/;
-    const keptRow = / · 2 of 3 streams/;
+    const damagedRow = /^2026-01-0.*damaged/;
+    const keptRow = /incomplete/;
     await vscode
       .view('Backups')
-      .getByRole('treeitem', { name: /^2026-01-0.*, damaged, .* · 1 stream/ })
+      .getByRole('treeitem', { name: /^2026-01-0.*, damaged/ })
       .waitFor();
     await vscode.page
       .locator('.activitybar')
@@ -154,7 +154,7 @@ describe('the Backups view in the workbench', () => {
       .waitFor();
     await vscode.screenshotInBothThemes('backups-damaged');
 
-    await vscode.clickRowButton('Backups', /abandoned, can be removed$/, 'Remove Abandoned Backup…');
+    await vscode.clickRowButton('Backups', /abandoned$/, 'Remove Abandoned Backup…');
     await vscode.waitForDialog('Remove this abandoned backup?');
     await vscode.answerDialog('Remove');
     await vscode.waitForTreeRowRemoval('Backups', /abandoned/);
@@ -176,7 +176,8 @@ describe('the Backups view in the workbench', () => {
     await vscode.page.keyboard.press('F2');
     await vscode.waitForInputPrompt(/Enter a new name/);
     await vscode.typeInput('before-migration');
-    await vscode.treeRow('Backups', /^before-migration.* · 2 of 3 streams/);
+    await vscode.treeRow('Backups', /^before-migrationincomplete/);
+    assert.match(await vscode.readRowTooltip('Backups', keptRow), /2 of 3 streams/);
   });
 
   it('restores a missing stream from its latest backup in three clicks', async () => {
@@ -213,7 +214,7 @@ describe('the Backups view in the workbench', () => {
     await vscode.chooseFolder(chosen);
     await vscode.waitForNotification(/Backed up and verified 3 streams/);
     assert.equal(readdirSync(join(chosen, 'local')).filter(isSetFolderName).length, 1);
-    const setRow = / · 3 streams/;
+    const setRow = /\d3 streams/;
     await vscode.treeRow('Backups', setRow);
     await vscode.clickNotification(/Backed up and verified 3 streams/, 'Open Folder');
     await vscode.view('Backups').locator('.monaco-list-row.focused').filter({ hasText: setRow }).waitFor();

@@ -23,8 +23,8 @@ describe('incremental backups in the workbench', () => {
     await withClient(url, (nc) => nc.jetstream().publish('events.late', 'after the base'));
     await runBackup(request);
     const events = await readStream(url, 'EVENTS');
-    const incrementRow = /incremental · 3 streams/;
-    const baseRow = /^(?!.*incremental).*3 streams/;
+    const incrementRow = /\dincrement/;
+    const baseRow = /\d3 streams/;
 
     const vscode = cleanUp(await openWithContexts(temp(), { prod: { url } }), (each) => each.close());
     await vscode.openContainer('JetStream');
@@ -54,6 +54,6 @@ describe('incremental backups in the workbench', () => {
     await vscode.pickQuickPick('Keep all backups');
     await vscode.pickQuickPick('Local backup folder');
     await vscode.waitForNotification(/Backups of prod are scheduled/);
-    assert.match(await vscode.readRowTooltip('Contexts', /^prod.*next backup/), /Incremental backups/);
+    assert.match(await vscode.readRowTooltip('Contexts', /^prod.*scheduled/), /Incremental backups/);
   });
 });

@@ -83,11 +83,11 @@ describe('an encrypted backup in a bucket', () => {
     await answer(vscode, /Secret access key/, s3.credentials.secretAccessKey);
     await vscode.waitForNotification(/Connected to s3:/);
 
-    await vscode.runContextMenuEntry('Backups', / streams · (?!.*encrypted)/, 'Delete Backup…');
+    await vscode.runContextMenuEntry('Backups', { name: /^(?!.*encrypted).* streams$/ }, 'Delete Backup…');
     await vscode.waitForDialog(/last good backup of .*ORDERS from before the encryption keys changed/);
     await vscode.answerDialog('Cancel');
 
-    const set = / streams · .*encrypted/;
+    const set = { name: /encrypted, .* streams$/ };
     await vscode.runContextMenuEntry('Backups', set, 'Open File…');
     await vscode.pickQuickPick('manifest.json');
     await eventually(async () => assert.match(await vscode.editorText(), /jetstream-backup-set/));
@@ -180,13 +180,14 @@ describe('a versioned bucket @full', () => {
     await vscode.screenshot('as-of-prompt');
     await vscode.typeInput(time.toISOString());
 
-    await vscode.treeRow('Backups', /as of .*, read-only/);
-    const entries = await vscode.readMenuEntries('Backups', / streams · /);
+    await vscode.treeRow('Backups', /as of /);
+    assert.match(await vscode.readRowTooltip('Backups', /as of /), /Read-only, as of: \d{4}-/);
+    const entries = await vscode.readMenuEntries('Backups', /\d streams/);
     assert.deepEqual(
       entries.filter((entry) => /Delete|Rename|Prune/.test(entry)),
       [],
     );
-    await vscode.clickRowButton('Backups', / streams · /, 'Restore Streams…');
+    await vscode.clickRowButton('Backups', /\d streams/, 'Restore Streams…');
     await vscode.review.button('Restore').waitFor();
     await vscode.screenshot('as-of-review');
     await vscode.review.press('Restore');
@@ -199,9 +200,6 @@ describe('a versioned bucket @full', () => {
     const { url, vscode } = await startScenario();
     mock.archive(/\.s2$/);
     await addLocation(vscode, url, { endpoint: mock.proxy.endpoint, credentials: s3.credentials });
-    assert.match(
-      await vscode.readRowTooltip('Backups', /archived · .* streams · /, 'archived-set'),
-      /Thaw its objects/,
-    );
+    assert.match(await vscode.readRowTooltip('Backups', /\darchived/, 'archived-set'), /Thaw its objects/);
   });
 });

@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { useCleanUp } from '../../support/disk/cleanUp';
 import { useTempDir } from '../../support/disk/tempDir';
 import { startNatsServer } from '../../support/servers/natsServer';
@@ -51,7 +52,8 @@ describe('a failed scheduled backup', () => {
 
     await createSampleStreams(url);
     await vscode.runContextMenuEntry('Contexts', /^prod/, 'Back Up Account');
-    await vscode.treeRow('Contexts', /^prod.*next backup .*02:30/);
+    await vscode.treeRow('Contexts', /^prod.*scheduled/);
+    assert.match(await vscode.readRowTooltip('Contexts', /^prod/), /Next backup: .*02:30/);
     await Promise.all([icon.waitFor({ state: 'hidden' }), badge.waitFor({ state: 'hidden' })]);
 
     await vscode.runCommand('NATS JetStream: Show Backup History');

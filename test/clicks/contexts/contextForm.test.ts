@@ -111,7 +111,7 @@ describe('the context form', () => {
     assert.doesNotMatch(readFileSync(contextPath(), 'utf8'), /pa55/);
     await vscode.openContainer('JetStream');
     await vscode.expandTreeRow('Contexts', /^local/);
-    await vscode.treeRow('Contexts', 'a protected context connects only on request');
+    await vscode.treeRow('Contexts', /^Connectprotected context/);
   });
 
   it('runs a credential program only with consent, and stores the consent only with the context', async function () {

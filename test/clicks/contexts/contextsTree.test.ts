@@ -117,7 +117,9 @@ describe('Contexts view in the workbench', () => {
     await vscode.waitForInputPrompt(/Server URLs/);
     await vscode.typeInput(other.url);
     await vscode.pickQuickPick('None');
-    await vscode.treeRow('Contexts', `clickedselected · ${other.url}`);
+    await eventually(async () =>
+      assert.ok((await vscode.readRowTooltip('Contexts', /^clickedselected/)).includes(other.url)),
+    );
     const edited = JSON.parse(readFileSync(temp('config', 'nats', 'context', 'clicked.json'), 'utf8')) as object;
     assert.deepEqual({ ...edited, user: '', password: '', url: other.url, description: 'By hand' }, edited);
 

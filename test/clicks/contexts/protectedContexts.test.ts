@@ -67,7 +67,8 @@ describe('protected and read-only contexts', () => {
     await vscode.treeRow('Contexts', /^archive.*backup due/);
     assertNoTraffic(archiveRelay);
     await vscode.clickNotification(/scheduled backup of archive is due/, 'Back Up Now');
-    await vscode.treeRow('Contexts', /^archive.*next backup \d\d:\d\d/);
+    await vscode.treeRow('Contexts', /^archive.*scheduled/);
+    assert.match(await vscode.readRowTooltip('Contexts', /^archive/), /Next backup: .*\d\d:\d\d/);
     await vscode.screenshot('scheduled-context');
   });
 

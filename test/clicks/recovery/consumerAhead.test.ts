@@ -33,15 +33,16 @@ describe('A consumer that is ahead of its stream, by clicks', () => {
     await vscode.waitForNotification(/Consumer worker of JOBS skips new messages/);
 
     await vscode.runCommand('NATS JetStream: Assess Recovery');
-    await vscode.expandTreeRow('Recovery', /^JOBS.*consumer skips messages/);
-    await vscode.runContextMenuEntry('Recovery', /^worker.*skips up to sequence 100/, 'Restore Consumer…');
+    await vscode.expandTreeRow('Recovery', /^JOBS.*consumer skips/);
+    assert.match(await vscode.readRowTooltip('Recovery', /^worker/), /Skips up to sequence: 100/);
+    await vscode.runContextMenuEntry('Recovery', /^workerskips messages/, 'Restore Consumer…');
     await vscode.quickPickRow('First message').waitFor();
     await vscode.screenshot('consumer-ahead');
     await vscode.pickQuickPick('First message');
     await vscode.waitForDialog(/worker: moves from sequence 101 to 1\./);
     await vscode.screenshot('consumer-ahead-plan');
     await vscode.answerDialog('Restore');
-    await vscode.waitForTreeRowRemoval('Recovery', /consumer skips messages/);
+    await vscode.waitForTreeRowRemoval('Recovery', /consumer skips/);
     assert.deepEqual(await consume(url, 'JOBS', 'worker', 30), range(1, 30));
   });
 });

@@ -25,8 +25,9 @@ describe('Leftovers of failed restores in the workbench', () => {
 
     await waitForLeaderWithMissingPeer(restoring, 'EMPTY');
     await vscode.runContextMenuEntry('Contexts', /^shop/, 'Assess Recovery…');
-    await vscode.treeRow('Recovery', /^shopat risk: 3 · healthy: 1/);
-    await vscode.treeRow('Recovery', /^EMPTYpossibly left by a failed restore/);
+    await vscode.treeRow('Recovery', /^shop3 at risk/);
+    assert.match(await vscode.readRowTooltip('Recovery', /^shop/), /healthy: 1/);
+    await vscode.treeRow('Recovery', /^EMPTYpossible leftover/);
     await vscode.screenshotInBothThemes('left-by-restore-recovery');
 
     await vscode.runCommand('NATS JetStream: Clean Up Failed Restore…');
@@ -39,7 +40,8 @@ describe('Leftovers of failed restores in the workbench', () => {
     await vscode.waitForNotification(
       /Deleted the leftovers of failed restores of EMPTY.*NAME\. The names are available again/,
     );
-    await vscode.treeRow('Recovery', /^shopat risk: 1 · healthy: 1/);
+    await vscode.treeRow('Recovery', /^shop1 at risk/);
+    assert.match(await vscode.readRowTooltip('Recovery', /^shop/), /healthy: 1/);
 
     await vscode.clickRowButton('Recovery', /^SAVED/, 'Restore Streams…');
     await vscode.review.replace(

@@ -81,7 +81,7 @@ describe('Recovery view in the workbench', () => {
     await vscode.clickRowButton('Recovery', /^shop/, 'Simulate Server Loss…');
     await vscode.pickMany(['n3']);
     await vscode.treeRow('Recovery', /^UNSAVEDunrecoverable/);
-    await vscode.treeRow('Recovery', /^SAVEDrestore from backup/);
+    await vscode.treeRow('Recovery', /^SAVEDneeds a restore/);
     await vscode.screenshotInBothThemes('recovery-supposed');
 
     await vscode.runCommand('NATS JetStream: Stop Simulation');
@@ -92,13 +92,13 @@ describe('Recovery view in the workbench', () => {
     await eventually(async () =>
       assert.match((await vscode.treeRows('Recovery'))[1] ?? '', /^UNSAVED \| unrecoverable/),
     );
-    await vscode.treeRow('Recovery', /^SAVEDrestore from backup/);
+    await vscode.treeRow('Recovery', /^SAVEDneeds a restore/);
     await vscode.treeRow('Recovery', /^ORDERSno spare server/);
-    await vscode.treeRow('Recovery', /^shopat risk: 3/);
+    await vscode.treeRow('Recovery', /^shop3 at risk/);
     await vscode.screenshotInBothThemes('recovery-lost');
 
     await vscode.expandTreeRow('Contexts', /^shop/);
-    await vscode.clickRowButton('Contexts', /^shop.*2 streams not responding/, 'Open Runbook');
+    await vscode.clickRowButton('Contexts', /^shop.*2 streams down/, 'Open Runbook');
     const expectInRunbook = (text: RegExp) => eventually(async () => assert.match(await vscode.editorText(), text));
     await expectInRunbook(/Start n3 if its disk is intact/);
     await locatePageButton(vscode, 'Back Up ORDERS').waitFor();
@@ -116,7 +116,8 @@ describe('Recovery view in the workbench', () => {
     await vscode.clickRowButton('Recovery', /^shop/, 'Open Runbook');
     await expectInRunbook(/✓ \d\. ORDERS has a verified backup/);
     await expectInRunbook(/✓ \d\. SAVED is available again/);
-    await vscode.treeRow('Recovery', /^shopat risk: 2 · healthy: 1/);
+    await vscode.treeRow('Recovery', /^shop2 at risk/);
+    assert.match(await vscode.readRowTooltip('Recovery', /^shop/), /healthy: 1/);
     await locatePageButton(vscode, 'Restore SAVED…').waitFor({ state: 'detached' });
     await vscode.screenshotInBothThemes('runbook-restored');
 
@@ -137,7 +138,7 @@ describe('Recovery view in the workbench', () => {
     const vscode = await openWorkbench();
 
     await vscode.runContextMenuEntry('Contexts', /^shop/, 'Assess Recovery…');
-    await vscode.treeRow('Recovery', /^COPIEDrestore from a mirror/);
+    await vscode.treeRow('Recovery', /^COPIEDneeds its mirror/);
     await vscode.clickRowButton('Recovery', /^COPIED/, 'Promote Mirror…');
     await vscode.quickPickRow('Copy COPY as COPIED.').waitFor();
     await vscode.screenshotInBothThemes('promotion-name');

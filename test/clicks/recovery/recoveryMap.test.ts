@@ -82,7 +82,7 @@ describe('the Recovery map', () => {
     await map.waitForRows(degradedRows);
     await map.waitFor(`If ${markupServer} were lost. Nothing changes on the servers.`);
     await page.getByRole('tab', { name: /^Recovery: shop \(simulation\)/ }).waitFor();
-    await vscode.treeRow('Recovery', /^shopsimulation · at risk: 3/);
+    await vscode.treeRow('Recovery', /^shopsimulation · 3 at risk/);
     await map.button(markupStream).press('ArrowDown');
     await page.keyboard.press('Enter');
     await map.waitFor(`In this simulation: No replica can be reached. Start ${markupServer} if the data is intact.`);

@@ -62,7 +62,7 @@ describe('Stream resets and pruning in the workbench', () => {
     await vscode.runContextMenuEntry('Recovery', /^ORDERS/, 'Restore Streams…');
     await vscode.review.replace('ORDERS', 'Replace', /ORDERS will be restored: 500 messages/);
     await vscode.typeInput('ORDERS');
-    await vscode.treeRow('Recovery', /^ORDERS.*healthy/);
+    await vscode.treeRow('Recovery', { name: /^ORDERS, healthy/ });
     assert.equal((await readPayloads(url, 'ORDERS')).length, 500);
     await vscode.treeRow('Backups', /^Safety backups1/);
 
@@ -70,7 +70,7 @@ describe('Stream resets and pruning in the workbench', () => {
     await vscode.waitForDialog(/Accept the data loss of EVENTS\?.*20 messages/);
     await vscode.screenshot('reset-accept');
     await vscode.answerDialog('Accept Data Loss');
-    await vscode.treeRow('Recovery', /^EVENTS.*healthy/);
+    await vscode.treeRow('Recovery', { name: /^EVENTS, healthy/ });
     await vscode.waitForTreeRowRemoval('Contexts', /data loss|lost data/);
     await eventually(async () => {
       const listed = (await vscode.findMatchingCommands('nats')).join();

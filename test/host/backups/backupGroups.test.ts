@@ -6,7 +6,7 @@ import { createSampleSet } from '../../support/disk/backupSetFixtures';
 import { useTempDir } from '../../support/disk/tempDir';
 import { eventually } from '../../support/eventually';
 import { createTestBackupsTree } from '../../support/vscode/trees/backupsTree';
-import { readRowTexts, withoutTime } from '../../support/vscode/trees/rowText';
+import { readRows, row, tooltipOf, readRowTexts, withoutTime } from '../../support/vscode/trees/rowText';
 
 describe('the context groups among the rows of the Backups view', () => {
   let disposables: Disposables;
@@ -26,22 +26,25 @@ describe('the context groups among the rows of the Backups view', () => {
     const { tree } = await createTestBackupsTree(disposables, temp('location'));
     const read = (...path: RegExp[]) => readRowTexts(tree, /^location/, ...path);
     assert.deepEqual(await read(), ['local | 1 backup', 'prod:eu']);
-    assert.deepEqual(await read(/^prod/), ['Configuration files | 2 streams, 1 consumer']);
+    assert.deepEqual(await read(/^prod/), ['Configuration files | 2 streams']);
+    const files = row(await readRows(tree, /^location/, /^prod/), /^Configuration/);
+    assert.match(tooltipOf(files), /Contents: 2 streams, 1 consumer/);
+    assert.match(tooltipOf(row(await tree.getChildren(files), /^stream_A/)), /Size: 12 B/);
     assert.deepEqual(await read(/^prod/, /^Configuration/), [
-      'stream_A.json | 12 B',
-      'stream_A_consumer_C.json | 12 B',
-      'stream_B.json | 12 B',
-      'Previous configurations | saved 1 time',
+      'stream_A.json',
+      'stream_A_consumer_C.json',
+      'stream_B.json',
+      'Previous configurations | 1',
     ]);
     const undoPath = [/^prod/, /^Configuration/, /^Previous configurations/];
-    assert.match((await read(...undoPath)).join(), /^Before the change at 2026-11-2\d \d\d:\d\d:00$/);
-    assert.deepEqual(await read(...undoPath, /^Before/), ['stream_A.json | 12 B']);
+    assert.match((await read(...undoPath)).join(), /^Before 2026-11-2\d \d\d:\d\d:00$/);
+    assert.deepEqual(await read(...undoPath, /^Before/), ['stream_A.json']);
     rmSync(join(context, 'config'), { recursive: true });
-    await eventually(async () => assert.deepEqual(await read(/^prod/), ['Previous configurations | saved 1 time']));
+    await eventually(async () => assert.deepEqual(await read(/^prod/), ['Previous configurations | 1']));
   });
 
   it('are omitted for an opened set, whose row names the context instead', async () => {
     const { tree } = await createTestBackupsTree(disposables, await createSampleSet(temp(), ['ORDERS']));
-    assert.equal((await readRowTexts(tree)).map(withoutTime).at(-1), 'TIME | local · 1 stream · 120 B');
+    assert.equal((await readRowTexts(tree)).map(withoutTime).at(-1), 'TIME | local');
   });
 });

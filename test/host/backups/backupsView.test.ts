@@ -71,6 +71,8 @@ describe('the rows of the Backups view', () => {
   const readLocalRows = (...path: RegExp[]) => readRows(tree, /^local/, ...path);
   const readLocalTexts = async (...path: RegExp[]) => (await readLocalRows(...path)).map(textOf).map(withoutTime);
 
+  const readLocalTooltips = async (...path: RegExp[]) => (await readLocalRows(...path)).map(tooltipOf).join('\n');
+
   it('are empty if there is no backup, so that the welcome view appears', async () => {
     assert.deepEqual(await tree.getChildren(), []);
   });
@@ -82,7 +84,7 @@ describe('the rows of the Backups view', () => {
     await new GapLog().record(dirname(set), { ...gap, kind: 'skippedBlock' });
     sets.refresh();
     await eventually(async () =>
-      assert.match(accessibleLabelOf(row(await readLocalRows(), anySetRow)), /, incomplete, verified, /),
+      assert.match(accessibleLabelOf(row(await readLocalRows(), anySetRow)), /, verified, incomplete$/),
     );
   });
 
@@ -90,37 +92,38 @@ describe('the rows of the Backups view', () => {
     await showFiles();
     assert.deepEqual(await readRowTexts(tree), []);
     const set = await startSampleSet(backupFolder, ['ORDERS', 'EVENTS']);
-    await eventually(async () => assert.deepEqual(await readLocalTexts(), ['TIME | being written']));
+    await eventually(async () => assert.deepEqual(await readLocalTexts(), ['TIME | running']));
     await set.writeConfiguration('ORDERS', { name: 'ORDERS' }, [{ durable_name: 'NEW' }]);
     await writeStreamData(set, 'ORDERS');
     const path = await set.finish(buildManifestContent(['ORDERS', 'EVENTS'], { EVENTS: 'failed' }));
 
     await eventually(async () => {
       assert.deepEqual(await readRowTexts(tree), ['local | 1 backup']);
-      assert.deepEqual(await readLocalTexts(), ['TIME | 1 of 2 streams · 120 B']);
+      assert.deepEqual(await readLocalTexts(), ['TIME | incomplete']);
+      assert.match(
+        await readLocalTooltips(),
+        /Taken: .*, \d+ (h|days) ago\s+Contents: 1 of 2 streams · 3 messages · 120 B/,
+      );
     });
-    assert.deepEqual(await readLocalTexts(anySetRow), [
-      'ORDERS | 3 messages · 120 B',
-      'EVENTS | The server sent nothing.',
-    ]);
+    assert.deepEqual(await readLocalTexts(anySetRow), ['ORDERS | 3 messages', 'EVENTS | failed']);
+    assert.match(await readLocalTooltips(anySetRow), /Contents: 3 messages · 120 B.*Cause: The server sent nothing\./s);
     assert.match(
       accessibleLabelOf(row(await readLocalRows(), anySetRow)),
-      /^2026-11-2\d \d\d:\d\d, incomplete, verified, \d+ (h|days) ago · 1 of 2 streams · /,
+      /^2026-11-2\d \d\d:\d\d, verified, incomplete$/,
     );
     assert.deepEqual(await readLocalTexts(anySetRow, /ORDERS/), [
       'NEW',
-      'backup.json | 79 B',
-      'stream.tar.s2 | 10 B',
-      'stream_ORDERS.json | 23 B',
-      'stream_ORDERS_consumer_NEW.json | 28 B',
+      'backup.json',
+      'stream.tar.s2',
+      'stream_ORDERS.json',
+      'stream_ORDERS_consumer_NEW.json',
     ]);
+    assert.match(await readLocalTooltips(anySetRow, /ORDERS/), /Size: 79 B.*Size: 10 B.*Size: 23 B.*Size: 28 B/s);
 
     // A renamed set is listed under its new name.
     const named = join(backupFolder, 'before-upgrade');
     renameSync(path, named);
-    await eventually(async () =>
-      assert.deepEqual(await readLocalTexts(), ['before-upgrade | TIME · 1 of 2 streams · 120 B']),
-    );
+    await eventually(async () => assert.deepEqual(await readLocalTexts(), ['before-upgrade | incomplete']));
     rmSync(named, { recursive: true });
     await eventually(async () => assert.deepEqual(await readRowTexts(tree), []));
   });
@@ -159,33 +162,34 @@ describe('the rows of the Backups view', () => {
         assert.deepEqual(await readLabels(), [setLabel]);
         assert.deepEqual(await readLabels(anySetRow), streams);
       });
-    const orders = 'ORDERS, verified, 3 messages · 120 B';
-    const events = 'EVENTS, verified, 3 messages · 120 B';
-    await expectLabels('TIME, verified, 2 streams · 240 B', orders, events);
+    const orders = 'ORDERS, verified, 3 messages';
+    const events = 'EVENTS, verified, 3 messages';
+    await expectLabels('TIME, verified, 2 streams', orders, events);
 
     // The row must report the damage even though the set has not been expanded or verified.
     writeFileSync(join(path, 'data', 'ORDERS', 'stream.tar.s2'), archiveBytes.subarray(1));
-    await eventually(async () => assert.deepEqual(await readLabels(), ['TIME, damaged, 2 streams · 240 B']));
-    await expectLabels('TIME, damaged, 2 streams · 240 B', 'ORDERS, damaged, 3 messages · 120 B', events);
+    await eventually(async () => assert.deepEqual(await readLabels(), ['TIME, damaged']));
+    await expectLabels('TIME, damaged', 'ORDERS, damaged', events);
     // The changed file is listed although files are hidden.
-    assert.deepEqual(await readLocalTexts(anySetRow, /ORDERS/), ['stream.tar.s2 | changed · 9 B']);
+    assert.deepEqual(await readLocalTexts(anySetRow, /ORDERS/), ['stream.tar.s2 | changed']);
     assert.deepEqual(
       (await readLocalRows(anySetRow)).map((each) => each.item().collapsibleState),
       [TreeItemCollapsibleState.Collapsed, TreeItemCollapsibleState.None],
     );
     writeFileSync(join(path, 'data', 'ORDERS', 'stream.tar.s2'), archiveBytes);
-    await expectLabels('TIME, verified, 2 streams · 240 B', orders, events);
+    await expectLabels('TIME, verified, 2 streams', orders, events);
 
     rmSync(join(path, 'config', 'stream_EVENTS.json'));
-    await expectLabels('TIME, damaged, 2 streams · 240 B', orders, 'EVENTS, damaged, 3 messages · 120 B');
+    await expectLabels('TIME, damaged', orders, 'EVENTS, damaged');
     writeFileSync(join(path, 'config', 'stream_EVENTS.json'), '{"name":"OTHER!"}\n');
-    await expectLabels('TIME, damaged, 2 streams · 240 B', orders, 'EVENTS, damaged, 3 messages · 120 B');
+    await expectLabels('TIME, damaged', orders, 'EVENTS, damaged');
 
     writeFileSync(join(path, 'manifest.json'), '{');
     await eventually(async () => {
       assert.match((await readLabels()).join(), /^2026-11-23T12-00-00Z, damaged/);
       const [problem, stream] = await readLocalTexts(/2026/);
-      assert.match(problem ?? '', /manifest\.json is damaged/);
+      assert.equal(problem, 'Damaged');
+      assert.match(tooltipOf(row(await readLocalRows(/2026/), /^Damaged/)), /manifest\.json is damaged/);
       assert.match(stream ?? '', /^EVENTS \| /);
     });
   });
@@ -226,7 +230,7 @@ describe('the rows of the Backups view', () => {
     const readLabels = async () => (await readLocalRows()).map(accessibleLabelOf).map(withoutTime).sort();
     await eventually(async () => {
       await readLocalRows(anySetRow);
-      assert.deepEqual(await readLabels(), ['TIME, damaged, 1 stream · 120 B']);
+      assert.deepEqual(await readLabels(), ['TIME, damaged']);
     });
     const collapsedRow = row(await readLocalRows(), anySetRow);
     await collapsedRow.children();
@@ -237,9 +241,8 @@ describe('the rows of the Backups view', () => {
     assert.ok(!(await readLocalRows()).some(({ isLoaded }) => isLoaded));
 
     writeFileSync(join(path, 'notes.txt'), 'before the upgrade');
-    await eventually(async () =>
-      assert.match((await readLabels()).join(), /TIME, damaged, 1 stream · 120 B · 1 file added/),
-    );
+    await eventually(async () => assert.match(await readLocalTooltips(), /Added since the backup: 1 file/));
+    assert.ok((await readLabels()).includes('TIME, damaged'));
     writeFileSync(file, original);
     await eventually(async () => assert.doesNotMatch((await readLabels()).join(), /damaged/));
   });
@@ -260,7 +263,7 @@ describe('the rows of the Backups view', () => {
     const time = new Date('2026-11-23T12:00:00Z');
     utimesSync(manifest, time, time);
     writeFileSync(join(path, 'notes.txt'), 'before the upgrade');
-    await eventually(async () => assert.match((await readLocalTexts()).join(), / · 1 file added$/));
+    await eventually(async () => assert.match(await readLocalTooltips(), /Added since the backup: 1 file/));
     writeFileSync(manifest, ' '.repeat(statSync(manifest).size));
     utimesSync(manifest, time, time);
     await eventually(async () => {
@@ -274,7 +277,7 @@ describe('the rows of the Backups view', () => {
     symlinkSync(outsideFolder, join(backupFolder, 'local'), 'junction');
     assert.deepEqual(await readRowTexts(tree), []);
     const path = await createOrdersSet();
-    await eventually(async () => assert.deepEqual(await readLocalTexts(/1 stream/), ['ORDERS | 3 messages · 120 B']));
+    await eventually(async () => assert.deepEqual(await readLocalTexts(/1 stream/), ['ORDERS | 3 messages']));
     rmSync(path, { recursive: true });
     await eventually(async () => assert.deepEqual(await readRowTexts(tree), []));
   });
@@ -283,14 +286,11 @@ describe('the rows of the Backups view', () => {
     await showFiles();
     const path = await createOrdersSet();
     writeFileSync(join(path, 'notes.txt'), 'before the upgrade');
-    await eventually(async () => assert.match((await readLocalTexts()).join(), / · 1 file added$/));
-    assert.deepEqual(await readLocalTexts(anySetRow), [
-      'ORDERS | 3 messages · 120 B',
-      'notes.txt | added since the backup',
-    ]);
+    await eventually(async () => assert.match(await readLocalTooltips(), /Added since the backup: 1 file/));
+    assert.deepEqual(await readLocalTexts(anySetRow), ['ORDERS | 3 messages', 'notes.txt | added later']);
     // The file is also listed under its stream, and VS Code shows an empty view if two rows have the same ID.
     writeFileSync(join(path, 'data', 'ORDERS', 'more.txt'), 'of this stream');
-    await eventually(async () => assert.match((await readLocalTexts()).join(), / · 2 files added$/));
+    await eventually(async () => assert.match(await readLocalTooltips(), /Added since the backup: 2 files/));
     const [stream, ...added] = await tree.getChildren(row(await readLocalRows(), anySetRow));
     const idsOf = (rows: Row[]) => rows.map((each) => each.item().id);
     const shown = [...idsOf(added), ...idsOf(await tree.getChildren(stream))];
@@ -323,7 +323,7 @@ describe('the rows of the Backups view', () => {
     await sets.openFolder(outsideFolder);
     assert.deepEqual(await readRowTexts(tree), [
       'workspace | jetstream-backups',
-      `${basename(outsideFolder)} | ${dirname(outsideFolder)}`,
+      `${basename(outsideFolder)} | ${basename(dirname(outsideFolder))}`,
     ]);
     assert.deepEqual(await readRowTexts(tree, /elsewhere/), ['No backups in this folder']);
     const stream = join(outsideFolder, 'orders');
@@ -335,7 +335,8 @@ describe('the rows of the Backups view', () => {
     writeFileSync(join(`${stream}.new`, 'stream.arc.s2'), archiveBytes);
     renameSync(`${stream}.new`, stream);
     await eventually(async () => {
-      const expected = ['orders | just now · ORDERS · 7 messages · 2.0 KiB'];
+      const expected = ['orders | just now'];
+      assert.match(tooltipOf(row(await readRows(tree, /elsewhere/), /^orders/)), /ORDERS · 7 messages · 2\.0 KiB/);
       assert.deepEqual(await readRowTexts(tree, /elsewhere/), expected);
     });
     await sets.closeFolder(outsideFolder);
@@ -357,13 +358,14 @@ describe('the rows of the Backups view', () => {
     const rows = await tree.getChildren();
     const row = rows.find((each) => each.source === account);
     assert.ok(row, 'the account has no row');
-    assert.match(textOf(row), /^account \| just now · 2 streams$/);
+    assert.match(textOf(row), /^account \| just now$/);
+    assert.match(tooltipOf(row), /Contents: 2 streams/);
     assert.match(row.item().contextValue ?? '', / opened/);
     assert.equal(row.item().collapsibleState, TreeItemCollapsibleState.Collapsed);
     const streams = await tree.getChildren(row);
     assert.deepEqual(streams.map(accessibleLabelOf), [
-      'A, not verified, 1 message · 40 B',
-      'B, not verified, 1 message · 40 B',
+      'A, not verified, 1 message',
+      'B, not verified, 1 message',
       'MEMORY, damaged',
     ]);
     assert.deepEqual(
@@ -380,7 +382,8 @@ describe('the rows of the Backups view', () => {
       await backUpWithOldNatsCli(url, old);
     });
     await eventually(async () => {
-      const expected = ['old | just now · data of 1 stream, configuration of 3'];
+      const expected = ['old | just now'];
+      assert.match(tooltipOf(row(await readRows(tree), /^old/)), /data of 1 stream, configuration of 3/);
       assert.deepEqual(await readRowTexts(tree), expected);
     });
     const streams = await tree.getChildren(row(await tree.getChildren(), /^old/));
@@ -400,9 +403,10 @@ describe('the rows of the Backups view', () => {
     });
     await eventually(async () => {
       const rows = await tree.getChildren();
-      row(rows, /^by-cli \| just now · ORDERS · 500 messages · \d+ KiB$/);
-      const set = row(await readLocalRows(), /^[\d :-]+ \| just now · 3 streams · 154 KiB$/);
-      const orders = row(await tree.getChildren(set), /^ORDERS \| 500 messages · \d+ KiB$/);
+      assert.match(tooltipOf(row(rows, /^by-cli \| just now$/)), /ORDERS · 500 messages · \d+ KiB/);
+      const set = row(await readLocalRows(), /^[\d :-]+ \| 3 streams$/);
+      assert.match(tooltipOf(set), /Contents: 3 streams · \d+ messages · 154 KiB/);
+      const orders = row(await tree.getChildren(set), /^ORDERS \| 500 messages$/);
       assert.match(tooltipOf(orders), /State: Fully verified during the backup\.\s.*Consumers: 2\s/s);
     });
   });
@@ -410,20 +414,20 @@ describe('the rows of the Backups view', () => {
   it('show how many streams a large set contains if some streams failed to back up', async () => {
     const names = Array.from({ length: 500 }, (_, index) => `S${String(index).padStart(3, '0')}`);
     await createSampleSet(backupFolder, names, ['S007', 'S123']);
-    await eventually(async () => assert.match((await readLocalTexts()).join(), /^TIME \| 498 of 500 streams · /));
+    await eventually(async () => assert.match(await readLocalTooltips(), /Contents: 498 of 500 streams · /));
   });
 
   it('explain a truncated archive in the tooltip of its stream', async () => {
     truncateSync(join(await createOrdersSet(), 'data', 'ORDERS', 'stream.tar.s2'), 5);
     await eventually(async () => {
       const orders = row(await tree.getChildren(row(await readLocalRows(), anySetRow)), /^ORDERS/);
-      assert.match(accessibleLabelOf(orders), /^ORDERS, damaged, 3 messages/);
+      assert.match(accessibleLabelOf(orders), /^ORDERS, damaged$/);
       assert.match(tooltipOf(orders), /5 bytes long, but the manifest lists 10\./);
     });
   });
 
   it('mark a partial set as abandoned if its process has exited', async () => {
     await createAbandonedSet(backupFolder, outsideFolder);
-    await eventually(async () => assert.deepEqual(await readLocalTexts(), ['TIME | abandoned, can be removed']));
+    await eventually(async () => assert.deepEqual(await readLocalTexts(), ['TIME | abandoned']));
   });
 });

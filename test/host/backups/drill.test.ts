@@ -61,7 +61,7 @@ describe('a drill in VS Code', () => {
     const setAt = (path?: string) => sets.find((each) => each.path === path) ?? assert.fail(`no row for ${path}`);
     assert.match(tooltipOf(setAt(good)), /Last passed drill: .* The drill passed \(1 stream passed/);
     assert.doesNotMatch(textOf(setAt(good)), /drill/);
-    assert.match(textOf(setAt(bad)), / \| drill failed · /);
+    assert.match(textOf(setAt(bad)), / \| drill failed$/);
     assert.match(tooltipOf(setAt(bad)), /ORDERS failed a restore drill\. \S/);
     const failedStreams = (await setAt(bad).children()).filter((each) => textOf(each).includes('drill failed'));
     assert.deepEqual(

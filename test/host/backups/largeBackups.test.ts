@@ -47,7 +47,7 @@ describe('the Backups view with many streams or sets', () => {
     const { path, findSet } = await showLargeSet();
     const opened = recordOpenedFiles();
     const rows = await (await findSet()).children();
-    assert.deepEqual([rows.length, accessibleLabelOf(rows[7])], [streams.length, 'S7, verified, 3 messages · 120 B']);
+    assert.deepEqual([rows.length, accessibleLabelOf(rows[7])], [streams.length, 'S7, verified, 3 messages']);
     assert.deepEqual(opened(), [join(path, 'manifest.json')]);
     await rows[7]?.children();
     assert.deepEqual(opened().slice(1), [join(path, 'data', 'S7', 'backup.json')]);
@@ -80,7 +80,7 @@ describe('the Backups view with many streams or sets', () => {
     fs.writeFileSync(file, fs.readFileSync(file, 'utf8').replace('3', '4'));
     fs.utimesSync(file, mtime, mtime);
     const [problem] = (await (await (await findSet()).children())[7]?.children()) ?? [];
-    assert.match(String(problem?.item().description), /SHA-256 differs/);
+    assert.match(String(problem?.tooltip()?.value), /SHA-256 differs/);
   });
 
   it('lists 1,000 backup sets without reading any archive', async () => {

@@ -11,6 +11,7 @@ import { natsServerVersions } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
 import { createContextsTree } from '../../support/vscode/trees/contextsTree';
 import { writeContext } from '../../support/vscode/hostContext';
+import { tooltipOf } from '../../support/vscode/trees/rowText';
 
 const backupFolder = join(workspace.workspaceFolders?.[0]?.uri.fsPath ?? '', 'jetstream-backups');
 
@@ -46,14 +47,14 @@ describe('the last verified backup in the Contexts tree', () => {
     const context = (await tree.getChildren()).find((row) => row.context === 'reminded');
     const streams = async () => (await tree.getChildren(context)).filter(({ stream }) => stream !== undefined);
     /**
-     * Returns each stream's name with its backup status, such as `ORDERS backup 3 h ago`, or only the name if it has no
+     * Returns each stream's name with its backup status, such as `ORDERS backup 3h ago`, or only the name if it has no
      * status.
      */
     const readStatuses = async () =>
       (await streams()).map((row) => {
-        const status = /backup (?:overdue: )?[^·]+/.exec(String(row.item().description));
+        const status = /backup .+/.exec(String(row.item().description));
         // On a busy machine, a minute can pass before the row is read.
-        return `${row.stream} ${status?.[0] ?? ''}`.trim().replace(/\d+ min ago$/, 'just now');
+        return `${row.stream} ${status?.[0] ?? ''}`.trim().replace(/\d+m ago$/, 'just now');
       });
     const expectStatuses = async (...expected: string[]) =>
       await eventually(async () => assert.deepEqual(await readStatuses(), expected));
@@ -77,13 +78,12 @@ describe('the last verified backup in the Contexts tree', () => {
     const manifest = join(backup.directory ?? '', 'manifest.json');
     const old = readFileSync(manifest, 'utf8').replaceAll(/"(started|takenAt)": "\d{4}/g, '"$1": "2020');
     writeFileSync(manifest, old);
-    const age = /\d+ days ago/;
-    await eventually(async () => assert.match((await readStatuses()).at(-1) ?? '', /^ORDERS backup \d{4} days ago$/));
+    await eventually(async () => assert.match((await readStatuses()).at(-1) ?? '', /^ORDERS backup \d{4}d ago$/));
     assert.deepEqual([...(lastBackups.allOverdue().get('reminded') ?? [])], []);
     await setReminderDays(7);
     await eventually(async () => {
-      const statuses = (await readStatuses()).map((text) => text.replace(age, 'long ago'));
-      const overdueStatus = 'backup overdue: long ago';
+      const statuses = await readStatuses();
+      const overdueStatus = 'backup overdue';
       assert.deepEqual(statuses, [
         'CACHE',
         `COPY ${overdueStatus}`,
@@ -91,10 +91,10 @@ describe('the last verified backup in the Contexts tree', () => {
         `ORDERS ${overdueStatus}`,
       ]);
     });
-    assert.match((await streams()).at(-1)?.tooltip()?.value ?? '', /No verified backup in the last 7 days/);
+    assert.match(tooltipOf((await streams()).at(-1)!), /No verified backup in the last 7 days.*\d{4} days ago/s);
 
     rmSync(backup.directory ?? '', { recursive: true });
-    const noBackupStatus = 'backup overdue: none verified';
+    const noBackupStatus = 'backup overdue';
     await expectStatuses(
       'CACHE',
       `COPY ${noBackupStatus}`,

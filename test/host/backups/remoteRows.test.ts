@@ -85,7 +85,7 @@ describe('the rows of a remote location', () => {
   it('show an error instead of an empty location if the service is unreachable', async () => {
     await relay.cut();
     const { tree } = await createTestBackupsTree(disposables, temp());
-    await waitForRows(tree, /^Backup location unreachable \| /, location);
+    await waitForRows(tree, /^Backup location unreachable$/, location);
   });
 
   it('do not hold up the local backups if the service does not reply', async () => {

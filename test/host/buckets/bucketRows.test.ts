@@ -8,7 +8,7 @@ import { useBucketServer } from '../../support/buckets/useBucketServer';
 import { useTempDir } from '../../support/disk/tempDir';
 import { watchRequests } from '../../support/servers/watchRequests';
 import { withClient } from '../../support/streams/sampleStreams';
-import { anySetRow, readRowTexts, row } from '../../support/vscode/trees/rowText';
+import { tooltipOf, anySetRow, readRowTexts, row } from '../../support/vscode/trees/rowText';
 
 const context = 'bucket-rows';
 const bucket = { kind: 'kv', name: 'config' } as const;
@@ -22,7 +22,7 @@ async function findRow(tree: RowTree, ...path: RegExp[]): Promise<Row> {
 
 /** Returns the text of the rows at a path, without times. */
 async function readRows(tree: RowTree, ...path: RegExp[]): Promise<string[]> {
-  return (await readRowTexts(tree, ...path)).map((text) => text.replace(/ · \d{4}-[\d-]+ [\d:]+/, ''));
+  return (await readRowTexts(tree, ...path)).map((text) => text.replace(' · just now', ''));
 }
 
 describe('the rows of buckets', () => {
@@ -43,7 +43,7 @@ describe('the rows of buckets', () => {
       const streamsPath = treeName === 'contextsTree' ? [/^bucket-rows/] : [/^bucket-rows/, anySetRow];
       const path = [...streamsPath, ...keysPath.slice(1)];
       const readKeys = () => readRows(tree, ...path);
-      assert.deepEqual((await readKeys()).slice(99), ['user.199 | 1 B', 'Show More | 100 of 150 shown']);
+      assert.deepEqual((await readKeys()).slice(99), ['user.199 | 1 B', 'Show More | 100 of 150']);
       const keysRow = await findRow(tree, ...path);
       assert.ok(keysRow instanceof EntriesRow);
       await keysRow.showMore();
@@ -66,7 +66,7 @@ describe('the rows of buckets', () => {
     const { subjects, connection } = await watchRequests(url());
     await connections.use(context, (api) => tree.update(context, new Set(['KV_config']), api, true));
     const [keys, consumer] = await readRows(tree, /^bucket-rows/, /^KV_config/);
-    assert.deepEqual([keys, consumer?.split(' ')[0]], ['Keys | changed, refresh to update', 'AUDIT']);
+    assert.deepEqual([keys, consumer?.split(' ')[0]], ['Keys | outdated', 'AUDIT']);
     assert.deepEqual(await readRows(tree, ...keysPath), ['mode | 1 B']);
     await connection.drain();
     const bucketRequests = subjects.filter((subject) => subject.includes('KV_config')).sort();
@@ -84,8 +84,11 @@ describe('the rows of buckets', () => {
     await backUp();
     const { bucketView, bucketTree } = createTrees();
     await bucketView.show({ kind: 'history', origin: { bucket, context, name: 'mode' }, isContextChosen: true });
-    const revisions = ['Revision 2 | current · in 1 backup · deleted', 'Revision 1 | in 1 backup · 4 B'];
+    const revisions = ['Revision 2 | deleted', 'Revision 1 | in backup'];
     assert.deepEqual(await readRows(bucketTree, /^mode/), revisions);
+    const readTooltip = async (revision: RegExp) => tooltipOf(await findRow(bucketTree, /^mode/, revision));
+    assert.match(await readTooltip(/^Revision 2/), /On the server: current revision\s+Backups: /);
+    assert.match(await readTooltip(/^Revision 1/), /Content: 4 B\s+Backups: /);
     const { entries } = await findRow(bucketTree, /^mode/, /^Revision 1/);
     assert.deepEqual(entries, [{ bucket, name: 'mode', revision: 1n, source, context }]);
   });
@@ -98,9 +101,9 @@ describe('the rows of buckets', () => {
     const { bucketView, bucketTree } = createTrees();
     await bucketView.show({ kind: 'history', origin: { bucket, context, name: 'mode' }, isContextChosen: true });
     assert.deepEqual(await readRows(bucketTree, /^mode/), [
-      'Revision 3 | current · 3 B',
-      'Revision 2 | on the server · 4 B',
-      'Revision 1 | in 1 backup · 5 B',
+      'Revision 3 | current',
+      'Revision 2 | on server',
+      'Revision 1 | in backup',
     ]);
     const { entries } = await findRow(bucketTree, /^mode/, /^Revision 2/);
     assert.deepEqual(entries, [{ bucket, name: 'mode', revision: 2n, context }]);
@@ -109,7 +112,7 @@ describe('the rows of buckets', () => {
     await bucketView.show({ kind: 'history', origin: { bucket, context, name: 'mode' }, isContextChosen: true });
     const [problem = '', ...revisions] = await readRows(bucketTree, /^mode/);
     assert.match(problem, /The revisions on the server are not listed/);
-    assert.deepEqual(revisions, ['Revision 1 | in 1 backup · 5 B']);
+    assert.deepEqual(revisions, ['Revision 1 | in backup']);
   });
 
   it('offer to restore a group of differences only if all of them are listed', async () => {
@@ -119,7 +122,7 @@ describe('the rows of buckets', () => {
     const { bucketView, bucketTree } = createTrees();
     const readGroup = async () => (await findRow(bucketTree, /^KV_config/, /^Changed/)).entries;
     await bucketView.show({ kind: 'comparison', origin, filter: '', limit: 1 });
-    const texts = ['Changed since the backup | 1 of 2 keys shown', 'Show More | 1 of 2 shown', '1 key unchanged'];
+    const texts = ['Changed since backup | 2', 'Show More | 1 of 2', '1 key unchanged'];
     assert.deepEqual(await readRows(bucketTree, /^KV_config/), texts);
     assert.deepEqual(await readGroup(), []);
     await (await findRow(bucketTree, /^KV_config/, /^Show More/)).entryList?.showMore?.();

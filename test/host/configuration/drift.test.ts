@@ -20,6 +20,7 @@ import { createManyStreams } from '../../support/streams/streamsOfEveryKind';
 import { assertNonBlocking } from '../../support/vscode/threadLoad';
 import { natsServerVersions } from '../../support/servers/tools';
 import { watchRequests } from '../../support/servers/watchRequests';
+import { tooltipOf } from '../../support/vscode/trees/rowText';
 
 const backupFolder = join(workspace.workspaceFolders?.[0]?.uri.fsPath ?? '', 'jetstream-backups');
 
@@ -51,7 +52,7 @@ class DriftTreeDriver {
   }
 
   async readFilesSummary(): Promise<string> {
-    return String((await this.row('Configuration files')).item().description);
+    return /State: (.*\S)/.exec(tooltipOf(await this.row('Configuration files')))?.[1] ?? '';
   }
 
   dispose(): void {
@@ -102,7 +103,7 @@ describe('configuration drift in the Contexts tree', () => {
       'KV_settings',
       'ORDERS',
     ]);
-    assert.deepEqual(await tree.readDecoratedLabels('Configuration files'), ['No file differs from the server']);
+    assert.deepEqual(await tree.readDecoratedLabels('Configuration files'), ['No differences']);
     rmSync(config, { recursive: true });
     await eventually(async () =>
       assert.deepEqual(await tree.readDecoratedLabels(), ['Account', 'EVENTS', 'KV_settings', 'ORDERS']),
@@ -136,7 +137,8 @@ describe('configuration drift in the Contexts tree', () => {
     writeFileSync(join(config, 'stream_ORDERS_consumer_LOST.json'), '{"durable_name":"LOST"}');
     writeFileSync(join(config, 'stream_KV_settings.json'), '{');
     await eventually(async () => {
-      const expected = '2 differ · 2 without a file · 2 not on the server · 1 file unusable';
+      const expected = '1 file unusable · 2 differ · 2 not on the server · 2 without a file';
+      assert.equal((await tree.row('Configuration files')).item().description, '1 unusable');
       assert.equal(await tree.readFilesSummary(), expected);
     });
     assert.deepEqual(await tree.readDecoratedLabels(), [
@@ -155,8 +157,9 @@ describe('configuration drift in the Contexts tree', () => {
       'GONE onlyInFiles',
       'LOST onlyInFiles',
       'stream_KV_settings.json',
-      'Without a file: EVENTS, DISPATCH of ORDERS',
+      '2 without a file',
     ]);
+    assert.match(tooltipOf(await tree.row('Configuration files', '2 without a file')), /EVENTS, DISPATCH of ORDERS/);
     assert.deepEqual([...subjects].sort(), expectedRequests, 'the server received additional requests');
     await connection.close();
   });
@@ -184,7 +187,7 @@ describe('configuration drift in the Contexts tree', () => {
     rmSync(join(config, 'stream_ORDERS_consumer_DISPATCH.json'));
     writeFileSync(join(config, 'stream_EVENTS_consumer_LOST.json'), '{"durable_name":"LOST"}');
     await eventually(async () =>
-      assert.equal(await tree.readFilesSummary(), '2 differ · 1 without a file · 1 not on the server'),
+      assert.equal(await tree.readFilesSummary(), '2 differ · 1 not on the server · 1 without a file'),
     );
     assert.equal(tree.drift.countDriftByContext().get('drifting'), 2);
   });
@@ -214,7 +217,7 @@ describe('configuration drift in the Contexts tree', () => {
     (await tree.row()).clearChildren();
     await eventually(async () => {
       await tree.readDecoratedLabels();
-      assert.equal(await tree.readFilesSummary(), '1 without a file · 1 not on the server');
+      assert.equal(await tree.readFilesSummary(), '1 not on the server · 1 without a file');
     });
     await eventually(async () => assert.deepEqual(await tree.readDecoratedLabels('NEWER'), ['D withoutFile']));
     const [gone] = (await (await tree.row('Configuration files')).children()).filter(

@@ -43,20 +43,19 @@ describe('Contexts tree rows of a cluster', () => {
     const followers = ['n1', 'n2', 'n3'].filter((name) => name !== leader);
     await eventually(async () => {
       assert.deepEqual(await tree.rows(context), [
-        'Account | file 0 B · 2 streams · 1 consumer',
-        'OTHER | 0 messages · 0 B · R3',
-        'THREE | 0 messages · 0 B · R3',
+        'Account | 2 streams · 0 B',
+        'OTHER | 0 messages',
+        'THREE | 0 messages',
       ]);
-      assert.deepEqual(await tree.rows(context, 'THREE'), [
-        `3 replicas | leader ${leader} · cluster ${cluster.name}`,
-        'READER | 0 pending',
-      ]);
+      assert.deepEqual(await tree.rows(context, 'THREE'), [`3 replicas | leader ${leader}`, 'READER | 0 pending']);
       assert.deepEqual(await tree.rows(context, 'THREE', '3 replicas'), [
         `${leader} | leader`,
         ...followers.map((name) => `${name} | current`),
       ]);
     });
-    assert.deepEqual(await tree.rows(), [`${context} | ${cluster.url}`]);
+    assert.deepEqual(await tree.rows(), [context]);
+    assert.match(await tree.tooltip(context, 'THREE'), /Replicas: 3/);
+    assert.ok((await tree.tooltip(context, 'THREE', '3 replicas')).endsWith(`Cluster: ${cluster.name}`));
   });
 
   it('show the replica warning instead of the drift decoration if a stream has both', async () => {
@@ -86,8 +85,8 @@ describe('Contexts tree rows of a cluster', () => {
     const restoring = cleanUp(await connect({ servers: cluster.url }), (nc) => nc.close());
     await createInterruptedRestores(cluster.url, restoring, temp('backups'));
     const expectNote = (stream: string, note: RegExp) =>
-      eventually(async () => assert.match((await tree.rows(context, stream)).join('\n'), note));
-    await expectNote('NAME', /^The name is in use, but the stream does not exist: a restore failed or is in progress$/);
-    await expectNote('SAVED', /^Contains \d+ messages and accepts no new ones/);
+      eventually(async () => assert.match(await tree.tooltip(context, stream, 'Restore failed or in progress'), note));
+    await expectNote('NAME', /The name is in use, but the stream does not exist: a restore failed or is in progress$/);
+    await expectNote('SAVED', /Contains \d+ messages and accepts no new ones/);
   });
 });

@@ -41,6 +41,12 @@ describe('Contexts tree rows', () => {
     return cleanUp(new ContextsTreeDriver(temp()), (tree) => Promise.resolve(tree.dispose()));
   }
 
+  /** Returns the children of a context that has failed to load, as `label | reason in the tooltip`. */
+  async function readErrors(tree: ContextsTreeDriver, context: string): Promise<string[]> {
+    const tooltips = await Promise.all((await tree.rows(context)).map((label) => tree.tooltip(context, label)));
+    return tooltips.map((text) => text.replace('\n$(warning) ', ' | '));
+  }
+
   it('explain why a context cannot be used', async () => {
     const [server, stalled, stopped] = await Promise.all([
       startServer({ config: accounts }),
@@ -66,15 +72,15 @@ describe('Contexts tree rows', () => {
     };
     await Promise.all(
       Object.entries(errors).map(([name, error]) =>
-        eventually(async () => assert.deepEqual(await tree.rows(name), [error])),
+        eventually(async () => assert.deepEqual(await readErrors(tree, name), [error])),
       ),
     );
     assert.deepEqual(await tree.rows(), [
       'damaged | damaged file',
-      `no-jetstream | ${server.url}`,
-      `stalled | not connected · ${stalled.url}`,
-      `stopped | not connected · ${stopped.url}`,
-      `wrong-user | not connected · ${server.url}`,
+      'no-jetstream',
+      'stalled | not connected',
+      'stopped | not connected',
+      'wrong-user | not connected',
     ]);
     assert.match(await tree.tooltip('damaged'), /^damaged\nError: .* is not valid JSON: .*\nFile: \S+$/);
     const rejected = await tree.tooltip('wrong-user');
@@ -88,11 +94,12 @@ describe('Contexts tree rows', () => {
     const tree = openTree({
       pasted: { url: `nats://joe:p@ss/word@${address}`, nkey: seed.value, description: seed.value },
     });
-    assert.deepEqual(await tree.rows('pasted'), [
+    assert.deepEqual(await readErrors(tree, 'pasted'), [
       'Invalid context | "nkey" contains a key instead of a file path; save the key in a file that only you can read. Edit the context.',
     ]);
-    assert.deepEqual(await tree.rows(), [`pasted | not connected · ${address}`]);
+    assert.deepEqual(await tree.rows(), ['pasted | not connected']);
     const tooltip = await tree.tooltip('pasted');
+    assert.ok(tooltip.includes(`Servers: ${address}\n`), tooltip);
     assert.match(tooltip, /Description: …seed…/);
     assertNoSecret(tooltip, { ...seed, secrets: [...seed.secrets, 'ss/word'] }, 'a tooltip');
   });
@@ -103,27 +110,32 @@ describe('Contexts tree rows', () => {
     const tree = openTree({ shop: { url, user: 'shop', password: 'shop' } });
     await eventually(async () =>
       assert.deepEqual(await tree.rows('shop'), [
-        'Account | file 1.3 MiB of 1.0 GiB · memory 26 B of 64 MiB · 7 of 20 streams · 6 of 100 consumers',
-        'CACHE | 1 message · 26 B',
-        'KV_settings | 1 message · 53 B',
-        'OBJ_photos | 4 messages · 293 KiB',
-        'ORDERS | 1,200 messages · 316 KiB',
-        'ORDERS_COPY | 1,200 messages · 316 KiB',
-        'TOGETHER | 1,201 messages · 380 KiB',
-        'YEAR_2025 | 1 message · 45 B',
+        'Account | 7 streams · 1.3 MiB',
+        'CACHE | 1 message',
+        'KV_settings | 1 message',
+        'OBJ_photos | 4 messages',
+        'ORDERS | 1.2K messages',
+        'ORDERS_COPY | 1.2K messages',
+        'TOGETHER | 1.2K messages',
+        'YEAR_2025 | 1 message',
       ]),
     );
     assert.deepEqual(await tree.rows('shop', 'ORDERS'), [
-      'DISPATCH | 1,195 pending · 5 unacknowledged',
+      'DISPATCH | 1.2K pending',
       'PUSHED | 0 pending',
-      'passing | 1,200 pending · ephemeral',
+      'passing | 1.2K pending',
     ]);
     const orders = await tree.tooltip('shop', 'ORDERS');
-    assert.match(orders, /Subjects: orders\.>\nMessages: 1,200\n/);
+    assert.match(orders, /Subjects: orders\.>\nMessages: 1,200\nBytes: 316 KiB\n/);
     assert.match(orders, /Created: \d{4}-\d\d-\d\d \d\d:\d\d:\d\d$/);
     assert.match(await tree.tooltip('shop', 'TOGETHER'), /Sources: ORDERS, CACHE\n/);
     assert.match(await tree.tooltip('shop', 'ORDERS', 'DISPATCH'), /Delivered up to: stream sequence 5, /);
-    assert.match(await tree.tooltip('shop', 'Account'), /Streams: 7\nConsumers: 6\n/);
+    assert.match(
+      await tree.tooltip('shop', 'Account'),
+      /1\.3 MiB of 1\.0 GiB\nMemory storage: 26 B of 64 MiB\nStreams: 7 of 20\nConsumers: 6 of 100\n/,
+    );
+    assert.match(await tree.tooltip('shop', 'ORDERS', 'DISPATCH'), /1,195 pending · 5 unacknowledged/);
+    assert.match(await tree.tooltip('shop', 'ORDERS', 'passing'), /1,200 pending · ephemeral/);
   });
 
   it('report a lost connection, then resume live updates after the server restarts', async () => {
@@ -132,13 +144,11 @@ describe('Contexts tree rows', () => {
     const tree = openTree({ shop: { url } });
     assert.equal((await tree.rows('shop')).at(-1), 'No streams');
     await server.stop();
-    await eventually(async () =>
-      assert.deepEqual(await tree.rows(), [`shop | connection lost, reconnecting · ${url}`]),
-    );
+    await eventually(async () => assert.deepEqual(await tree.rows(), ['shop | connection lost']));
 
     await startServer({ port });
     await withClient(url, (_, jsm) => jsm.streams.add({ name: 'NEW', subjects: ['new'] }));
-    await eventually(async () => assert.deepEqual(await tree.rows(), [`shop | ${url}`]));
+    await eventually(async () => assert.deepEqual(await tree.rows(), ['shop']));
     await eventually(async () => assert.match((await tree.rows('shop')).at(-1) ?? '', /^NEW \| 0 messages/));
     await withClient(url, (nc) => nc.jetstream().publish('new', 'x'));
     await eventually(async () => assert.match((await tree.rows('shop')).at(-1) ?? '', /^NEW \| 1 message/));
@@ -150,9 +160,9 @@ describe('Contexts tree rows', () => {
     if (process.platform !== 'linux') this.skip();
     const { url } = await startServer();
     const tree = openTree({ shop: { url } });
-    assert.deepEqual(await tree.rows(), [`shop | ${url}`]);
+    assert.deepEqual(await tree.rows(), ['shop']);
     writeFileSync(temp('nats', 'context.txt'), 'shop');
-    await eventually(async () => assert.deepEqual(await tree.rows(), [`shop | selected · ${url}`]));
+    await eventually(async () => assert.deepEqual(await tree.rows(), ['shop | selected']));
   });
 
   it('reflect changes that the NATS CLI makes to contexts', async () => {
@@ -165,17 +175,17 @@ describe('Contexts tree rows', () => {
     const expectContexts = (...rows: string[]) => eventually(async () => assert.deepEqual(await tree.rows(), rows));
     const expectStream = (row: RegExp) =>
       eventually(async () => assert.match((await tree.rows('cli')).at(-1) ?? '', row));
-    await expectContexts(`shop | selected · ${first.url}`);
+    await expectContexts('shop | selected');
 
     await runCli('add', 'cli', '--server', first.url);
-    await expectContexts(`cli | ${first.url}`, `shop | selected · ${first.url}`);
+    await expectContexts('cli', 'shop | selected');
     await runCli('select', 'cli');
-    await expectContexts(`cli | selected · ${first.url}`, `shop | ${first.url}`);
+    await expectContexts('cli | selected', 'shop');
     await expectStream(/^FIRST/);
     await runCli('add', 'cli', '--server', second.url, '--user', 'shop', '--password', 'shop');
     await expectStream(/^SECOND/);
     await runCli('select', 'shop');
     await runCli('rm', '--force', 'cli');
-    await expectContexts(`shop | selected · ${first.url}`);
+    await expectContexts('shop | selected');
   });
 });

@@ -3,6 +3,7 @@ import type { RecoveryReport, SavedStream, StreamRecovery } from '../../../src/e
 import type { StreamOrder } from '../../../src/extension/ui/texts/recoveryStatusLabels';
 import { buildRecoveryRows } from '../../../src/extension/views/recovery/recoveryRows';
 import type { Row } from '../../../src/extension/views/row';
+import { tooltipOf } from '../../support/vscode/trees/rowText';
 
 describe('the rows of the Recovery view', () => {
   it('provide the restore target and source of a stream that exists only in backups', async () => {
@@ -11,7 +12,8 @@ describe('the rows of the Recovery view', () => {
     const onlyInBackups = [{ name: 'ORDERS', lastVerifiedBackup } as SavedStream];
     const report: RecoveryReport = { context: 'local', at: '', serverVersion: '2.15.2', ...emptyReport, onlyInBackups };
     const [account] = buildRecoveryRows({ context: 'local', report, supposed: [] }, 'verdict');
-    assert.equal(account?.item().description, 'no streams · 1 only in backups');
+    assert.equal(account?.item().description, 'no streams');
+    assert.match(tooltipOf(account), /Only in backups: 1 stream/);
     const lastChildOf = async (row: Row | undefined) => (await row?.children())?.at(-1);
     const saved = await lastChildOf(await lastChildOf(account));
     const { context, stream, source } = saved ?? {};
@@ -35,7 +37,7 @@ describe('the rows of the Recovery view', () => {
 
     it('count the streams at risk in the account row, and by recovery status in its tooltip', () => {
       const [account] = buildRows('verdict');
-      assert.equal(account?.item().description, 'at risk: 6 · healthy: 1');
+      assert.equal(account?.item().description, '6 at risk');
       assert.equal(
         /Streams: (.*)/.exec(account?.tooltip()?.value.replaceAll('&nbsp;', ' ') ?? '')?.[1]?.trim(),
         'unrecoverable: 1 · possibly left by a failed restore: 1 · restore from backup: 1 · restore from a mirror: 1 · ' +

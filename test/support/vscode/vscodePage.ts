@@ -12,6 +12,9 @@ interface BrowserWindow {
   getComputedStyle(element: object, pseudoElement: string): { content: string };
 }
 
+/** The visible text of a row, or its name for screen readers, which includes the meaning of its icon. */
+type RowPattern = string | RegExp | { name: RegExp };
+
 interface RowElement {
   getAttribute(name: string): string | null;
   querySelectorAll(selector: string): Iterable<{ innerText: string }>;
@@ -48,8 +51,13 @@ export class VscodePage extends VscodePrompts {
   }
 
   /** Waits for the first row of a tree view that contains `text`, and returns it. */
-  async treeRow(viewTitle: string, text: string | RegExp): Promise<Locator> {
-    const row = this.view(viewTitle).locator('.monaco-list-row').filter({ hasText: text }).first();
+  async treeRow(viewTitle: string, text: RowPattern): Promise<Locator> {
+    const view = this.view(viewTitle);
+    const rows =
+      typeof text === 'object' && 'name' in text
+        ? view.getByRole('treeitem', text)
+        : view.locator('.monaco-list-row').filter({ hasText: text });
+    const row = rows.first();
     await row.waitFor();
     return row;
   }
@@ -87,7 +95,7 @@ export class VscodePage extends VscodePrompts {
   }
 
   /** Chooses an entry of a tree row's context menu or of one of its submenus. Fails immediately if it is missing. */
-  async runContextMenuEntry(viewTitle: string, text: string | RegExp, entry: string): Promise<void> {
+  async runContextMenuEntry(viewTitle: string, text: RowPattern, entry: string): Promise<void> {
     await this.rowCommands.invoke(() =>
       this.withMenu(
         async () => this.openContextMenu(await this.treeRow(viewTitle, text)),
@@ -165,7 +173,7 @@ export class VscodePage extends VscodePrompts {
   }
 
   /** Returns the entries of a tree row's context menu from top to bottom. Each submenu is replaced with its entries. */
-  async readMenuEntries(viewTitle: string, text: string | RegExp): Promise<string[]> {
+  async readMenuEntries(viewTitle: string, text: RowPattern): Promise<string[]> {
     let titles: string[] = [];
     await this.withMenu(
       async () => this.openContextMenu(await this.treeRow(viewTitle, text)),
@@ -251,11 +259,11 @@ export class VscodePage extends VscodePrompts {
   }
 
   /** Clicks the inline button with the given tooltip in a tree row. */
-  async clickRowButton(viewTitle: string, text: string | RegExp, button: string): Promise<void> {
+  async clickRowButton(viewTitle: string, text: RowPattern, button: string): Promise<void> {
     await this.rowCommands.invoke(() => this.clickInRow(viewTitle, text, button));
   }
 
-  private async clickInRow(viewTitle: string, text: string | RegExp, button: string): Promise<void> {
+  private async clickInRow(viewTitle: string, text: RowPattern, button: string): Promise<void> {
     await this.waitForStableRows();
     const row = await this.treeRow(viewTitle, text);
     const found = row.getByRole('button', { name: button });

@@ -8,10 +8,8 @@ const dayMs = 24 * 60 * 60 * 1000;
 describe('backupAge', () => {
   const takenAt = new Date(Date.now() - 40 * dayMs).toISOString();
 
-  it('shows the age of the last backup and whether a backup is overdue', () => {
-    assert.equal(formatBackupAge(takenAt), 'backup 40 days ago');
-    assert.equal(formatBackupAge(takenAt, true), 'backup overdue: 40 days ago');
-    assert.equal(formatBackupAge(undefined, true), 'backup overdue: none verified');
+  it('shows the age of the last backup, if there is one', () => {
+    assert.equal(formatBackupAge(takenAt), 'backup 40d ago');
     assert.equal(formatBackupAge(undefined), '');
   });
 });

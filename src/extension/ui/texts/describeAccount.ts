@@ -1,5 +1,5 @@
 import { basename, dirname } from 'node:path';
-import type { AccountInfo, ConsumerInfo, Integer, StreamConfig, StreamInfo } from '../../../engine';
+import type { AccountInfo, ConsumerInfo, Integer, StreamConfig } from '../../../engine';
 import { formatBytes, groupDigits } from '../../../engine/helpers';
 import { countOf, joinWithDots } from '../format';
 import { t } from '../l10n';
@@ -25,20 +25,10 @@ export const streamKindNames: Readonly<Record<StreamKind, string>> = {
   plain: t('stream'),
 };
 
-/** Summarizes a stream to fit a narrow view: `12,345 messages · 1.2 GiB · R3`. A single replica is not mentioned. */
-export function describeStream({ config, state }: StreamInfo): string {
-  const { num_replicas: replicas = 1 } = config;
-  return joinWithDots(countOf(state.messages, 'message'), formatBytes(state.bytes), replicas > 1 ? `R${replicas}` : '');
-}
-
 /** Summarizes a consumer: `pull · 5 pending · 2 unacknowledged`. */
-export function describeConsumer(consumer: ConsumerInfo): string {
-  return joinWithDots(consumer.config['deliver_subject'] ? t('push') : t('pull'), describeBacklog(consumer));
-}
-
-/** Summarizes a consumer's backlog: `5 pending · 2 unacknowledged · ephemeral`. */
-export function describeBacklog({ config, position }: ConsumerInfo): string {
+export function describeConsumer({ config, position }: ConsumerInfo): string {
   return joinWithDots(
+    config['deliver_subject'] ? t('push') : t('pull'),
     t('{0} pending', groupDigits(position.pending ?? 0)),
     position.ackPending > 0 ? t('{0} unacknowledged', groupDigits(position.ackPending)) : '',
     position.redelivered > 0 ? t('{0} redelivered', groupDigits(position.redelivered)) : '',
@@ -46,10 +36,7 @@ export function describeBacklog({ config, position }: ConsumerInfo): string {
   );
 }
 
-/**
- * Summarizes an account's usage: `file 1.2 GiB of 10 GiB · memory 5 MiB · 3 streams · 5 consumers`. The resources that
- * usually run out come first, so that a narrow view does not truncate them.
- */
+/** Summarizes an account's usage: `file 1.2 GiB of 10 GiB · memory 5 MiB · 3 streams · 5 consumers`. */
 export function describeAccount(account: AccountInfo): string {
   const { limits, memory } = account;
   return joinWithDots(
@@ -76,7 +63,7 @@ export function formatByteUsage(used: number, limit: Integer): string {
   return isLimited(limit) ? t('{0} of {1}', formatBytes(used), formatBytes(Number(limit))) : formatBytes(used);
 }
 
-function formatCountUsage(used: number, limit: Integer, formatCount: (count: number) => string): string {
+export function formatCountUsage(used: number, limit: Integer, formatCount: (count: number) => string): string {
   if (!isLimited(limit)) return formatCount(used);
   return t('{0} of {1}', groupDigits(used), formatCount(Number(limit)));
 }

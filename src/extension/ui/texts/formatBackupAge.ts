@@ -1,15 +1,16 @@
-import { describeAge } from '../format';
 import { t } from '../l10n';
 
 /**
- * Formats the age of the last backup, such as `backup 3 days ago`. If the user has enabled reminders, it can be `backup
- * overdue: 40 days ago` or `backup overdue: none verified`. Returns an empty string if there is no backup and none is
- * overdue.
+ * Formats the age of a stream's backup for a tree row: `backup 3d ago`. Returns an empty string if there is no backup.
  *
- * @param takenAt Start time of the last verified backup, in RFC 3339 format.
+ * @param takenAt Time of the backup, in RFC 3339 format.
  */
-export function formatBackupAge(takenAt: string | undefined, isOverdue = false): string {
-  const age = takenAt === undefined ? undefined : describeAge(Date.parse(takenAt), Date.now());
-  if (isOverdue) return t('backup overdue: {0}', age ?? t('none verified'));
-  return age === undefined ? '' : t('backup {0}', age);
+export function formatBackupAge(takenAt: string | undefined): string {
+  if (takenAt === undefined) return '';
+  const minutes = Math.floor((Date.now() - Date.parse(takenAt)) / 60_000);
+  if (minutes < -1) return t('backup in future');
+  if (minutes < 1) return t('backup just now');
+  if (minutes < 60) return t('backup {0}m ago', minutes);
+  if (minutes < 48 * 60) return t('backup {0}h ago', Math.floor(minutes / 60));
+  return t('backup {0}d ago', Math.floor(minutes / (24 * 60)));
 }

@@ -38,13 +38,12 @@ export function formatDueTime(due: number): string {
   return describeTime(due).slice(due - Date.now() <= timeOnlyWindowMs ? 11 : 0, 16);
 }
 
-/** Returns the schedule text for a context's tree item. */
-export function describeNextBackup({ phase, due, problem, overdueSince }: ScheduleState): string {
+/** Returns the state of a schedule for a context's row. Undefined if the schedule is only waiting for its next run. */
+export function describeScheduleActivity({ phase, problem, overdueSince }: ScheduleState): string | undefined {
   if (phase === 'running') return t('backing up');
-  if (phase === 'asking') return overdueSince === undefined ? t('backup due') : t('backup overdue');
-  const time = formatDueTime(due);
-  if (problem !== undefined) return t('backup failed, next {0}', time);
-  return overdueSince === undefined ? t('next backup {0}', time) : t('backup overdue, next {0}', time);
+  if (phase === 'waiting' && problem !== undefined) return t('backup failed');
+  if (overdueSince !== undefined) return t('backup overdue');
+  return phase === 'asking' ? t('backup due') : undefined;
 }
 
 export function describeEncryption({ isEncrypted }: ScheduleState): string {

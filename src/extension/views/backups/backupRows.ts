@@ -1,9 +1,9 @@
 import { basename, dirname } from 'node:path';
 import type { MarkdownString, TreeItem } from 'vscode';
 import { isSetFolderName, type BackupError } from '../../../engine';
-import { formatBytes, groupDigits, traitsOf } from '../../../engine/helpers';
+import { groupDigits, traitsOf } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
-import type { ListedBackup } from '../../services/backups/listedBackup';
+import { isSafetyBackup, type ListedBackup } from '../../services/backups/listedBackup';
 import { nameOfContextFolder } from '../../ui/texts/describeAccount';
 import { countOf, describeAge, describeTime, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
@@ -125,46 +125,53 @@ function buildDrillNotes({ drills }: ListedBackup): TooltipNote[] {
 
 class SetRow extends BackupRow<Extract<ListedBackup, { kind: 'set' }>> {
   protected labels(): Pick<RowItem, 'label' | 'description' | 'icon' | 'state'> {
-    const { path, summary, drills, added = 0 } = this.backup;
+    const { path, summary, drills } = this.backup;
     const hasFailedDrill = (drills?.failures.size ?? 0) > 0;
-    const size = summary.outcomes.backedUp === 0 ? '' : formatBytes(summary.bytes);
-    // A narrow view truncates the end of the description, so the least important part goes last.
-    const more = added > 0 ? t('{0} added', countOf(added, 'file')) : '';
     const isRenamed = basename(path) !== '' && !isSetFolderName(basename(path));
+    const name = isRenamed ? basename(path) : isSafetyBackup(this.backup) ? summary.safetyStream : undefined;
+    const problem = hasFailedDrill ? t('drill failed') : this.describeProblem();
+    const { icon, state } = this.describeState(hasFailedDrill);
     return {
-      label: isRenamed ? basename(path) : this.time.label,
-      description: joinWithDots(
-        hasFailedDrill ? t('drill failed') : '',
-        summary.isAfterLoss && t('after data loss'),
-        this.backup.condition.state === 'archived' ? stateNames.archived : '',
-        summary.safetyStream,
-        safetyLabel(summary.safety),
-        isRenamed ? this.time.label : this.time.age,
-        this.parent?.isGroup ? '' : summary.context,
-        summary.increments && t('incremental'),
-        describeStreams(summary),
-        size,
-        summary.encryption && t('encrypted'),
-        more,
-      ),
-      ...this.describeState(hasFailedDrill),
+      label: name ?? this.time.label,
+      description: problem ?? (name === undefined ? this.describeContents() : this.time.age),
+      icon,
+      state: summary.encryption ? t('encrypted, {0}', state) : state,
     };
   }
 
-  private describeState(hasFailedDrill: boolean): Pick<RowItem, 'icon' | 'state'> {
+  private get isIncomplete(): boolean {
     const { summary, condition } = this.backup;
-    const { failed, cancelled, backedUp } = summary.outcomes;
+    return summary.outcomes.failed + summary.outcomes.cancelled + summary.partial > 0 || condition.gaps !== undefined;
+  }
+
+  private describeProblem(): string | undefined {
+    const { summary, condition } = this.backup;
+    if (condition.state === 'damaged' || condition.state === 'archived') return stateNames[condition.state];
+    if (summary.isAfterLoss) return t('after loss');
+    // A salvage usually loses something, which the icon shows.
+    if (summary.safety === 'salvage') return t('salvaged');
+    return this.isIncomplete ? t('incomplete') : undefined;
+  }
+
+  private describeContents(): string {
+    const { summary } = this.backup;
+    if (!this.parent?.isGroup) return summary.context;
+    if (summary.outcomes.backedUp === 0) return t('no data');
+    return summary.increments ? t('increment') : describeStreams(summary);
+  }
+
+  private describeState(hasFailedDrill: boolean): Required<Pick<RowItem, 'icon' | 'state'>> {
+    const { summary, condition } = this.backup;
     const state = stateNames[condition.state];
     if (condition.state === 'damaged' || hasFailedDrill) return { icon: icons.damaged, state };
-    if (failed + cancelled + summary.partial > 0 || condition.gaps !== undefined)
-      return { icon: icons.incomplete, state: t('incomplete, {0}', state) };
+    if (this.isIncomplete) return { icon: icons.incomplete, state };
     if (summary.isAfterLoss) return { icon: icons.afterLoss, state };
-    if (backedUp === 0) return { icon: icons.configuration, state: t('configuration only') };
+    if (summary.outcomes.backedUp === 0) return { icon: icons.configuration, state: t('configuration only') };
     return { icon: (summary.encryption ? encryptedIcons : icons)[condition.state], state };
   }
 
   protected tooltipLines(): readonly TooltipLine[] {
-    const { context, serverVersion, started, finished, outcomes, encryption, increments } = this.backup.summary;
+    const { context, serverVersion, safety, outcomes, encryption, increments } = this.backup.summary;
     const partial = this.backup.summary.partial + (this.backup.condition.gaps?.length ?? 0);
     const { failures, lastPassed } = this.backup.drills ?? {};
     const passed = failures?.size === 0 ? lastPassed : undefined;
@@ -172,14 +179,15 @@ class SetRow extends BackupRow<Extract<ListedBackup, { kind: 'set' }>> {
     return [
       [t('Context'), context],
       [t('Server'), serverVersion && t('nats-server {0}', serverVersion)],
-      [t('Started'), describeTime(Date.parse(started))],
-      [t('Finished'), describeTime(Date.parse(finished))],
+      [t('Taken'), `${describeTime(this.backup.time)}, ${this.time.age}`],
+      [t('Kind'), safetyLabel(safety)],
       [t('Contents'), describeSet(this.backup.summary)],
       [t('Data loss'), this.backup.summary.isAfterLoss && t('Taken after a loss, so it lacks the lost messages')],
       [t('Increments, which need earlier backups'), increments && countOf(increments.count, 'stream')],
       [t('Encrypted to'), encryption?.recipients.join(', ')],
       [t('Partially backed up'), partial > 0 ? countOf(partial, 'stream') : ''],
       [t('Not backed up'), notBackedUpCount > 0 ? countOf(notBackedUpCount, 'stream') : ''],
+      [t('Added since the backup'), this.backup.added ? countOf(this.backup.added, 'file') : ''],
       [t('Last passed drill'), passed && joinWithDots(describeTime(Date.parse(passed.ended)), passed.summary)],
     ];
   }
@@ -188,16 +196,16 @@ class SetRow extends BackupRow<Extract<ListedBackup, { kind: 'set' }>> {
 /** The values that a restore of keys or objects overwrote. */
 class OverwrittenValuesRow extends BackupRow<CompleteBackup> {
   protected labels(): Pick<RowItem, 'label' | 'description' | 'icon' | 'state'> {
-    const { path, stream, condition } = this.backup;
-    const context = this.parent?.isGroup ? '' : nameOfContextFolder(dirname(dirname(path)));
-    const description = joinWithDots(this.time.label, context, stream?.name);
+    const { condition } = this.backup;
     const damage = condition.state === 'damaged' && { icon: icons.damaged, state: stateNames.damaged };
-    return { label: t('Overwritten values'), description, icon: icons.saved, ...damage };
+    return { label: t('Overwritten values'), description: this.time.age, icon: icons.saved, ...damage };
   }
 
   protected tooltipLines(): readonly TooltipLine[] {
     return [
       [t('Contents'), t('Only the values that a restore of keys or objects overwrote')],
+      [t('Context'), nameOfContextFolder(dirname(dirname(this.path)))],
+      [t('Stream'), this.backup.stream?.name],
       [t('Saved'), describeTime(this.backup.time)],
     ];
   }
@@ -216,7 +224,7 @@ const writerLabelByKind: Readonly<Record<NonSetBackupKind, string>> = {
 class NonSetBackupRow extends BackupRow<Exclude<CompleteBackup, { kind: 'set' }>> {
   protected labels(): Pick<RowItem, 'label' | 'description' | 'icon' | 'state'> {
     const { path, condition } = this.backup;
-    const description = joinWithDots(this.time.age, this.describeContents());
+    const description = condition.state === 'damaged' ? stateNames.damaged : this.time.age;
     return { label: basename(path), description, icon: icons[condition.state], state: stateNames[condition.state] };
   }
 

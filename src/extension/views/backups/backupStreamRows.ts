@@ -17,14 +17,14 @@ import type { BackupSets } from '../../services/backups/backupSets';
 import { streamLocationOf } from '../../services/backups/conditions';
 import type { Condition } from '../../services/backups/verifications';
 import type { EntryLists } from '../../services/buckets/entryLists';
-import { countOf, joinWithDots } from '../../ui/format';
+import { abbreviateMessageCount, countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { EntriesRow } from '../buckets/entriesRow';
 import { buildTooltip } from '../buildTooltip';
 import { ErrorRow, InfoRow } from '../noteRows';
 import { Row } from '../row';
 import { SavedConsumerRow } from './consumerRow';
-import { describeDrillFailure, describeStreamCounts } from './describeBackup';
+import { streamCountsOf, describeDrillFailure, describeStreamCounts } from './describeBackup';
 import { icons, stateNames, createTreeItem } from './createTreeItem';
 import { AddedFileRow, loadFileRows, ManifestRow } from './fileRows';
 
@@ -99,7 +99,7 @@ export class StreamWithDataRow extends Row {
     const item = {
       id: `stream:${streamLocationOf(this.content)}`,
       label: name,
-      description: joinWithDots(hasFailedDrill ? t('drill failed') : '', describeStreamCounts(this.content)),
+      description: hasFailedDrill ? t('drill failed') : isIncomplete ? t('incomplete') : this.describeContents(),
       icon: hasFailedDrill ? icons.damaged : isIncomplete ? icons.incomplete : icons[this.state],
       state: stateNames[this.state],
       contextValue: this.content.isOverwrittenValues
@@ -122,7 +122,6 @@ export class StreamWithDataRow extends Row {
       [t('Increment'), manifestEntry?.increment && countOf(manifestEntry.increment.messages, 'new message')],
       [t('Incomplete'), manifestEntry?.error?.message ?? this.condition?.gaps?.join(' ')],
       [t('Comparison with the server'), manifestEntry?.notComparedBecause ?? manifestEntry?.differsBecause],
-      [t('Backup time'), manifestEntry?.takenAt],
       [t('Sequences'), manifestEntry && t('{0} to {1}', manifestEntry.firstSeq, manifestEntry.lastSeq)],
       [t('Consumers'), manifestEntry && String(manifestEntry.consumers)],
       [t('Consumers saved in the manifest'), missingConsumers.map((consumer) => consumer.name).join(', ')],
@@ -157,6 +156,13 @@ export class StreamWithDataRow extends Row {
     const problem = await this.findUnreportedProblem();
     const consumers = [...this.consumers].map(([consumer, position]) => new SavedConsumerRow(this, consumer, position));
     return [...(problem === undefined ? [] : [new ErrorRow(this, problem)]), ...consumers, ...rows];
+  }
+
+  private describeContents(): string {
+    if (this.state === 'damaged') return stateNames.damaged;
+    if (this.content.manifestEntry?.compared === 'notCompared') return t('not compared');
+    const counts = streamCountsOf(this.content);
+    return counts === undefined ? formatBytes(this.content.archiveBytes) : abbreviateMessageCount(counts.messages);
   }
 
   private get consumers(): SavedConsumers {
@@ -206,12 +212,12 @@ class StreamWithoutDataRow extends Row {
   }
 
   override item(): TreeItem {
-    const { name, outcome, error } = this.entry;
+    const { name, outcome } = this.entry;
     const isDamaged = this.problems.length > 0;
     const item = {
       id: `stream:${this.backup.path}:${name}`,
       label: name,
-      description: error?.message ?? outcomeNames[outcome],
+      description: outcome === 'configurationOnly' ? t('no data') : outcomeNames[outcome],
       icon: isDamaged
         ? icons.damaged
         : outcome === 'configurationOnly' && !isPartial(this.entry)

@@ -4,7 +4,7 @@ import { joinPath } from '../../../engine/helpers';
 import type { ListedBackup } from '../../services/backups/listedBackup';
 import { parseFolderTimestamp } from '../../services/configuration/comparisons';
 import { nameOfConfigurationFolder } from '../../ui/texts/describeAccount';
-import { countOf, describeTime, joinWithDots } from '../../ui/format';
+import { countOf, describeTime } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { buildTooltip } from '../buildTooltip';
 import { ErrorRow, InfoRow } from '../noteRows';
@@ -36,7 +36,7 @@ export class ConfigurationFolderRow extends Row {
     const item = {
       id: `configuration:${path}`,
       label: this.label,
-      description: this.contentSummary,
+      description: this.parent?.isGroup ? countOf(this.folder.streams, 'stream') : t('configuration'),
       icon: icons.configurationFiles,
       contextValue: this.opened ? 'configuration opened' : 'configuration',
       open: 'collapsed' as const,
@@ -89,12 +89,10 @@ export class UndoFolderRow extends Row {
 
   override item(): TreeItem {
     const { path } = this;
-    const context =
-      this.parent?.isGroup || this.parent instanceof ConfigurationFolderRow ? '' : nameOfConfigurationFolder(path);
     const item = {
       id: `undo:${path}`,
       label: t('Previous configurations'),
-      description: joinWithDots(context, t('saved {0}', countOf(this.folder.saved.length, 'time'))),
+      description: String(this.folder.saved.length),
       icon: icons.saved,
       contextValue: 'undo',
       open: 'collapsed' as const,
@@ -105,6 +103,7 @@ export class UndoFolderRow extends Row {
   override tooltip(): MarkdownString {
     return buildTooltip(t('Previous configurations'), [
       [t('Contents'), t('the previous configuration of the streams and consumers that were changed')],
+      [t('Context'), nameOfConfigurationFolder(this.path)],
       [t('Folder'), this.path],
     ]);
   }
@@ -151,7 +150,7 @@ class SavedConfigurationRow extends Row {
   }
 
   private get label(): string {
-    return t('Before the change at {0}', describeTime(parseFolderTimestamp(this.path) ?? NaN));
+    return t('Before {0}', describeTime(parseFolderTimestamp(this.path) ?? NaN));
   }
 }
 

@@ -2,7 +2,7 @@ import type { MarkdownString, TreeItem } from 'vscode';
 import { groupDigits } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
 import { isSafetyBackup, type ListedBackup } from '../../services/backups/listedBackup';
-import { countOf, joinWithDots } from '../../ui/format';
+import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { buildTooltip } from '../buildTooltip';
 import { Row } from '../row';
@@ -97,10 +97,7 @@ export class SafetyBackupsRow extends Row {
     return createTreeItem(this, {
       id: `safety:${this.parent.context}`,
       label: t('Safety backups'),
-      description: joinWithDots(
-        groupDigits(this.backups.length),
-        damagedCount === 0 ? '' : t('{0} damaged', groupDigits(damagedCount)),
-      ),
+      description: damagedCount === 0 ? groupDigits(this.backups.length) : t('{0} damaged', groupDigits(damagedCount)),
       icon: damagedCount === 0 ? icons.safety : icons.damaged,
       contextValue: 'safetyBackups',
       open: 'collapsed',

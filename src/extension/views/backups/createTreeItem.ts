@@ -36,7 +36,9 @@ export function createTreeItem(owner: Row & { readonly path: string }, row: RowI
   item.iconPath = row.icon;
   item.contextValue = [row.contextValue, ...placeFlagsOf(owner.path)].join(' ');
   if (row.description !== undefined) item.description = row.description;
-  const labelParts = [row.label, row.state, row.description].filter((part) => part !== undefined && part !== '');
+  const labelParts = [row.label, ...new Set([row.state, row.description])].filter(
+    (part) => part !== undefined && part !== '',
+  );
   item.accessibilityInformation = { label: sanitizeLine(labelParts.join(', ')) };
   return item;
 }

@@ -40,7 +40,10 @@ export async function formatBackupTimes(listed: readonly ListedBackup[]): Promis
  * Returns the message and byte counts of a stream backup from the manifest, or else from the state that the server
  * reported.
  */
-function streamCountsOf({ manifestEntry, state }: SourceStream): { messages: number; bytes: number } | undefined {
+export function streamCountsOf({
+  manifestEntry,
+  state,
+}: SourceStream): { messages: number; bytes: number } | undefined {
   if (manifestEntry !== undefined) return manifestEntry;
   const messages = state?.['messages'];
   const bytes = state?.['bytes'];

@@ -4,7 +4,6 @@ import { manifestName, type BackupSource, type SetChanges, type StreamFile } fro
 import { formatBytes, joinPath } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
 import { fileUriOf } from '../../services/documents/remoteFiles';
-import { joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { buildTooltip } from '../buildTooltip';
 import { InfoRow } from '../noteRows';
@@ -55,7 +54,7 @@ export class FileRow extends Row {
     const isJson = kind !== 'archive' && kind !== 'other';
     const icon =
       state !== undefined ? icons.damaged : isJson ? icons.json : kind === 'archive' ? icons.archive : icons.file;
-    const description = joinWithDots(state, bytes === undefined ? '' : formatBytes(bytes));
+    const description = state ?? '';
     const id = `file:${this.idPrefix}:${path}`;
     const item = createTreeItem(this, { id, label: basename(path), description, icon, contextValue: 'file' });
     if (isJson && bytes !== undefined) item.command = createOpenCommand(path);
@@ -64,7 +63,15 @@ export class FileRow extends Row {
 
   override tooltip(): MarkdownString {
     const note = this.problem === undefined ? undefined : { text: this.problem };
-    return buildTooltip(basename(this.path), [[t('File'), this.path]], note);
+    const size = this.file.bytes === undefined ? '' : formatBytes(this.file.bytes);
+    return buildTooltip(
+      basename(this.path),
+      [
+        [t('Size'), size],
+        [t('File'), this.path],
+      ],
+      note,
+    );
   }
 }
 
@@ -97,7 +104,7 @@ export class AddedFileRow extends Row {
 
   override item(): TreeItem {
     const { path } = this;
-    const description = t('added since the backup');
+    const description = t('added later');
     return createTreeItem(this, {
       id: `added:${path}`,
       label: basename(path),

@@ -26,7 +26,7 @@ export class FolderRow extends Row {
     const item = {
       id: `folder:${path}`,
       label: name,
-      description: opened ? dirname(path) : basename(path),
+      description: basename(opened ? dirname(path) : path),
       icon: icons.folder,
       contextValue: opened ? 'folder opened' : 'folder',
       open: 'expanded' as const,

@@ -2,7 +2,7 @@ import type { MarkdownString, TreeItem } from 'vscode';
 import { asOfTimeOf, parseS3Address } from '../../../engine/helpers';
 import { commandId } from '../../ids';
 import type { RemoteLocation } from '../../services/storage/locationSetting';
-import { describeTime } from '../../ui/format';
+import { describeAge, describeTime } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { buildTooltip } from '../buildTooltip';
 import { ErrorRow, InfoRow } from '../noteRows';
@@ -27,7 +27,7 @@ export class LocationRow extends Row {
     return createTreeItem(this, {
       id: `location:${this.path}`,
       label: key === '' ? bucket : `${bucket}/${key}`,
-      description: asOf === undefined ? this.service : t('as of {0}, read-only', describeTime(asOf)),
+      description: asOf === undefined ? '' : t('as of {0}', describeAge(asOf, Date.now())),
       icon: icons.remote,
       state: t('object storage'),
       contextValue: asOf === undefined ? 'location' : 'earlierLocation opened',
@@ -37,7 +37,9 @@ export class LocationRow extends Row {
 
   override tooltip(): MarkdownString {
     const { url, region, profile } = this.location;
+    const { asOf } = parseS3Address(url);
     return buildTooltip(url, [
+      [t('Read-only, as of'), asOf === undefined ? '' : describeTime(asOf)],
       [t('Service'), this.service],
       [t('Region'), region],
       [t('AWS profile'), profile],
@@ -64,7 +66,12 @@ export class LocationRow extends Row {
 /** Offers the earlier versions of a location that has no backups. */
 class EarlierVersionsRow extends InfoRow {
   constructor(private readonly location: LocationRow) {
-    super(location, t('Deleted from a versioned bucket? Show an earlier time…'), 'history');
+    super(
+      location,
+      t('Show an earlier time…'),
+      'history',
+      t('A versioned bucket may still have backups that were deleted.'),
+    );
   }
 
   override item(): TreeItem {

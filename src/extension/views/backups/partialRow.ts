@@ -26,9 +26,9 @@ export class PartialRow extends Row {
     const item = {
       id: `partial:${path}`,
       label: this.parent?.isGroup
-        ? describeTime(parseSetFolderTime(basename(path)))
+        ? describeTime(parseSetFolderTime(basename(path))).slice(0, -':00'.length)
         : nameOfContextFolder(dirname(path)),
-      description: abandoned ? t('abandoned, can be removed') : t('being written'),
+      description: abandoned ? t('abandoned') : t('running'),
       icon: abandoned ? icons.abandoned : icons.writing,
       contextValue: abandoned ? 'partial abandoned' : 'partial',
     };

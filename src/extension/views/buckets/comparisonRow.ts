@@ -1,13 +1,13 @@
-import { ThemeColor, ThemeIcon, TreeItem, TreeItemCollapsibleState } from 'vscode';
+import { ThemeColor, ThemeIcon, TreeItem, TreeItemCollapsibleState, type MarkdownString } from 'vscode';
 import type { EntryDifference } from '../../../engine';
-import { streamNameOf } from '../../../engine/helpers';
+import { groupDigits, streamNameOf } from '../../../engine/helpers';
 import type { EntryListTarget, EntryTarget } from '../../ids';
 import type { BucketPair } from '../../services/buckets/buckets';
 import { differencePageSize, type BucketViewState, type ShownComparison } from '../../services/buckets/bucketViewState';
-import { countEntries, describeEntry, describeRevision } from '../../ui/texts/describeEntry';
+import { countEntries, describeEntryContent, describeRevision } from '../../ui/texts/describeEntry';
 import { hasContent } from '../../services/buckets/revisionTargets';
-import { joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
+import { buildTooltip } from '../buildTooltip';
 import { InfoRow } from '../noteRows';
 import { Row } from '../row';
 import { EntryRow, type EntryAction } from './entryRow';
@@ -16,12 +16,12 @@ import { ShowMoreRow } from './showMoreRow';
 type Change = EntryDifference['change'];
 
 const changes: Readonly<Record<Change, { label: string; icon: ThemeIcon }>> = {
-  deleted: { label: t('Deleted since the backup'), icon: new ThemeIcon('diff-removed', new ThemeColor('charts.red')) },
+  deleted: { label: t('Deleted since backup'), icon: new ThemeIcon('diff-removed', new ThemeColor('charts.red')) },
   changed: {
-    label: t('Changed since the backup'),
+    label: t('Changed since backup'),
     icon: new ThemeIcon('diff-modified', new ThemeColor('charts.blue')),
   },
-  added: { label: t('Added since the backup'), icon: new ThemeIcon('diff-added', new ThemeColor('charts.green')) },
+  added: { label: t('Added since backup'), icon: new ThemeIcon('diff-added', new ThemeColor('charts.green')) },
 };
 
 /** The differences between a bucket's backup and the server, grouped by the kind of change. */
@@ -46,11 +46,19 @@ export class ComparisonRow extends Row implements EntryListTarget {
     const { origin, filter } = this;
     const item = new TreeItem(streamNameOf(origin.bucket), TreeItemCollapsibleState.Expanded);
     item.id = this.id;
-    const sides = `${this.backupName} ↔ ${origin.context}`;
-    item.description = joinWithDots(filter === '' ? '' : t('filter: "{0}"', filter), sides);
+    item.description = filter === '' ? origin.context : t('filter: "{0}"', filter);
     item.iconPath = new ThemeIcon(filter === '' ? 'diff' : 'filter-filled');
     item.contextValue = 'bucketList filter refresh close';
     return item;
+  }
+
+  override tooltip(): MarkdownString {
+    const { bucket, context } = this.origin;
+    return buildTooltip(streamNameOf(bucket), [
+      [t('Context'), context],
+      [t('Compared with'), this.backupName],
+      [t('Filter'), this.filter],
+    ]);
   }
 
   async setFilter(filter: string): Promise<void> {
@@ -73,8 +81,11 @@ export class ComparisonRow extends Row implements EntryListTarget {
       .map((change) => new ChangeGroupRow(this, change));
     const more = isTruncated ? [new ShowMoreRow(this, this, differences.length, added + changed + deleted)] : [];
     const equal = t('{0} unchanged', countEntries(bucket, unchanged));
-    const summary = groups.length === 0 ? joinWithDots(t('No differences'), equal) : equal;
-    return Promise.resolve([...groups, ...more, new InfoRow(this, summary, 'check')]);
+    return Promise.resolve([
+      ...groups,
+      ...more,
+      new InfoRow(this, groups.length === 0 ? t('No differences') : equal, 'check', equal),
+    ]);
   }
 }
 
@@ -96,11 +107,9 @@ class ChangeGroupRow extends Row {
 
   override item(): TreeItem {
     const { comparison } = this.parent.shown;
-    const count = countEntries(comparison.bucket, comparison[this.change]);
-    const isComplete = this.differences.length === comparison[this.change];
     const item = new TreeItem(changes[this.change].label, TreeItemCollapsibleState.Expanded);
     item.id = `${this.parent.id}\0${this.change}`;
-    item.description = isComplete ? count : t('{0} of {1} shown', this.differences.length, count);
+    item.description = groupDigits(comparison[this.change]);
     item.iconPath = new ThemeIcon('list-unordered');
     item.contextValue = this.entries.length > 0 ? 'entryGroup restore' : 'entryGroup';
     return item;
@@ -119,7 +128,7 @@ class ChangeGroupRow extends Row {
     return new EntryRow(this, this.targetOf(difference), entry, {
       id: `${this.parent.id}\0${change}\0${name}`,
       actions: [...actions, 'history'],
-      description: server === undefined ? '' : describeEntry(server),
+      description: server === undefined ? '' : describeEntryContent(server),
       icon: changes[change].icon,
       tooltipLines: [
         [t('In the backup'), backup === undefined ? t('does not exist') : describeRevision(backup)],

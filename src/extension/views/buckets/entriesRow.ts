@@ -1,4 +1,4 @@
-import { ThemeColor, ThemeIcon, TreeItem, TreeItemCollapsibleState } from 'vscode';
+import { ThemeColor, ThemeIcon, TreeItem, TreeItemCollapsibleState, type MarkdownString } from 'vscode';
 import type { BackupError, BucketEntry } from '../../../engine';
 import { streamNameOf } from '../../../engine/helpers';
 import { commandId, type BucketTarget, type EntryListTarget } from '../../ids';
@@ -6,6 +6,7 @@ import type { EntryList } from '../../services/buckets/entryList';
 import { hasContent } from '../../services/buckets/revisionTargets';
 import { joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
+import { buildTooltip } from '../buildTooltip';
 import { ErrorRow, InfoRow } from '../noteRows';
 import { Row } from '../row';
 import { EntryRow, type EntryAction } from './entryRow';
@@ -44,15 +45,26 @@ export class EntriesRow extends Row implements EntryListTarget {
     const label = parent === undefined ? streamNameOf(bucket) : bucket.kind === 'kv' ? t('Keys') : t('Objects');
     const item = new TreeItem(label, TreeItemCollapsibleState.Expanded);
     item.id = this.id;
-    item.description = joinWithDots(
-      filter === '' ? '' : t('filter: "{0}"', filter),
-      this.list.isOutdated ? t('changed, refresh to update') : '',
-      this.place,
-    );
+    const origin = this.origin.source === undefined ? this.origin.context : t('backup');
+    item.description =
+      joinWithDots(this.list.isOutdated ? t('outdated') : '', filter === '' ? '' : t('filter: "{0}"', filter)) ||
+      (parent === undefined && origin);
     item.iconPath = new ThemeIcon(filter === '' ? 'list-unordered' : 'filter-filled');
     const place = parent === undefined ? 'close' : 'find';
     item.contextValue = `bucketList filter compare refresh ${place}${this.origin.source === undefined ? ' restore' : ''}`;
     return item;
+  }
+
+  override tooltip(): MarkdownString {
+    const note = this.list.isOutdated ? { text: t('The bucket has changed. Refresh to update the list.') } : undefined;
+    return buildTooltip(
+      streamNameOf(this.origin.bucket),
+      [
+        [t('Source'), this.place],
+        [t('Filter'), this.filter],
+      ],
+      note,
+    );
   }
 
   /** Records the current version of a live bucket's contents, without listing it. */
@@ -84,10 +96,28 @@ export class EntriesRow extends Row implements EntryListTarget {
     if (next !== undefined) rows.push(new ShowMoreRow(this, this, entries.length, total));
     if (rows.length === 0) return [new InfoRow(this, this.emptyText)];
     const notes = [
-      ...(subjectsOf === undefined ? [] : [t('Stored under the subjects of bucket {0}', subjectsOf)]),
-      ...(mayHaveRemoved ? [t('May include entries that limits had removed before the backup')] : []),
+      ...(subjectsOf === undefined
+        ? []
+        : [
+            new InfoRow(
+              this,
+              t('Under other subjects'),
+              'info',
+              t('Stored under the subjects of bucket {0}', subjectsOf),
+            ),
+          ]),
+      ...(mayHaveRemoved
+        ? [
+            new InfoRow(
+              this,
+              t('May list removed entries'),
+              'info',
+              t('May include entries that limits had removed before the backup'),
+            ),
+          ]
+        : []),
     ];
-    return [...notes.map((note) => new InfoRow(this, note)), ...rows];
+    return [...notes, ...rows];
   }
 
   protected override createFailureRow(error: BackupError): Row {
@@ -133,9 +163,12 @@ class ListAnywayRow extends Row {
 
   override item(): TreeItem {
     const item = new TreeItem(t('List Anyway…'));
-    item.description = t('a large value could disconnect a leaf node');
     item.iconPath = new ThemeIcon('warning', new ThemeColor('list.warningForeground'));
     item.command = { command: commandId('refreshEntries'), title: t('List Anyway…'), arguments: [this] };
     return item;
+  }
+
+  override tooltip(): MarkdownString {
+    return buildTooltip(t('List Anyway…'), [], { text: t('A large value could disconnect a leaf node.') });
   }
 }

@@ -1,7 +1,7 @@
 import { ThemeColor, ThemeIcon, TreeItem, type MarkdownString } from 'vscode';
 import type { BucketEntry } from '../../../engine';
 import { commandId, type EntryTarget } from '../../ids';
-import { describeEntry, describeEntryContent } from '../../ui/texts/describeEntry';
+import { describeEntryContent } from '../../ui/texts/describeEntry';
 import { t } from '../../ui/l10n';
 import { buildTooltip, type TooltipLine } from '../buildTooltip';
 import { Row } from '../row';
@@ -40,7 +40,8 @@ export class EntryRow extends Row {
     const { entry, shown } = this;
     const item = new TreeItem(shown.label ?? entry.name);
     item.id = shown.id;
-    item.description = shown.description ?? describeEntry(entry);
+    item.description =
+      shown.description ?? (entry.state === 'present' && entry.link ? t('link') : describeEntryContent(entry));
     item.iconPath = shown.icon ?? this.icon;
     item.contextValue = ['entry', ...shown.actions].join(' ');
     const [first] = shown.actions;

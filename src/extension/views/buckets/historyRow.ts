@@ -1,12 +1,13 @@
-import { ThemeIcon, TreeItem, TreeItemCollapsibleState } from 'vscode';
+import { ThemeIcon, TreeItem, TreeItemCollapsibleState, type MarkdownString } from 'vscode';
 import { BackupError, type KnownRevision } from '../../../engine';
 import { streamNameOf } from '../../../engine/helpers';
 import type { BucketTarget, EntryListTarget } from '../../ids';
 import type { BucketViewState, ShownHistory } from '../../services/buckets/bucketViewState';
-import { describeKnownRevision } from '../../ui/texts/describeEntry';
-import { countOf, formatFirstNames, joinWithDots } from '../../ui/format';
+import { describeEntryContent } from '../../ui/texts/describeEntry';
+import { describeAge, countOf, formatFirstNames, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { hasContent, targetOfRevision } from '../../services/buckets/revisionTargets';
+import { buildTooltip } from '../buildTooltip';
 import { ErrorRow, InfoRow } from '../noteRows';
 import { Row } from '../row';
 import { buildRevisionLines, EntryRow, type EntryAction } from './entryRow';
@@ -29,14 +30,21 @@ export class HistoryRow extends Row implements EntryListTarget {
   }
 
   override item(): TreeItem {
-    const { origin, history } = this.shown;
+    const { origin } = this.shown;
     const item = new TreeItem(origin.name, TreeItemCollapsibleState.Expanded);
     item.id = this.id;
-    const searched = t('{0} searched', countOf(history.backups, 'backup'));
-    item.description = joinWithDots(streamNameOf(origin.bucket), origin.context, searched);
+    item.description = streamNameOf(origin.bucket);
     item.iconPath = new ThemeIcon('history');
     item.contextValue = 'bucketList refresh close';
     return item;
+  }
+
+  override tooltip(): MarkdownString {
+    const { origin, history } = this.shown;
+    return buildTooltip(origin.name, [
+      [t('Context'), origin.context],
+      [t('Searched'), countOf(history.backups, 'backup')],
+    ]);
   }
 
   async refresh(): Promise<void> {
@@ -53,8 +61,7 @@ export class HistoryRow extends Row implements EntryListTarget {
       problems.unshift(new ErrorRow(this, new BackupError(serverError.code, text)));
     }
     const rows = revisions.map((revision, index) => this.createRevisionRow(revision, index));
-    const emptyText =
-      backups + unreadable.length === 0 ? t('This bucket has no backup') : t('No value was found in the backups');
+    const emptyText = backups + unreadable.length === 0 ? t('This bucket has no backup') : t('No backup has a value');
     const notes = revisions.some((each) => each.sources.length > 0 && hasContent(each))
       ? []
       : [new InfoRow(this, emptyText)];
@@ -67,13 +74,16 @@ export class HistoryRow extends Row implements EntryListTarget {
     const actions: EntryAction[] = ['open'];
     if (sources.length > 0) actions.push('compare');
     if (onServer !== 'current') actions.push('restore');
+    const place = onServer === undefined ? t('in backup') : onServer === 'current' ? t('current') : t('on server');
+    const age = describeAge(Date.parse(entry.time), Date.now());
     return new EntryRow(this, targetOfRevision(origin, entry, isContextChosen), entry, {
       id: [this.id, entry.revision, entry.time, index].join('\0'),
       actions: hasContent(entry) ? actions : [],
       label: t('Revision {0}', entry.revision),
-      description: describeKnownRevision(entry),
+      description: joinWithDots(hasContent(entry) ? place : describeEntryContent(entry), age),
       tooltipLines: [
         ...buildRevisionLines(entry),
+        [t('On the server'), onServer && (onServer === 'current' ? t('current revision') : t('earlier revision'))],
         [t('Backups'), sources.length === 0 ? undefined : formatFirstNames(sources, maxNamedBackups)],
       ],
     });

@@ -20,7 +20,7 @@ export class ShowMoreRow extends Row {
     const { total } = this;
     const shown = groupDigits(this.shownCount);
     const item = new TreeItem(t('Show More'));
-    item.description = total === undefined ? t('{0} shown', shown) : t('{0} of {1} shown', shown, groupDigits(total));
+    item.description = total === undefined ? t('{0} shown', shown) : t('{0} of {1}', shown, groupDigits(total));
     item.iconPath = new ThemeIcon('ellipsis');
     item.contextValue = 'bucketList filter';
     item.command = { command: commandId('showMoreEntries'), title: t('Show More'), arguments: [this] };

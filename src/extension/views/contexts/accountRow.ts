@@ -1,6 +1,8 @@
 import { ThemeColor, ThemeIcon, TreeItem, type MarkdownString } from 'vscode';
 import type { AccountInfo } from '../../../engine';
-import { describeAccount, maxUsageRatio } from '../../ui/texts/describeAccount';
+import { formatBytes } from '../../../engine/helpers';
+import { countOf, joinWithDots } from '../../ui/format';
+import { maxUsageRatio } from '../../ui/texts/describeAccount';
 import { t } from '../../ui/l10n';
 import { Row } from '../row';
 import { buildAccountTooltip } from './tooltips';
@@ -23,16 +25,15 @@ export class AccountRow extends Row {
   override item(): TreeItem {
     const item = new TreeItem(t('Account'));
     item.id = `${this.parent?.context}//account`;
-    item.description = describeAccount(this.account);
+    const { streams, storage, memory } = this.account;
+    item.description = this.isNearlyFull
+      ? t('nearly full')
+      : joinWithDots(countOf(streams, 'stream'), formatBytes(storage + memory));
     item.iconPath = this.isNearlyFull
       ? new ThemeIcon('warning', new ThemeColor('list.warningForeground'))
       : new ThemeIcon('dashboard');
     item.contextValue = 'account';
     return item;
-  }
-
-  override accessibleDetails() {
-    return [this.isNearlyFull ? t('nearly full') : ''];
   }
 
   override tooltip(): MarkdownString {

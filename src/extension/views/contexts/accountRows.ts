@@ -169,9 +169,9 @@ export class AccountRows {
 
 function describeOutage({ streams, missing }: StreamListing): string | undefined {
   const unavailable = missing.length + streams.filter(isLeaderless).length;
-  if (unavailable > 0) return t('{0} not responding', countOf(unavailable, 'stream'));
+  if (unavailable > 0) return t('{0} down', countOf(unavailable, 'stream'));
   const degraded = streams.filter(({ cluster }) => cluster?.replicas.some(({ offline }) => offline)).length;
-  return degraded === 0 ? undefined : t('{0} with an offline replica', countOf(degraded, 'stream'));
+  return degraded === 0 ? undefined : t('{0} degraded', countOf(degraded, 'stream'));
 }
 
 /** Returns name and info pairs sorted by name. The info is undefined for streams that did not respond. */

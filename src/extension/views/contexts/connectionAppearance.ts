@@ -17,20 +17,17 @@ export const damagedFileAppearance: ConnectionAppearance = {
   text: t('damaged file'),
 };
 
-/**
- * Returns the icon and text for a connection state. A protected context has a lock icon, which shows the state only by
- * color, so its text includes the state.
- */
+/** Returns the icon for a connection state, and the text if the state is a problem. A protected context has a lock. */
 export function connectionAppearanceOf(state: ConnectionState, protection: Protection): ConnectionAppearance {
   const { icon, text } = defaultAppearances[state.kind];
   if (protection === 'none' || state.kind === 'connecting') return { icon, text };
-  return { icon: new ThemeIcon('lock', icon.color), text: state.kind === 'connected' ? t('connected') : text };
+  return { icon: new ThemeIcon('lock', icon.color), text };
 }
 
 const defaultAppearances: Readonly<Record<ConnectionState['kind'], ConnectionAppearance>> = {
   closed: { icon: new ThemeIcon('circle-outline'), text: '' },
   connecting: { icon: new ThemeIcon('loading~spin'), text: '' },
   connected: { icon: new ThemeIcon('plug', new ThemeColor('testing.iconPassed')), text: '' },
-  disconnected: { icon: new ThemeIcon('debug-disconnect', warningColor), text: t('connection lost, reconnecting') },
+  disconnected: { icon: new ThemeIcon('debug-disconnect', warningColor), text: t('connection lost') },
   failed: { icon: new ThemeIcon('debug-disconnect', errorColor), text: t('not connected') },
 };

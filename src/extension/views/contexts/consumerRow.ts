@@ -1,10 +1,10 @@
 import { ThemeIcon, TreeItem, type MarkdownString } from 'vscode';
 import { findGroupReplicaProblem, type ConsumerInfo, type ReplicaProblem } from '../../../engine';
 import type { DriftTracker } from '../../services/configuration/drift';
-import { describeBacklog } from '../../ui/texts/describeAccount';
+import { abbreviateCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { Row } from '../row';
-import { createMarkUri, type RowMark } from './decorations';
+import { labelOfMark, createMarkUri, type RowMark } from './decorations';
 import { formatDriftLines, driftMarkOf, driftNoteOf } from './driftMarks';
 import { isClustered } from './isClustered';
 import { buildConsumerTooltip } from './tooltips';
@@ -34,11 +34,12 @@ export class ConsumerRow extends Row {
   override item(): TreeItem {
     const item = new TreeItem(this.info.name);
     item.id = `${this.context}/${this.stream}/${this.consumer}`;
-    item.description = describeBacklog(this.info);
+    const { mark } = this;
+    item.description = mark ? labelOfMark(mark) : t('{0} pending', abbreviateCount(this.info.position.pending ?? 0));
     item.iconPath = new ThemeIcon(this.isPush ? 'broadcast' : 'inbox');
     const kind = this.info.config.durable_name === undefined ? 'ephemeral' : 'durable';
     item.contextValue = `consumer ${kind}${isClustered(this.info) ? ' clustered' : ''}`;
-    if (this.mark !== undefined) item.resourceUri = createMarkUri(this.mark, item.id);
+    if (mark !== undefined) item.resourceUri = createMarkUri(mark, item.id);
     return item;
   }
 

@@ -15,7 +15,7 @@ import type { Protection } from '../../services/contexts/contextGuard';
 import { formatLostCount, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import {
-  describeNextBackup,
+  describeScheduleActivity,
   hasScheduleWarning,
   buildScheduleTooltipLines,
   buildScheduleWarning,
@@ -73,25 +73,14 @@ export class ContextRow extends Row {
         ? damagedFileAppearance
         : connectionAppearanceOf(this.connections.stateOf(this.context), this.protection);
     const state = this.refreshError === undefined ? rowAppearance.text : t('not up to date');
-    const address = file && formatUrlForDisplay(file.url ?? '');
     const schedule = this.services.schedules?.stateOf(this.context);
-    const nextBackupText = schedule && describeNextBackup(schedule);
     const hasWarning = file !== undefined && hasScheduleWarning(schedule);
     const { lostCount, outage } = this;
     const problemIcon = lostCount > 0 ? dataLossIcon : hasWarning || outage ? warningIcon : undefined;
     item.iconPath = problemIcon ?? rowAppearance.icon;
-    item.description = joinWithDots(
-      lostCount > 0 ? formatLostCount(lostCount) : '',
-      outage,
-      this.selected ? t('selected') : '',
-      // The warning icon replaces the lock icon, so add "protected" as text. Put the warning first, so that a narrow
-      // view shows it.
-      hasWarning ? nextBackupText : '',
-      problemIcon && this.protection === 'protected' ? t('protected') : protectionNames[this.protection],
-      state,
-      hasWarning ? '' : nextBackupText,
-      address,
-    );
+    const loss = lostCount > 0 ? formatLostCount(lostCount) : undefined;
+    const activity = file && schedule && describeScheduleActivity(schedule);
+    item.description = loss ?? outage ?? activity ?? (state || this.describeSetup());
     const flags = [
       file === undefined ? 'damaged' : lostCount > 0 ? 'lost' : outage && 'outage',
       this.selected && 'selected',
@@ -117,7 +106,9 @@ export class ContextRow extends Row {
       [t('SOCKS5 proxy'), file?.socks_proxy ? formatProxyForDisplay(file.socks_proxy) : undefined],
       [t('Warning'), file && findMissingUrlWarning(file, this.context)],
       [t('Connection'), file && connection],
+      [t('Outage'), this.outage],
       [t('Not up to date'), this.refreshError && reasonOf(this.refreshError)],
+      [t('Selected'), this.selected ? t('the default context, also for the NATS CLI') : ''],
       [t('Protection'), protectionTexts[this.protection]],
       ...buildScheduleTooltipLines(schedule),
       [t('File'), path],
@@ -205,6 +196,19 @@ export class ContextRow extends Row {
     this.services.redraw(this);
   }
 
+  /** Describes a context that has no problem. */
+  private describeSetup(): string {
+    const { context, protection } = this;
+    const facts = [
+      this.selected ? t('selected') : '',
+      protection === 'readOnly' ? t('read-only') : '',
+      this.services.schedules?.stateOf(context) && t('scheduled'),
+      // The lock icon shows the connection only by its color.
+      protection !== 'none' && this.connections.stateOf(context).kind === 'connected' ? t('connected') : '',
+    ];
+    return joinWithDots(...facts.filter(Boolean).slice(0, 2));
+  }
+
   private get lostCount(): number {
     return this.services.losses?.of(this.context).size ?? 0;
   }
@@ -230,7 +234,7 @@ class ConnectRow extends Row {
 
   override item(): TreeItem {
     const item = new TreeItem(t('Connect'));
-    item.description = t('a protected context connects only on request');
+    item.description = t('protected context');
     item.iconPath = new ThemeIcon('plug');
     item.contextValue = 'connect';
     item.command = { command: commandId('connectContext'), title: t('Connect'), arguments: [this] };
@@ -243,9 +247,6 @@ const protectionTexts: Readonly<Record<Protection, string | undefined>> = {
   protected: t('Connects only on request. You must type its name to confirm every write.'),
   readOnly: t('Connects only on request and does not allow writes.'),
 };
-
-/** Protection labels for the row description. `protected` has none because the lock icon already shows it. */
-const protectionNames: Readonly<Record<Protection, string>> = { none: '', protected: '', readOnly: t('read-only') };
 
 const connectionNames = { closed: t('closed'), connecting: t('connecting'), connected: t('connected') };
 

@@ -2,6 +2,7 @@ import { FileDecoration, ThemeColor, Uri, window, type Disposable } from 'vscode
 import type { ReplicaProblemKind } from '../../../engine';
 import { redact } from '../../../engine/helpers';
 import type { DriftMarkKind } from './driftMarks';
+import { t } from '../../ui/l10n';
 
 const scheme = 'jetstream-row';
 
@@ -12,17 +13,22 @@ export interface RowMark {
   text: string;
 }
 
-const badges: Readonly<Record<RowMark['kind'], { badge: string; color: string }>> = {
-  reset: { badge: '!', color: 'list.errorForeground' },
-  lostQuorum: { badge: '!!', color: 'list.errorForeground' },
-  noLeader: { badge: '!', color: 'list.errorForeground' },
-  offlineReplica: { badge: '!', color: 'list.warningForeground' },
-  laggingReplica: { badge: '~', color: 'list.warningForeground' },
-  differs: { badge: 'M', color: 'gitDecoration.modifiedResourceForeground' },
-  withoutFile: { badge: 'U', color: 'gitDecoration.untrackedResourceForeground' },
-  onlyInFiles: { badge: 'D', color: 'gitDecoration.deletedResourceForeground' },
-  unreadable: { badge: '?', color: 'list.warningForeground' },
+const badges: Readonly<Record<RowMark['kind'], { badge: string; label: string; color: string }>> = {
+  reset: { badge: '!', label: t('data loss'), color: 'list.errorForeground' },
+  lostQuorum: { badge: '!!', label: t('no quorum'), color: 'list.errorForeground' },
+  noLeader: { badge: '!', label: t('no leader'), color: 'list.errorForeground' },
+  offlineReplica: { badge: '!', label: t('peer offline'), color: 'list.warningForeground' },
+  laggingReplica: { badge: '~', label: t('peer lagging'), color: 'list.warningForeground' },
+  differs: { badge: 'M', label: t('differs'), color: 'gitDecoration.modifiedResourceForeground' },
+  withoutFile: { badge: 'U', label: t('no file'), color: 'gitDecoration.untrackedResourceForeground' },
+  onlyInFiles: { badge: 'D', label: t('missing'), color: 'gitDecoration.deletedResourceForeground' },
+  unreadable: { badge: '?', label: t('file unusable'), color: 'list.warningForeground' },
 };
+
+/** Returns the description of a decorated row. It explains the badge, and is short enough to leave room for it. */
+export function labelOfMark({ kind }: RowMark): string {
+  return badges[kind].label;
+}
 
 /**
  * Returns the URI of a decorated row. Other rows have no URI, which avoids decoration overhead. The ID is a single path

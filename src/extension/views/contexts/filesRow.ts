@@ -10,7 +10,7 @@ import { t } from '../../ui/l10n';
 import { buildTooltip } from '../buildTooltip';
 import { InfoRow } from '../noteRows';
 import { Row } from '../row';
-import { createMarkUri } from './decorations';
+import { labelOfMark, createMarkUri } from './decorations';
 import { formatDriftLines, onlyInFilesMark, driftMarkOf, nextStepOf, driftNoteOf } from './driftMarks';
 import type { ContextsViewServices } from './rowServices';
 import { createLossMark } from './tooltips';
@@ -41,7 +41,8 @@ export class ConfigurationFilesRow extends Row {
     const folder = this.report?.folders[0];
     if (folder !== undefined) this.source = this.path = folder;
     item.id = `${this.context}//files`;
-    item.description = this.report === undefined ? '' : summarizeDrift(this.report, this.lost);
+    item.description =
+      this.report === undefined ? '' : (summarizeDrift(this.report, this.lost)[0]?.brief ?? t('in sync'));
     item.iconPath = new ThemeIcon('files');
     item.contextValue = 'files';
     return item;
@@ -49,8 +50,9 @@ export class ConfigurationFilesRow extends Row {
 
   override tooltip(): MarkdownString {
     const { report } = this;
+    const findings = report && summarizeDrift(report, this.lost).map(({ text }) => text);
     return buildTooltip(t('Configuration files'), [
-      [t('State'), report && summarizeDrift(report, this.lost)],
+      [t('State'), findings && (joinWithDots(...findings) || t('in sync'))],
       [t('Without a file'), report && formatNameList(findNamesWithoutFile(report))],
       [t('Folder'), report?.folders.join(', ')],
     ]);
@@ -69,9 +71,13 @@ export class ConfigurationFilesRow extends Row {
       ...report.problems.map((problem) => new UnusableFileRow(this, this.context, problem)),
     ];
     const without = findNamesWithoutFile(report);
-    if (without.length > 0) rows.push(new InfoRow(this, t('Without a file: {0}', formatNameList(without))));
-    if (report.unlistedStreamCount > 0) rows.push(new InfoRow(this, describeUnlistedStreams(report)));
-    return rows.length > 0 ? rows : [new InfoRow(this, t('No file differs from the server'))];
+    if (without.length > 0)
+      rows.push(
+        new InfoRow(this, t('{0} without a file', groupDigits(without.length)), 'info', formatNameList(without)),
+      );
+    if (report.unlistedStreamCount > 0)
+      rows.push(new InfoRow(this, t('Consumers not compared'), 'info', describeUnlistedStreams(report)));
+    return rows.length > 0 ? rows : [new InfoRow(this, t('No differences'))];
   }
 
   private get lost(): ReadonlyMap<string, StreamRepair> {
@@ -106,8 +112,7 @@ class DifferenceRow extends Row {
     const { stream, consumer, state } = this;
     const item = new TreeItem(consumer ?? stream);
     item.id = `${this.context}//files/${stream}/${consumer ?? ''}`;
-    const fields = state.changes.map(({ field }) => field).join(', ');
-    item.description = joinWithDots(consumer === undefined ? '' : t('consumer of {0}', stream), fields);
+    item.description = countOf(state.changes.length, 'field');
     item.iconPath = new ThemeIcon('diff');
     item.contextValue = 'file differs';
     item.command = { command: commandId('compareWithLive'), title: t('Diff with Server'), arguments: [this] };
@@ -118,7 +123,11 @@ class DifferenceRow extends Row {
 
   override tooltip(): MarkdownString {
     const { state, stream, consumer } = this;
-    return buildTooltip(consumer ?? stream, [...formatDriftLines(state), [t('File'), state.file]], driftNoteOf(state));
+    return buildTooltip(
+      consumer ?? stream,
+      [[t('Consumer of'), consumer && stream], ...formatDriftLines(state), [t('File'), state.file]],
+      driftNoteOf(state),
+    );
   }
 }
 
@@ -176,19 +185,26 @@ export class FileOnlyRow extends Row {
     const isUnderFilesRow = this.parent instanceof ConfigurationFilesRow;
     const item = new TreeItem(consumer ?? stream);
     item.id = `${this.context}/${isUnderFilesRow ? '/files' : stream}/only/${stream}/${consumer ?? ''}`;
-    const consumerLabel = isUnderFilesRow && consumer !== undefined ? t('consumer of {0}', stream) : '';
-    item.description = joinWithDots(consumerLabel, this.loss ? t('data loss') : t('not on the server'), basename(path));
+    const mark = createLossMark(this.loss) ?? onlyInFilesMark;
+    item.description = labelOfMark(mark);
     item.iconPath = new ThemeIcon('json');
     const saved = consumer === undefined ? 'savedStream' : 'savedConsumer';
     item.contextValue = this.loss ? 'dataLoss' : this.isSaved ? `file only ${saved}` : 'file only';
-    item.resourceUri = createMarkUri(createLossMark(this.loss) ?? onlyInFilesMark, item.id);
+    item.resourceUri = createMarkUri(mark, item.id);
     item.command = { command: 'vscode.open', title: t('Open'), arguments: [Uri.file(path), { preview: true }] };
     return item;
   }
 
   override tooltip(): MarkdownString {
     const note = { icon: 'git-compare', text: `${onlyInFilesMark.text}. ${this.describeNextStep()}` };
-    return buildTooltip(this.consumer ?? this.stream, [[t('File'), this.path]], createLossMark(this.loss) ?? note);
+    return buildTooltip(
+      this.consumer ?? this.stream,
+      [
+        [t('Consumer of'), this.consumer && this.stream],
+        [t('File'), this.path],
+      ],
+      createLossMark(this.loss) ?? note,
+    );
   }
 
   private describeNextStep(): string {
@@ -213,9 +229,8 @@ class UnusableFileRow extends Row {
   }
 
   override item(): TreeItem {
-    const { file, line, error } = this.problem;
+    const { file, line } = this.problem;
     const item = new TreeItem(basename(file));
-    item.description = error.message;
     item.iconPath = new ThemeIcon('warning', new ThemeColor('list.warningForeground'));
     item.contextValue = 'file unusable';
     const lineIndex = Math.max(0, (line ?? 1) - 1);
@@ -229,11 +244,11 @@ class UnusableFileRow extends Row {
   }
 }
 
-/**
- * Summarizes the child rows, as in `3 differ · 2 without a file · 1 not on the server`, or reports that everything
- * matches.
- */
-function summarizeDrift(report: DriftReport, lost: ReadonlyMap<string, StreamRepair>): string {
+/** Counts each kind of drift, the most important first. `brief` is for the row, and `text` for its tooltip. */
+function summarizeDrift(
+  report: DriftReport,
+  lost: ReadonlyMap<string, StreamRepair>,
+): { brief: string; text: string }[] {
   const states = [...report.states.values()];
   const differing = states.filter(({ kind }) => kind === 'differs').length;
   const without = findNamesWithoutFile(report).length;
@@ -241,15 +256,24 @@ function summarizeDrift(report: DriftReport, lost: ReadonlyMap<string, StreamRep
   const lostCount = onlyInFiles.filter(({ stream }) => lost.has(stream)).length;
   const onlyInFilesCount = onlyInFiles.length - lostCount;
   const unusable = report.problems.length;
-  const text = joinWithDots(
-    differing === 1 ? t('1 differs') : differing > 1 ? t('{0} differ', groupDigits(differing)) : '',
-    without > 0 ? t('{0} without a file', groupDigits(without)) : '',
-    lostCount > 0 ? t('{0} with data loss', groupDigits(lostCount)) : '',
-    onlyInFilesCount > 0 ? t('{0} not on the server', groupDigits(onlyInFilesCount)) : '',
-    unusable > 0 ? t('{0} unusable', countOf(unusable, 'file')) : '',
-    report.unlistedStreamCount > 0 ? describeUnlistedStreams(report) : '',
-  );
-  return text === '' ? t('in sync') : text;
+  const differs = differing === 1 ? t('1 differs') : t('{0} differ', groupDigits(differing));
+  const missing = groupDigits(onlyInFilesCount);
+  return [
+    { count: lostCount, brief: t('data loss'), text: t('{0} with data loss', groupDigits(lostCount)) },
+    {
+      count: unusable,
+      brief: t('{0} unusable', groupDigits(unusable)),
+      text: t('{0} unusable', countOf(unusable, 'file')),
+    },
+    { count: differing, brief: differs, text: differs },
+    { count: onlyInFilesCount, brief: t('{0} missing', missing), text: t('{0} not on the server', missing) },
+    {
+      count: without,
+      brief: t('{0} not saved', groupDigits(without)),
+      text: t('{0} without a file', groupDigits(without)),
+    },
+    { count: report.unlistedStreamCount, brief: t('partly checked'), text: describeUnlistedStreams(report) },
+  ].filter(({ count }) => count > 0);
 }
 
 function describeUnlistedStreams({ unlistedStreamCount }: DriftReport): string {

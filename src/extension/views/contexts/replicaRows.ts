@@ -1,7 +1,8 @@
 import { ThemeColor, ThemeIcon, TreeItem, TreeItemCollapsibleState, type MarkdownString } from 'vscode';
 import { findGroupReplicaProblem, type ClusterInfo, type ReplicaInfo, type ReplicaProblem } from '../../../engine';
-import { countOf, joinWithDots } from '../../ui/format';
+import { abbreviateCount, countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
+import { buildTooltip } from '../buildTooltip';
 import { Row } from '../row';
 import { createMarkUri } from './decorations';
 import { buildReplicaTooltip } from './tooltips';
@@ -22,13 +23,10 @@ export class ReplicasRow extends Row {
   }
 
   override item(): TreeItem {
-    const { leader, name } = this.cluster;
+    const { leader } = this.cluster;
     const item = new TreeItem(countOf(this.count, 'replica'), TreeItemCollapsibleState.Collapsed);
     item.id = `${this.parent?.context}/${this.parent?.stream}//replicas`;
-    item.description = joinWithDots(
-      leader === undefined ? t('no leader') : t('leader {0}', leader),
-      t('cluster {0}', name),
-    );
+    item.description = leader === undefined ? t('no leader') : t('leader {0}', leader);
     item.iconPath = new ThemeIcon('server-environment');
     item.contextValue = 'replicas';
     if (this.replicaProblem !== undefined) item.resourceUri = createMarkUri(this.replicaProblem, item.id);
@@ -37,6 +35,18 @@ export class ReplicasRow extends Row {
 
   override accessibleDetails() {
     return [this.replicaProblem?.text];
+  }
+
+  override tooltip(): MarkdownString {
+    const { leader, name } = this.cluster;
+    return buildTooltip(
+      countOf(this.count, 'replica'),
+      [
+        [t('Leader'), leader],
+        [t('Cluster'), name],
+      ],
+      this.replicaProblem,
+    );
   }
 
   /** Builds the children from the current cluster information on every call. */
@@ -82,7 +92,7 @@ class ReplicaRow extends Row {
     } else if (replica.current) {
       item.description = t('current');
     } else {
-      item.description = replica.lag > 0 ? t('lagging by {0}', countOf(replica.lag, 'operation')) : t('not current');
+      item.description = replica.lag > 0 ? t('lagging by {0}', abbreviateCount(replica.lag)) : t('not current');
       item.iconPath = new ThemeIcon('server', new ThemeColor('list.warningForeground'));
     }
     return item;

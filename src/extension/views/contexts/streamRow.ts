@@ -11,15 +11,15 @@ import {
 } from '../../../engine';
 import { bucketOf, isLeaderless } from '../../../engine/helpers';
 import { formatBackupAge } from '../../ui/texts/formatBackupAge';
-import { describeStream, streamKindOf, streamKindNames, type StreamKind } from '../../ui/texts/describeAccount';
-import { countOf, joinWithDots } from '../../ui/format';
+import { streamKindOf, streamKindNames, type StreamKind } from '../../ui/texts/describeAccount';
+import { abbreviateMessageCount, countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { ErrorRow, InfoRow } from '../noteRows';
 import { EntriesRow } from '../buckets/entriesRow';
 import { buildTooltip } from '../buildTooltip';
 import { Row } from '../row';
 import { ConsumerRows } from './consumerRows';
-import { createMarkUri, type RowMark } from './decorations';
+import { labelOfMark, createMarkUri, type RowMark } from './decorations';
 import { formatDriftLines, driftMarkOf, driftNoteOf } from './driftMarks';
 import { createFileOnlyRows } from './filesRow';
 import { isClustered } from './isClustered';
@@ -61,12 +61,8 @@ export class StreamRow extends Row {
     const mark = this.selectMark(backup);
     const item = new TreeItem(stream, TreeItemCollapsibleState.Collapsed);
     item.id = `${this.context}/${stream}`;
-    const age = this.describeBackupAge(backup);
-    const description = info === undefined ? t('no reply') : describeStream(info);
-    // A narrow view truncates the end of the description, so warnings go first.
     const isReset = mark?.kind === 'reset';
-    const parts = this.isOverdue ? [age, description] : [description, age];
-    item.description = joinWithDots(isReset ? t('data loss') : '', ...parts);
+    item.description = this.describe(mark, backup);
     item.iconPath = info === undefined ? kindIcons.plain : iconOf(info);
     item.contextValue = info === undefined ? 'stream unanswered' : contextValueOf(info, isReset);
     if (mark !== undefined) item.resourceUri = createMarkUri(mark, item.id);
@@ -173,11 +169,17 @@ export class StreamRow extends Row {
     return backup?.reset !== undefined && losses?.isHidden(context) ? withoutReset(backup) : backup;
   }
 
-  private describeBackupAge(backup: VerifiedBackup | undefined): string {
-    const age = formatBackupAge(latestBackupOf(backup)?.takenAt, this.isOverdue);
-    return age === '' && this.services.lastBackups.unreadLocationsOf(this.context).length > 0
-      ? t('backups unknown')
-      : age;
+  /** Returns the stream's worst problem, or else the age of its backup, or else its message count. */
+  private describe(mark: RowMark | undefined, backup: VerifiedBackup | undefined): string {
+    if (mark?.kind === 'reset') return labelOfMark(mark);
+    if (this.info === undefined) return t('no reply');
+    // A badge already shows the mark, and leaves less room.
+    if (this.isOverdue) return mark === undefined ? t('backup overdue') : t('backup due');
+    if (mark !== undefined) return labelOfMark(mark);
+    const latest = latestBackupOf(backup);
+    if (latest !== undefined) return formatBackupAge(latest.takenAt);
+    const hasUnreadLocations = this.services.lastBackups.unreadLocationsOf(this.context).length > 0;
+    return hasUnreadLocations ? t('backup unknown') : abbreviateMessageCount(this.info.state.messages);
   }
 
   protected override async load(): Promise<readonly Row[]> {
@@ -186,7 +188,7 @@ export class StreamRow extends Row {
     const found = await this.services.connections.use(this.context, (api) => consumerRows.fetchInfo(api));
     // A stream that responds directly but is missing from the listing belongs to a failed or running restore.
     if (this.info === undefined && (await this.isStillMissing()))
-      return [new InfoRow(this, describePartialStream(found.info))];
+      return [new InfoRow(this, t('Restore failed or in progress'), 'info', describePartialStream(found.info))];
     consumerRows.applyInfo(found);
     // Keep the stream's row consistent with its children.
     if (this.applyAndCheckChanged(() => this.setInfo(found.info))) this.services.redraw(this);
@@ -198,7 +200,8 @@ export class StreamRow extends Row {
 
   protected override createFailureRow(error: BackupError): Row {
     // The listing included this name, so "not found" means that a failed or running restore has reserved it.
-    if (this.info === undefined && error.code === 'streamNotFound') return new InfoRow(this, nameWithoutStreamText);
+    if (this.info === undefined && error.code === 'streamNotFound')
+      return new InfoRow(this, t('Restore failed or in progress'), 'info', nameWithoutStreamText);
     this.hasFailed = true;
     return new ErrorRow(this, error, { context: this.context, stream: this.stream });
   }

@@ -10,7 +10,7 @@ import {
 } from '../../../engine';
 import { formatBytes, groupDigits } from '../../../engine/helpers';
 import type { UnreadLocation } from '../../services/backups/listedBackup';
-import { formatByteUsage, describeConsumer } from '../../ui/texts/describeAccount';
+import { formatCountUsage, formatByteUsage, describeConsumer } from '../../ui/texts/describeAccount';
 import { countOf, describeAge, describeTime, withLocalTimes } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { buildTooltip, type TooltipLine, type TooltipNote } from '../buildTooltip';
@@ -33,8 +33,8 @@ export function formatBackupLines(
     const text = unread.length > 0 ? t('unknown') : t('none in the workspace or in opened folders');
     return [[t('Last verified backup'), text], ...unreadLines];
   }
-  const { takenAt, messages, directory } = backup;
-  const time = Date.parse(takenAt);
+  const { startedAt, messages, directory } = backup;
+  const time = Date.parse(startedAt);
   const backupSummary = `${describeTime(time)}, ${describeAge(time, Date.now())}, ${countOf(messages, 'message')}`;
   return [[t('Last verified backup'), backupSummary], [t('Location'), directory], ...unreadLines];
 }
@@ -53,7 +53,11 @@ export function createLossMark({ loss, backup }: Partial<StreamRepair> = {}): Ro
   const remedy =
     backup === undefined
       ? t('The backups from before the loss are damaged or unverified.')
-      : t('The backup taken at {0} has {1} from before the loss.', backup.takenAt, countOf(backup.messages, 'message'));
+      : t(
+          'The backup taken at {0} has {1} from before the loss.',
+          backup.startedAt,
+          countOf(backup.messages, 'message'),
+        );
   return { kind: 'reset', text: withLocalTimes(`${t('The stream lost data: {0}.', loss.reason)} ${remedy}`) };
 }
 
@@ -126,8 +130,8 @@ export function buildAccountTooltip(account: AccountInfo, server: string): Markd
   return buildTooltip(t('JetStream account'), [
     [t('File storage'), formatByteUsage(account.storage, limits.maxStorage)],
     [t('Memory storage'), formatByteUsage(account.memory, limits.maxMemory)],
-    [t('Streams'), String(account.streams)],
-    [t('Consumers'), String(account.consumers)],
+    [t('Streams'), formatCountUsage(account.streams, limits.maxStreams, groupDigits)],
+    [t('Consumers'), formatCountUsage(account.consumers, limits.maxConsumers, groupDigits)],
     [t('Domain'), account.domain],
     [t('Server'), server],
   ]);

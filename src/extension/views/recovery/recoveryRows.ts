@@ -33,9 +33,8 @@ export function buildRecoveryRows(shown: ShownRecovery | undefined, order: Strea
     reason.code === 'timeout'
       ? new DetailRow(undefined, {
           label: t('Reading backups'),
-          description: location,
           icon: new ThemeIcon('loading~spin'),
-          sentences: [reason.message],
+          sentences: [location, reason.message],
         })
       : new ErrorRow(undefined, fromPlainError(reason), { path: location }),
   );
@@ -72,17 +71,11 @@ class AccountRow extends Row {
     const deleted = this.listDeleted();
     const lostCount = onlyInBackups.length - deleted.length;
     const atRiskCount = streams.filter(riskOf).length + lostCount;
-    const healthyCount = streams.length + lostCount - atRiskCount;
     const item = new TreeItem(this.context, TreeItemCollapsibleState.Collapsed);
-    item.description = joinWithDots(
-      this.isSimulated ? t('simulation') : '',
-      this.shown.error === undefined ? '' : t('outdated'),
-      atRiskCount === 0 ? '' : t('at risk: {0}', groupDigits(atRiskCount)),
-      lacksQuorum ? t('no quorum') : '',
-      healthyCount === 0 || (this.isSimulated && atRiskCount > 0) ? '' : t('healthy: {0}', groupDigits(healthyCount)),
-      streams.length === 0 && !lacksQuorum ? t('no streams') : '',
-      streams.length === 0 && deleted.length > 0 ? t('{0} only in backups', groupDigits(deleted.length)) : '',
-    );
+    const caveat = this.isSimulated ? t('simulation') : this.shown.error && t('outdated');
+    const healthy = streams.length === 0 ? t('no streams') : t('{0} healthy', groupDigits(streams.length));
+    const totals = atRiskCount === 0 ? healthy : t('{0} at risk', groupDigits(atRiskCount));
+    item.description = joinWithDots(caveat, lacksQuorum ? t('no quorum') : totals);
     item.iconPath = this.isSimulated
       ? new ThemeIcon('beaker', new ThemeColor('charts.purple'))
       : new ThemeIcon('table');

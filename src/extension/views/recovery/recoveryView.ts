@@ -10,6 +10,7 @@ import type { ShownRecovery } from '../../services/recovery/contextRecovery';
 import type { Recoveries } from '../../services/recovery/recoveries';
 import type { RefreshRequests } from '../../services/refreshRequests';
 import type { Operations } from '../../services/runs/operations';
+import { t } from '../../ui/l10n';
 import { operationLabel } from '../../ui/texts/operationLabel';
 import { completeWalkthroughStep } from '../../ui/walkthrough';
 import { buildTooltip } from '../buildTooltip';
@@ -100,6 +101,13 @@ function buildOperationRows({ interrupted, problems }: Operations): Row[] {
   ];
 }
 
+const unfinishedLabels: Readonly<Record<UnfinishedOperation['kind'], string>> = {
+  restore: t('unfinished restore'),
+  merge: t('unfinished merge'),
+  replace: t('unfinished replace'),
+  delete: t('unfinished delete'),
+};
+
 class OperationRow extends Row {
   override readonly path: string;
 
@@ -109,15 +117,15 @@ class OperationRow extends Row {
   }
 
   override item(): TreeItem {
-    const item = new TreeItem(operationLabel(this.operation));
-    item.description = this.operation.context;
+    const item = new TreeItem(this.operation.stream);
+    item.description = unfinishedLabels[this.operation.kind];
     item.iconPath = new ThemeIcon('warning', new ThemeColor('list.warningForeground'));
     item.contextValue = 'unfinishedOperation';
     return item;
   }
 
   override tooltip(): MarkdownString {
-    return buildTooltip(operationLabel(this.operation), [], {
+    return buildTooltip(operationLabel(this.operation), [[t('Context'), this.operation.context]], {
       text: describeOperation(this.operation),
       icon: 'warning',
     });

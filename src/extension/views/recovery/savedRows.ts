@@ -1,7 +1,7 @@
 import { ThemeIcon, TreeItem, TreeItemCollapsibleState, type MarkdownString } from 'vscode';
 import { restorableBackupOf, type SavedStream } from '../../../engine';
 import { formatBackupAge } from '../../ui/texts/formatBackupAge';
-import { countOf, joinWithDots } from '../../ui/format';
+import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { describeBackupOnlyStream } from '../../ui/texts/recoveryTexts';
 import { buildTooltip } from '../buildTooltip';
@@ -59,10 +59,11 @@ export class BackupOnlyStreamRow extends Row {
   override item(): TreeItem {
     const item = new TreeItem(this.stream);
     const { takenAt, reset, isDamaged } = this.saved.lastVerifiedBackup;
-    item.description = joinWithDots(
-      reset === undefined ? '' : t('data loss'),
-      isDamaged ? t('backup damaged') : formatBackupAge(takenAt),
-    );
+    item.description = isDamaged
+      ? t('backup damaged')
+      : reset === undefined
+        ? formatBackupAge(takenAt)
+        : t('data loss');
     item.iconPath = reset === undefined ? new ThemeIcon('archive') : recoveryStatusIcons.behindBackup;
     item.contextValue = reset === undefined ? 'savedStream' : 'savedStream reset';
     return item;

@@ -8,7 +8,7 @@ import {
   type StreamRecovery,
 } from '../../../engine';
 import { createCommandTarget } from '../../ui/commandTarget';
-import { countOf, joinWithDots } from '../../ui/format';
+import { countOf } from '../../ui/format';
 import { formatBackupAge } from '../../ui/texts/formatBackupAge';
 import { t } from '../../ui/l10n';
 import { formatRecoveryStatus } from '../../ui/texts/recoveryStatusLabels';
@@ -24,6 +24,16 @@ import { buildTooltip } from '../buildTooltip';
 import { Row } from '../row';
 import { createStateIcon, DetailRow } from './detailRow';
 import { recoveryStatusIconOf, recoveryStatusIcons } from './recoveryStatusIcons';
+
+/** Short forms of the recovery statuses that do not fit next to a stream's name. */
+const briefStatusLabels: Partial<Record<StreamRecovery['verdict'], string>> = {
+  leftByRestore: t('possible leftover'),
+  restoreFromBackup: t('needs a restore'),
+  restoreFromMirror: t('needs its mirror'),
+  consumerAhead: t('consumer skips'),
+  waitsForPeerRemoval: t('lost a peer'),
+  needsNewerServer: t('server too old'),
+};
 
 /**
  * A stream with its recovery status. Its children show the four conditions for automatic recovery, and its replicas. A
@@ -51,18 +61,22 @@ export class StreamRow extends Row {
     const { name, verdict, lastVerifiedBackup, command } = this.recovery;
     const item = new TreeItem(name, TreeItemCollapsibleState.Collapsed);
     const backupText =
-      (lastVerifiedBackup?.safety === 'salvage' && safetyLabel('salvage')) ||
+      (lastVerifiedBackup?.safety === 'salvage' && t('salvaged')) ||
       formatBackupAge(newestBackupOf(lastVerifiedBackup)?.takenAt) ||
-      (this.report.unreadLocations === undefined ? t('no backup') : t('backups unknown'));
-    item.description = joinWithDots(
-      formatRecoveryStatus(this.recovery),
-      riskOf(this.recovery) === undefined ? backupText : '',
-    );
+      (this.report.unreadLocations === undefined ? t('no backup') : t('backup unknown'));
+    item.description =
+      riskOf(this.recovery) === undefined
+        ? backupText
+        : (briefStatusLabels[verdict] ?? formatRecoveryStatus(this.recovery));
     item.iconPath = recoveryStatusIconOf(this.recovery);
     const remedy = hasLostData(this.recovery) && command !== undefined ? 'restoreLostStreams' : command?.id;
     const repairs = [remedy, lastVerifiedBackup?.reset && 'reset', verdict === 'leftByRestore' && 'left'];
     item.contextValue = ['recovery stream', ...(this.isSimulated ? [] : repairs)].filter(Boolean).join(' ');
     return item;
+  }
+
+  override accessibleDetails(): readonly string[] {
+    return riskOf(this.recovery) === undefined ? [formatRecoveryStatus(this.recovery)] : [];
   }
 
   override tooltip(): MarkdownString {
@@ -115,12 +129,16 @@ class ConsumerAheadRow extends Row {
   }
 
   override item(): TreeItem {
-    const { name, deliveredSeq, remedy } = this.ahead;
+    const { name, remedy } = this.ahead;
     const item = new TreeItem(name);
-    item.description = t('skips up to sequence {0}', deliveredSeq);
+    item.description = t('skips messages');
     item.iconPath = recoveryStatusIcons.consumerAhead;
     if (remedy !== 'newConsumer' && !this.parent.isSimulated) item.contextValue = 'ahead restoreConsumers';
     return item;
+  }
+
+  override tooltip(): MarkdownString {
+    return buildTooltip(this.consumer, [[t('Skips up to sequence'), String(this.ahead.deliveredSeq)]]);
   }
 }
 

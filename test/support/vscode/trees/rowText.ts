@@ -41,7 +41,7 @@ export function tooltipOf(each: Row): string {
   return (each.tooltip()?.value ?? '').replaceAll('&nbsp;', ' ').replace(/[*\\]/g, '');
 }
 
-/** Replaces the time in a set's text with `TIME` and removes its age, which depend on the time zone and the date. */
+/** Replaces the time in a set's text with `TIME`, because it depends on the time zone. */
 export function withoutTime(text: string): string {
-  return text.replace(/\d{4}-\d\d-\d\d \d\d:\d\d(:\d\d)?/, 'TIME').replace(/(\d+ (h|days) ago|just now) · /, '');
+  return text.replace(/\d{4}-\d\d-\d\d \d\d:\d\d(:\d\d)?/, 'TIME');
 }
