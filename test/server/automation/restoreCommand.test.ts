@@ -203,6 +203,26 @@ describe('the restore command', () => {
     assert.doesNotMatch((await run(0, 'assess', '--name', 'other')).out, /--context other/);
   });
 
+  it('gives a stream from a mirror the subjects of its configuration file, unless --config sets others', async () => {
+    const subjects = ['ORDERS', 'refunds.>'];
+    await withClient(server.url, async (_, jsm) => {
+      await jsm.streams.update('ORDERS', { subjects });
+      await jsm.streams.add({ name: 'COPY', mirror: { name: 'ORDERS' } });
+    });
+    await eventually(async () => assert.deepEqual(await readPayloads(server.url, 'COPY'), ['old']));
+    await run(0, 'export');
+    const promote = async (...args: string[]) => {
+      await deleteStream('ORDERS');
+      const { out, log } = await run(0, 'restore', '--from-mirror', 'COPY', '--yes', ...args);
+      const { config } = await withClient(server.url, (_, jsm) => jsm.streams.info('ORDERS'));
+      return { subjects: config.subjects, isInferred: (out + log).includes('were inferred') };
+    };
+    assert.deepEqual(await promote(), { subjects, isInferred: false });
+    writeFileSync(folder('fields.json'), '{"subjects": ["other"]}');
+    assert.deepEqual(await promote('--config', 'fields.json'), { subjects: ['other'], isInferred: false });
+    assert.deepEqual(await promote('--directory', 'empty'), { subjects: ['ORDERS'], isInferred: true });
+  });
+
   it('requires another safety directory if the safety backup cannot be written', async () => {
     await backUp();
     writeFileSync(folder('file'), '');

@@ -18,6 +18,8 @@ export interface CopyStreamsRequest extends Omit<ReplaceRequest, 'source' | 'str
   existing: 'fail' | 'replace' | 'replace-empty';
   /** Inspects the plan and throws to prevent it from being applied. */
   checkPlan?: (plan: RestorePlan) => void;
+  /** Runs the plan, for a caller that first shows it to the user. Default: `restore`. */
+  runPlan?: typeof restore;
 }
 
 /**
@@ -27,7 +29,7 @@ export interface CopyStreamsRequest extends Omit<ReplaceRequest, 'source' | 'str
  * @throws BackupError if the backup or the restore cannot start.
  */
 export async function copyStreams(
-  { from, checkPlan, ...request }: CopyStreamsRequest,
+  { from, checkPlan, runPlan = restore, ...request }: CopyStreamsRequest,
   ctx: OperationContext,
 ): Promise<RestoreResult> {
   const startTime = performance.now();
@@ -48,7 +50,7 @@ export async function copyStreams(
         await discardRestorePlan(plan);
         throw error;
       }
-      results.unshift(...(await restore(restoreRequest, plan, ctx)).streams);
+      results.unshift(...(await runPlan(restoreRequest, plan, ctx)).streams);
     }
     return { streams: results, seconds: (performance.now() - startTime) / 1000 };
   });

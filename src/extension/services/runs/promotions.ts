@@ -2,7 +2,6 @@ import type { CancellationToken, Memento } from 'vscode';
 import {
   inspectMirror,
   promoteMirror,
-  readConfigurations,
   type MirrorOnServer,
   type RestoreResult,
   type SeenMirror,
@@ -42,10 +41,8 @@ export class Promotions {
   async inspectMirror(context: string, stream: string, token?: CancellationToken): Promise<MirrorOnServer> {
     const settings = await this.resolve(context);
     const title = t('Checking mirror {0} in {1}', stream, context);
-    const inspected = await this.runner.run(title, (ctx) => inspectMirror({ settings, stream }, ctx), token);
-    if (inspected.subjectsAreKnown) return inspected;
-    const subjects = await this.readSubjectsFromFile(context, inspected.origin);
-    return subjects === undefined ? inspected : { ...inspected, subjects, subjectsAreKnown: true };
+    const request = { settings, stream, findConfigurationFolder: () => this.configurationFolderOf(context) };
+    return await this.runner.run(title, (ctx) => inspectMirror(request, ctx), token);
   }
 
   /**
@@ -78,20 +75,5 @@ export class Promotions {
     delete mirror.server;
     const all = [{ ...promotion, mirror }, ...others.filter((each) => each.context !== context || each.as !== as)];
     await Promise.resolve(this.memento.update(storageKey, all)).catch(() => undefined);
-  }
-
-  /**
-   * Reads a stream's subjects from its configuration file, which is more reliable than inferring them from messages.
-   */
-  private async readSubjectsFromFile(context: string, stream: string): Promise<string[] | undefined> {
-    try {
-      const { configurations } = await readConfigurations(this.configurationFolderOf(context));
-      const found = configurations.find((each) => each.kind === 'stream' && each.stream === stream);
-      const subjects = found?.kind === 'stream' ? found.config.subjects : undefined;
-      return subjects === undefined || subjects.length === 0 ? undefined : subjects;
-    } catch {
-      // The configuration folder, or the backup folder that contains it, may not exist.
-      return undefined;
-    }
   }
 }

@@ -1,3 +1,4 @@
+import { readConfigurations } from '../../../backupSet/sources/readConfigurations';
 import { inferSubjects } from '../../../config/names/inferSubjects';
 import { AccountStreams } from '../../../config/verdict/server/accountStreams';
 import { BackupError } from '../../../errors';
@@ -21,6 +22,11 @@ export interface MirrorRequest {
   stream: string;
 }
 
+interface InspectMirrorRequest extends MirrorRequest {
+  /** Returns the absolute path of the context's configuration files, and throws if there is no such folder. */
+  findConfigurationFolder?: () => string;
+}
+
 /** A mirror, and the server on which it was inspected. */
 export type MirrorOnServer = SeenMirror & { server?: KnownServer };
 
@@ -29,18 +35,30 @@ export type MirrorOnServer = SeenMirror & { server?: KnownServer };
  *
  * @throws BackupError `invalidOption` if the stream is not a mirror, or the error that prevented reading it.
  */
-export async function inspectMirror(request: MirrorRequest, ctx: OperationContext): Promise<MirrorOnServer> {
+export async function inspectMirror(request: InspectMirrorRequest, ctx: OperationContext): Promise<MirrorOnServer> {
   const watch = await ServerWatch.connect(request, ctx.signal);
   try {
     const api = await JetStreamApi.open(watch.connection);
     const listing = await api.listStreams();
+    const mirror = await readMirrorStatus(api, request.stream, listing);
+    // A missing or unreadable folder must not prevent the promotion, which then reports that it inferred the subjects.
+    const subjects = mirror.subjectsAreKnown ? [] : await readSavedSubjects(request, mirror.origin).catch(() => []);
     return {
-      ...(await readMirrorStatus(api, request.stream, listing)),
+      ...mirror,
+      ...(subjects.length > 0 && { subjects, subjectsAreKnown: true }),
       server: identifyServer(api, assignedStreamsOf(listing)),
     };
   } finally {
     await watch.close();
   }
+}
+
+/** Reads a stream's subjects from its configuration file, which also has the subjects that no message used. */
+async function readSavedSubjects({ findConfigurationFolder }: InspectMirrorRequest, stream: string): Promise<string[]> {
+  if (findConfigurationFolder === undefined) return [];
+  const { configurations } = await readConfigurations(findConfigurationFolder());
+  const streams = configurations.filter((each) => each.kind === 'stream');
+  return streams.find((each) => each.stream === stream)?.config.subjects ?? [];
 }
 
 /** Collects the information needed to promote a mirror, using an existing connection and stream listing. */

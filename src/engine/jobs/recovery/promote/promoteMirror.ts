@@ -1,3 +1,4 @@
+import type { RestoreOverrides } from '../../../config/fields/overrides';
 import type { RestoreResult } from '../../../results/runResults';
 import { copyStreams, type CopyStreamsRequest } from '../../restore/copyStreams';
 import type { RestorePlan } from '../../restore/plan/restorePlan';
@@ -8,6 +9,7 @@ import {
   assertPromotionPlanHolds,
   decidePromotion,
   withPromotionWarnings,
+  type CopyRestoreOptions,
   type MirrorPromotionOptions,
 } from './promotion';
 
@@ -15,6 +17,8 @@ type PromoteMirrorRequest = MirrorPromotionOptions &
   Omit<CopyStreamsRequest, 'from' | 'streams' | 'existing' | 'overrides' | 'cleanUp'> & {
     /** The mirror as `inspectMirror` found it. */
     mirror: MirrorOnServer;
+    /** Further changes to the configuration, if the mirror is copied. Default: none. */
+    overrides?: RestoreOverrides;
   };
 
 /**
@@ -30,9 +34,13 @@ export async function promoteMirror(
   const { settings } = request;
   const promotion = decidePromotion(mirror, request);
   const checkPlan = (plan: RestorePlan) => assertPromotionPlanHolds(mirror, plan);
+  const copy = (options: CopyRestoreOptions) => {
+    const overrides = { ...request.overrides, config: { ...options.overrides.config, ...request.overrides?.config } };
+    return copyStreams({ ...request, ...options, overrides, from: settings, streams: [stream], checkPlan }, ctx);
+  };
   const run =
     promotion.way === 'copy'
-      ? copyStreams({ ...request, ...promotion.restore, from: settings, streams: [stream], checkPlan }, ctx)
+      ? copy(promotion.restore)
       : promoteInPlace({ ...request, stream, subjects: promotion.subjects, ...(server && { server }) }, ctx);
   return withPromotionWarnings(await run, mirror, request.as);
 }

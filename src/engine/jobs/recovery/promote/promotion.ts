@@ -29,7 +29,7 @@ type Promotion =
   /** The mirror is backed up, then restored with these options. */
   | { way: 'copy'; restore: CopyRestoreOptions };
 
-type CopyRestoreOptions = Pick<RestoreRequest, 'renameTo' | 'overrides' | 'cleanUp' | 'assumeLost'> & {
+export type CopyRestoreOptions = Pick<RestoreRequest, 'renameTo' | 'overrides' | 'cleanUp' | 'assumeLost'> & {
   existing: 'fail' | 'replace';
 };
 
