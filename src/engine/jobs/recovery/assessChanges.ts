@@ -1,4 +1,4 @@
-import type { ReplicaOutcome } from '../../results/peerResults';
+import type { ReplicaOutcome, StepDownResult } from '../../results/peerResults';
 import type { CleanedUpStream } from '../../results/recoveryResults';
 import type { RemoveResult, RestoreResult } from '../../results/runResults';
 import { assessRemoval } from '../delete/assessRemoval';
@@ -47,4 +47,9 @@ export function assessCleanUp(streams: readonly CleanedUpStream[]): Judgement {
   const kept = streams.filter(({ outcome }) => outcome !== 'removed');
   const reason = 'was not deleted because it has changed since it was checked.';
   return judgeByErrors(kept.map(({ name, error }) => error?.message ?? `${name} ${reason}`));
+}
+
+/** Assesses the step-down of a leader. */
+export function assessStepDown({ to }: StepDownResult): Judgement {
+  return judgeByErrors(to === undefined ? ['No new leader has been elected yet.'] : []);
 }

@@ -1,6 +1,7 @@
-import { BackupError } from '../../../engine';
+import { assessStepDown, BackupError, type StepDownResult } from '../../../engine';
 import type { ContextGuard } from '../../services/contexts/contextGuard';
 import type { Peers } from '../../services/recovery/peers';
+import { summarizeJudgement } from '../../ui/describeFindings';
 import { t } from '../../ui/l10n';
 import { createCommandAction, type Notifier } from '../../ui/notify';
 import { confirm } from '../../ui/questions/ask';
@@ -81,14 +82,16 @@ export function createStepDownCommand(
       const permit = await ui.writes.requestPermit(targetContext, t('Step down the leader of {0}', groupName));
       if (permit === undefined) return;
       const request = { ...(stream === undefined ? {} : { stream }), ...(consumer === undefined ? {} : { consumer }) };
-      const { from, to } = await peers.stepDown(permit, { context, ...request });
-      if (to === undefined)
-        ui.notifier.warn(
-          t('{0} stepped down as the leader of {1}. No new leader has been elected yet.', from, groupLabel),
-          createCommandAction(t('Show Recovery Map'), 'showRecoveryMap', { context }),
-        );
-      else if (to === from) ui.notifier.info(t('{0} was reelected as the leader of {1}.', from, groupLabel));
-      else ui.notifier.info(t('{0} is now the leader of {1}, replacing {2}.', to, groupLabel, from));
+      const result = await peers.stepDown(permit, { context, ...request });
+      const summary = summarizeJudgement(assessStepDown(result), describeStepDown(result, groupLabel));
+      const showMap = createCommandAction(t('Show Recovery Map'), 'showRecoveryMap', { context });
+      ui.notifier.report(summary, ...(summary.needsAttention ? [showMap] : []));
     },
   };
+}
+
+function describeStepDown({ from, to }: StepDownResult, group: string): string {
+  if (to === undefined) return t('{0} stepped down as the leader of {1}.', from, group);
+  if (to === from) return t('{0} was reelected as the leader of {1}.', from, group);
+  return t('{0} is now the leader of {1}, replacing {2}.', to, group, from);
 }
