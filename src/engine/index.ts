@@ -281,3 +281,4 @@ export { planRepair } from './jobs/repairPlan/planRepair';
 export { describeMerge } from './jobs/restore/plan/merge/describeMerge';
 export { assessRemoval } from './jobs/delete/assessRemoval';
 export { assessExtraction } from './jobs/restore/extract/assessExtraction';
+export { selectNextBatch } from './config/names/origins';

@@ -64,3 +64,25 @@ export function sortByDependencies<T>(
   for (const stream of streams) visit(stream);
   return [...ordered];
 }
+
+/**
+ * Returns the streams that one request can plan next, origins first. They have the same options, and none of them has to
+ * wait for an origin that is left for a later batch.
+ *
+ * @param optionsOf Returns a text that is equal for the streams that can share a request.
+ */
+export function selectNextBatch<T extends { name: string; config: StreamConfig }>(
+  pending: readonly T[],
+  optionsOf: (stream: T) => string,
+): T[] {
+  const batch: T[] = [];
+  const deferred = new Set<string>();
+  let options: string | undefined;
+  for (const stream of sortOriginsFirst(pending, ({ name, config }) => ({ ...config, name }))) {
+    options ??= optionsOf(stream);
+    const isWaiting = originStreamNamesOf(stream.config).some((origin) => deferred.has(origin));
+    if (isWaiting || optionsOf(stream) !== options) deferred.add(stream.name);
+    else batch.push(stream);
+  }
+  return batch;
+}

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { sortOriginsFirst } from '../../../../src/engine/config/names/origins';
+import { selectNextBatch, sortOriginsFirst } from '../../../../src/engine/config/names/origins';
 import type { StreamConfig } from '../../../../src/engine/model';
 
 describe('sortOriginsFirst', () => {
@@ -21,5 +21,29 @@ describe('sortOriginsFirst', () => {
       { name: 'Y', sources: [{ name: 'X' }] },
     ];
     assert.deepEqual(sortedNames(cycle).sort(), ['X', 'Y']);
+  });
+});
+
+describe('selectNextBatch', () => {
+  const stream = (name: string, set: string, ...origins: string[]) => ({
+    name,
+    set,
+    config: { name, sources: origins.map((origin) => ({ name: origin })) },
+  });
+  const select = (...pending: ReturnType<typeof stream>[]) =>
+    selectNextBatch(pending, ({ set }) => set).map(({ name }) => name);
+
+  it('takes all origins of one set before their readers in another set', () => {
+    const readers = [stream('A2', 'new', 'A'), stream('B2', 'new', 'B')];
+    assert.deepEqual(select(...readers, stream('A', 'old'), stream('B', 'old')), ['A', 'B']);
+  });
+
+  it('defers the streams that read another set, even indirectly', () => {
+    const readers = [stream('D', 'new', 'C'), stream('C', 'new', 'B')];
+    assert.deepEqual(select(stream('A', 'new'), ...readers, stream('B', 'old')), ['A']);
+  });
+
+  it('takes a cycle of sources before the stream that reads it', () => {
+    assert.deepEqual(select(stream('C', 'new', 'A'), stream('A', 'old', 'B'), stream('B', 'old', 'A')), ['B', 'A']);
   });
 });

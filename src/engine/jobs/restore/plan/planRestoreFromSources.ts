@@ -1,5 +1,6 @@
 import { ManifestCache } from '../../../backupSet/manifest/manifestCache';
-import { sortOriginsFirst } from '../../../config/names/origins';
+import { selectNextBatch } from '../../../config/names/origins';
+import type { StreamConfig } from '../../../model';
 import { groupBy } from '../../../util/groupBy';
 import type { OperationContext } from '../../run/operationContext';
 import type { OpenedBackup } from '../../source/openBackup';
@@ -47,25 +48,26 @@ export async function planRestoreFromSources(
   }
 }
 
-/** Returns runs of streams with the same backup and handling, in the order in which to restore them. */
+/** Returns batches of streams with the same backup and handling, in the order in which to restore them. */
 async function splitIntoParts(
   sources: readonly StreamSource[],
   manifests: ManifestCache,
   signal: AbortSignal,
 ): Promise<Part[]> {
-  const entries = [];
+  const pending = new Set<Omit<Part, 'streams'> & { name: string; config: StreamConfig }>();
   for (const [path, group] of groupBy(sources, ({ source }) => source)) {
     const source = openBackup(path, manifests);
     const names = group.map(({ name }) => name);
     const configs = new Map((await source.inspect(names, signal)).streams.map(({ name, config }) => [name, config]));
     for (const [existing, streams] of groupBy(group, (each) => each.existing))
-      for (const { name } of streams) entries.push({ source, existing, config: { ...configs.get(name), name } });
+      for (const { name } of streams) pending.add({ source, existing, name, config: configs.get(name) ?? { name } });
   }
   const parts: Part[] = [];
-  for (const { source, existing, config } of sortOriginsFirst(entries, (entry) => entry.config)) {
-    const last = parts.at(-1);
-    if (last?.source === source && last.existing === existing) last.streams.push(config.name);
-    else parts.push({ source, existing, streams: [config.name] });
+  for (;;) {
+    const batch = selectNextBatch([...pending], ({ source, existing }) => `${existing} ${source.path}`);
+    const [first] = batch;
+    if (first === undefined) return parts;
+    parts.push({ source: first.source, existing: first.existing, streams: batch.map(({ name }) => name) });
+    for (const stream of batch) pending.delete(stream);
   }
-  return parts;
 }

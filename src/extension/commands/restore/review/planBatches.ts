@@ -25,25 +25,6 @@ export function keyOf({ name, options }: StreamRequest): string {
   return stringifyJson({ name, options });
 }
 
-/** Returns the streams that can be planned next in one request: they have the same options, and no origin is left. */
-export function selectNextBatch(pending: readonly StreamRequest[]): StreamRequest[] {
-  const waiting = new Set(pending.map(({ name }) => name));
-  const isReady = (request: StreamRequest) =>
-    !originStreamNamesOf(request.config).some((origin) => waiting.has(origin));
-  // In a cycle of sources, no stream is ready.
-  const first = pending.find(isReady) ?? pending[0];
-  if (first === undefined) return [];
-  const options = stringifyJson(first.options);
-  const candidates = new Set(pending.filter((each) => stringifyJson(each.options) === options));
-  const batch = new Set([first]);
-  for (let size = 0; size < batch.size;) {
-    size = batch.size;
-    for (const { name } of batch) waiting.delete(name);
-    for (const each of candidates) if (isReady(each)) batch.add(each);
-  }
-  return [...batch];
-}
-
 export function buildBatchRequest([first, ...others]: [StreamRequest, ...StreamRequest[]]): BatchRequest {
   const batch = [first, ...others];
   const renamed = batch.filter(({ stream, name }) => stream !== name);

@@ -2,19 +2,14 @@ import { setTimeout as delay } from 'node:timers/promises';
 import {
   isCancelled,
   mergeRestorePlans,
+  selectNextBatch,
   toBackupError,
   type BackupError,
   type PlannedStream,
   type RestorePlan,
 } from '../../../../engine';
-import {
-  buildBatchRequest,
-  findConnectedRows,
-  keyOf,
-  selectNextBatch,
-  type BatchRequest,
-  type StreamRequest,
-} from './planBatches';
+import { stringifyJson } from '../../../../engine/helpers';
+import { buildBatchRequest, findConnectedRows, keyOf, type BatchRequest, type StreamRequest } from './planBatches';
 
 export interface PlanningEngine {
   plan(request: BatchRequest, signal: AbortSignal): Promise<RestorePlan>;
@@ -113,7 +108,7 @@ export class ReviewPlanner {
 
   private async planNextBatch(signal: AbortSignal): Promise<void> {
     const pending = [...this.requests.values()].flatMap(({ request }) => (this.results.has(request.id) ? [] : request));
-    const [first, ...others] = selectNextBatch(pending);
+    const [first, ...others] = selectNextBatch(pending, ({ options }) => stringifyJson(options));
     if (first === undefined) return;
     const batch: [StreamRequest, ...StreamRequest[]] = [first, ...others];
     try {
