@@ -35,3 +35,10 @@ export function readTime(flag: string, text: string | undefined): number | undef
   const examples = '2026-03-01T10:00:00Z, "2026-03-01 10:00" (local time) or "2h ago"';
   throw usageError(`--${flag} must be a time such as ${examples}, not "${text}".`);
 }
+
+/** Returns the value of `--before` in milliseconds since 1970. */
+export function readBeforeTime({ flags: { before }, source }: Invocation): number | undefined {
+  if (before === undefined) return undefined;
+  if (source !== undefined) throw usageError('--before selects the backups, so it cannot be combined with a source.');
+  return readTime('before', before);
+}

@@ -5,12 +5,14 @@ import {
   CatalogReader,
   configurationFolderOf,
   contextFolderName,
+  readLocation,
+  suggestAsOf,
   type IdentifiedSource,
   type KnownBackups,
 } from '../engine';
 import { canWriteToFolder, joinPath, traitsOf } from '../engine/helpers';
 import { defaultDirectory, resolveLocalPath, type Invocation } from './readArguments';
-import { resolveBackupName } from './resolveConnection';
+import { describeBackupNames, resolveBackupName } from './resolveConnection';
 
 /**
  * Returns the folder that `export` writes by default.
@@ -84,5 +86,26 @@ export async function assertUsableSafetyLocation(
   throw new BackupError(
     'invalidOption',
     `Nothing was changed. The current state must be saved first, but ${problem}. ${advice}`,
+  );
+}
+
+/**
+ * Reads the backups that `--directory` and `--name` select.
+ *
+ * @throws BackupError `notABackup` if there are none.
+ */
+export async function readBackups(
+  invocation: Invocation,
+  options: Parameters<typeof readLocation>[2],
+  reader: CatalogReader,
+): ReturnType<typeof readLocation> {
+  const { directory } = invocation;
+  const name = await resolveBackupName(invocation);
+  const backups = await readLocation(directory, name, options, reader);
+  if (backups.catalog.input.sets.length + backups.unreadableSets.length > 0) return backups;
+  const advice = 'Specify the location with --directory, and the name of the backups with --name.';
+  throw new BackupError(
+    'notABackup',
+    `${directory} has no backups of ${name}. ${advice}${await describeBackupNames(directory, name)}${suggestAsOf(directory)}`,
   );
 }

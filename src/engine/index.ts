@@ -64,7 +64,7 @@ export {
   restorableBackupOf,
 } from './catalog/queries/recoveryBackups';
 export type { RetentionRule } from './catalog/retention/retentionSlots';
-export { selectDefaultRestorePoints, selectSetsBefore } from './catalog/queries/selectDefaultRestorePoints';
+export { readDefaultRestorePoints, selectDefaultRestorePoints } from './catalog/queries/selectDefaultRestorePoints';
 export type { Gap } from './catalog/logs/gapLog';
 export { assessSet, describeThawing, type SetHealth } from './catalog/setHealth';
 export { readSetDrills, type SetDrills } from './catalog/readSetDrills';
@@ -276,9 +276,10 @@ export { isOvertaken } from './jobs/repairPlan/isOvertaken';
 export { listRepairOffers } from './jobs/repairPlan/listOffers';
 export { assessRepair } from './jobs/recovery/repair/assessRepair';
 export type { RepairProposal, RepairRequest } from './jobs/recovery/repair/repair';
-export { describeOverwriteRisk } from './jobs/restore/describeOverwriteRisk';
+export { assessRestorePlan } from './jobs/restore/assessRestorePlan';
 export { planRepair } from './jobs/repairPlan/planRepair';
 export { describeMerge } from './jobs/restore/plan/merge/describeMerge';
 export { assessRemoval } from './jobs/delete/assessRemoval';
 export { assessExtraction } from './jobs/restore/extract/assessExtraction';
 export { selectNextBatch } from './config/names/origins';
+export type { AnnotatedPlan } from './jobs/restore/planSelectedStreams';

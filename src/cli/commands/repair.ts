@@ -9,12 +9,11 @@ import {
 import { countOf } from '../../engine/helpers';
 import { approvePlan } from '../approvePlan';
 import { readVersion } from '../installation';
-import { findSafetyLocation } from '../locations';
+import { findSafetyLocation, readBackups } from '../locations';
 import type { Outcome } from '../output';
 import type { Invocation } from '../readArguments';
 import { readOverrides } from '../readOverrides';
 import { resolveWritableSettings } from '../resolveConnection';
-import { readBackups } from './planSelectedStreams';
 import { assertCanSaveOriginals, listChangedStreams, listMergedNames } from './runRestorePlan';
 
 export async function runRepair(invocation: Invocation, ctx: OperationContext): Promise<Outcome> {

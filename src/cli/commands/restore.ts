@@ -1,18 +1,20 @@
 import {
+  CatalogReader,
   openBackup,
   parseMessageFilter,
   parseNextSequenceOption,
+  planSelectedStreams,
   type OperationContext,
   type RestoreRequest,
 } from '../../engine';
+import { readBeforeTime } from '../applyAsOf';
 import { checkMode } from '../checkMode';
-import { findBackupLocation, findSafetyLocation } from '../locations';
+import { findBackupLocation, findSafetyLocation, readBackups } from '../locations';
 import type { Outcome } from '../output';
 import type { Invocation } from '../readArguments';
 import { readOverrides } from '../readOverrides';
 import { resolveWritableSettings, unnamedServer } from '../resolveConnection';
 import { usageError } from '../usageError';
-import { planSelectedStreams } from './planSelectedStreams';
 import { runResolve } from './resolve';
 import { runConsumerRestore } from './restoreConsumers';
 import { runEntryRestore } from './restoreEntries';
@@ -57,7 +59,21 @@ export async function runRestore(invocation: Invocation, ctx: OperationContext):
   };
   if (flags['from-mirror'] !== undefined)
     return await restoreFromMirror(invocation, flags['from-mirror'], request, ctx);
-  return await runRestorePlan(invocation, request, await planSelectedStreams(invocation, backup, request, ctx), ctx);
+  const reader = new CatalogReader();
+  const plan = await planSelectedStreams(
+    {
+      streams: invocation.streams,
+      exclude: invocation.exclude,
+      source: backup,
+      before: readBeforeTime(invocation),
+      location: invocation.directory,
+      readBackups: (options) => readBackups(invocation, options, reader),
+      manifests: reader.manifests,
+    },
+    request,
+    ctx,
+  );
+  return await runRestorePlan(invocation, request, plan, ctx);
 }
 
 function readExistingMode({ flags: { existing = 'fail' } }: Invocation): RestoreRequest['existing'] {

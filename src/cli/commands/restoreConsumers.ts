@@ -17,13 +17,13 @@ import {
   type RestoreConsumersResult,
 } from '../../engine';
 import { countOf, isStreamPattern } from '../../engine/helpers';
+import { readBeforeTime } from '../applyAsOf';
 import { approvePlan } from '../approvePlan';
 import { assertUsableSafetyLocation, createKnownBackups, findSafetyLocation } from '../locations';
 import type { Outcome } from '../output';
 import type { Invocation } from '../readArguments';
 import { resolveWritableSettings, unnamedServer } from '../resolveConnection';
 import { usageError } from '../usageError';
-import { readBeforeTime } from './planSelectedStreams';
 
 /** Runs `restore --consumer`. */
 export async function runConsumerRestore(

@@ -7,9 +7,8 @@ import {
   identifySource,
   isEntryWrite,
   predictEntryRestore,
+  readDefaultRestorePoints,
   readLocation,
-  selectDefaultRestorePoints,
-  selectSetsBefore,
   suggestEarlierBackup,
   type Bucket,
   type Catalog,
@@ -17,6 +16,7 @@ import {
   type OperationContext,
 } from '../../engine';
 import { bucketOf, countOf, entryNounOf, onlyNamedStreamOf, streamNameOf } from '../../engine/helpers';
+import { readBeforeTime } from '../applyAsOf';
 import { approvePlan } from '../approvePlan';
 import { assertUsableSafetyLocation, findSafetyLocation } from '../locations';
 import type { Outcome } from '../output';
@@ -24,7 +24,6 @@ import type { Invocation } from '../readArguments';
 import { resolveBackupName, resolveWritableSettings, unnamedServer } from '../resolveConnection';
 import { usageError } from '../usageError';
 import { readRevision } from './get';
-import { readBeforeTime } from './planSelectedStreams';
 
 /** Runs `restore --key`. */
 export async function runEntryRestore(invocation: Invocation, ctx: OperationContext): Promise<Outcome> {
@@ -78,13 +77,16 @@ async function chooseBackup(
   const { source, directory } = invocation;
   const before = readBeforeTime(invocation);
   if (source !== undefined) return { source, cautions: [] };
-  const selectsChecked = (catalog: Catalog) => (before === undefined ? [] : selectSetsBefore(catalog, before));
-  const backups = await readLocation(directory, await resolveBackupName(invocation), { signal, selectsChecked });
-  const { points, omissions, gaps, unavailable } = selectDefaultRestorePoints(backups, { streams: [stream], before });
+  const name = await resolveBackupName(invocation);
+  const { points, omissions, gaps, unavailable, catalog } = await readDefaultRestorePoints(
+    (options) => readLocation(directory, name, options),
+    { streams: [stream], before },
+    signal,
+  );
   const point = points.get(stream);
   if (point === undefined)
     throw unavailable.get(stream) ?? new BackupError('internal', `No backup of stream ${stream} was selected.`);
-  return { source: point.directory, cautions: [...omissions, ...gaps], catalog: backups.catalog };
+  return { source: point.directory, cautions: [...omissions, ...gaps], catalog };
 }
 
 /** Prints a plan, and runs it if the user approves. */

@@ -1,15 +1,11 @@
 import {
   assessRestore,
+  assessRestorePlan,
   collectSteps,
   createRepairStep,
-  describeOverwriteRisk,
-  describeRestorePlan,
-  needsConfirmation,
   restore,
-  statusOfRestorePlan,
-  stepsOfRestorePlan,
   undoFolderOf,
-  type NextStep,
+  type AnnotatedPlan,
   type OperationContext,
   type PlannedStream,
   type RestorePlan,
@@ -30,16 +26,6 @@ export type TargetRequest = Omit<RestoreRequest, 'source' | 'streams'> & {
   otherLocations: string[];
 };
 
-/** A restore plan, with sentences about how its backups were chosen. */
-export interface AnnotatedPlan {
-  plan: RestorePlan;
-  notes: string[];
-  /** Sentences about selected data that the plan may omit. They make the restore incomplete. */
-  gaps: string[];
-  /** The restores of the backups that the plan passes over. */
-  steps?: NextStep[];
-}
-
 const existingStreamHint =
   'Choose what happens to an existing stream with --existing, or use --rename-to. With --existing merge, it keeps its messages.';
 
@@ -57,25 +43,23 @@ export async function runRestorePlan(
   ctx: OperationContext,
 ): Promise<RunReport & { result: RestoreResult & { plan: object[] } }> {
   const { flags } = invocation;
-  const lines = [...describeRestorePlan(plan), ...notes, ...gaps, ...describeOverwriteRisk(plan)];
+  const { status, lines, advice, destroyed } = assessRestorePlan({ plan, notes, gaps });
   const changed = listChangedStreams(plan);
   const summarizedPlan = plan.streams.map(summarizePlannedStream);
   await assertCanSaveOriginals(invocation, request.safetyFolder, plan);
   if (flags['dry-run']) {
     const summary = `Dry run: ${countOf(changed.length, 'stream')} of ${plan.streams.length} would be restored. Nothing was changed.`;
-    const status = statusOfRestorePlan(plan);
     return {
-      status: status === 'ok' && gaps.length > 0 ? 'incomplete' : status,
+      status,
       details: lines,
-      steps: [...stepsOfRestorePlan(plan), ...steps],
+      steps: [...advice, ...steps],
       summary,
       result: { plan: summarizedPlan, streams: [], seconds: 0 },
     };
   }
-  const destroyed = listDestroyedStreams(plan);
   if (changed.length > 0) {
     const question = `Restore ${countOf(changed.length, 'stream')} into ${plan.context}?`;
-    lines.push(...(await describeNextSteps(invocation, stepsOfRestorePlan(plan), ctx.signal)));
+    lines.push(...(await describeNextSteps(invocation, advice, ctx.signal)));
     await approvePlan(invocation, { lines, question, destroyed, merged: listMergedNames(plan) }, ctx.signal);
   }
   const approved = {
@@ -147,15 +131,6 @@ export async function assertCanSaveOriginals(
       emptyOriginal !== undefined || merge?.entries?.every(({ action }) => action !== 'overwrite'),
   );
   await assertUsableSafetyLocation(invocation, { location, context: plan.context }, keepsNothing);
-}
-
-/** Returns the names of the streams whose replacement needs a confirmation, or whose update deletes messages. */
-function listDestroyedStreams({ streams, configuration }: RestorePlan): string[] {
-  const trimming = configuration?.items.filter(
-    ({ change }) => change.action === 'update' && change.deletes !== undefined,
-  );
-  const replaced = streams.filter(needsConfirmation);
-  return [...new Set([...replaced.map(({ name }) => name), ...(trimming ?? []).map(({ change }) => change.stream)])];
 }
 
 function summarizePlannedStream({

@@ -21,7 +21,7 @@ export { promoteMirror } from '../jobs/recovery/promote/promoteMirror';
 export { cleanUpRestore } from '../jobs/recovery/cleanUpRestore';
 export { repair } from '../jobs/recovery/repair/repair';
 export { planRestore } from '../jobs/restore/plan/planRestore';
-export { planRestoreFromSources } from '../jobs/restore/plan/planRestoreFromSources';
+export { planSelectedStreams } from '../jobs/restore/planSelectedStreams';
 export { restore } from '../jobs/restore/restore';
 export { salvageStore } from '../jobs/recovery/salvage/salvageStore';
 export { copySet } from '../jobs/sets/copySet/copySet';

@@ -3,6 +3,7 @@ import { createRepairStep, type NextStep } from '../../nextStep';
 import type { VerifiedBackup } from '../../results/recoveryResults';
 import { isStreamSelected, selectStreams, type StreamSelection } from '../../util/streamSelection';
 import type { Catalog } from '../catalog';
+import type { CatalogOptions } from '../catalogReader';
 import { describeLossesWithoutBackup } from './describeQuietLosses';
 import {
   describeCandidates,
@@ -18,7 +19,7 @@ import {
 import { listRegularPoints, selectReset, type StreamHistory } from '../judgement/streamHistory';
 import { selectLatestPoint } from '../judgement/streamReplay';
 import type { ContextBackups } from '../readLocation';
-import { toVerifiedBackup, type CatalogSet, type DataRestorePoint } from '../restorePoint';
+import { toVerifiedBackup, type DataRestorePoint } from '../restorePoint';
 
 interface DefaultRestoreRequest extends StreamSelection {
   /** Time before which the restore points must have been taken, in milliseconds since 1970. Default: any time. */
@@ -79,9 +80,23 @@ export function selectDefaultRestorePoints(
   return { ...result, gaps: describeIgnoredSets(location, request, result.points) };
 }
 
-/** Returns the sets from which a restore takes the streams as they were before a time, in milliseconds since 1970. */
-export function selectSetsBefore(catalog: Catalog, before: number): CatalogSet[] {
-  return [...catalog.histories.values()].flatMap((history) => selectPoint(catalog, history, before)?.set ?? []);
+/** Reads the backups of one context, as `readLocation` does. */
+export type ReadBackups = (options: CatalogOptions) => Promise<ContextBackups>;
+
+/** Reads the backups, and returns them with the result of {@link selectDefaultRestorePoints}. */
+export async function readDefaultRestorePoints(
+  readBackups: ReadBackups,
+  request: DefaultRestoreRequest,
+  signal: AbortSignal,
+): Promise<DefaultRestorePoints & ContextBackups> {
+  const { before } = request;
+  // The sets from before a time are not the ones that the catalog checks by default.
+  const selectsChecked = (catalog: Catalog) =>
+    before === undefined
+      ? []
+      : [...catalog.histories.values()].flatMap((history) => selectPoint(catalog, history, before)?.set ?? []);
+  const backups = await readBackups({ signal, selectsChecked });
+  return { ...backups, ...selectDefaultRestorePoints(backups, request) };
 }
 
 /** Returns a stream's default restore point, or its last good one before a time in milliseconds since 1970. */

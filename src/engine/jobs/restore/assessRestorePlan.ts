@@ -1,0 +1,45 @@
+import type { NextStep } from '../../nextStep';
+import { copyStoreAdvice } from '../repairPlan/listCautions';
+import type { RunStatus } from '../run/report';
+import { describeRestorePlan, statusOfRestorePlan, stepsOfRestorePlan } from './assessRestore';
+import { needsConfirmation, type RestorePlan } from './plan/restorePlan';
+import type { AnnotatedPlan } from './planSelectedStreams';
+
+interface PlanAssessment {
+  /** The status that the restore would have if every planned change succeeded. */
+  status: RunStatus;
+  lines: string[];
+  /** The steps that the warnings and the errors of the plan advise. */
+  advice: NextStep[];
+  /** The streams whose names the user must confirm. */
+  destroyed: string[];
+}
+
+/** Assesses a restore plan before the user approves it. */
+export function assessRestorePlan({ plan, notes, gaps }: AnnotatedPlan): PlanAssessment {
+  const status = statusOfRestorePlan(plan);
+  return {
+    status: status === 'ok' && gaps.length > 0 ? 'incomplete' : status,
+    lines: [...describeRestorePlan(plan), ...notes, ...gaps, ...describeOverwriteRisk(plan)],
+    advice: stepsOfRestorePlan(plan),
+    destroyed: listDestroyedStreams(plan),
+  };
+}
+
+/** Returns the names of the streams whose replacement needs a confirmation, or whose update deletes messages. */
+function listDestroyedStreams({ streams, configuration }: RestorePlan): string[] {
+  const trimming = configuration?.items.filter(
+    ({ change }) => change.action === 'update' && change.deletes !== undefined,
+  );
+  const replaced = streams.filter(needsConfirmation);
+  return [...new Set([...replaced.map(({ name }) => name), ...(trimming ?? []).map(({ change }) => change.stream)])];
+}
+
+/** Returns the advice for a plan that creates a stream whose files the server may still have. */
+function describeOverwriteRisk({ streams }: RestorePlan): string[] {
+  const createsFiles = streams.some(
+    ({ action, renamedFrom, upload }) =>
+      action === 'restore' && renamedFrom === undefined && upload?.config.storage !== 'memory',
+  );
+  return createsFiles ? [copyStoreAdvice] : [];
+}
