@@ -4,6 +4,7 @@
  */
 import { readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { isDiskFull } from '../../disk/fileError';
 import { privateFileMode } from '../../disk/privateFile';
 import { renameWithRetry } from '../../disk/retryWhileFileBusy';
 import { traitsOf } from '../../storage/traits';
@@ -18,6 +19,27 @@ interface DiskFullMarker {
 
 export const scheduleMarkerKey = 'schedule';
 export const diskFullSummary = 'The disk was full, so the details could not be recorded.';
+
+/**
+ * Stores the outcome of a job's or a schedule's run with `write`. The run's key has a marker afterward if the run failed and
+ * the disk was too full for its record.
+ *
+ * @throws The error of `write`.
+ */
+export async function recordRun(
+  contextFolder: string,
+  { key, ended, hasFailed }: Omit<DiskFullMarker, 'path'> & { hasFailed: boolean },
+  write: () => Promise<void>,
+): Promise<void> {
+  try {
+    await write();
+    await removeDiskFullMarkers(contextFolder, key);
+  } catch (error) {
+    if (!hasFailed) await removeDiskFullMarkers(contextFolder, key);
+    else if (isDiskFull(error)) await markFailedRun(contextFolder, key, ended);
+    throw error;
+  }
+}
 
 /** Marks a failed run, replacing the earlier marker with that key. Never throws. */
 export async function markFailedRun(contextFolder: string, key: string, ended: number): Promise<void> {

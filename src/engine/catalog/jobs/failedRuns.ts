@@ -1,16 +1,9 @@
 import { contextFolderName } from '../../backupSet/layout/names';
-import { isDiskFull } from '../../disk/fileError';
 import { joinPath } from '../../storage/address';
 import { storageOf } from '../../storage/storageOf';
 import { traitsOf } from '../../storage/traits';
 import { catalogPath, listCatalogFolder, readCatalogFile, writeCatalogFile } from '../logs/catalogFolder';
-import {
-  diskFullSummary,
-  listDiskFullMarkers,
-  markFailedRun,
-  removeDiskFullMarkers,
-  scheduleMarkerKey,
-} from './diskFullMarkers';
+import { diskFullSummary, listDiskFullMarkers, recordRun, scheduleMarkerKey } from './diskFullMarkers';
 
 /** A scheduled backup that failed or was incomplete. */
 export interface FailedRun {
@@ -41,12 +34,12 @@ export async function recordFailedRun(location: ScheduleLocation, { ended, probl
   const time = new Date(ended).toISOString();
   try {
     const name = traitsOf(folder).hasLocks ? `${time.replaceAll(':', '-')}.json` : remoteRecordName;
-    await writeCatalogFile(folder, [failedRunsFolderName, name], { context: location.context, ended: time, problem });
-    await removeDiskFullMarkers(folder, scheduleMarkerKey);
+    await recordRun(folder, { key: scheduleMarkerKey, ended, hasFailed: true }, () =>
+      writeCatalogFile(folder, [failedRunsFolderName, name], { context: location.context, ended: time, problem }),
+    );
     for (const path of (await listNewestFirst(folder)).slice(maxFailedRuns)) await storageOf(path).remove(path);
-  } catch (error) {
-    // After any other error, the schedule's own state file still has the failure.
-    if (isDiskFull(error)) await markFailedRun(folder, scheduleMarkerKey, ended);
+  } catch {
+    // The schedule's own state file still has the failure.
   }
 }
 

@@ -1,5 +1,4 @@
 import { basename } from 'node:path';
-import { isDiskFull } from '../../disk/fileError';
 import { overwriteIfDiskFull } from '../../disk/overwriteIfDiskFull';
 import type { JsonObject, JsonValue } from '../../model';
 import { listOf, numberOf, objectOf, textOf } from '../../nats/api/replies';
@@ -8,13 +7,7 @@ import { traitsOf } from '../../storage/traits';
 import { stringifyJson } from '../../util/json/losslessJson';
 import { decodeScope, scopeFileNameOf, type BackupScope } from '../backupScope';
 import { catalogPath, listCatalogFolder, readCatalogFile, writeCatalogFile } from '../logs/catalogFolder';
-import {
-  diskFullSummary,
-  listDiskFullMarkers,
-  markFailedRun,
-  removeDiskFullMarkers,
-  scheduleMarkerKey,
-} from './diskFullMarkers';
+import { diskFullSummary, listDiskFullMarkers, recordRun, scheduleMarkerKey } from './diskFullMarkers';
 import { findKilledRuns } from './runMarkers';
 
 /** One run of a backup job. */
@@ -75,9 +68,9 @@ export async function recordJobRun(
 ): Promise<JobRecord> {
   const name = scopeFileNameOf(scope);
   const path = catalogPath(contextFolder, folderName, name);
-  const markerKey = basename(name, '.json');
+  const run = { key: basename(name, '.json'), ended: lastRun.ended, hasFailed: lastRun.exitCode !== 0 };
   const job = { scope, lastRun, lastSuccess: lastRun.exitCode === 0 ? lastRun.ended : 0, lastSet };
-  try {
+  const write = async () => {
     const previous = (await readJobs(contextFolder, context)).find((each) => scopeFileNameOf(each.scope) === name);
     job.lastSuccess ||= previous?.lastSuccess ?? 0;
     const deletedStreams = new Set(deleted);
@@ -89,14 +82,10 @@ export async function recordJobRun(
     const content = { context, ...job, ...failures };
     const replace = () => writeCatalogFile(contextFolder, [folderName, name], content);
     await (traitsOf(path).isOnDisk ? overwriteIfDiskFull(path, `${stringifyJson(content)}\n`, replace) : replace());
-    await removeDiskFullMarkers(contextFolder, markerKey);
     const markers = (previous?.paths ?? []).filter((each) => each !== path && traitsOf(each).hasLocks);
     for (const marker of markers) await localStorage.removeFolder(marker);
-  } catch (error) {
-    if (lastRun.exitCode === 0) await removeDiskFullMarkers(contextFolder, markerKey);
-    else if (isDiskFull(error)) await markFailedRun(contextFolder, markerKey, lastRun.ended);
-    onError(error);
-  }
+  };
+  await recordRun(contextFolder, run, write).catch(onError);
   return { ...job, paths: [path] };
 }
 

@@ -1,5 +1,6 @@
 import { isDamageCode, toPlainError, type PlainError } from '../../errors';
 import type { NextStep } from '../../nextStep';
+import { redact } from '../../redact';
 
 /** Exit codes for scripts. Node.js exits with 1 when it crashes, so 1 never represents a finding. */
 export const exitCodes = {
@@ -52,4 +53,11 @@ export function reportReadError(error: unknown): RunReport & { error: PlainError
   const report = { ...reportError(error), error: toPlainError(error) };
   const { code } = report.error;
   return isDamageCode(code) || code === 'objectDamaged' ? { ...report, status: 'damaged' } : report;
+}
+
+const maxStoredSummaryLength = 2000;
+
+/** Returns a summary as the record of an unattended run stores it: without secrets, and of limited length. */
+export function toStoredSummary(summary: string): string {
+  return redact(summary).slice(0, maxStoredSummaryLength);
 }

@@ -5,7 +5,6 @@ import { markRunInProgress } from '../../../catalog/jobs/runMarkers';
 import { folderExists } from '../../../catalog/logs/catalogFolder';
 import { messageOf, toPlainError, type PlainError } from '../../../errors';
 import type { ConnectionSettings } from '../../../model';
-import { redact } from '../../../redact';
 import type { BackupResult, StreamBackupResult } from '../../../results/runResults';
 import { assertNotAsOf, joinPath } from '../../../storage/address';
 import { raceWithAbort } from '../../../util/async/abort';
@@ -15,7 +14,7 @@ import { isCompleteBackup, assessBackup } from '../../backup/assessBackup';
 import { backup } from '../../backup/backup';
 import type { BackupRequest } from '../../backup/backupRequest';
 import type { OperationContext } from '../../run/operationContext';
-import { exitCodes, reportError, type RunReport } from '../../run/report';
+import { exitCodes, reportError, toStoredSummary, type RunReport } from '../../run/report';
 import { removeLeftovers } from '../../sets/removeLeftovers';
 import { addMetricsFailure, writeJobMetrics } from '../status/metrics';
 
@@ -36,7 +35,6 @@ type BackupJobOutcome = RunReport & ({ result: BackupResult } | { error: PlainEr
  */
 const canceledRecordTimeoutMs = 2000;
 const canceledMetricsTimeoutMs = 500;
-const maxSummaryLength = 2000;
 
 /**
  * Runs an unattended backup: removes the leftovers of killed runs, backs up, and records the outcome in the location and
@@ -138,7 +136,7 @@ function toJobRun(outcome: BackupJobOutcome, durationMs: number): JobRun {
     ended: Date.now(),
     durationMs,
     exitCode: exitCodes[outcome.status],
-    summary: redact(summary).slice(0, maxSummaryLength),
+    summary: toStoredSummary(summary),
     bytes: saved.reduce((sum, { archiveBytes }) => sum + archiveBytes, 0),
     outcomes: {
       complete: complete.size,

@@ -7,12 +7,11 @@ import { acquireLock } from '../../../disk/lock';
 import { overwriteIfDiskFull } from '../../../disk/overwriteIfDiskFull';
 import { readJsonObject } from '../../../disk/readJson';
 import { replaceFile } from '../../../disk/replaceFile';
-import { redact } from '../../../redact';
 import type { BackupResult, PruneBackupsResult } from '../../../results/runResults';
 import { traitsOf } from '../../../storage/traits';
 import { throwIfAborted } from '../../../util/async/abort';
 import { assessBackup } from '../../backup/assessBackup';
-import { reportError, type RunReport } from '../../run/report';
+import { reportError, toStoredSummary, type RunReport } from '../../run/report';
 import { assessPrune } from '../../sets/prune/assessPrune';
 import type { PruneRequest } from '../../sets/prune/planPruning';
 import { removeLeftovers } from '../../sets/removeLeftovers';
@@ -116,7 +115,10 @@ export class ScheduledBackup {
       return await step;
     } catch (error) {
       if (isDiskFull(error))
-        await recordFailedRun(this.schedule, { ended: Date.now(), problem: redact(reportError(error).summary) });
+        await recordFailedRun(this.schedule, {
+          ended: Date.now(),
+          problem: toStoredSummary(reportError(error).summary),
+        });
       throw error;
     }
   }
@@ -166,7 +168,7 @@ function createStartedAttempt(previous: BackupAttempt | undefined): BackupAttemp
 
 function createFinishedAttempt({ status, summary }: RunReport, previous: BackupAttempt | undefined): BackupAttempt {
   if (status === 'ok') return { ended: Date.now(), failures: 0 };
-  const attempt = { ended: Date.now(), problem: redact(summary).slice(0, 2000) };
+  const attempt = { ended: Date.now(), problem: toStoredSummary(summary) };
   if (status === 'incomplete') return { ...attempt, failures: 0, incomplete: (previous?.incomplete ?? 0) + 1 };
   return { ...attempt, failures: (previous?.failures ?? 0) + 1 };
 }
