@@ -79,7 +79,7 @@ export async function runReplaceDuringElection(run: ClusterRunOptions): Promise<
     history.push('kill the leader', 'replace');
     await killStreamLeader(deployment, stream);
     const request = {
-      ...restoreRequest(settings, directory, { existing: 'replace', cleanUp: [stream] }),
+      ...restoreRequest(settings, directory, { existing: 'replace', confirmedDeletions: [stream] }),
       safetyFolder: join(run.folder, 'safety'),
       toolVersion: '0.0.0',
     };

@@ -1,5 +1,12 @@
 import type * as Engine from '../../src/engine';
-import { fromPlainError, type Keyring, type OperationContext, type PlainError, type RunEvent } from '../../src/engine';
+import {
+  fromPlainError,
+  type Keyring,
+  type OperationContext,
+  type PlainError,
+  type RestoreRequest,
+  type RunEvent,
+} from '../../src/engine';
 
 const operationNames = [
   'applyConfiguration',
@@ -30,12 +37,14 @@ export type BuiltEngine = Partial<Record<(typeof operationNames)[number], Operat
  * Releases up to 0.2.0 take the worker in the request and the keys from a global, and yield their events.
  */
 export function adaptEngine(engine: BuiltEngine, workerFile: string): object {
-  const run = async (name: string, operation: Operation, [request, ...args]: unknown[]): Promise<unknown> => {
+  const run = async (name: string, operation: Operation, [current, ...args]: unknown[]): Promise<unknown> => {
+    // Releases up to fb52ec9 call the confirmed deletions of a restore `cleanUp`.
+    const request = { ...(current as object), cleanUp: (current as Partial<RestoreRequest>).confirmedDeletions };
     const ctx = args.pop() as OperationContext;
     if (engine.WorkerThreads !== undefined)
       return await operation(request, ...args, { ...ctx, threads: new engine.WorkerThreads(workerFile) });
     engine.configureKeyring?.(ctx.keyring);
-    const oldRequest = { ...(request as object), workerFile };
+    const oldRequest = { ...request, workerFile };
     if (name === 'runBackupJob') return await operation(oldRequest, ctx.emit, ctx.signal);
     for await (const event of operation(oldRequest, ...args, ctx.signal) as AsyncIterable<OldEvent>) {
       if (event.kind === 'finished') return event.result;

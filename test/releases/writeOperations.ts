@@ -88,7 +88,7 @@ async function runOperation(
     const { result } = await finishRun((ctx) => engine.removeFromStreams!(request, ctx));
     assert.equal(result.streams[0]?.outcome, 'removed');
   } else {
-    const request = { ...restoreRequest(settings, source, { ...replace, cleanUp: [stream] }), ...target };
+    const request = { ...restoreRequest(settings, source, { ...replace, confirmedDeletions: [stream] }), ...target };
     const { result: plan } = await finishRun((ctx) => engine.planRestore!(request, ctx));
     const { result } = await finishRun((ctx) => engine.restore!(request, plan, ctx));
     assert.equal(result.streams[0]?.outcome, 'restored');

@@ -99,14 +99,14 @@ export class Run {
       const request = restoreRequest(settings, source, {
         parallel,
         existing: scenario.operation,
-        cleanUp: confirmed,
+        confirmedDeletions: confirmed,
         ...timeouts,
       });
       this.restore = await this.engine.replace({ ...request, safetyFolder, toolVersion: '0.0.0' });
     } else {
       const streamsToCleanUp = cleanUp ? streams.map(({ name }) => name) : [];
       this.restore = await this.engine.restore(
-        restoreRequest(settings, source, { parallel, cleanUp: streamsToCleanUp, ...timeouts }),
+        restoreRequest(settings, source, { parallel, confirmedDeletions: streamsToCleanUp, ...timeouts }),
       );
     }
   }

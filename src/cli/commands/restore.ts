@@ -48,7 +48,7 @@ export async function runRestore(invocation: Invocation, ctx: OperationContext):
     nextSequence,
     parallel,
     safetyFolder,
-    cleanUp: flags.confirm ?? [],
+    confirmedDeletions: flags.confirm ?? [],
     assumeLost: flags['assume-lost'] ?? [],
     acceptDamaged: flags['accept-damaged'] ?? [],
     otherLocations: [findBackupLocation(invocation, source)],

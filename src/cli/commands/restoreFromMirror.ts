@@ -22,7 +22,7 @@ export async function restoreFromMirror(
   target: TargetRequest,
   ctx: OperationContext,
 ): Promise<Outcome> {
-  const { settings, safetyFolder, overrides, cleanUp } = target;
+  const { settings, safetyFolder, overrides, confirmedDeletions } = target;
   const findConfigurationFolder = () => findDefaultConfigurationFolder(invocation, settings.context);
   const mirror = await inspectMirror({ settings, stream, findConfigurationFolder }, ctx);
   const { origin } = mirror;
@@ -44,7 +44,12 @@ export async function restoreFromMirror(
   ];
   let outcome: Outcome | undefined;
   const runPlan = async (request: RestoreRequest, plan: RestorePlan) => {
-    const run = await runRestorePlan(invocation, { ...target, ...request, cleanUp }, { plan, notes, gaps: [] }, ctx);
+    const run = await runRestorePlan(
+      invocation,
+      { ...target, ...request, confirmedDeletions },
+      { plan, notes, gaps: [] },
+      ctx,
+    );
     outcome = run;
     return run.result;
   };

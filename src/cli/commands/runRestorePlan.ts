@@ -65,7 +65,7 @@ export async function runRestorePlan(
   const approved = {
     ...request,
     source: plan.source,
-    cleanUp: [...request.cleanUp, ...destroyed],
+    confirmedDeletions: [...request.confirmedDeletions, ...destroyed],
     toolVersion: readVersion(),
     undoFolder: undoFolderOf(request.safetyFolder, plan.context),
   };

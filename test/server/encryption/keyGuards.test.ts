@@ -139,7 +139,7 @@ eachServerTiered('a destructive operation with encryption', (server, version) =>
     utimesSync(path, 1, 1);
     await withNatsServer({ version }, async ({ url }) => {
       const request = {
-        ...restoreRequest(plainSettings(url), set, { cleanUp: ['LARGE'] }),
+        ...restoreRequest(plainSettings(url), set, { confirmedDeletions: ['LARGE'] }),
         safetyFolder: folder(),
         toolVersion: '0.0.0',
       };

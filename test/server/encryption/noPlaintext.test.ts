@@ -52,7 +52,7 @@ eachServer('plaintext on disk', (server, version) => {
     it(`is not written by a copy of ${stream}, which needs no private key`, async () => {
       await withNatsServer({ version }, async ({ url }) => {
         const request = { from: plainSettings(server().url), settings: plainSettings(url, 'target'), ...runOptions() };
-        const options = { streams: [stream], existing: 'fail' as const, overrides: {}, cleanUp: [] };
+        const options = { streams: [stream], existing: 'fail' as const, overrides: {}, confirmedDeletions: [] };
         await finishRun((ctx) => copyStreams({ ...request, ...options }, ctx));
         assert.deepEqual(await readStream(url, stream), await readStream(server().url, stream));
       });

@@ -15,7 +15,7 @@ eachServerTiered('a merged bucket', (server) => {
     await kv.put('changed', 'new');
     await kv.delete('deleted');
     const watcher = (await kv.watch({ key: 'lost' }))[Symbol.asyncIterator]();
-    const planned = await site.plan(backup, { cleanUp: [] });
+    const planned = await site.plan(backup, { confirmedDeletions: [] });
     assert.deepEqual([planned.merge?.report.returned, planned.merge?.report.behindMarkers], [2, 1]);
     await kv.put('raced', 'new');
     const { outcome, merged, replaced, error, steps } = await planned.run();
@@ -32,7 +32,9 @@ eachServerTiered('a merged bucket', (server) => {
     await kv.put('key', 'first');
     const earlier = await site.backUp('KV_CONFIG');
     await kv.put('key', 'second');
-    const { replaced } = await (await site.plan(earlier, { existing: 'replace', cleanUp: ['KV_CONFIG'] })).run();
+    const { replaced } = await (
+      await site.plan(earlier, { existing: 'replace', confirmedDeletions: ['KV_CONFIG'] })
+    ).run();
     assert.match((await site.merge(replaced?.savedIn ?? '')).warnings, /saved and then overwritten: "key"/);
     assert.equal((await kv.get('key'))?.string(), 'second');
   });
@@ -42,7 +44,7 @@ eachServerTiered('a merged bucket', (server) => {
     await site.publish(['one', 'two']);
     const backup = await site.backUp('KV_EVENTS');
     await site.jsm().streams.purge('KV_EVENTS');
-    const { unit, returned } = await site.merge(backup, { cleanUp: ['KV_EVENTS'] });
+    const { unit, returned } = await site.merge(backup, { confirmedDeletions: ['KV_EVENTS'] });
     assert.deepEqual([unit, returned], ['message', 2]);
   });
 

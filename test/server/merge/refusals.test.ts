@@ -73,7 +73,7 @@ describe('a merge that is refused', () => {
 
   it('asks for the name of the stream', async () => {
     await site.purge();
-    await assertRefused(/Merging stream ORDERS deletes it first/, { cleanUp: [] });
+    await assertRefused(/Merging stream ORDERS deletes it first/, { confirmedDeletions: [] });
   });
 
   it('names the consumer that an interest stream needs first', async () => {

@@ -43,7 +43,9 @@ eachCluster('a leader change during a transfer', (cluster) => {
     const source = saved.directory ?? '';
     // The step-down can fail, because the only leader before the restore ends is the server that receives the upload.
     const pendingStepDown = stepDownAfterBytes(4 * 1024 * 1024).catch((error: unknown) => String(error));
-    const { result } = await runRestore(restoreRequest(plainSettings(relay.url), source, { cleanUp: ['BIG'] }));
+    const { result } = await runRestore(
+      restoreRequest(plainSettings(relay.url), source, { confirmedDeletions: ['BIG'] }),
+    );
     await pendingStepDown;
     const [restored] = result.streams;
     if (restored?.outcome !== 'restored') {

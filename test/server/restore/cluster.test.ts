@@ -147,7 +147,7 @@ eachCluster('backup and restore', (cluster, version) => {
     await withClusterClient((nc) => nc.jetstream().publish('SPREAD.1', 'after the backup'));
 
     const replaceOptions = { safetyFolder: folder('safe'), toolVersion: '0.0.0' };
-    const request = restoreRequest(settings(), set, { existing: 'replace', cleanUp: ['SPREAD'] });
+    const request = restoreRequest(settings(), set, { existing: 'replace', confirmedDeletions: ['SPREAD'] });
     const { result: plan } = await finishRun((ctx) => planRestore(request, ctx));
     const { result } = await finishRun((ctx) => restore({ ...request, ...replaceOptions }, plan, ctx));
     const [replaced] = result.streams;

@@ -40,7 +40,7 @@ eachServer(
       credentials: { user, password: 'secret' },
     });
     const request = (overrides: Partial<RestoreRequest> = {}) =>
-      restoreRequest(settings(), set, { cleanUp: ['BIG'], ...overrides });
+      restoreRequest(settings(), set, { confirmedDeletions: ['BIG'], ...overrides });
     const withAdminClient = <T>(body: Parameters<typeof withClient<T>>[1]) => withClient(server().url, body, admin);
     const assertComplete = () =>
       eventually(() =>

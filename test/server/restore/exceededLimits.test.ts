@@ -40,7 +40,7 @@ eachServerTiered('a stream that exceeds a limit', (server, version) => {
     const set = await backUp('REPLACED');
     await withClient(server().url, (nc) => nc.jetstream().publish('REPLACED', 'unwanted'));
     const request = {
-      ...restoreRequest(plainSettings(server().url), set, { existing: 'replace', cleanUp: ['REPLACED'] }),
+      ...restoreRequest(plainSettings(server().url), set, { existing: 'replace', confirmedDeletions: ['REPLACED'] }),
       safetyFolder: folder('safety'),
       toolVersion: '0.0.0',
     };

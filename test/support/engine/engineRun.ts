@@ -86,7 +86,7 @@ export function restoreRequest(
   source: string,
   extra: Partial<RestoreRequest> = {},
 ): RestoreRequest {
-  return { settings, source, existing: 'fail', overrides: {}, cleanUp: [], parallel: 2, ...extra };
+  return { settings, source, existing: 'fail', overrides: {}, confirmedDeletions: [], parallel: 2, ...extra };
 }
 
 /** Runs a backup to completion. */

@@ -34,7 +34,7 @@ export async function planReplace(
   extra: Partial<ReplaceRequest> = {},
 ): Promise<PlannedReplace> {
   const request = {
-    ...restoreRequest(plainSettings(url), folders.source, { existing: 'replace', cleanUp: [stream] }),
+    ...restoreRequest(plainSettings(url), folders.source, { existing: 'replace', confirmedDeletions: [stream] }),
     toolVersion: '0.0.0',
     safetyFolder: folders.safetyFolder,
     ...extra,

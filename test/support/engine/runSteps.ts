@@ -59,7 +59,7 @@ async function runStepCommand(
     case 'restoreStream': {
       const { source, streams } = command.options;
       const request = {
-        ...restoreRequest(settings, source, { streams, existing: 'replace', cleanUp: streams }),
+        ...restoreRequest(settings, source, { streams, existing: 'replace', confirmedDeletions: streams }),
         ...buildTarget(folder),
       };
       const plan = (await finishRun((ctx) => planRestore(request, ctx))).result;
@@ -69,7 +69,7 @@ async function runStepCommand(
       const { streams, renameTo, existing = 'fail', config = {} } = command.options;
       const [from, to] =
         between === 'toOrigin' ? [settings, home] : [between === undefined ? settings : home, settings];
-      const options = { streams, renameTo, overrides: { config }, cleanUp: [renameTo] };
+      const options = { streams, renameTo, overrides: { config }, confirmedDeletions: [renameTo] };
       return await firstResultOf((ctx) =>
         copyStreams({ from, settings: to, existing, ...options, ...buildTarget(folder) }, ctx),
       );

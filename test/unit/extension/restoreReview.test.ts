@@ -191,7 +191,7 @@ describe('the restore review', () => {
     assert.deepEqual(plannedStreams(), ['A,B,C', 'B']);
     assert.deepEqual(calls[1]?.request.filter, { until: { seq: 123n } });
     assert.deepEqual(
-      calls[1]?.request.before?.map(({ name }) => name),
+      calls[1]?.request.plannedEarlier?.map(({ name }) => name),
       ['A', 'C'],
     );
     assert.deepEqual(namesOf(review.approve(revision)?.plan), ['A', 'C', 'B']);

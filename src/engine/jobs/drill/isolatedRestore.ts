@@ -54,7 +54,7 @@ function buildRequest(
     existing: 'fail',
     overrides: drillOverrides,
     inactive: true,
-    cleanUp: [],
+    confirmedDeletions: [],
   };
 }
 

@@ -10,7 +10,7 @@ import { restore } from './restore';
 import { consumeTemporaryBackup, temporaryBackupOptions } from './temporaryBackup';
 
 /** A copy into the context of `settings`. The temporary backup is written to `safetyFolder`. */
-export interface CopyStreamsRequest extends Omit<ReplaceRequest, 'source' | 'streams' | 'existing' | 'before'> {
+export interface CopyStreamsRequest extends Omit<ReplaceRequest, 'source' | 'streams' | 'existing' | 'plannedEarlier'> {
   /** Connection to the account that has the streams. */
   from: ConnectionSettings;
   streams: string[];

@@ -84,7 +84,7 @@ export async function planCut(
     streams: [stream],
     existing: 'replace',
     overrides: {},
-    cleanUp: [stream],
+    confirmedDeletions: [stream],
     filter,
     nextSequence: autoNextSequence,
     isRollback: true,

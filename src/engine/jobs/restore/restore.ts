@@ -19,7 +19,7 @@ import { maxUnfinishedFraction, weightOf } from '../run/runMeter';
  * restored from the plan's backup. If that restore fails, the stream is rolled back to its safety backup. At all times
  * the stream is either on the server or in a verified backup that the result names.
  *
- * Replaces only the streams whose names the request confirms in `cleanUp`. A stream with `emptyOriginal` has no safety
+ * Replaces only the streams whose names the request confirms in `confirmedDeletions`. A stream with `emptyOriginal` has no safety
  * backup, and needs no confirmation if it can be stopped from receiving messages.
  *
  * @throws BackupError if the run cannot start, in the same cases as {@link uploadStreams}.

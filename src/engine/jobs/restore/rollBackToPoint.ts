@@ -46,7 +46,7 @@ export async function rollBackToPoint(request: RollBackRequest, ctx: OperationCo
     if (cut.summary.dropped > maxDropped) throw moreMessagesError(stream, cut.summary.dropped - maxDropped);
     return cut;
   };
-  const replace = { ...target, existing: 'replace' as const, overrides: {}, cleanUp: [stream] };
+  const replace = { ...target, existing: 'replace' as const, overrides: {}, confirmedDeletions: [stream] };
   const result = await replaceWithArchive(replace, { stream, kind: 'replace', update }, ctx).finally(discardCut);
   const summary = cut?.summary;
   const hasGrown = summary !== undefined && summary.dropped > maxDropped;

@@ -64,7 +64,7 @@ async function mergeStream(
   const update = async ({ folder }: SavedOriginal) => {
     await discardRestorePlan({ streams: [latest] });
     // The server has validated the configuration for the reviewed plan.
-    const again = { ...options, settings, parallel, streams: [stream], cleanUp: [], askServer: false };
+    const again = { ...options, settings, parallel, streams: [stream], confirmedDeletions: [], askServer: false };
     const current = await planRestore(
       { ...again, existing: 'merge', liveBackup: folder, verifiedSource: verified },
       ctx,

@@ -55,7 +55,7 @@ export function createCopyStreamCommand(
         existing: readExistingOption(raw),
         nextSequence: parseNextSequenceOption(readOptionalString(raw, 'nextSequence')),
         overrides: readOverrides(raw),
-        cleanUp: readOptionalStrings(raw, 'confirm') ?? [],
+        confirmedDeletions: readOptionalStrings(raw, 'confirm') ?? [],
         assumeLost: readOptionalStrings(raw, 'assumeLost') ?? [],
         acceptDamaged: readOptionalStrings(raw, 'acceptDamaged') ?? [],
         renameBuckets: readBooleanOption(raw, 'renameBuckets', false),

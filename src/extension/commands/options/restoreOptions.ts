@@ -56,7 +56,7 @@ export function readRestoreOptions(options: object): ContextRequest<RestoreReque
     existing: readExistingOption(raw),
     nextSequence: parseNextSequenceOption(readOptionalString(raw, 'nextSequence')),
     overrides: readOverrides(raw),
-    cleanUp: readOptionalStrings(raw, 'confirm') ?? [],
+    confirmedDeletions: readOptionalStrings(raw, 'confirm') ?? [],
     assumeLost: readOptionalStrings(raw, 'assumeLost') ?? [],
     acceptDamaged: readOptionalStrings(raw, 'acceptDamaged') ?? [],
     inactive: readBooleanOption(raw, 'inactive', false),

@@ -128,12 +128,12 @@ export class RestorePrompts {
 
   private async run(permit: WritePermit, plan: RestorePlan, sourceNames: readonly string[]): Promise<RestoreResult> {
     const { context } = permit;
-    const cleanUp = listStreamsToConfirm(plan.streams);
+    const confirmedDeletions = listStreamsToConfirm(plan.streams);
     // The plan already contains the effects of each stream's options.
-    const request = { context, source: plan.source, existing: 'fail' as const, overrides: {}, cleanUp };
+    const request = { context, source: plan.source, existing: 'fail' as const, overrides: {}, confirmedDeletions };
     const result = await this.transfers.restore(
       permit,
-      { ...request, assumeLost: cleanUp, confirmDamaged: confirmDamagedReplacement },
+      { ...request, assumeLost: confirmedDeletions, confirmDamaged: confirmDamagedReplacement },
       plan,
     );
     await this.reportResult(context, joinNames(sourceNames), result);

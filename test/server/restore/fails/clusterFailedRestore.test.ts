@@ -71,39 +71,41 @@ eachCluster('a restore that fails', (cluster, version) => {
   const startThrottledRelay = async (bytesPerSecond: number) =>
     (relay = await startRelay({ target: new URL(cluster().url).host, bytesPerSecond }));
 
-  async function cancelMidUpload(cleanUp: string[]): Promise<RestoreResult> {
+  async function cancelMidUpload(confirmedDeletions: string[]): Promise<RestoreResult> {
     const slowRelay = await startThrottledRelay(slowBytesPerSecond);
     const cancel = new AbortController();
     void slowRelay.waitForBytes(bytesBeforeFault).then(() => cancel.abort());
-    return (await runRestore({ ...request({ cleanUp }), settings: plainSettings(slowRelay.url) }, cancel.signal))
-      .result;
+    return (
+      await runRestore({ ...request({ confirmedDeletions }), settings: plainSettings(slowRelay.url) }, cancel.signal)
+    ).result;
   }
 
   /** Cancels the restore while its request is in flight, before the server has accepted it. */
-  async function cancelImmediately(cleanUp: string[]): Promise<RestoreResult> {
+  async function cancelImmediately(confirmedDeletions: string[]): Promise<RestoreResult> {
     const cancel = new AbortController();
-    const options = request({ cleanUp });
+    const options = request({ confirmedDeletions });
     const plan = (await finishRun((ctx) => planRestore(options, ctx), cancel.signal)).result;
     const cancelAtFirstProgress = ({ kind }: RunEvent) => kind === 'progress' && cancel.abort();
     return (await finishRun((ctx) => uploadStreams(options, plan, ctx), cancel.signal, cancelAtFirstProgress)).result;
   }
 
-  async function stallUpload(cleanUp: string[]): Promise<RestoreResult> {
+  async function stallUpload(confirmedDeletions: string[]): Promise<RestoreResult> {
     const { url } = await startThrottledRelay(tooSlowBytesPerSecond);
-    return (await runRestore({ ...request({ cleanUp, idleTimeoutMs: 8000 }), settings: plainSettings(url) })).result;
+    return (await runRestore({ ...request({ confirmedDeletions, idleTimeoutMs: 8000 }), settings: plainSettings(url) }))
+      .result;
   }
 
   /** Cuts the connection midway. The other servers stay reachable, so that the client can check for leftovers. */
-  async function disconnectMidUpload(cleanUp: string[]): Promise<RestoreResult> {
+  async function disconnectMidUpload(confirmedDeletions: string[]): Promise<RestoreResult> {
     const slowRelay = await startThrottledRelay(slowBytesPerSecond);
     void slowRelay.waitForBytes(bytesBeforeFault).then(() => slowRelay.cut());
     const settings = plainSettings(slowRelay.url);
     const clusterHosts = cluster().servers.map((server) => new URL(server.url).host);
     const settingsWithAllServers = { ...settings, servers: [...settings.servers, ...clusterHosts] };
-    return (await runRestore({ ...request({ cleanUp }), settings: settingsWithAllServers })).result;
+    return (await runRestore({ ...request({ confirmedDeletions }), settings: settingsWithAllServers })).result;
   }
 
-  type FailingRestore = (cleanUp: string[]) => Promise<RestoreResult>;
+  type FailingRestore = (confirmedDeletions: string[]) => Promise<RestoreResult>;
 
   async function assertReportsLeftovers(runFailingRestore: FailingRestore, code: ErrorCode): Promise<void> {
     const [stream] = (await runFailingRestore([])).streams;
@@ -157,7 +159,7 @@ eachCluster('a restore that fails', (cluster, version) => {
    * restore that stalls or times out is cleaned up and retried.
    */
   async function assertRestoreSucceeds(attempts = 3): Promise<void> {
-    const [stream] = (await runRestore(request({ cleanUp: ['BIG'] }))).result.streams;
+    const [stream] = (await runRestore(request({ confirmedDeletions: ['BIG'] }))).result.streams;
     if (attempts > 1 && /stalled|timeout/.test(`${stream?.error?.code} ${stream?.error?.message}`)) {
       return await assertRestoreSucceeds(attempts - 1);
     }

@@ -101,7 +101,7 @@ eachServerTiered(
     it('deletes the leftovers of a canceled restore if requested @quick', async () => {
       const cancel = new AbortController();
       void relay.waitForBytes(bytesBeforeFault).then(() => cancel.abort());
-      const { result } = await runRestore(request({ cleanUp: ['BIG'] }), cancel.signal);
+      const { result } = await runRestore(request({ confirmedDeletions: ['BIG'] }), cancel.signal);
       assertFailed(result.streams[0], 'cancelled', /canceled/);
       assert.equal(result.streams[0]?.leftBehind, 'nothing');
       assert.deepEqual(await listStreamNames(), []);
@@ -168,7 +168,9 @@ eachServerTiered(
       // Simulate a different file with the same size and timestamp, which only the hash can detect.
       const identity = await readFileIdentity(findArchivePath());
       const tamperedPlan = { ...plan, streams: [{ ...planned, upload: { ...planned.upload, identity } }] };
-      const second = await finishRun((ctx) => uploadStreams({ ...directRequest, cleanUp: ['BIG'] }, tamperedPlan, ctx));
+      const second = await finishRun((ctx) =>
+        uploadStreams({ ...directRequest, confirmedDeletions: ['BIG'] }, tamperedPlan, ctx),
+      );
       assertArchiveChangeDetected(second.result.streams[0], /changed after it was verified/);
       assert.deepEqual(await listStreamNames(), []);
     });

@@ -55,7 +55,9 @@ describe('a restore whose connection fails', () => {
   /** Runs the restore. A run that cannot start rejects without sending anything, and is returned as a failure. */
   async function attemptRestore(): Promise<Pick<StreamRestoreResult, 'outcome' | 'error' | 'leftBehind'>> {
     try {
-      const { result } = await runRestore(restoreRequest(plainSettings(server.url), set, { cleanUp: ['ORDERS'] }));
+      const { result } = await runRestore(
+        restoreRequest(plainSettings(server.url), set, { confirmedDeletions: ['ORDERS'] }),
+      );
       const [stream] = result.streams;
       assert.ok(stream);
       return stream;

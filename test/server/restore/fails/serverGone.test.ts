@@ -46,7 +46,7 @@ describe('an operation on 40 streams', () => {
     (await finishRun((ctx) => planRestore(restoreRequest(plainSettings(server.url), set), ctx))).result;
   const startRestore = (planned: RestorePlan) => (ctx: OperationContext) =>
     uploadStreams(
-      restoreRequest(plainSettings(server.url), set, { cleanUp: names, serverAwayMs: unreachableTimeoutMs }),
+      restoreRequest(plainSettings(server.url), set, { confirmedDeletions: names, serverAwayMs: unreachableTimeoutMs }),
       planned,
       ctx,
     );

@@ -46,7 +46,7 @@ eachServerTiered('a stream that another client creates during a restore of the s
         nc.subscribe('$JS.EVENT.ADVISORY.STREAM.RESTORE_CREATE.MID', { max: 1, callback });
       });
       await nc.flush();
-      const request = restoreRequest(plainSettings(relay.url), set, { cleanUp: ['MID'] });
+      const request = restoreRequest(plainSettings(relay.url), set, { confirmedDeletions: ['MID'] });
       const { result } = await runRestore(request, signal);
       await created;
       assert.equal((await jsm.streams.info('MID')).state.messages, otherClientMessageCount);

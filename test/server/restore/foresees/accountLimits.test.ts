@@ -108,9 +108,9 @@ eachServer(
     it('is checked against the memory and file storage limits separately', async function () {
       if (!hasArchiveV2(version)) this.skip();
       const sets = [await backUp('FILES'), await backUp('MEMORY', StorageType.Memory)] as const;
-      const before = (await createRestorePlan(request('SMALL_FILES', sets[1]))).streams;
-      assert.equal(before[0]?.action, 'restore');
-      await assertRestored(request('SMALL_FILES', sets[0], { before }));
+      const plannedEarlier = (await createRestorePlan(request('SMALL_FILES', sets[1]))).streams;
+      assert.equal(plannedEarlier[0]?.action, 'restore');
+      await assertRestored(request('SMALL_FILES', sets[0], { plannedEarlier }));
       await assertRestored(request('SMALL_FILES', sets[1]));
       await assertRejected(request('SMALL_MEMORY', sets[1]), /Stream MEMORY needs .* of memory/, /insufficient memory/);
     });

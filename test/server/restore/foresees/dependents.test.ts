@@ -179,14 +179,14 @@ eachServer('the restore of a stream that is mirrored or sourced', (server, versi
       await waitForOrder('MIRROR', 8);
       const sets = { ORDERS: older, MIRROR: await backUp('MIRROR') };
       await deleteStream(server().url, order[1]);
-      const before: PlannedStream[] = [];
+      const plannedEarlier: PlannedStream[] = [];
       for (const name of order) {
-        const request = restoreRequest(settings(), sets[name], { existing: 'replace', before });
-        before.push(...(await finishRun((ctx) => planRestore(request, ctx))).result.streams);
+        const request = restoreRequest(settings(), sets[name], { existing: 'replace', plannedEarlier });
+        plannedEarlier.push(...(await finishRun((ctx) => planRestore(request, ctx))).result.streams);
       }
-      assert.equal(before[0]?.action, 'replace');
+      assert.equal(plannedEarlier[0]?.action, 'replace');
       assert.match(
-        before[1]?.warnings.join('\n') ?? '',
+        plannedEarlier[1]?.warnings.join('\n') ?? '',
         /^MIRROR has read ORDERS up to sequence 8.*only the configuration of MIRROR/m,
       );
     });
@@ -202,7 +202,7 @@ eachServer('the restore of a stream that is mirrored or sourced', (server, versi
     const newer = await backUp('MIRROR', 'ALL');
     for (const name of ['ORDERS', 'MIRROR', 'ALL']) await deleteStream(server().url, name);
     const first = (await finishRun((ctx) => planRestore(restoreRequest(settings(), older), ctx))).result;
-    const request = restoreRequest(settings(), newer, { before: first.streams });
+    const request = restoreRequest(settings(), newer, { plannedEarlier: first.streams });
     const { streams } = (await finishRun((ctx) => planRestore(request, ctx))).result;
     const warningsByStream = Object.fromEntries(streams.map(({ name, warnings }) => [name, warnings.join()]));
     assert.match(

@@ -114,7 +114,7 @@ eachServerTiered('predicting server rejections', (server, version) => {
     const consumers = Array.from({ length: 1001 }, (_, index) => createArchivedConsumer(`C${index}`));
     const request = {
       ...(await writeBackupAndBuildRequest(folder('crowded'), { CROWDED: { config: {}, consumers } })),
-      cleanUp: ['CROWDED'],
+      confirmedDeletions: ['CROWDED'],
     };
     const plan = (await finishRun((ctx) => planRestore(request, ctx))).result;
     const [planned] = plan.streams;

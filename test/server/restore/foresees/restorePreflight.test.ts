@@ -242,10 +242,10 @@ eachServer('a restore plan', (server, version) => {
     await addStream({ name: 'OTHER', subjects: ['ORDERS.1', 'OTHER.*'] });
     const { result } = await runBackup(backupRequest(plainSettings(server().url), folder('more')));
     await withServerClient((_, jsm) => jsm.streams.delete('OTHER'));
-    const before = (await finishRun((ctx) => planRestore(request(), ctx))).result.streams;
+    const plannedEarlier = (await finishRun((ctx) => planRestore(request(), ctx))).result.streams;
     const source = result.directory ?? '';
     await assertRestoreRejected(
-      { source, before },
+      { source, plannedEarlier },
       'serverError',
       /OTHER uses subject ORDERS\.1, which overlaps .* of stream ORDERS/,
     );

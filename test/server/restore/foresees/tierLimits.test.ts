@@ -65,10 +65,10 @@ eachServer('a restore into an account with tiered limits', (server, version) => 
     const replicated = { overrides: { replicas: 3 } };
     assert.match(await rejectionOf(restoreRequest(settings, large)), /Stream LARGE needs .* in tier R1/);
 
-    const before = (await plan(restoreRequest(settings, large, replicated))).streams;
-    assert.equal(before[0]?.action, 'restore', before[0]?.error?.message);
-    assert.match(await rejectionOf(restoreRequest(settings, second, { ...replicated, before })), /in tier R3/);
-    assert.equal(await rejectionOf(restoreRequest(settings, second, { before })), '');
+    const plannedEarlier = (await plan(restoreRequest(settings, large, replicated))).streams;
+    assert.equal(plannedEarlier[0]?.action, 'restore', plannedEarlier[0]?.error?.message);
+    assert.match(await rejectionOf(restoreRequest(settings, second, { ...replicated, plannedEarlier })), /in tier R3/);
+    assert.equal(await rejectionOf(restoreRequest(settings, second, { plannedEarlier })), '');
 
     await assertRestored(restoreRequest(settings, large, replicated));
     await assertRestored(restoreRequest(settings, small));

@@ -60,7 +60,10 @@ describe(`a single message that nats-server ${version} does not restore`, () => 
 
   async function assertRejected(request: RestoreRequest, text: RegExp, serverError: RegExp): Promise<void> {
     const plan = (await finishRun((ctx) => planRestore(request, ctx))).result;
-    const [forced] = await forceRejectedRestore({ ...request, cleanUp: plan.streams.map(({ name }) => name) }, plan);
+    const [forced] = await forceRejectedRestore(
+      { ...request, confirmedDeletions: plan.streams.map(({ name }) => name) },
+      plan,
+    );
     assert.match(forced?.error?.message ?? 'the server accepted the stream', serverError);
     assert.equal(plan.streams[0]?.action, 'refused');
     assert.match(plan.streams[0].error?.message ?? '', text);
@@ -79,7 +82,7 @@ describe(`a single message that nats-server ${version} does not restore`, () => 
   async function assertNotReplaced(name: string): Promise<void> {
     await createThreeMessageStream(server.url, 'OTHER', 10);
     const source = await backUpAndDelete(server.url, 'OTHER');
-    const options = { renameTo: name, existing: 'replace' as const, cleanUp: [name] };
+    const options = { renameTo: name, existing: 'replace' as const, confirmedDeletions: [name] };
     const request = {
       ...restoreRequest(plainSettings(server.url), source, options),
       toolVersion: '0.0.0',

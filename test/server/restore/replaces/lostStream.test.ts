@@ -55,7 +55,7 @@ describe('a stream whose only server is lost', () => {
       const source = saved.directory ?? '';
       const plan = async (requestOverrides: Parameters<typeof restoreRequest>[2]) => {
         const request = restoreRequest(settings, source, {
-          cleanUp: ['LOST'],
+          confirmedDeletions: ['LOST'],
           assumeLost: isGraceful ? [] : ['LOST'],
           ...requestOverrides,
         });

@@ -18,7 +18,10 @@ describe('the progress of a restore that replaces streams', () => {
       const source = await createBackup(url, 'test', temp('sets'));
       await deleteStream(url, 'KV_settings');
       const request = {
-        ...restoreRequest(plainSettings(url), source, { existing: 'replace', cleanUp: ['EVENTS', 'ORDERS'] }),
+        ...restoreRequest(plainSettings(url), source, {
+          existing: 'replace',
+          confirmedDeletions: ['EVENTS', 'ORDERS'],
+        }),
         safetyFolder: temp('safety'),
         toolVersion: 'test',
       };

@@ -66,7 +66,7 @@ const defineReplaceTests = (server: () => NatsServer) => {
   ): Promise<{ warnings: string[]; target: string; result: StreamRestoreResult }> => {
     const options = {
       existing: 'replace' as const,
-      cleanUp: ['ORDERS'],
+      confirmedDeletions: ['ORDERS'],
       toolVersion: '0.0.0',
       safetyFolder: temp('safe'),
     };
@@ -105,7 +105,7 @@ const defineReplaceTests = (server: () => NatsServer) => {
   it('is unchanged if its name is not confirmed or the safety backup fails @quick', async () => {
     const { source } = await backUpThenPublish();
     const before = await readOrdersStream();
-    const unconfirmed = await replace(source, { cleanUp: [] });
+    const unconfirmed = await replace(source, { confirmedDeletions: [] });
     assert.deepEqual(
       [unconfirmed.result.error?.code, unconfirmed.result.replaced?.now],
       ['confirmationRequired', 'asItWas'],

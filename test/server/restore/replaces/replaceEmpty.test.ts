@@ -84,7 +84,7 @@ function useRecreatedStream(url: () => string, replicas = 1) {
       }),
     plan: async (extra: Partial<ReplaceRequest> = {}, user?: string) => {
       const settings = { ...plainSettings(relay.url), credentials: user === undefined ? {} : { user, password: 'p' } };
-      const options = { settings, existing: 'replace-empty' as const, cleanUp: [], ...extra };
+      const options = { settings, existing: 'replace-empty' as const, confirmedDeletions: [], ...extra };
       const replace = await planReplace(url(), name(), { source, safetyFolder: temp('safe') }, options);
       const [planned] = replace.plan.streams;
       assert.ok(planned);
@@ -195,7 +195,7 @@ eachServerTiered(
 
     it('differs from a stream with messages and from a purged one, which are rejected even if confirmed', async () => {
       const assertRejected = async () => {
-        const replace = await stream.plan({ cleanUp: [stream.name()] });
+        const replace = await stream.plan({ confirmedDeletions: [stream.name()] });
         const { error, replaced } = await runReplace(replace);
         assert.deepEqual([replace.planned.action, error?.code, replaced], ['refused', 'streamNotEmpty', undefined]);
       };
@@ -206,7 +206,7 @@ eachServerTiered(
     });
 
     it('is kept if a message arrives after the plan, even if its name is confirmed', async () => {
-      const replace = await stream.plan({ cleanUp: [stream.name()] });
+      const replace = await stream.plan({ confirmedDeletions: [stream.name()] });
       await stream.publish('new');
       await stream.assertKept(await runReplace(replace), 'changedMeanwhile', /has received a message/);
       assert.deepEqual(await stream.readPayloads(), ['new']);
@@ -226,7 +226,7 @@ eachServerTiered(
     });
 
     it('gives the same advice in an ordinary replace if it is recreated after the deletion', async () => {
-      const replace = await stream.plan({ existing: 'replace', cleanUp: [stream.name()] });
+      const replace = await stream.plan({ existing: 'replace', confirmedDeletions: [stream.name()] });
       const recreated = stream.during('RESTORE', () => stream.create());
       const { error, replaced } = await runReplace(replace);
       await recreated;
@@ -247,7 +247,9 @@ eachServerTiered(
     it('needs its name if the user may not swap its subjects', async () => {
       const unconfirmed = await runReplace(await stream.plan({}, 'no_update'));
       await stream.assertKept(unconfirmed, 'confirmationRequired', /"confirm"/);
-      const { outcome, replaced } = await runReplace(await stream.plan({ cleanUp: [stream.name()] }, 'no_update'));
+      const { outcome, replaced } = await runReplace(
+        await stream.plan({ confirmedDeletions: [stream.name()] }, 'no_update'),
+      );
       assert.equal(outcome, 'restored');
       assert.match(replaced?.warnings?.join() ?? '', /may be lost/);
     });
@@ -267,14 +269,17 @@ eachServerTiered(
       it(`needs its name if it has ${kind}`, async () => {
         await stream.recreate(readFrom('KEPT'));
         await stream.assertKept(await runReplace(await stream.plan()), 'confirmationRequired', /"confirm"/);
-        assert.equal((await runReplace(await stream.plan({ cleanUp: [stream.name()] }))).outcome, 'restored');
+        assert.equal(
+          (await runReplace(await stream.plan({ confirmedDeletions: [stream.name()] }))).outcome,
+          'restored',
+        );
       });
 
       it(`is kept if it copies a message through its ${kind} after the plan`, async () => {
         const origin = `${stream.name()}_ORIGIN`;
         await stream.manage((jsm) => jsm.streams.add({ name: origin }));
         await stream.recreate(readFrom(origin));
-        const replace = await stream.plan({ cleanUp: [stream.name()] });
+        const replace = await stream.plan({ confirmedDeletions: [stream.name()] });
         await stream.publish('copied', origin);
         await eventually(async () => assert.equal((await stream.readInfo()).state.messages, 1));
         await stream.assertKept(await runReplace(replace), 'changedMeanwhile', /has received a message/);
@@ -291,7 +296,10 @@ eachServerTiered(
       await stream.manage((jsm) => jsm.streams.delete(mirror.name));
       await stream.recreate();
       await stream.manage((jsm) => jsm.streams.add(mirror));
-      const { request, plan } = await stream.plan({ source: result.directory ?? '', cleanUp: [mirror.name] });
+      const { request, plan } = await stream.plan({
+        source: result.directory ?? '',
+        confirmedDeletions: [mirror.name],
+      });
       const restored = (await finishRun((ctx) => restore(request, plan, ctx))).result.streams;
       assert.deepEqual(
         restored.map(({ error, replaced }) => [error?.message, replaced?.now, replaced?.savedIn !== undefined]),

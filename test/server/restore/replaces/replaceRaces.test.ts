@@ -52,7 +52,7 @@ describe('a stream with concurrent events during a replace', () => {
     onEvent: (event: RunEvent) => Promise<void> = () => Promise.resolve(),
   ): Promise<StreamRestoreResult | undefined> {
     const request = {
-      ...restoreRequest(plainSettings(url), source, { existing: 'replace', cleanUp: ['ORDERS'] }),
+      ...restoreRequest(plainSettings(url), source, { existing: 'replace', confirmedDeletions: ['ORDERS'] }),
       toolVersion: '0.0.0',
       safetyFolder: folder('safe'),
     };
@@ -103,7 +103,7 @@ describe('a stream with concurrent events during a replace', () => {
     const { result } = await runBackup(backupRequest(plainSettings(url), folder('others'), { streams: names }));
     const requests = names.map((name) => ({
       ...restoreRequest(plainSettings(url), result.directory ?? '', { streams: [name], existing: 'replace' }),
-      cleanUp: names,
+      confirmedDeletions: names,
       toolVersion: '0.0.0',
       safetyFolder: folder('safe'),
     }));

@@ -51,7 +51,10 @@ export function defineSpaceTests(version: string, replicas?: number) {
     await store.create(12, 5);
     const source = await store.backUp();
     await store.start();
-    assert.equal(assertRestored(await store.restore(source, { existing: 'fail', cleanUp: [] })), liftedValue);
+    assert.equal(
+      assertRestored(await store.restore(source, { existing: 'fail', confirmedDeletions: [] })),
+      liftedValue,
+    );
     await store.assertHolds(12, 5);
   });
 

@@ -61,7 +61,7 @@ for (const version of smallStoreVersions) {
       await store.create(12, 5);
       const source = await store.backUp();
       await store.start();
-      assertRestored(await store.restore(source, { ...store.asUser('no_create'), cleanUp: [] }));
+      assertRestored(await store.restore(source, { ...store.asUser('no_create'), confirmedDeletions: [] }));
       await store.assertHolds(12, 5);
       assert.match(
         (await store.plan(source, store.asUser('no_create'))).plan.streams[0]?.warnings.join() ?? '',

@@ -107,7 +107,7 @@ describe('decidePromotion', () => {
         renameTo: { COPY: 'ORDERS' },
         existing: 'replace',
         overrides: { config: { mirror: null, mirror_direct: null, allow_direct: true, subjects: ['orders.>'] } },
-        cleanUp: ['ORDERS'],
+        confirmedDeletions: ['ORDERS'],
       },
     });
     const inPlace = decide(mirrorOfRemoteOrigin, 'ORDERS', '2.11.17');

@@ -200,7 +200,7 @@ function buildResolutionRestoreRequest(
     overrides: replacement.overrides,
     inactive: replacement.inactive === true,
     renameBuckets: replacement.renameBuckets === true,
-    cleanUp: [stream],
+    confirmedDeletions: [stream],
     nextSequence,
     ...(filter && { filter }),
     ...(replacement.stream === stream ? {} : { renameTo: stream }),

@@ -14,7 +14,7 @@ import {
 } from './promotion';
 
 type PromoteMirrorRequest = MirrorPromotionOptions &
-  Omit<CopyStreamsRequest, 'from' | 'streams' | 'existing' | 'overrides' | 'cleanUp'> & {
+  Omit<CopyStreamsRequest, 'from' | 'streams' | 'existing' | 'overrides' | 'confirmedDeletions'> & {
     /** The mirror as `inspectMirror` found it. */
     mirror: MirrorOnServer;
     /** Further changes to the configuration, if the mirror is copied. Default: none. */

@@ -29,7 +29,10 @@ type Promotion =
   /** The mirror is backed up, then restored with these options. */
   | { way: 'copy'; restore: CopyRestoreOptions };
 
-export type CopyRestoreOptions = Pick<RestoreRequest, 'renameTo' | 'overrides' | 'cleanUp' | 'assumeLost'> & {
+export type CopyRestoreOptions = Pick<
+  RestoreRequest,
+  'renameTo' | 'overrides' | 'confirmedDeletions' | 'assumeLost'
+> & {
   existing: 'fail' | 'replace';
 };
 
@@ -85,7 +88,7 @@ export function decidePromotion(mirrorStatus: SeenMirror, options: MirrorPromoti
       ...(keepsName ? {} : { renameTo: { [name]: as } }),
       existing: isReplaced ? 'replace' : 'fail',
       overrides: { config: buildPromotionOverrides(mirrorStatus, subjects) },
-      cleanUp: [as],
+      confirmedDeletions: [as],
       ...(options.assumeLost && { assumeLost: options.assumeLost }),
     },
   };

@@ -140,7 +140,7 @@ async function approveAndRestore(comparison: Comparison, request: RepairRequest,
   }
   const target = { settings, overrides, parallel, safetyFolder, otherLocations, toolVersion };
   return await restore(
-    { ...target, source: restorePlan.source, existing: 'fail', cleanUp: toConfirm },
+    { ...target, source: restorePlan.source, existing: 'fail', confirmedDeletions: toConfirm },
     restorePlan,
     ctx,
   );
@@ -239,6 +239,6 @@ async function planRepairRestore(
       ? []
       : { name, source: backup.directory, existing: existingModes[action] },
   );
-  const request = { settings, overrides, nextSequence, parallel, safetyFolder, sources, cleanUp: [] };
+  const request = { settings, overrides, nextSequence, parallel, safetyFolder, sources, confirmedDeletions: [] };
   return await planRestoreFromSources(request, ctx);
 }

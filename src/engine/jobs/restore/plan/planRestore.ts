@@ -153,7 +153,7 @@ async function createPlan(
       return listed.has(name) ? undefined : findArchiveChanges(request, api, source, { name, liveLastSeq }, summary);
     };
     const verified = await verifySources(toVerify, { ...request, backup, pool, findChanges }, ctx);
-    const before = uploadsOf(request.before ?? []);
+    const earlierUploads = uploadsOf(request.plannedEarlier ?? []);
     const server: TargetServer = {
       rules: api.rules,
       apiPrefix: request.settings.apiPrefix,
@@ -161,12 +161,12 @@ async function createPlan(
       ...(api.maxPayload !== undefined && { maxPayload: api.maxPayload }),
       account: subtractStreamUsage(account, going),
       // Includes the streams to be replaced, because each one exists until its own replacement starts.
-      streams: new AccountStreams([...assignedStreamsOf(listing), ...before].map(({ config }) => config)),
+      streams: new AccountStreams([...assignedStreamsOf(listing), ...earlierUploads].map(({ config }) => config)),
       present: new Set([...listed, ...listing.missing]),
       unresponsiveStreams: new Set(listing.missing),
       placements: replicasByPlacement(listing.streams.map(({ config }) => config)),
       validations: new Map(),
-      plannedBytes: before.map(storedBytesOf).reduce(addStoredBytes, { file: 0, memory: 0 }),
+      plannedBytes: earlierUploads.map(storedBytesOf).reduce(addStoredBytes, { file: 0, memory: 0 }),
       now: new Date(),
     };
     const isOwnBackup = context === request.settings.context;
@@ -184,8 +184,8 @@ async function createPlan(
     const kept = new Map(staying.map((live) => [live.config.name, live]));
     const accepted = await planStreams(preparedStreams, request, { ...server, validations }, { kept, replaced });
     const checked = await planServerSpace(api, accepted, request, listing.streams, ctx.signal);
-    const streamsWithWarnings = await addDependentWarnings(api, checked, request.before ?? [], staying);
-    const run = [...(request.before ?? []), ...checked];
+    const streamsWithWarnings = await addDependentWarnings(api, checked, request.plannedEarlier ?? [], staying);
+    const run = [...(request.plannedEarlier ?? []), ...checked];
     const planned = await inParallel(streamsWithWarnings, maxConcurrentApiRequests, async (stream) => {
       const live = replaced.get(stream.name);
       if (server.unresponsiveStreams.has(stream.name))
@@ -196,7 +196,7 @@ async function createPlan(
       return await planReplacement(api, annotated, live, listing.streams, request, isEmptyOnly && !isFilled);
     });
     const probed = await probeReplacements(api, planned, replaced, request);
-    const streams = (await planServerOwnedObjects(api, probed, request.before ?? [], found)).map((stream) => ({
+    const streams = (await planServerOwnedObjects(api, probed, request.plannedEarlier ?? [], found)).map((stream) => ({
       ...stream,
       warnings: [...warnings, ...stream.warnings, ...found.unchecked],
       ...(nextSteps.length > 0 && { nextSteps: [...nextSteps, ...(stream.nextSteps ?? [])] }),
@@ -298,7 +298,7 @@ async function planStream(
   const { name, upload } = stream;
   const { summary, source, config } = upload;
   const { missingConsumers } = source;
-  const isRestoredBefore = uploadsOf(request.before ?? []).some((each) => each.config.name === name);
+  const isRestoredBefore = uploadsOf(request.plannedEarlier ?? []).some((each) => each.config.name === name);
   const exists = isRestoredBefore || (server.present.has(name) && !server.unresponsiveStreams.has(name));
   const base = { ...stream, exists, trimmed: false, expected: statisticsOfArchive(summary, missingConsumers.length) };
   if (exists && request.existing === 'skip') {

@@ -15,7 +15,7 @@ type StreamSource = { name: string } & Pick<RestoreRequest, 'source' | 'existing
 /** Streams that one call of `planRestore` covers. */
 type Part = { source: OpenedBackup; streams: string[] } & Pick<RestoreRequest, 'existing'>;
 
-interface MultiSourceRestoreRequest extends Omit<RestoreRequest, 'source' | 'streams' | 'before' | 'existing'> {
+interface MultiSourceRestoreRequest extends Omit<RestoreRequest, 'source' | 'streams' | 'plannedEarlier' | 'existing'> {
   sources: readonly StreamSource[];
   /** The manifests that the caller has read while it chose the backups. */
   manifests?: ManifestCache;
@@ -35,8 +35,8 @@ export async function planRestoreFromSources(
   const parts = await splitIntoParts(sources, manifests, ctx.signal);
   try {
     for (const part of parts) {
-      const before = plans.flatMap(({ streams }) => streams);
-      plans.push(await planRestore({ ...request, ...part, before }, ctx));
+      const plannedEarlier = plans.flatMap(({ streams }) => streams);
+      plans.push(await planRestore({ ...request, ...part, plannedEarlier }, ctx));
     }
     return mergeRestorePlans(plans);
   } catch (error) {

@@ -40,7 +40,7 @@ export interface RestoreRequest {
    * Planned streams from other sources that are restored earlier in the same run. This plan treats the streams that are
    * restored as existing.
    */
-  before?: readonly PlannedStream[];
+  plannedEarlier?: readonly PlannedStream[];
   /**
    * How to handle an existing stream. `update` applies the backup's configuration and sends no messages. `replace`
    * backs up the stream, deletes it and restores the backup; use `restore` to run such a plan. `replace-empty`
@@ -66,7 +66,7 @@ export interface RestoreRequest {
    * Streams for which the user confirmed deletions: cleaning up after a failed restore, and configuration updates that
    * delete messages.
    */
-  cleanUp: string[];
+  confirmedDeletions: string[];
   /** Streams that `replace` may delete without a safety backup although the cluster does not report them as lost. */
   assumeLost?: string[];
   /** Streams that `replace` may delete after an unverified copy, if their safety backup fails its verification. */

@@ -10,15 +10,15 @@ import { uploadsOf, type PlannedStream } from './restorePlan';
  * Adds the consequences for the streams and consumers that the server manages itself: MQTT streams and sourcing
  * consumers.
  *
- * @param before Streams from other backups that are restored in the same run.
+ * @param plannedEarlier Streams from other backups that are restored in the same run.
  */
 export async function planServerOwnedObjects(
   api: JetStreamApi,
   planned: readonly PlannedStream[],
-  before: readonly PlannedStream[],
+  plannedEarlier: readonly PlannedStream[],
   { account, listing }: ListedAccount,
 ): Promise<PlannedStream[]> {
-  const uploads = uploadsOf([...before, ...planned]);
+  const uploads = uploadsOf([...plannedEarlier, ...planned]);
   const restored = new Set(uploads.map(({ config }) => config.name));
   const existing = new Set(listing.streams.map(({ config }) => config.name));
   const readers = [...uploads, ...listing.streams.filter(({ config }) => !restored.has(config.name))]

@@ -100,7 +100,7 @@ export async function replaceWithArchive(
     return buildReplacement(archive);
   };
   try {
-    const isConfirmed = target.cleanUp.includes(stream);
+    const isConfirmed = target.confirmedDeletions.includes(stream);
     if (reviewed !== undefined) {
       if (needsConfirmation(reviewed.planned) && !isConfirmed) throw notConfirmedError(stream, kind);
       await awaitStableCluster(reviewed.planned);

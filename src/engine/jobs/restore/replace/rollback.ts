@@ -104,5 +104,5 @@ export function buildRollbackRequest(
   stream: string,
 ): RestoreRequest {
   const options = { settings, parallel, askServer: false, followsDeletion: true };
-  return { ...options, source, streams: [stream], existing: 'fail', overrides: {}, cleanUp: [stream] };
+  return { ...options, source, streams: [stream], existing: 'fail', overrides: {}, confirmedDeletions: [stream] };
 }

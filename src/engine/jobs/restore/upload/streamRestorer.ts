@@ -113,7 +113,7 @@ export class StreamRestorer {
         temporary,
       );
     }
-    const confirmed = this.request.cleanUp.includes(name);
+    const confirmed = this.request.confirmedDeletions.includes(name);
     const abortSignal = confirmed ? this.cleanupSignal : this.querySignal;
     const leftBehind = await cleanUpFailedRestore(
       this.api,
@@ -177,9 +177,9 @@ export class StreamRestorer {
     const { archiveBytes, format, index, ahead } = summary;
     const { state } = source;
     const archivePath = upload.rewritten?.path ?? upload.download?.path ?? source.archivePath;
-    const { settings, idleTimeoutMs, cleanUp } = this.request;
+    const { settings, idleTimeoutMs, confirmedDeletions } = this.request;
     const idleTimeoutOption = idleTimeoutMs === undefined ? {} : { idleTimeoutMs };
-    const abortOptions = cleanUp.includes(stream) ? { abortReplyTimeoutMs: cleanupAbortReplyTimeoutMs } : {};
+    const abortOptions = confirmedDeletions.includes(stream) ? { abortReplyTimeoutMs: cleanupAbortReplyTimeoutMs } : {};
     const { rules, clustered } = this.api;
     const uploadedConfig = withRelaxedLimits(config, limits);
     const baseFields = { settings, serverVersion: rules.version, clustered, stream, config: uploadedConfig, state };

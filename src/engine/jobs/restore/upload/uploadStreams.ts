@@ -81,7 +81,7 @@ async function restoreAll(
   recordResult: (result: StreamRestoreResult) => void,
   ctx: OperationContext,
 ): Promise<void> {
-  const server = await ServerWatch.connect(request, ctx.signal, { changes: request.cleanUp.length > 0 });
+  const server = await ServerWatch.connect(request, ctx.signal, { changes: request.confirmedDeletions.length > 0 });
   const meter = new RunMeter(
     'upload',
     toRestore.map((planned) => [planned.name, planned.upload?.summary.archiveBytes ?? 0]),
@@ -159,7 +159,7 @@ async function restoreIfReachable(
  * reported.
  */
 async function applyUpdates(
-  { settings, cleanUp, undoFolder }: RestoreRequest,
+  { settings, confirmedDeletions, undoFolder }: RestoreRequest,
   configuration: ConfigurationPlan,
   planned: PlannedStream[],
   ctx: OperationContext,
@@ -167,7 +167,11 @@ async function applyUpdates(
   try {
     if (undoFolder === undefined)
       throw new BackupError('internal', 'No folder was specified for saving the current configuration.');
-    const applyResult = await applyConfiguration({ settings, confirmed: cleanUp, undoFolder }, configuration, ctx);
+    const applyResult = await applyConfiguration(
+      { settings, confirmed: confirmedDeletions, undoFolder },
+      configuration,
+      ctx,
+    );
     return planned.map((each) => buildUpdateResult(each, applyResult));
   } catch (thrown) {
     const error = toPlainError(thrown);

@@ -18,7 +18,7 @@ export interface StreamRequest {
 
 /** A restore request without the values that the window adds. */
 export type BatchRequest = StreamRequest['options'] &
-  Pick<RestoreRequest, 'streams' | 'before' | 'renameTo' | 'cleanUp' | 'assumeLost'>;
+  Pick<RestoreRequest, 'streams' | 'plannedEarlier' | 'renameTo' | 'confirmedDeletions' | 'assumeLost'>;
 
 /** Returns a text that is equal for two requests only if they restore a row in the same way. */
 export function keyOf({ name, options }: StreamRequest): string {
@@ -32,7 +32,7 @@ export function buildBatchRequest([first, ...others]: [StreamRequest, ...StreamR
   return {
     ...first.options,
     streams: batch.map(({ stream }) => stream),
-    cleanUp: replaced,
+    confirmedDeletions: replaced,
     // Plan as if any existing stream may be assumed lost. `confirmAssumedLost` then asks the user about the streams for
     // which the plan relies on that assumption.
     assumeLost: replaced,

@@ -112,7 +112,10 @@ export class ReviewPlanner {
     if (first === undefined) return;
     const batch: [StreamRequest, ...StreamRequest[]] = [first, ...others];
     try {
-      const plan = await this.engine.plan({ ...buildBatchRequest(batch), before: this.listPlannedStreams() }, signal);
+      const plan = await this.engine.plan(
+        { ...buildBatchRequest(batch), plannedEarlier: this.listPlannedStreams() },
+        signal,
+      );
       for (const planned of plan.streams) this.undiscarded.add(planned);
       if (signal.aborted) return;
       for (const [id, planned] of matchRows(batch, plan)) this.results.set(id, { planned, plan });

@@ -35,17 +35,17 @@ const maxReportedDependents = 5;
  * resumes after the last sequence that it read, whatever the origin contains by then, so it silently misses new
  * messages up to that sequence. Mirrors and sourcing streams in other accounts and domains are not visible.
  *
- * @param before Streams from other backups that are restored in the same run.
+ * @param plannedEarlier Streams from other backups that are restored in the same run.
  * @param live The streams that exist on the server.
  * @returns The planned streams with the warnings added.
  */
 export async function addDependentWarnings(
   api: JetStreamApi,
   planned: readonly PlannedStream[],
-  before: readonly PlannedStream[],
+  plannedEarlier: readonly PlannedStream[],
   live: readonly StreamInfo[],
 ): Promise<PlannedStream[]> {
-  const earlierUploads = uploadsOf(before);
+  const earlierUploads = uploadsOf(plannedEarlier);
   const currentUploads = uploadsOf(planned);
   // Filter once, because few streams have a mirror or sources, and each of those is checked against every origin.
   const restoredDependents = filterMirrorsAndSourcingStreams([...earlierUploads, ...currentUploads]);

@@ -54,13 +54,13 @@ export function estimateSafetyBackup({ config, state }: StreamInfo, { archiveFor
 export async function planServerSpace(
   api: JetStreamApi,
   streams: readonly PlannedStream[],
-  { askServer, before = [] }: RestoreRequest,
+  { askServer, plannedEarlier = [] }: RestoreRequest,
   existing: readonly StreamInfo[],
   signal: AbortSignal,
 ): Promise<PlannedStream[]> {
   if (api.clustered || askServer === false) return await mapYielding(streams, withVariantWarnings);
   const forecast = new StorageForecast(api, existing);
-  for (const upload of uploadsOf(before)) forecast.add(toSizedStream(upload));
+  for (const upload of uploadsOf(plannedEarlier)) forecast.add(toSizedStream(upload));
   const yielder = new EventLoopYielder();
   const checked: PlannedStream[] = [];
   for (const planned of streams) {
