@@ -42,12 +42,7 @@ export { backupSetFolderOf, type BackupSource, type SourceStream } from './backu
 export { ConfigurationReader, type FolderConfigurations } from './backupSet/sources/configurationReader';
 export { readConfigurations } from './backupSet/sources/readConfigurations';
 export { listSavedConsumers, type SavedConsumers } from './backupSet/manifest/savedConsumers';
-export {
-  findConsumerBackups,
-  recentBackupCount,
-  type ConsumerBackup,
-  type KnownBackups,
-} from './catalog/queries/findConsumerBackups';
+export { findConsumerBackups, type ConsumerBackup, type KnownBackups } from './catalog/queries/findConsumerBackups';
 export { acceptResets } from './catalog/acceptResets';
 export type { Catalog } from './catalog/catalog';
 export { CatalogReader, readCatalog } from './catalog/catalogReader';
@@ -212,12 +207,7 @@ export { reportUnmatchedSelection } from './jobs/run/reportUnmatchedSelection';
 export { computeNextBackup, minRetryDelayMs, type BackupSchedule } from './jobs/unattended/schedule/nextBackup';
 export { ScheduledBackup, type ScheduledReport } from './jobs/unattended/schedule/scheduledBackup';
 export { canHaveTimeOfDay, isTimeOfDay } from './jobs/unattended/schedule/timeOfDay';
-export {
-  assertSetDeletable,
-  assessSetDeletion,
-  sortForDeletion,
-  type SetDeletionImpact,
-} from './jobs/sets/prune/assessSetDeletion';
+export { assertSetDeletable, assessSetDeletion, type SetDeletionImpact } from './jobs/sets/prune/assessSetDeletion';
 export { deleteSet } from './jobs/sets/prune/assessSetDeletion';
 export { resolveRenameTarget, findSetNameProblem } from './jobs/sets/findSetNameProblem';
 export { createPrunePlan, planPruning, type PruneRequest } from './jobs/sets/prune/planPruning';
@@ -283,3 +273,10 @@ export { assessRemoval } from './jobs/delete/assessRemoval';
 export { assessExtraction } from './jobs/restore/extract/assessExtraction';
 export { selectNextBatch } from './config/names/origins';
 export type { AnnotatedPlan } from './jobs/restore/planSelectedStreams';
+export { identifyDeployment } from './jobs/server/knownServer';
+export { readLiveAccount } from './jobs/server/knownServer';
+export { createKeyFile } from './jobs/safety/keys';
+export { formatConfiguration } from './config/text/canonicalJson';
+export { findFieldDrift } from './config/verdict/formatToMatch';
+export { acceptReportedResets } from './catalog/acceptResets';
+export { deleteSets } from './jobs/sets/prune/assessSetDeletion';

@@ -38,7 +38,7 @@ export type BuiltEngine = Partial<Record<(typeof operationNames)[number], Operat
  */
 export function adaptEngine(engine: BuiltEngine, workerFile: string): object {
   const run = async (name: string, operation: Operation, [current, ...args]: unknown[]): Promise<unknown> => {
-    // Releases up to fb52ec9 call the confirmed deletions of a restore `cleanUp`.
+    // Earlier releases call the confirmed deletions of a restore `cleanUp`.
     const request = { ...(current as object), cleanUp: (current as Partial<RestoreRequest>).confirmedDeletions };
     const ctx = args.pop() as OperationContext;
     if (engine.WorkerThreads !== undefined)

@@ -1,6 +1,6 @@
 import { dirname } from 'node:path';
 import type { JsonObject } from '../model';
-import type { MessageRange } from '../results/recoveryResults';
+import type { MessageRange, RecoveryReport } from '../results/recoveryResults';
 import { groupBy } from '../util/groupBy';
 import type { Catalog } from './catalog';
 import { appendToHistory } from './logs/historyLog';
@@ -42,6 +42,18 @@ export async function acceptResets(
   for (const [folder, entries] of groupBy(observed, (each) => each.folder)) {
     await appendToHistory(folder, context, { observations: entries.map(({ observation }) => observation) });
   }
+}
+
+/** Accepts the resets of some streams, with the live state that a recovery report has for them. */
+export async function acceptReportedResets(
+  catalog: Catalog,
+  report: RecoveryReport,
+  streams: readonly string[],
+): Promise<void> {
+  const live = new Map<string, MessageRange | 'missing' | undefined>();
+  for (const { name, holds } of report.streams) live.set(name, holds);
+  for (const { name } of report.onlyInBackups ?? []) live.set(name, 'missing');
+  await acceptResets(catalog, new Map(streams.map((name) => [name, live.get(name)])));
 }
 
 function encodeRange({ messages, firstSeq, lastSeq, firstTime = '' }: MessageRange): JsonObject {

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { EventEmitter, workspace } from 'vscode';
-import { BackupError, deploymentOf, identifyServer, readCatalog, type StreamListing } from '../../../src/engine';
+import { BackupError, readCatalog, type StreamListing } from '../../../src/engine';
 import { connectForRun } from '../../../src/engine/jobs/server/connectForRun';
+import { identifyDeployment } from '../../../src/engine/jobs/server/knownServer';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import { neverAborted } from '../../../src/engine/util/async/abort';
 import { DataLosses } from '../../../src/extension/services/backups/dataLosses';
@@ -23,7 +24,7 @@ describe('the tracking of data loss @quick', () => {
     const server = cleanUp(await startNatsServer({ version: natsServerVersions.at(-1) ?? '' }), (each) => each.stop());
     const connection = cleanUp(await connectForRun(plainSettings(server.url), neverAborted), (each) => each.close());
     const api = await JetStreamApi.open(connection);
-    const deployment = deploymentOf(identifyServer(api, []));
+    const deployment = identifyDeployment(api);
     await writeSet(temp('backups'), Date.now() - 60_000, { A: { first: 1, last: 500 } });
     const catalog = await readCatalog(temp('backups'), 'test');
     const state = { isReachable: true, isReadable: true, changes: [] as Promise<unknown>[], catalogReads: 0 };

@@ -5,7 +5,7 @@ import { ignoreUnreadable } from '../logs/catalogFolder';
 import { isDataRestorePoint, type DataRestorePoint } from '../restorePoint';
 
 /** Number of a stream's latest backups that are searched for hints and choices. */
-export const recentBackupCount = 30;
+const recentBackupCount = 30;
 
 /** The backups of a context. They are read only if an operation needs them. */
 export interface KnownBackups {
@@ -23,14 +23,14 @@ export interface ConsumerBackup {
  * Yields the good restore points of a stream that have consumers, newest first.
  *
  * @param before Time in milliseconds since 1970 that the restore points must precede.
- * @param max Number of restore points whose manifests are read at most.
+ * @param max Number of restore points whose manifests are read at most. Default: the recent ones.
  * @throws BackupError if the object store fails.
  */
 export async function* findConsumerBackups(
   catalog: Catalog,
   manifests: ManifestCache,
   stream: string,
-  { before = Infinity, max }: { before?: number | undefined; max: number },
+  { before = Infinity, max = recentBackupCount }: { before?: number | undefined; max?: number } = {},
 ): AsyncGenerator<ConsumerBackup, void> {
   const points = (catalog.histories.get(stream)?.points ?? [])
     .filter(isDataRestorePoint)

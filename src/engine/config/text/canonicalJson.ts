@@ -1,3 +1,4 @@
+import type { ConfigurationKind } from '../../results/configurationResults';
 import { isObject } from '../../util/isObject';
 import type { ConsumerConfig, JsonObject, JsonValue, StreamConfig } from '../../model';
 import { stringifyJson } from '../../util/json/losslessJson';
@@ -21,6 +22,11 @@ export function canonicalStreamConfig(config: StreamConfig): string {
 /** Returns the canonical file text of a consumer configuration, using the rules of {@link canonicalStreamConfig}. */
 export function canonicalConsumerConfig(config: ConsumerConfig): string {
   return formatCanonicalText(config, consumerConfigOrder);
+}
+
+/** Returns the canonical file text of a stream or consumer configuration. */
+export function formatConfiguration(kind: ConfigurationKind, config: JsonObject): string {
+  return formatCanonicalText(config, kind === 'stream' ? streamConfigOrder : consumerConfigOrder);
 }
 
 /** Returns whether a file contains the canonical text, even if git checked it out with Windows line endings. */

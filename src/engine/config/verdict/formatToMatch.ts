@@ -1,9 +1,9 @@
 import type { ConfigurationKind, FieldChange } from '../../results/configurationResults';
 import type { ConsumerConfig, JsonObject, JsonValue, StreamConfig } from '../../model';
 import { parseJson } from '../../util/json/losslessJson';
-import { AccountStreams } from './server/accountStreams';
-import { canonicalConsumerConfig, canonicalStreamConfig, withoutServerMetadata } from '../text/canonicalJson';
 import { diffConfigurations } from '../fields/differences';
+import { AccountStreams } from './server/accountStreams';
+import { formatConfiguration, withoutServerMetadata } from '../text/canonicalJson';
 import { consumerConfigOrder, streamConfigOrder } from '../fields/fieldOrder';
 import { findMisspelling } from '../fields/fieldSpelling';
 import { newestKnownVersion } from '../fields/serverFields';
@@ -27,8 +27,7 @@ export function formatToMatch(
   text: string,
   server: ServerDefaults,
 ): string {
-  const canonical = () =>
-    kind === 'stream' ? canonicalStreamConfig(config as StreamConfig) : canonicalConsumerConfig(config);
+  const canonical = () => formatConfiguration(kind, config);
   const file = tryParseConfiguration(kind, text);
   if (file === undefined) return canonical();
   const userConfig = withoutServerMetadata(config);
@@ -123,4 +122,21 @@ function resolvePath(field: string, a: JsonValue | undefined, b: JsonValue | und
   if (name === undefined) return [field];
   const [below, other] = [a, b].map((each) => (isObject(each) ? each[name] : undefined));
   return [name, ...resolvePath(field.slice(name.length + 1), below, other)];
+}
+
+/**
+ * Returns the field changes that applying a file would make, with the file's value as `from`. Changes that the server
+ * would ignore are omitted, because they are not drift.
+ */
+export function findFieldDrift(
+  kind: ConfigurationKind,
+  file: StreamConfig | ConsumerConfig,
+  live: JsonObject,
+  server: ServerDefaults,
+): FieldChange[] {
+  // After an export the two are identical, so that the server's defaults need not be evaluated.
+  if (diffConfigurations(file, live).length === 0) return [];
+  return findEffectiveChanges(kind, live, file, server)
+    .filter(({ verdict }) => verdict !== 'ignored')
+    .map((change) => ({ ...change, from: change.to, to: change.from }));
 }

@@ -19,7 +19,7 @@ import { raceWithAbort } from '../../util/async/abort';
 import { EventLoopYielder } from '../../util/async/eventLoopYielder';
 import { inParallel } from '../../util/async/inParallel';
 import type { StreamSelection } from '../../util/streamSelection';
-import { deploymentOf, identifyServer } from '../server/knownServer';
+import { identifyDeployment } from '../server/knownServer';
 import { contextFolderOf, type StartedBackupRequest } from './backupRequest';
 import type { SelectedStreams } from './backupStreams';
 import { storedSampleOf, type StreamBackup } from './buildBackupManifest';
@@ -54,7 +54,7 @@ export async function compareWithCatalog(
     return await raceWithAbort(compare(run, backups, warn), run.signal, 'The backup');
   } catch (error) {
     if (!isCancelled(error)) warn(`Could not compare the backup with earlier ones: ${messageOf(error)}`);
-    const deployment = deploymentOf(identifyServer(run.api, []));
+    const deployment = identifyDeployment(run.api);
     return { judgement: deferJudgement({ deployment, expectResets: run.request.expectResets }), findings: {} };
   }
 }
@@ -82,7 +82,7 @@ async function compare(
   });
   const judgement = await judgeRun(catalog, {
     started,
-    deployment: deploymentOf(identifyServer(api, [])),
+    deployment: identifyDeployment(api),
     sightings: new Map(sightings.flatMap(([name, sighting]) => (sighting === undefined ? [] : [[name, sighting]]))),
     witnesses: new Map(unselected.map((info) => [info.config.name, { time: started, sample: toLiveSample(info) }])),
     listed: unsure ? undefined : selectListedStreams(request, backups),

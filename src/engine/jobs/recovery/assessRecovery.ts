@@ -18,7 +18,7 @@ import { countOf } from '../../util/text/countOf';
 import { joinNames } from '../../util/text/joinNames';
 import { planRepair } from '../repairPlan/planRepair';
 import type { OperationContext } from '../run/operationContext';
-import { deploymentOf, identifyServer } from '../server/knownServer';
+import { identifyDeployment } from '../server/knownServer';
 import { ServerWatch } from '../server/serverWatch';
 import { assignedStreamsOf } from '../server/streamAvailability';
 import { assessStreams } from './assessStreams';
@@ -192,7 +192,7 @@ async function buildReport(
   const keptOffline = listing?.keptOffline ?? {};
   const live = {
     time: assessedAt.getTime(),
-    deployment: deploymentOf(identifyServer(api, [])),
+    deployment: identifyDeployment(api),
     streams: await selectCurrentStates({ ...listed, keptOffline }, servers, standaloneServer),
     // The listing may omit a stream if streams were created or deleted concurrently.
     isComplete: listing !== undefined && !listing.unsure,

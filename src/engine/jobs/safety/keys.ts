@@ -1,3 +1,4 @@
+import { flush, writePrivateFile } from '../../disk/privateFile';
 import { emptyKeyring } from '../../encryption/keyring';
 import { BackupError } from '../../errors';
 import { rememberSecrets } from '../../redact';
@@ -23,6 +24,19 @@ export async function generateKey(threads: WorkerThreads): Promise<GeneratedKey>
   rememberSecrets([identity]);
   const created = new Date().toISOString().replace(/\.\d+Z$/, 'Z');
   return { identity, recipient, fileText: `# created: ${created}\n# public key: ${recipient}\n${identity}\n` };
+}
+
+/**
+ * Writes a new key to a file that only the user can read.
+ *
+ * @returns The public key.
+ * @throws BackupError `fileAccess`, also if the file exists.
+ */
+export async function createKeyFile(threads: WorkerThreads, path: string): Promise<string> {
+  const { recipient, fileText } = await generateKey(threads);
+  await writePrivateFile(path, fileText);
+  await flush(path, 'file');
+  return recipient;
 }
 
 /** Returns the public key of each private key, in the same order. */

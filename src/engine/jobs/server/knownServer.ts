@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { Deployment } from '../../catalog/judgement/deployment';
+import { toLiveAccount, type LiveAccount } from '../../catalog/liveState';
 import { BackupError, isBackupError } from '../../errors';
 import type { ConnectionSettings, Credentials, StreamInfo } from '../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jetstreamApi';
@@ -89,6 +90,17 @@ export function deploymentOf(server: KnownServer): Deployment {
   const { addresses, apiPrefix, serverId, clusterName, serverName = serverId, account } = server;
   const isAccountKnown = account?.startsWith(accountPrefix) === true;
   return { addresses, apiPrefix, name: clusterName ?? serverName, serverId, ...(isAccountKnown && { account }) };
+}
+
+/** Returns the deployment of the connected server. */
+export function identifyDeployment(api: JetStreamApi): Deployment {
+  return deploymentOf(identifyServer(api, []));
+}
+
+/** Lists the account's streams for a comparison with its backups. */
+export async function readLiveAccount(api: JetStreamApi): Promise<LiveAccount> {
+  const reading = { time: Date.now(), deployment: identifyDeployment(api) };
+  return await toLiveAccount(await api.listStreams(), reading);
 }
 
 /** Describes the target of a plan, for example `cluster east at n1:4222 as user app, which has 12 streams`. */

@@ -11,7 +11,6 @@ import {
   isAheadOfStream,
   isUsersDurableConsumer,
   mayDeleteMessages,
-  recentBackupCount,
   type ConsumerBackup,
   type ConsumerInfo,
   type ConsumerMove,
@@ -138,10 +137,7 @@ export class ConsumerPrompts {
       backupSets.readCatalog(context),
     ]);
     const backups: ConsumerBackup[] = [];
-    for await (const backup of findConsumerBackups(catalog, backupSets.catalog.manifests, stream, {
-      max: recentBackupCount,
-    }))
-      backups.push(backup);
+    for await (const backup of findConsumerBackups(catalog, backupSets.catalog.manifests, stream)) backups.push(backup);
     const live = consumers.filter(({ config }) => isUsersDurableConsumer(config));
     if (live.length + backups.length > 0) return { lastSeq: info.state.lastSeq, live, backups };
     throw new BackupError(

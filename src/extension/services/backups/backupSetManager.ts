@@ -1,23 +1,20 @@
 import { Uri, workspace, type CancellationToken } from 'vscode';
 import {
-  assertSetDeletable,
   BackupError,
   copySet,
   copyStandaloneSet,
-  sortForDeletion,
+  deleteSets,
   deleteSet,
   assessSetDeletion,
   messageOf,
   planPruning,
   pruneSets,
   resolveRenameTarget,
-  toPlainError,
   type CopyBackupResult,
   type DeleteBackupResult,
   type PruneBackupsResult,
   type PrunedSet,
   type PruneRequest,
-  type RemovedSet,
   type RenameBackupResult,
   type SetDeletionImpact,
 } from '../../../engine';
@@ -60,24 +57,12 @@ export class BackupSetManager {
    * error `confirmationRequired`.
    */
   async remove(directories: readonly string[], forGood: boolean): Promise<DeleteBackupResult> {
-    const results = new Map<string, RemovedSet>();
-    const locations = this.destinations.operationLocations();
-    for (const { directory, isChainSet } of await sortForDeletion(directories)) {
-      const unconfirmed = [...results.values()].flatMap((set) =>
-        set.error?.code === 'confirmationRequired' ? set.directory : [],
-      );
-      try {
-        await assertSetDeletable(directory, locations, unconfirmed);
-        // A set of a chain is kept while an increment waits for the confirmation of its permanent deletion.
-        if (isChainSet && unconfirmed.length > 0) throw createUntrashedError(directory);
-        results.set(directory, { directory, outcome: await removeFolder(directory, () => forGood) });
-        await this.sets.closeFolder(directory);
-      } catch (error) {
-        results.set(directory, { directory, outcome: 'failed', error: toPlainError(error) });
-      }
-    }
+    const result = await deleteSets(directories, this.destinations.operationLocations(), {
+      remove: (directory) => this.removeAndClose(directory, () => forGood),
+      createUnconfirmedError: createUntrashedError,
+    });
     this.sets.refresh(directories);
-    return { sets: [...new Set(directories)].flatMap((directory) => results.get(directory) ?? []) };
+    return result;
   }
 
   /**
@@ -140,17 +125,19 @@ export class BackupSetManager {
     mayDelete: () => boolean | Promise<boolean>,
     token?: CancellationToken,
   ): Promise<PruneBackupsResult> {
-    const remove = async (directory: string) => {
-      const outcome = await removeFolder(directory, mayDelete);
-      await this.sets.closeFolder(directory);
-      return outcome;
-    };
+    const remove = (directory: string) => this.removeAndClose(directory, mayDelete);
     const request = { ...this.buildPruneRequest(parameters), isConfirmed, remove };
     try {
       return await this.runner.run(t('Pruning backups'), (ctx) => pruneSets(request, ctx), token);
     } finally {
       this.sets.refresh(parameters.folders);
     }
+  }
+
+  private async removeAndClose(directory: string, mayDelete: () => boolean | Promise<boolean>) {
+    const outcome = await removeFolder(directory, mayDelete);
+    await this.sets.closeFolder(directory);
+    return outcome;
   }
 
   private buildPruneRequest(parameters: PruneParameters): PruneRequest {

@@ -1,13 +1,11 @@
 import { commands, EventEmitter, type Disposable, type Event } from 'vscode';
 import {
-  deploymentOf,
   fingerprintLosses,
-  identifyServer,
   isCancelled,
   planRepair,
+  readLiveAccount,
   toLiveAccount,
   type Catalog,
-  type JetStreamApi,
   type LiveAccount,
   type LiveReading,
   type StreamListing,
@@ -265,11 +263,6 @@ export class DataLosses implements Disposable {
 
 function keepNewerState(tracked: TrackedContext, live: LiveAccount | undefined): void {
   if (live !== undefined && live.time >= (tracked.live?.time ?? 0)) tracked.live = live;
-}
-
-async function readLiveAccount(api: JetStreamApi): Promise<LiveAccount> {
-  const reading = { time: Date.now(), deployment: deploymentOf(identifyServer(api, [])) };
-  return await toLiveAccount(await api.listStreams(), reading);
 }
 
 /** Returns a text that changes with everything that a view shows about a loss. */

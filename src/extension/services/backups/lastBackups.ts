@@ -4,7 +4,6 @@ import {
   isCancelled,
   judgeLiveStream,
   latestBackupOf,
-  recentBackupCount,
   restorableBackupOf,
   type Catalog,
   type Deployment,
@@ -140,7 +139,7 @@ export class LastBackups implements Disposable {
     const catalog = this.catalogOf(context);
     if (catalog === undefined) return false;
     try {
-      const backups = findConsumerBackups(catalog, this.sets.catalog.manifests, stream, { max: recentBackupCount });
+      const backups = findConsumerBackups(catalog, this.sets.catalog.manifests, stream);
       for await (const { consumers } of backups) if (consumers.has(consumer)) return true;
     } catch (error) {
       this.log.error(t('reading the backups of context {0}', context), error);

@@ -1,10 +1,9 @@
 import { basename } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import {
-  findEffectiveChanges,
   compareNames,
   configurationFileName,
-  diffConfigurations,
+  findFieldDrift,
   isServerOwnedConsumer,
   relatedStreamName,
   type ConfigurationProblem,
@@ -151,10 +150,7 @@ function computeDriftState(
   return { kind: 'same', file: first.file };
 }
 
-/**
- * Returns the differences between a file and the live configuration, from the cache if neither has changed. The
- * server's defaulting rules are not evaluated if the two are identical, as they are after an export.
- */
+/** Returns the differences between a file and the live configuration, from the cache if neither has changed. */
 function findFieldChanges(
   file: SourceConfiguration,
   live: JsonObject,
@@ -167,26 +163,9 @@ function findFieldChanges(
     // Compare by value, because each listing returns new objects.
     if (isDeepStrictEqual([known.live, known.related], [live, related])) return known.changes;
   }
-  const isEqual = diffConfigurations(file.config, live).length === 0;
-  const changes = isEqual
-    ? []
-    : computePlannedChanges(file, live, related === undefined ? server : { ...server, related });
+  const changes = findFieldDrift(file.kind, file.config, live, related === undefined ? server : { ...server, related });
   cache.set(file.config, { live, version: server.version, related, changes });
   return changes;
-}
-
-/**
- * Returns the field changes that applying the file would make, with the file's value as `from`. Changes that the server
- * would ignore are omitted, because they are not drift.
- */
-function computePlannedChanges(
-  { kind, config }: SourceConfiguration,
-  live: JsonObject,
-  server: ServerDefaults,
-): FieldChange[] {
-  return findEffectiveChanges(kind, live, config, server)
-    .filter(({ verdict }) => verdict !== 'ignored')
-    .map((change) => ({ ...change, from: change.to, to: change.from }));
 }
 
 function stateWithoutUsableFile({ stream, consumer }: DriftName, folders: readonly FolderConfigurations[]): DriftState {

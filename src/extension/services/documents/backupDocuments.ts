@@ -1,8 +1,7 @@
 import type { Uri } from 'vscode';
 import { workspace } from 'vscode';
 import {
-  canonicalConsumerConfig,
-  canonicalStreamConfig,
+  formatConfiguration,
   formatToMatch,
   messageOf,
   newestServerDefaults,
@@ -64,7 +63,7 @@ export class BackupDocuments {
       const text = (await workspace.openTextDocument(form)).getText();
       return formatToMatch(found.kind, found.config, text, newestServerDefaults);
     }
-    return found.kind === 'stream' ? canonicalStreamConfig(found.config) : canonicalConsumerConfig(found.config);
+    return formatConfiguration(found.kind, found.config);
   }
 
   private readSourceCached(path: string): Promise<ConfigurationSource> {

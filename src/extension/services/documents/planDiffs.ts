@@ -1,9 +1,8 @@
 import { basename } from 'node:path';
 import { commands, window, type Uri } from 'vscode';
 import {
-  canonicalConsumerConfig,
-  canonicalStreamConfig,
   configurationFileName,
+  formatConfiguration,
   type ConfigurationPlan,
   type PlannedConfiguration,
 } from '../../../engine';
@@ -74,5 +73,5 @@ export function renderPlannedConfiguration(page: ShownPlan, { scheme, fragment }
   if (scheme !== uriSchemes.plan || fragment === '') return undefined;
   const source = page.plan.items[Number(fragment)]?.source;
   if (source === undefined) return '';
-  return source.kind === 'stream' ? canonicalStreamConfig(source.config) : canonicalConsumerConfig(source.config);
+  return formatConfiguration(source.kind, source.config);
 }

@@ -1,9 +1,8 @@
 import type { CancellationToken } from 'vscode';
 import {
-  acceptResets,
+  acceptReportedResets,
   findOpenResets,
   type AcceptResetResult,
-  type MessageRange,
   type RecoveryReport,
   type SavedStream,
 } from '../../../engine';
@@ -49,11 +48,8 @@ export class Resets {
   async accept({ report, streams }: UnacceptedResets, names: readonly string[]): Promise<AcceptResetResult> {
     const requested = new Set(names);
     const accepted = streams.map(({ name }) => name).filter((name) => requested.has(name));
-    const live = new Map<string, MessageRange | 'missing' | undefined>();
-    for (const { name, holds } of report.streams) live.set(name, holds);
-    for (const { name } of report.onlyInBackups ?? []) live.set(name, 'missing');
     const { catalog } = await this.sets.readCatalog(report.context);
-    await acceptResets(catalog, new Map(accepted.map((name) => [name, live.get(name)])));
+    await acceptReportedResets(catalog, report, accepted);
     this.sets.refresh();
     this.requests.request({ context: report.context });
     return { streams: accepted };

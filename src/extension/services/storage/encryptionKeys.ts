@@ -2,7 +2,7 @@ import { isAbsolute } from 'node:path';
 import { ConfigurationTarget, workspace } from 'vscode';
 import {
   BackupError,
-  generateKey,
+  createKeyFile,
   messageOf,
   parseRecipients,
   proveKey,
@@ -11,7 +11,7 @@ import {
   type WorkerThreads,
   type Keyring,
 } from '../../../engine';
-import { expandUserPath, flush, rememberSecrets, writePrivateFile } from '../../../engine/helpers';
+import { expandUserPath, rememberSecrets } from '../../../engine/helpers';
 import { t } from '../../ui/l10n';
 import type { Log } from '../../ui/log';
 import type { RefreshRequests } from '../refreshRequests';
@@ -66,17 +66,9 @@ export class EncryptionKeys implements Keyring {
     return identities.length === 0 ? [] : await recipientsOf(this.threads, identities);
   }
 
-  /**
-   * Writes a new key to a file that only the user can read.
-   *
-   * @returns The public key.
-   * @throws BackupError `fileAccess`, also if the file exists.
-   */
+  /** Writes a new key to a file, and returns its public key. */
   async createKeyFile(path: string): Promise<string> {
-    const { recipient, fileText } = await generateKey(this.threads);
-    await writePrivateFile(path, fileText);
-    await flush(path, 'file');
-    return recipient;
+    return await createKeyFile(this.threads, path);
   }
 
   /**

@@ -1,7 +1,6 @@
 import {
   compareNames,
-  deploymentOf,
-  identifyServer,
+  identifyDeployment,
   toBackupError,
   type BackupError,
   type FirstStreamPage,
@@ -133,7 +132,7 @@ export class AccountRows {
   ): Promise<Row[]> {
     const { context } = this.parent;
     const { drift, lastBackups, losses } = this.services;
-    const deployment = deploymentOf(identifyServer(api, []));
+    const deployment = identifyDeployment(api);
     lastBackups.recordDeployment(context, deployment);
     const before = this.streams;
     const changed: Row[] = [];

@@ -1,11 +1,7 @@
 import type { IdentifiedSource } from '../../../backupSet/manifest/identifySource';
 import { ManifestCache } from '../../../backupSet/manifest/manifestCache';
 import { listSavedConsumers } from '../../../backupSet/manifest/savedConsumers';
-import {
-  findConsumerBackups,
-  recentBackupCount,
-  type KnownBackups,
-} from '../../../catalog/queries/findConsumerBackups';
+import { findConsumerBackups, type KnownBackups } from '../../../catalog/queries/findConsumerBackups';
 import { skipUnlessCanceled } from '../../../errors';
 import type { JsonObject, StreamInfo } from '../../../model';
 import { bigintOf, textOf } from '../../../nats/api/replies';
@@ -72,7 +68,7 @@ export class ConsumerStarts {
     }
     if (this.backups === undefined) return undefined;
     const catalog = await this.backups.readCatalog(this.signal);
-    for await (const found of findConsumerBackups(catalog, this.manifests, stream, { max: recentBackupCount }))
+    for await (const found of findConsumerBackups(catalog, this.manifests, stream))
       if (found.consumers.has(consumer)) return found.point.set.directory;
     return undefined;
   }

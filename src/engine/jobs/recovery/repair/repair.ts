@@ -1,4 +1,3 @@
-import { toLiveAccount } from '../../../catalog/liveState';
 import { describeIgnoredSets } from '../../../catalog/queries/explainRestorePoints';
 import type { ContextBackups } from '../../../catalog/readLocation';
 import { messageOf } from '../../../errors';
@@ -22,7 +21,7 @@ import { restore } from '../../restore/restore';
 import { autoNextSequence } from '../../restore/rewrite/nextSequence';
 import type { OperationContext } from '../../run/operationContext';
 import { reportUnmatchedSelection } from '../../run/reportUnmatchedSelection';
-import { deploymentOf, identifyServer } from '../../server/knownServer';
+import { readLiveAccount } from '../../server/knownServer';
 import { withApi } from '../../server/withApi';
 import { describeLeftOut } from './assessRepair';
 
@@ -87,10 +86,7 @@ async function compareWithBackups(
   request: RepairRequest,
   { signal, emit }: OperationContext,
 ): Promise<Comparison & Pick<RepairResult, 'unfinished'>> {
-  const live = await withApi(request, signal, async (api) => {
-    const reading = { time: Date.now(), deployment: deploymentOf(identifyServer(api, [])) };
-    return await toLiveAccount(await api.listStreams(), reading);
-  });
+  const live = await withApi(request, signal, readLiveAccount);
   const backups = await request.readBackups();
   const { catalog, doubts = [] } = backups;
   // The safety backup of an unfinished operation can have newer messages than any restore point.

@@ -1,5 +1,5 @@
 import { findRewind } from '../../../catalog/judgement/compareStates';
-import { findConsumerBackups, recentBackupCount } from '../../../catalog/queries/findConsumerBackups';
+import { findConsumerBackups } from '../../../catalog/queries/findConsumerBackups';
 import { toLiveSample } from '../../../catalog/streamSample';
 import type { ConsumerSnapshot } from '../../../model';
 import type { ConsumerMove, OtherPosition } from '../../../results/consumerResults';
@@ -40,7 +40,7 @@ async function searchRecentBackups(
 ): Promise<OtherPosition[]> {
   const found = new Map<string, OtherPosition>();
   const catalog = await backups.readCatalog(signal);
-  const recent = findConsumerBackups(catalog, backups.manifests, stream, { before, max: recentBackupCount });
+  const recent = findConsumerBackups(catalog, backups.manifests, stream, { before });
   for await (const { point, consumers } of recent) {
     if (findRewind(point.sample, toLiveSample(live.info)) !== undefined) continue;
     for (const { name, nextSeq: plannedSeq = '0', previousSeq = '0' } of moves) {

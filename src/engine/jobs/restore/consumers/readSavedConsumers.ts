@@ -1,6 +1,6 @@
 import type { SourceStream } from '../../../backupSet/read/source';
 import { findRewind } from '../../../catalog/judgement/compareStates';
-import { findConsumerBackups, recentBackupCount } from '../../../catalog/queries/findConsumerBackups';
+import { findConsumerBackups } from '../../../catalog/queries/findConsumerBackups';
 import { decodeSample, toLiveSample } from '../../../catalog/streamSample';
 import { isOnHold } from '../../../config/fields/consumerSettings';
 import { isUsersDurableConsumer } from '../../../config/names/serverOwned';
@@ -92,10 +92,7 @@ export async function findOtherSavedConsumers(
 ): Promise<string[]> {
   const names = new Set<string>();
   const catalog = await backups.readCatalog(signal);
-  for await (const { consumers } of findConsumerBackups(catalog, backups.manifests, stream, {
-    before,
-    max: recentBackupCount,
-  }))
+  for await (const { consumers } of findConsumerBackups(catalog, backups.manifests, stream, { before }))
     for (const name of consumers.keys())
       if (!known.has(name) && isStreamSelected(name, { streams: patterns })) names.add(name);
   return [...names].sort();

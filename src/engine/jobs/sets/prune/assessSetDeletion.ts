@@ -9,7 +9,8 @@ import { CatalogReader } from '../../../catalog/catalogReader';
 import { ignoreUnreadable } from '../../../catalog/logs/catalogFolder';
 import { isSalvaged } from '../../../catalog/restorePoint';
 import { findPointsBeforeKeyChange } from '../../../catalog/retention/keyChanges';
-import { BackupError, toBackupError } from '../../../errors';
+import { BackupError, toBackupError, toPlainError } from '../../../errors';
+import type { DeleteBackupResult, RemovedSet } from '../../../results/runResults';
 import { assertNotAsOf, resolvePath } from '../../../storage/address';
 import { DependentFinder } from './dependentFinder';
 import { createOperationFinder } from './operationFinder';
@@ -101,10 +102,38 @@ export async function deleteSet(directory: string): Promise<void> {
   await locationOf(directory).deleteSet(directory, new Date(manifest?.started ?? Date.now()));
 }
 
+interface SetRemover {
+  /** Moves a set to the trash or deletes it. Throws `confirmationRequired` if the user must confirm that first. */
+  remove(directory: string): Promise<'trashed' | 'deleted'>;
+  /** Creates that error for a set that has to wait for the confirmation of another one. */
+  createUnconfirmedError(directory: string): BackupError;
+}
+
+/** Removes the sets that pass {@link assertSetDeletable}, increments first. A failure for one set does not stop the others. */
+export async function deleteSets(
+  directories: readonly string[],
+  operationLocations: readonly string[],
+  remover: SetRemover,
+): Promise<DeleteBackupResult> {
+  const results = new Map<string, RemovedSet>();
+  for (const { directory, isChainSet } of await sortForDeletion(directories)) {
+    const unconfirmed = [...results.values()].flatMap((set) =>
+      set.error?.code === 'confirmationRequired' ? set.directory : [],
+    );
+    try {
+      await assertSetDeletable(directory, operationLocations, unconfirmed);
+      // A set of a chain is kept while an increment waits for the confirmation of its permanent deletion.
+      if (isChainSet && unconfirmed.length > 0) throw remover.createUnconfirmedError(directory);
+      results.set(directory, { directory, outcome: await remover.remove(directory) });
+    } catch (error) {
+      results.set(directory, { directory, outcome: 'failed', error: toPlainError(error) });
+    }
+  }
+  return { sets: [...new Set(directories)].flatMap((directory) => results.get(directory) ?? []) };
+}
+
 /** Orders sets so that each increment comes before the sets that it needs. Never throws. */
-export async function sortForDeletion(
-  directories: Iterable<string>,
-): Promise<{ directory: string; isChainSet: boolean }[]> {
+async function sortForDeletion(directories: Iterable<string>): Promise<{ directory: string; isChainSet: boolean }[]> {
   const depths = new Map<string, number>();
   for (const directory of directories)
     depths.set(directory, (await readManifest(directory).catch(() => undefined))?.chain?.depth ?? -1);
