@@ -177,12 +177,14 @@ export { assessBackup, isCompleteBackup } from './jobs/backup/assessBackup';
 export { assessRisks, listStreamsNeedingAction, riskOf } from './jobs/recovery/assessRisks';
 export { describePlannedChanges, assessApply, assessExport } from './jobs/configuration/assessConfiguration';
 export * from './jobs/recovery/assessChanges';
+export { serverLabelOf } from './jobs/recovery/peerStates';
 export { assessDrift } from './jobs/configuration/assessDrift';
 export { describePruneExtent, describePrunePlan, assessPrune, reportPrunePlan } from './jobs/sets/prune/assessPrune';
 export {
   describeExpiredMessages,
   describeRestorePlan,
   assessRestore,
+  findOriginal,
   statusOfRestorePlan,
   stepsOfRestorePlan,
 } from './jobs/restore/assessRestore';

@@ -57,11 +57,11 @@ describe('backup and restore in the workbench', () => {
     await withClient(url, (nc) => nc.jetstream().publish('events.late', 'after the backup'));
     await beginRestore();
     await vscode.pickQuickPick('local');
-    await vscode.review.replace('EVENTS', 'Replace', /including 1 message that is newer than the backup/);
+    await vscode.review.replace('EVENTS', 'Replace', /Up to 1 message will then exist only in a safety backup/);
     await vscode.screenshot('replace-plan');
     await vscode.waitForInputPrompt(/EVENTS will be deleted and replaced\. Type its name to confirm/);
     await vscode.typeInput('EVENTS');
-    await vscode.waitForNotification(/The original stream EVENTS was backed up to jetstream-backups\//);
+    await vscode.waitForNotification(/EVENTS, with up to 1 message that .* was backed up to jetstream-backups\//);
     await vscode.screenshot('replace-done');
     assert.deepEqual(await readStream(url, 'EVENTS'), { ...events, lastSeq: events.lastSeq + 1 });
   });

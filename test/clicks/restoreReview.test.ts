@@ -90,7 +90,7 @@ describe('the restore review screen', () => {
 
     await review.frame.getByLabel('Action for ORDERS').press('ArrowDown');
     await review.field('ORDERS', 'Name').waitFor();
-    await tabTo('Options for ORDERS');
+    await tabTo('Details of ORDERS');
     await tabTo('Name');
     await page.keyboard.type('EU');
     await eventually(async () =>
@@ -108,7 +108,7 @@ describe('the restore review screen', () => {
     await page.keyboard.press('Backspace');
     await tabTo('Subjects to restore');
     await page.keyboard.type('orders.eu');
-    await review.waitFor(/2 kept\s2 dropped/);
+    await review.waitFor(/2 kept, 2 dropped/);
     await vscode.screenshot('review-filtered');
     await review.button('Restore').waitFor();
     await page.keyboard.press('ControlOrMeta+Enter');
@@ -192,10 +192,10 @@ describe('the restore review screen', () => {
       const costs = await review.row('EVENTS').locator('.cost').allInnerTexts();
       assert.deepEqual(
         costs.map((text) => text.trim()),
-        ['Up to 1', '1'],
+        ['Up to 1', '1 rewound'],
       );
       for (const width of [1280, 1000, 720]) {
-        if (width === 1000) await review.row('ORDERS').getByRole('button', { name: 'Options for ORDERS' }).click();
+        if (width === 1000) await review.row('ORDERS').getByRole('button', { name: 'Details of ORDERS' }).click();
         await vscode.page.setViewportSize({ width, height: 800 });
         await eventually(async () => {
           const { clientWidth, scrollWidth } = await review.frame.locator('main').evaluate((main: Widths) => ({

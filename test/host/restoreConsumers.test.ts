@@ -13,6 +13,7 @@ import {
   publishNumbered,
 } from '../support/streams/consumerClients';
 import { writeContext } from '../support/vscode/hostContext';
+import { pressStepButton } from '../support/vscode/pressStepButton';
 import { runCommand } from '../support/vscode/remoteLocation';
 import { useScriptedPrompts } from '../support/vscode/scriptedPrompts';
 
@@ -78,6 +79,14 @@ describe('Restore Consumer', () => {
     await prompts.answerDialog(/moves from sequence 41 to 56\. It will skip 15 messages\./, 'Restore');
     await prompts.notification(/^billing continues at sequence 56/);
     assert.equal(await next(), 56);
+  });
+
+  it('uses the position that a step advises', async () => {
+    await backUpBilling();
+    const command = pressStepButton({ kind: 'restoreConsumer', stream, consumer: 'billing', until: '0' }, context);
+    await prompts.answerDialog(/moves from sequence 56 to 1\./, 'Restore');
+    await command;
+    assert.equal(await next(), 1);
   });
 
   it('offers a missing consumer on its stream, and a start sequence with its warning', async () => {

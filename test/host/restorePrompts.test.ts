@@ -4,7 +4,7 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { AckPolicy } from 'nats';
 import { commands, window, workspace } from 'vscode';
-import type { RestoreResult } from '../../src/engine';
+import { openBackup, type RestoreResult } from '../../src/engine';
 import { useCleanUp } from '../support/disk/cleanUp';
 import { eventually } from '../support/eventually';
 import { startNatsServer, type NatsServer } from '../support/servers/natsServer';
@@ -14,6 +14,7 @@ import { deleteStream, readStream, withClient } from '../support/streams/sampleS
 import { createTwoDaysOfBackups } from '../support/streams/twoDaysOfBackups';
 import { writeContext } from '../support/vscode/hostContext';
 import { pressPageButton } from '../support/vscode/pages/pageButtons';
+import { pressStepButton } from '../support/vscode/pressStepButton';
 import { useScriptedPrompts } from '../support/vscode/scriptedPrompts';
 
 const [, olderVersion = '', newestVersion = ''] = natsServerVersions;
@@ -81,9 +82,25 @@ describe('the prompts of a restore', () => {
     await withClient(origin, (nc) => nc.jetstream().publish(subject.replace(/[*>]/, 'later')));
     await review.press('Delete and Replace');
     await prompts.type(/More messages will be lost than the review shows.* CACHE will be deleted/, 'CACHE');
-    assert.match(await prompts.readDetails(/Restored CACHE into/), /The original stream CACHE was backed up/);
+    assert.match(
+      await prompts.readDetails(/Restored CACHE into/),
+      /CACHE, with up to 2 messages that the restored one lacks, was backed up/,
+    );
     await command;
     assert.deepEqual(await readStream(origin, 'CACHE'), { ...backedUp, lastSeq: 6 });
+  });
+
+  it('use the time and the exclusions that a step advises', async () => {
+    const { streams } = await openBackup(newer).inspect();
+    const before = streams[0]?.manifestEntry?.takenAt ?? '';
+    const command = pressStepButton(
+      { kind: 'restore', streams: ['CACHE', 'KV_*'], exclude: ['KV_CONF'], before },
+      'origin',
+    );
+    const review = await prompts.review('Restore CACHE into origin');
+    assert.match(review.read().subtitles.join(), /taken at 2026-11-23/);
+    review.dispose();
+    await command;
   });
 
   it('replace a damaged stream only after a second warning, or with the option acceptDamaged', async () => {
@@ -203,7 +220,7 @@ describe('the prompts of a restore', () => {
     await review.settled();
     review.edit('CACHE', 'until', '3');
     await review.press('Restore');
-    assert.deepEqual(review.row('CACHE').cells[1], { text: '4 messages', detail: '3 kept\n1 dropped' });
+    assert.equal(review.row('CACHE').cells[1]?.text, '3 kept, 1 dropped');
     await prompts.notification(/Restored 2 streams into spare/);
     await command;
     const { messages } = await readStream(origin, 'CACHE');
@@ -213,8 +230,8 @@ describe('the prompts of a restore', () => {
 
   it('restore each selected stream from the backup that contains its row', async () => {
     const { command, review } = await openReview('spare', streamRow(newer, 'KV_CONF'), streamRow(older, 'CACHE'));
-    assert.match(review.row('CACHE').details.join(), /backup of origin taken at 2026-11-23/);
-    assert.match(review.row('KV_CONF').details.join(), /backup of origin taken at 2026-11-24/);
+    assert.match(review.row('CACHE').cells[1]?.tooltip ?? '', /backup of origin taken at 2026-11-23/);
+    assert.match(review.row('KV_CONF').cells[1]?.tooltip ?? '', /backup of origin taken at 2026-11-24/);
     await review.press('Restore');
     await prompts.notification(restored);
     await command;

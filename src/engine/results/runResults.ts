@@ -202,6 +202,11 @@ export interface ReplacedStream {
    * verified, and is not used for a rollback.
    */
   unverifiedCopy?: string;
+  /**
+   * Upper bound for the messages that are now only in the safety backup, because they are newer than the restored backup or
+   * a filter dropped them. Absent if there are none.
+   */
+  setAsideMessages?: number;
   steps: ReplacementStep[];
   /**
    * Upper bound for the time in which publishers were rejected, in seconds. It includes reading the restored stream back.

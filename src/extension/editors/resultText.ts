@@ -1,4 +1,4 @@
-import { describeExpiredMessages, type StreamRestoreResult } from '../../engine';
+import { describeExpiredMessages, findOriginal, type StreamRestoreResult } from '../../engine';
 import { mapYielding } from '../../engine/helpers';
 import type { RestoredStream } from '../services/documents/restoredStreams';
 import type { ResultPage } from '../services/documents/resultPages';
@@ -55,6 +55,7 @@ async function renderOverview({ streams, lacking }: ResultPage): Promise<PageLin
     ...(unmatchedStreams.length === 0
       ? []
       : ['', styled('warning', t('Restored, but different or not compared: {0}.', namesOf(unmatchedStreams)))]),
+    ...restored.filter(({ replaced }) => replaced?.setAsideMessages).flatMap(describeOriginal),
     ...(lacking.length === 0 ? [] : ['', styled('heading', t('Not restored:')), '', ...notRestoredLines]),
   ];
 }
@@ -80,6 +81,7 @@ function renderComparison(result: StreamRestoreResult): PageLine[] {
   return [
     ...describeFilter(result),
     ...describeComparison(result),
+    ...describeOriginal(result),
     ...[...describeExpiredMessages(result), ...(result.nextSteps ?? [])].flatMap((step) => [
       '',
       styled('warning', step),
@@ -88,6 +90,12 @@ function renderComparison(result: StreamRestoreResult): PageLine[] {
       ? []
       : ['', styled('heading', t('Expected differences:')), '', ...alignLabels(explained)]),
   ];
+}
+
+function describeOriginal({ restoredAs, replaced }: StreamRestoreResult): PageLine[] {
+  if (replaced === undefined) return [];
+  const { text } = findOriginal(restoredAs, replaced);
+  return ['', replaced.setAsideMessages === undefined ? text : styled('warning', text)];
 }
 
 function describeFilter({ filtered }: StreamRestoreResult): string[] {

@@ -1,5 +1,6 @@
 import { basename } from 'node:path';
 import type { NextStep, RestoreStep, RunbookCommand } from '../../engine';
+import { bucketOf } from '../../engine/helpers';
 import type { RowAction } from '../../webview/protocol/restoreReview';
 import { commandId, type CommandId, type CommandTarget } from '../ids';
 import { createCommandTarget } from './commandTarget';
@@ -22,6 +23,7 @@ interface StepCommand {
     | 'backupConfiguration'
     | 'compareBucket'
     | 'resolveOperation'
+    | 'restoreEntry'
     | 'restoreLostStreams'
     | 'salvageStore'
     | 'showMessages'
@@ -47,7 +49,7 @@ const reviewActions = {
  */
 export function toStepButtons(steps: readonly NextStep[], context?: string): StepButton[] {
   const buttons = new Map<string, StepButton>();
-  for (const button of steps.map((step) => toButton(toCommand(step), context)))
+  for (const button of steps.map((step) => toButton(toCommand(step, context), context, step)))
     if (!buttons.has(button.title)) buttons.set(button.title, button);
   return [...buttons.values()];
 }
@@ -69,12 +71,12 @@ export function toRunbookButton(
   );
 }
 
-function toButton(command: StepCommand, context: string | undefined): StepButton {
-  const targets = command.targets.map((target) => createCommandTarget({ ...target, context }));
+function toButton(command: StepCommand, context: string | undefined, step?: NextStep): StepButton {
+  const targets = command.targets.map((target) => createCommandTarget({ ...target, context, step }));
   return { title: command.title ?? formatTitle(command), command: commandId(command.id), targets };
 }
 
-function toCommand(step: NextStep): StepCommand {
+function toCommand(step: NextStep, context: string | undefined): StepCommand {
   const select = (streams: readonly string[] | undefined) => streams?.map((stream) => ({ stream })) ?? [{}];
   switch (step.kind) {
     case 'repair':
@@ -95,8 +97,15 @@ function toCommand(step: NextStep): StepCommand {
         id: 'restoreConsumers',
         targets: [{ stream: step.stream, consumer: step.consumer, source: step.source }],
       };
-    case 'restoreEntries':
-      return { id: 'compareBucket', targets: [{ stream: step.stream, source: step.source }] };
+    case 'restoreEntries': {
+      const { stream, source, keys = ['*'] } = step;
+      const bucket = bucketOf(stream);
+      // A pattern can match values that should stay, so the user selects among the differences.
+      if (bucket === undefined || source === undefined || keys.some((key) => /[*>]/.test(key)))
+        return { id: 'compareBucket', targets: [{ stream, source }] };
+      const entries = keys.map((name) => ({ bucket, source, name, ...(context !== undefined && { context }) }));
+      return { id: 'restoreEntry', targets: [{ stream, entries }] };
+    }
     case 'resolve':
       return { id: 'resolveOperation', targets: [] };
     case 'backUp':
@@ -131,6 +140,8 @@ function formatTitle({ id, targets }: StepCommand): string {
       return streams.length === 0 ? t('Restore Lost Streams…') : t('Restore Lost Messages of {0}…', streamsLabel);
     case 'compareBucket':
       return t('Compare {0} with the Backup', streamsLabel);
+    case 'restoreEntry':
+      return t('Restore Entries of {0}…', streamsLabel);
     case 'resolveOperation':
       return t('Resolve Unfinished Operation…');
     case 'assessRecovery':

@@ -7,6 +7,7 @@ const diamond = 'M8 .5L15.5 8L8 15.5L.5 8Z';
 const check = 'M5.2 8.2l2 2l3.6-4';
 const cross = 'M5.8 5.8l4.4 4.4m0-4.4l-4.4 4.4';
 const question = 'M6.3 6.5a1.7 1.7 0 1 1 2.5 1.5q-.8.4-.8 1M8 11v.1';
+const undo = 'M2.3 9.5a5.9 5.9 0 1 0 .5-4.3M2.2 1.8v3.8H6';
 const drop = 'M3 2.5h5v10M4.5 9.5L8 13l3.5-3.5';
 
 /** The paths of each symbol: a filled shape and the lines on it. Without a shape, the lines have the symbol's color. */
@@ -20,6 +21,9 @@ const paths: Readonly<Record<MarkName, [shape: string, lines: string]>> = {
   safety: ['M8 1l6 2v5q0 4.5-6 7q-6-2.5-6-7V3Z', ''],
   reset: ['', drop],
   acceptedReset: ['', `${drop}M11 4.5l1.5 1.5l2.5-3.5`],
+  repairedReset: ['', 'M1.5 3.5h3v9.5H11V3M7.8 6L11 2.8L14.2 6'],
+  restore: ['', undo],
+  restoreFailed: ['', `${undo}M6.5 6.5l3 3m0-3l-3 3`],
   drillPassed: [diamond, check],
   drillFailed: [diamond, cross],
   drillInconclusive: [diamond, question],

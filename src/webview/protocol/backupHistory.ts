@@ -13,6 +13,9 @@ export type Mark =
   | 'safety'
   | 'reset'
   | 'acceptedReset'
+  | 'repairedReset'
+  | 'restore'
+  | 'restoreFailed'
   | 'drillPassed'
   | 'drillFailed'
   | 'drillInconclusive';

@@ -57,6 +57,8 @@ export interface MapView {
 export interface GridView {
   /** Whether the latest assessment failed, so that the grid shows an earlier one. */
   isOutdated: boolean;
+  /** Whether the table has the columns of the conditions and the servers. */
+  isClustered: boolean;
   labels: Record<'servers' | 'serverHint' | 'streams' | 'stream' | 'backup' | 'conditions' | 'replicas', string>;
   /** Headings of the entries of `StreamView.conditions`. */
   conditions: string[];

@@ -55,15 +55,15 @@ export interface ReviewView {
 export interface RowView {
   id: RowId;
   name: string;
-  /** Lines below the name, such as the new name. */
-  details: string[];
+  /** Phrase with the name that the stream is restored under. Empty if the name stays the same. */
+  newName: string;
   action: { label: string; value: string; options: Option[] };
   cells: Cell[];
   notes: Note[];
   /** Whether the previous notes stay, dimmed, so that the fields below them do not move while the user types. */
   areNotesOutdated?: boolean;
   links: { name: LinkName; label: string }[];
-  /** The button that shows the fields. Absent if the row has none. */
+  /** The button that shows the fields and the detailed notes. Absent if the row has none. */
   toggle?: { text: string; label: string; isExpanded: boolean };
   /** Empty unless the row is expanded. */
   fields: FieldView[];
@@ -71,7 +71,7 @@ export interface RowView {
 
 export interface Cell {
   text: string;
-  detail?: string;
+  tooltip?: string;
   isWarning?: boolean;
 }
 

@@ -68,6 +68,7 @@ export function createGrid(first: GridView, send: (message: MapMessage) => void)
       grid = view;
       root.classList.toggle('outdated', view.isOutdated);
       root.classList.toggle('large', view.servers.length > maxSmallCluster);
+      root.classList.toggle('standalone', !view.isClustered);
       fitColumns();
       setText(hint, view.labels.serverHint);
       setCards(view.servers);

@@ -46,7 +46,7 @@ export function createStreamRow(
       if (view.details === undefined) return;
       details ??= createDetails((action) => send({ kind: 'action', action, id }));
       if (detailsCell.firstChild === null) detailsCell.append(details.root);
-      detailsCell.colSpan = 2 + grid.conditions.length + grid.servers.length;
+      detailsCell.colSpan = 2 + (grid.isClustered ? grid.conditions.length + grid.servers.length : 0);
       details.update(view.details);
     },
   };

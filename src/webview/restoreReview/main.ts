@@ -21,6 +21,11 @@ const runButton = element('button', {
   'aria-describedby': 'status',
   'aria-keyshortcuts': 'Control+Enter Meta+Enter',
 });
+const shortcut = element(
+  'kbd',
+  { 'aria-hidden': 'true' },
+  navigator.userAgent.includes('Macintosh') ? '⌘Enter' : 'Ctrl+Enter',
+);
 const refreshButton = element('button', { class: 'link' });
 const status = element('p', { id: 'status', role: 'status' });
 const progress = element('div', { class: 'progress' });
@@ -35,8 +40,11 @@ const setRows = createList<RowView>(
 runButton.addEventListener('click', () => {
   if (displayed?.button.isEnabled) send({ kind: 'run', revision: displayed.revision });
 });
-document.addEventListener('keydown', ({ key, ctrlKey, metaKey }) => {
-  if (key === 'Enter' && (ctrlKey || metaKey)) runButton.click();
+document.addEventListener('keydown', (event) => {
+  if (event.key !== 'Enter' || !(event.ctrlKey || event.metaKey)) return;
+  // The key would otherwise also operate the focused control.
+  event.preventDefault();
+  runButton.click();
 });
 refreshButton.addEventListener('click', () => send({ kind: 'refresh' }));
 
@@ -45,7 +53,7 @@ function render(view: ReviewView): void {
     headings.append(...view.columns.map((text) => element('th', { scope: 'col' }, text)));
     document.body.append(
       element('main', {}, title, subtitles, notes, controls),
-      element('footer', {}, progress, runButton, status, refreshButton),
+      element('footer', {}, progress, runButton, shortcut, status, refreshButton),
     );
   }
   displayed = view;

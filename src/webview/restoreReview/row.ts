@@ -7,23 +7,23 @@ type Send = (message: ReviewMessage) => void;
 
 /** Creates the table rows of one stream: its figures, and below them its notes and fields. */
 export function createRow(row: RowId, columns: readonly string[], send: Send): Component<RowView> {
-  const name = element('div', { class: 'name' });
-  const details = element('div', { class: 'detail' });
+  const name = element('span', { class: 'name' });
+  const newName = element('span', { class: 'detail' });
   const select = element('select');
-  const toggle = element('button', { class: 'link toggle', 'aria-controls': `fields-${row}` });
+  const toggle = element('button', { class: 'link toggle', 'aria-controls': `details-${row}` });
   const cells = columns.slice(2).map(createCell);
   const notes = element('ul', { class: 'notes', hidden: '' });
-  const fields = element('div', { id: `fields-${row}`, class: 'fields', role: 'group' });
+  const fields = element('div', { class: 'fields', role: 'group' });
   const links = element('div', { class: 'links' });
   const below = element(
     'tr',
-    { class: 'below' },
+    { id: `details-${row}`, class: 'below' },
     element('td', { colspan: `${columns.length}` }, notes, fields, links),
   );
   const figures = element(
     'tr',
     { class: 'figures' },
-    element('th', { scope: 'row' }, name, details),
+    element('th', { scope: 'row' }, name, ' ', newName),
     element('td', {}, element('div', { class: 'action' }, select, toggle)),
     ...cells.map(({ root }) => root),
   );
@@ -52,7 +52,7 @@ export function createRow(row: RowId, columns: readonly string[], send: Send): C
     root: element('tbody', row === 'all' ? { class: 'all' } : {}, figures, below),
     update(view) {
       setText(name, view.name);
-      setText(details, view.details.join('\n'));
+      setText(newName, view.newName);
       select.setAttribute('aria-label', view.action.label);
       select.disabled = view.action.options.length < 2;
       setOptions(view.action.options, view.action.value);
@@ -74,14 +74,13 @@ export function createRow(row: RowId, columns: readonly string[], send: Send): C
 
 function createCell(heading: string): Component<Cell> {
   const text = element('div');
-  const detail = element('div', { class: 'detail' });
   // A narrow page has no header row, and shows `data-heading` in each cell instead.
-  const root = element('td', { class: 'figure', 'data-heading': heading }, text, detail);
+  const root = element('td', { class: 'figure', 'data-heading': heading }, text);
   return {
     root,
     update(view) {
       setText(text, view.text);
-      setText(detail, view.detail ?? '');
+      root.title = view.tooltip ?? '';
       root.classList.toggle('cost', view.isWarning === true);
       root.classList.toggle('empty', view.text === '');
     },

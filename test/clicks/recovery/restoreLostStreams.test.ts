@@ -100,7 +100,7 @@ describe('Restore Lost Streams in the workbench', () => {
       await vscode.review.waitFor(/3 streams will be merged/);
       await screenshot('merge');
       await vscode.review.choose('All streams', 'Replace existing streams');
-      await vscode.review.waitFor(/The stream has 1 message now, which Replace moves to a safety backup/);
+      await vscode.review.waitFor(/Up to 3 messages will then exist only in a safety backup/);
       await vscode.review.waitFor(/6 streams will be restored: 357 messages/);
       await screenshot('used');
       await vscode.review.press('Delete and Replace');

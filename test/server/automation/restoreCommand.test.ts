@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readdirSync, readFileSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { BackupResult, RestoreResult } from '../../../src/engine';
+import { HistoryReader, type BackupResult, type RestoreResult } from '../../../src/engine';
 import { readPayloads } from '../../support/engine/replaceRun';
 import { toolFile, useTool } from '../../support/engine/useTool';
 import { eventually } from '../../support/eventually';
@@ -54,6 +54,20 @@ describe('the restore command', () => {
     assert.deepEqual(await readPayloads(server.url, 'ORDERS'), ['old']);
     assert.ok(result.streams[0]?.replaced?.savedIn?.startsWith(folder('persistent', 'prod')));
     assert.equal(existsSync(folder('jetstream-backups')), false);
+  });
+
+  it('stays in the history after a prune, unlike a dry run or a rejected restore', async () => {
+    const set = await backUp();
+    await run(1, 'restore', '--existing', 'fail', '--yes');
+    await deleteStream('ORDERS');
+    for (const flag of ['--dry-run', '--yes']) await run(0, 'restore', '--stream', 'ORDERS', flag);
+    await backUp();
+    await run(0, 'prune', '--keep-last', '1', '--yes');
+    const { events } = await new HistoryReader('prod').read({ locations: [{ path: folder('jetstream-backups') }] });
+    assert.deepEqual(
+      events.map((event) => (event.kind === 'restore' ? event.streams : event.kind)),
+      [[{ name: 'ORDERS', source: set, effect: 'Restored ORDERS with 1 message.' }], 'set'],
+    );
   });
 
   it("restores each stream's latest good restore point into another server, origins first", async () => {

@@ -299,12 +299,28 @@ describe('the restore review', () => {
     const { rows, notes, status } = await settled();
     assert.deepEqual(
       [rows.length, notes.map(({ text }) => text)],
-      [51, ['Each stream to restore: Shared.', 'The warnings or errors of S999 are not on this page.']],
+      [51, ['Shared.', 'The warnings or errors of S999 are not on this page.']],
     );
     assert.match(status.text, /^This deletes S999 on the server, after a safety backup\./);
     review.apply({ kind: 'list', query: '', hasOnlyWarnings: true, page: 7 });
     const listed = (await settled()).rows.map(({ name, notes: own }) => [name, ...own.map(({ text }) => text)]);
     assert.deepEqual(listed, [['All streams'], ['S999', 'Own.']]);
+  });
+
+  it('shows a common risk once, keeps any other warning visible, and has the details in the expanded row', async () => {
+    const adjust = (name: string) => {
+      const details = [{ text: `Figure of ${name}.` }, { text: `Risk of ${name}.`, summary: 'Risk.' }];
+      return name === 'C' ? { warnings: ['Data is lost.'] } : { details, warnings: details.map(({ text }) => text) };
+    };
+    const { review, settled } = openReview(['A', 'B', 'C'], { adjust });
+    for (const row of review.rows) row.isExpanded = row.stream === 'B';
+    const readNotes = async () => {
+      const view = await settled();
+      return [view, ...view.rows.slice(1)].map(({ notes }) => notes.map(({ text }) => text).join(' '));
+    };
+    assert.deepEqual(await readNotes(), ['A, B: Risk.', '', 'Figure of B. Risk of B.', 'Data is lost.']);
+    review.apply({ kind: 'action', row: 1, value: 'skip' });
+    assert.deepEqual(await readNotes(), ['', 'Risk.', '', 'Data is lost.']);
   });
 
   it('redacts secrets and escapes invisible characters in every text', async () => {

@@ -29,6 +29,7 @@ export interface StreamHistory {
   /** The resets that are neither repaired nor accepted, oldest first. */
   resets: Reset[];
   acceptedResets: Reset[];
+  repairedResets: Reset[];
   /** The partial losses of the last 30 days that are not repaired, oldest first. */
   partialLosses: PartialLoss[];
   /** The repaired partial losses whose messages no later backup has saved again. */
@@ -55,12 +56,10 @@ export function buildHistory(replay: StreamReplay, input: HistoryInput): StreamH
   const isUsable = (point: RestorePoint): point is DataRestorePoint =>
     isDataRestorePoint(point) && point.isComplete && input.isGood(point);
   const listRegularPoints = () => points.filter(isUsable).filter(({ set }) => set.safety === undefined);
-  const unrestored = replay.endings.filter(
-    (ending) => ending.restoredAt === undefined && ending.era.points.length > 0 && !input.isExpected(ending),
-  );
+  const endings = replay.endings.filter((ending) => ending.era.points.length > 0 && !input.isExpected(ending));
   const listResets = (areAccepted: boolean) =>
-    unrestored
-      .filter((each) => isAccepted(each, input.acceptances) === areAccepted)
+    endings
+      .filter((each) => each.restoredAt === undefined && isAccepted(each, input.acceptances) === areAccepted)
       .map((each) => toReset(each, replay));
   const resets = listResets(false);
   const latest =
@@ -80,6 +79,7 @@ export function buildHistory(replay: StreamReplay, input: HistoryInput): StreamH
     salvaged,
     resets,
     acceptedResets: listResets(true),
+    repairedResets: endings.filter((each) => each.restoredAt !== undefined).map((each) => toReset(each, replay)),
     partialLosses: partialLosses.filter(({ restoredAt }) => restoredAt === undefined),
     unsavedRepairs: partialLosses.filter(({ restoredAt }) => restoredAt !== undefined && !isSavedSince(restoredAt)),
     missingSince: replay.missingSince,

@@ -15,7 +15,12 @@ export function isOffline({ state }: RecoveryPeer): boolean {
 
 /** Formats server names as `n1`, `n1 and n2` or `n1, n2 and n3`. */
 export function formatServerNames(each: readonly { server: string }[]): string {
-  return joinNames(each.map(({ server }) => server));
+  return joinNames(each.map(({ server }) => serverLabelOf(server, 'the server')));
+}
+
+/** Returns a server's name, or `fallback` if it has none. An unnamed standalone server reports its ID as its name. */
+export function serverLabelOf(name: string, fallback: string): string {
+  return /^N[A-Z2-7]{55}$/.test(name) ? fallback : name;
 }
 
 /** Returns whether a quorum of a stream's replicas is on running servers. */

@@ -1,12 +1,6 @@
 import { isDamageCode, type ErrorCode, type PlainError } from '../../errors';
 import { collectSteps, stepsFieldOf, type NextStep } from '../../nextStep';
-import type {
-  Difference,
-  Explained,
-  ReplacedStream,
-  RestoreResult,
-  StreamRestoreResult,
-} from '../../results/runResults';
+import type { Difference, ReplacedStream, RestoreResult, StreamRestoreResult } from '../../results/runResults';
 import { countOf } from '../../util/text/countOf';
 import { formatBytes } from '../../util/text/formatBytes';
 import { groupDigits } from '../../util/text/groupDigits';
@@ -21,6 +15,7 @@ import { uploadsOf, type PlannedStream, type RestorePlan } from './plan/restoreP
 import { describeReusedSequences } from './rewrite/nextSequence';
 import { describeMessageFilter } from './rewrite/parseMessageFilter';
 import { describeLeftBehind } from './upload/cleanUpFailedRestore';
+import { consumerActivity } from './upload/compareConsumers';
 
 /** Returns the lines of a restore plan: one for each stream, followed by its warnings. */
 export function describeRestorePlan({ context, server, streams, caution, configuration }: RestorePlan): string[] {
@@ -190,13 +185,7 @@ export function findPublisherOutage(
 const streamCodes: ErrorCode[] = ['streamExists', 'streamNotEmpty', 'restoredDiffers', 'serverError', 'cancelled'];
 
 function findStreamProblems(result: StreamRestoreResult, formatPath: (path: string) => string): Finding[] {
-  const { restoredAs: stream, outcome, error, differences, explained, replaced, leftBehind, actual } = result;
-  const describeDifference = (each: Difference) =>
-    `${stream}: ${each.what} is ${each.actual} instead of ${each.expected}`;
-  const describeExplained = (each: Explained) =>
-    result.merged
-      ? `${stream} has changed since the merge: ${each.because}.`
-      : `${describeDifference(each)}: ${each.because}.`;
+  const { restoredAs: stream, outcome, error, differences, replaced, leftBehind, actual } = result;
   const notCompared =
     outcome === 'restored' && result.compared === 'notCompared'
       ? `${stream} was not compared with its backup. ${result.notComparedBecause ?? ''}`
@@ -211,8 +200,8 @@ function findStreamProblems(result: StreamRestoreResult, formatPath: (path: stri
       namesStream,
       ...stepsFieldOf([error]),
     }),
-    ...differences.flatMap((each) => toFindings('error', [`${describeDifference(each)}.`])),
-    ...toFindings('note', [...new Set(explained.map(describeExplained))]),
+    ...differences.flatMap((each) => toFindings('error', [`${describeDifference(stream, each)}.`])),
+    ...findExpectedDifferences(result),
     ...toFindings('note', [
       ...describeExpiredMessages(result),
       ...(outcome === 'skipped' ? (result.warnings ?? []) : []),
@@ -225,6 +214,40 @@ function findStreamProblems(result: StreamRestoreResult, formatPath: (path: stri
     ...toFindings('urgent', result.nextSteps, stepsFieldOf([result])),
   ];
   return findings.map((finding) => ({ ...finding, stream }));
+}
+
+function describeDifference(stream: string, { what, actual, expected }: Difference): string {
+  return `${stream}: ${what} is ${actual} instead of ${expected}`;
+}
+
+/** Returns one note without figures for the activity of running clients, and one for each other expected difference. */
+function findExpectedDifferences({ restoredAs: stream, explained, merged }: StreamRestoreResult): Finding[] {
+  const findCause = (field: string, sign: number) =>
+    explained.find(
+      ({ what, actual, expected }) => what === field && Math.sign(Number(actual) - Number(expected)) === sign,
+    )?.because;
+  const growth = findCause('lastSeq', 1);
+  const removal = findCause('messages', -1);
+  const isConsumerActivity = (cause: string) => Object.values(consumerActivity).includes(cause);
+  // The size and the sequences follow from the number of messages, which matters only if it has fallen.
+  const notable = explained.filter(({ what, because }) =>
+    because === removal ? what === 'messages' : because !== growth && !isConsumerActivity(because),
+  );
+  const activity = [
+    growth !== removal && growth,
+    explained.some(({ because }) => isConsumerActivity(because)) && 'clients are reading it',
+  ].filter(Boolean);
+  const texts = notable.map((each) =>
+    merged
+      ? `${stream} has changed since the merge: ${each.because}.`
+      : `${describeDifference(stream, each)}: ${each.because}.`,
+  );
+  return [
+    ...toFindings('note', [...new Set(texts)]),
+    ...toFindings('note', activity.length === 0 ? [] : [`${stream} is in use: ${activity.join('; ')}.`], {
+      kind: 'clients',
+    }),
+  ];
 }
 
 function findMergeEffects({ restoredAs: stream, outcome, merged, steps }: StreamRestoreResult): Finding[] {
@@ -256,7 +279,7 @@ export function describeExpiredMessages({ restoredAs, expired }: StreamRestoreRe
 }
 
 /** Returns what became of the stream that a restore was to replace. */
-function findOriginal(name: string, replaced: ReplacedStream, formatPath: (path: string) => string): Finding {
+export function findOriginal(name: string, replaced: ReplacedStream, formatPath = (path: string) => path): Finding {
   const savedIn = replaced.savedIn && formatPath(replaced.savedIn);
   const copy = replaced.unverifiedCopy && ` Its unverified copy is ${formatPath(replaced.unverifiedCopy)}`;
   const original = `The original stream ${name}`;
@@ -270,6 +293,11 @@ function findOriginal(name: string, replaced: ReplacedStream, formatPath: (path:
     case 'replaced':
       if (replaced.wasEmpty)
         return { severity: 'note', kind: 'replacedEmpty', text: `Replaced ${name}, which had never held a message.` };
+      if (savedIn && replaced.setAsideMessages !== undefined) {
+        const messages = countOf(replaced.setAsideMessages, 'message');
+        const text = `${original}, with up to ${messages} that the restored one lacks, was backed up to ${savedIn}`;
+        return { severity: 'note', kind: 'replaced', text };
+      }
       if (savedIn) return { severity: 'note', kind: 'replaced', text: `${original} was backed up to ${savedIn}` };
       return {
         severity: 'note',

@@ -8,6 +8,7 @@ import { omitStreamFromIdentity } from '../server/knownServer';
 import type { LocalArchives } from '../source/fetchArchives';
 import type { OpenedBackup } from '../source/openBackup';
 import { uploadsOf, type PlannedStream, type RestorePlan } from './plan/restorePlan';
+import { recordRestore } from './recordRestore';
 import { replaceStream, type ReplaceRequest } from './replace/replaceStream';
 import { buildRestoreObservations } from './replace/restoreObservations';
 import { runMerge } from './runMerge';
@@ -74,7 +75,9 @@ async function executePlan(request: ReplaceRequest, plan: RestorePlan, ctx: Oper
     if (result.replaced !== undefined && result.replaced.now !== 'asItWas')
       server = omitStreamFromIdentity(server, first.name);
   }
-  return { streams, seconds: (performance.now() - startTime) / 1000 };
+  const result = { streams, seconds: (performance.now() - startTime) / 1000 };
+  await recordRestore(request, plan, result);
+  return result;
 }
 
 /** Turns the progress of each step of a plan, such as a safety backup or an upload, into that of the whole plan. */

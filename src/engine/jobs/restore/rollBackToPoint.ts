@@ -11,6 +11,7 @@ import {
   type PointInTimePlan,
   type PointInTimeRequest,
 } from './planPointInTime';
+import { recordRestore } from './recordRestore';
 import type { SavedOriginal } from './replace/backUpAndDelete';
 import { DeclinedReplacementError, notConfirmedError, replaceWithArchive } from './replace/replaceStream';
 
@@ -48,11 +49,12 @@ export async function rollBackToPoint(request: RollBackRequest, ctx: OperationCo
   };
   const replace = { ...target, existing: 'replace' as const, overrides: {}, confirmedDeletions: [stream] };
   const result = await replaceWithArchive(replace, { stream, kind: 'replace', update }, ctx).finally(discardCut);
+  const outcome = { streams: [result], seconds: (performance.now() - startTime) / 1000 };
+  if (cut !== undefined && result.replaced?.now !== 'asItWas') await recordRestore(request, cut.plan, outcome);
   const summary = cut?.summary;
   const hasGrown = summary !== undefined && summary.dropped > maxDropped;
   return {
-    streams: [result],
-    seconds: (performance.now() - startTime) / 1000,
+    ...outcome,
     ...(hasGrown && { newPlan: { ...summary, server: target.server, isGrowing: true } }),
   };
 }

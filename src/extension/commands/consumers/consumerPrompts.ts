@@ -106,6 +106,9 @@ export class ConsumerPrompts {
       }));
     const stream = selected ?? (await pickOne(title, t('Which stream?'), listStreams()));
     if (stream === undefined) return undefined;
+    const { step } = selection;
+    if (step?.kind === 'restoreConsumer' && step.until !== undefined)
+      return { context, stream, consumers: [step.consumer], until: { seq: BigInt(step.until) } };
     const candidates = await this.readCandidates(context, stream);
     const consumer =
       selection.consumer ?? (await pickOne(title, t('Which consumer?'), listConsumerChoices(candidates)));
@@ -240,12 +243,12 @@ function listRewindChoices({ live, lastSeq }: Candidates, consumer: string): Cho
 /** Lists the backups that have a consumer, without older ones that have the same position. */
 function listPositionChoices({ backups }: Candidates, consumer: string): Choice<Position>[] {
   const offered = new Set<string>();
-  return backups.flatMap(({ point: { time, set }, consumers }) => {
+  return backups.flatMap(({ point: { set }, consumers }) => {
     const position = consumers.get(consumer);
     if ((consumer !== '*' && !consumers.has(consumer)) || (position !== undefined && offered.has(position))) return [];
     if (position !== undefined) offered.add(position);
-    const backup = t('Backup of {0}', describeTime(time));
-    const age = describeAge(time, Date.now());
+    const backup = t('Backup taken at {0}', describeTime(set.started));
+    const age = describeAge(set.started, Date.now());
     const label = position === undefined ? backup : t('Sequence {0}', position);
     return {
       label,

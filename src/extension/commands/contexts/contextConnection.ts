@@ -1,4 +1,11 @@
-import { BackupError, connectServer, listCredentialCommands, JetStreamApi, resolveContext } from '../../../engine';
+import {
+  BackupError,
+  connectServer,
+  listCredentialCommands,
+  JetStreamApi,
+  resolveContext,
+  serverLabelOf,
+} from '../../../engine';
 import { escapeInvisible } from '../../../engine/helpers';
 import { viewIds } from '../../ids';
 import type { Connections } from '../../services/contexts/connections';
@@ -10,9 +17,6 @@ import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
 import { withCancelableIndicator, withViewProgress } from '../../ui/progress';
 import type { ContextDraft } from './contextDraft';
-
-/** Matches a server's public key. An unnamed server reports the key as its name, which is not useful to show. */
-const serverPublicKeyPattern = /^N[A-Z2-7]{55}$/;
 
 /** Prompts and notifications for connecting to a context. */
 export class ContextConnectionPrompts {
@@ -103,6 +107,6 @@ async function confirmPrograms(context: string, programs: readonly string[]): Pr
 
 async function describeServer(api: JetStreamApi): Promise<string> {
   const { version, serverName } = api.connection.info;
-  const name = serverPublicKeyPattern.test(serverName) ? '' : ` (${serverName})`;
+  const name = serverLabelOf(serverName, '') && ` (${serverName})`;
   return `${t('nats-server {0}', version)}${name}, ${describeAccount(await api.accountInfo())}`;
 }

@@ -1,4 +1,4 @@
-import type { HistoryEvent, StreamPoint, StreamTimeline } from '../../../engine';
+import type { HistoryEvent, RestoreEvent, StreamPoint, StreamTimeline } from '../../../engine';
 import { formatBytes } from '../../../engine/helpers';
 import type { DetailsView } from '../../../webview/protocol/backupHistory';
 import type { Note } from '../../../webview/protocol/note';
@@ -29,8 +29,15 @@ export function describeDetails(selected: SelectedPoint, hasLoss: boolean): Deta
   // A drill, a failed run and the reset of another stream have no details for the stream.
   const name = point !== undefined || isAbsent ? stream?.name : undefined;
   const mark = markOf(event, point);
-  const { lines, problems } = point ? describePoint(event, point) : describeEvent(event, isAbsent ? stream : undefined);
-  const severity: Note['severity'] = /^(failed|damaged|reset|drillFailed)$/.test(mark) ? 'error' : 'warning';
+  const { lines, problems } =
+    event.kind === 'restore'
+      ? describeRestore(event, name)
+      : point
+        ? describePoint(event, point)
+        : describeEvent(event, isAbsent ? stream : undefined);
+  const severity: Note['severity'] = /^(failed|damaged|reset|restoreFailed|drillFailed)$/.test(mark)
+    ? 'error'
+    : 'warning';
   return {
     point: { event: event.id, stream: stream?.name },
     label: t('Details'),
@@ -43,13 +50,16 @@ export function describeDetails(selected: SelectedPoint, hasLoss: boolean): Deta
     actions: (findPointBackup(selected)?.actions ?? []).map((each) => ({
       name: each,
       label: actions[each].label(),
-      isPrimary: !hasLoss && each.startsWith('restore'),
+      isPrimary: !hasLoss && mark !== 'repairedReset' && each.startsWith('restore'),
     })),
   };
 }
 
 /** @param absentStream The selected stream, if the event's set does not contain it. */
-function describeEvent(event: HistoryEvent, absentStream: StreamTimeline | undefined): Description {
+function describeEvent(
+  event: Exclude<HistoryEvent, RestoreEvent>,
+  absentStream: StreamTimeline | undefined,
+): Description {
   if (event.kind === 'failure') return { lines: [event.directory], problems: [event.problem] };
   if (event.kind === 'drill') return { lines: [event.summary, formatFirstNames(event.sets, maxNames)], problems: [] };
   if (event.kind === 'reset') {
@@ -69,6 +79,25 @@ function describeEvent(event: HistoryEvent, absentStream: StreamTimeline | undef
       ...examples.map(({ stream, problem }) => `${stream}: ${problem}`),
       ...(omittedCount > 0 ? [t('Not shown: {0}.', countOf(omittedCount, 'more problem'))] : []),
       ...event.problems,
+    ],
+  };
+}
+
+/** @param stream The selected stream, if it was part of the restore. */
+function describeRestore({ summary, addresses, streams }: RestoreEvent, stream: string | undefined): Description {
+  const selected = streams.filter(({ name }) => stream === undefined || name === stream);
+  const sources = [...new Set(selected.map(({ source }) => source))];
+  const problems = selected.flatMap(({ name, problem }) => (problem === undefined ? [] : `${name}: ${problem}`));
+  const omittedCount = problems.length - maxNames;
+  return {
+    lines: [
+      stream === undefined ? summary : '',
+      ...(selected.length === 1 ? selected.map(({ effect }) => effect) : []),
+      t('From {0} to the server at {1}.', formatFirstNames(sources, maxNames), formatFirstNames(addresses, maxNames)),
+    ],
+    problems: [
+      ...problems.slice(0, maxNames),
+      ...(omittedCount > 0 ? [t('Not shown: {0}.', countOf(omittedCount, 'more problem'))] : []),
     ],
   };
 }

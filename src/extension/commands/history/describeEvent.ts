@@ -8,7 +8,11 @@ import { safetyLabel } from '../../ui/texts/safetyLabel';
 /** Returns the symbol of an event, or of a stream's part in it. */
 export function markOf(event: HistoryEvent, point?: StreamPoint): Mark {
   if (event.kind === 'failure') return 'failed';
-  if (event.kind === 'reset') return event.isOpen ? 'reset' : 'acceptedReset';
+  if (event.kind === 'reset') return event.state === 'open' ? 'reset' : `${event.state}Reset`;
+  if (event.kind === 'restore') {
+    const hasFailed = point ? point.condition === 'failed' : event.streams.some(({ problem }) => problem !== undefined);
+    return hasFailed ? 'restoreFailed' : 'restore';
+  }
   if (event.kind === 'drill')
     return ({ passed: 'drillPassed', failed: 'drillFailed', inconclusive: 'drillInconclusive' } as const)[
       event.outcome
@@ -31,6 +35,9 @@ export function labelOf(mark: Mark): string {
     safety: () => t('Safety backup or salvage'),
     reset: () => t('Data loss'),
     acceptedReset: () => t('Accepted data loss'),
+    repairedReset: () => t('Repaired data loss'),
+    restore: () => t('Restore'),
+    restoreFailed: () => t('Unsuccessful restore'),
     drillPassed: () => t('Drill passed'),
     drillFailed: () => t('Drill failed'),
     drillInconclusive: () => t('Drill inconclusive'),
@@ -40,7 +47,7 @@ export function labelOf(mark: Mark): string {
 /** Summarizes an event in one line, which is not yet sanitized. */
 export function summarizeEvent(event: HistoryEvent): string {
   if (event.kind === 'failure') return event.problem;
-  if (event.kind === 'drill') return event.summary;
+  if (event.kind === 'drill' || event.kind === 'restore') return event.summary;
   if (event.kind === 'reset') return t('{0} lost data.', formatStreamNameOrCount(event.streams));
   const [example] = event.affected.examples;
   const problem = example === undefined ? event.problems[0] : `${example.stream}: ${example.problem}`;

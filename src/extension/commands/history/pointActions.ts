@@ -9,7 +9,7 @@ export const actions: Readonly<Record<ActionName, { command: ApiCommandName; lab
   restoreConfiguration: { command: 'restoreConfiguration', label: () => t('Apply Configuration…') },
   browse: { command: 'showMessages', label: () => t('Browse Messages') },
   compareWithLive: { command: 'compareWithLive', label: () => t('Diff with Server') },
-  compareBackups: { command: 'compareBackups', label: () => t('Compare with Backup…') },
+  compareBackups: { command: 'compareBackups', label: () => t('Diff with Backup…') },
   verify: { command: 'verifyBackup', label: () => t('Verify') },
 };
 

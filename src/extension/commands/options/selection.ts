@@ -1,4 +1,4 @@
-import { BackupError } from '../../../engine';
+import { BackupError, type NextStep } from '../../../engine';
 import { uriSchemes, type CommandTarget, type EntryListTarget, type EntryTarget } from '../../ids';
 import { t } from '../../ui/l10n';
 
@@ -46,6 +46,8 @@ export interface Selection {
   readonly server?: string;
   /** The action that the review of a restore preselects for existing streams. */
   readonly restoreAction?: NonNullable<CommandTarget['restoreAction']>;
+  /** The advice that the clicked button follows. */
+  readonly step?: NextStep;
   /** Absolute local paths of the selected items, without duplicates. */
   readonly paths: readonly string[];
   /** URI of a plan document. */
@@ -102,6 +104,7 @@ export function parseSelection(args: readonly unknown[]): Selection {
     ...(targets.some((each) => each.consumer !== undefined) ? { hasConsumers: true } : {}),
     ...(target.server === undefined ? {} : { server: target.server }),
     ...(target.restoreAction === undefined ? {} : { restoreAction: target.restoreAction }),
+    ...(target.step === undefined ? {} : { step: target.step }),
     ...(target.plan === undefined ? {} : { plan: target.plan }),
     ...(target.draft === undefined ? {} : { draft: target.draft }),
     ...(target.messages === undefined ? {} : { messages: target.messages }),

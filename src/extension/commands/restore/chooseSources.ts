@@ -1,5 +1,11 @@
-import { BackupError, openBackup, type SourceStream } from '../../../engine';
-import { formatBytes } from '../../../engine/helpers';
+import {
+  BackupError,
+  openBackup,
+  selectDefaultRestorePoints,
+  type RestoreStep,
+  type SourceStream,
+} from '../../../engine';
+import { formatBytes, groupBy, isStreamSelected } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
 import { pickMany } from '../../ui/questions/ask';
 import { countOf, joinNames, joinWithAnd, joinWithDots } from '../../ui/format';
@@ -37,12 +43,15 @@ type SourcePurpose = keyof typeof promptTextsByPurpose;
  * in a context.
  */
 export async function chooseRestoreSources(
-  { sources, contexts }: Selection,
+  { sources, contexts, step }: Selection,
   sets: BackupSets,
   purpose: SourcePurpose = 'restore',
 ): Promise<RestoreSource[] | undefined> {
   const [first, ...others] = sources;
   const [targetContext] = contexts;
+  const advice = step?.kind === 'restore' ? step : undefined;
+  if (first === undefined && targetContext !== undefined && (advice?.before ?? advice?.exclude) !== undefined)
+    return await findAdvisedSources(sets, targetContext.context, { ...advice });
   const question = promptTextsByPurpose[purpose].whichBackup(
     targetContext?.streams ? joinWithAnd(targetContext.streams) : t('streams'),
   );
@@ -66,7 +75,29 @@ export async function chooseRestoreSources(
   const selected = first === undefined ? targetContext?.streams : first.streams?.map((stream) => stream.name);
   if (first === undefined) assertContainsStreams(selected ?? [], streams, name);
   const chosen = selected ?? (await chooseStreams(name, streams, purpose));
-  return chosen && [{ source, backup, name, streams: chosen }];
+  return (
+    chosen && [
+      { source, backup, name, streams: chosen.filter((each) => isStreamSelected(each, { exclude: advice?.exclude })) },
+    ]
+  );
+}
+
+/** Returns the restore points that the tool's command for the same step would use. */
+async function findAdvisedSources(
+  sets: BackupSets,
+  context: string,
+  { streams, exclude, before }: Partial<RestoreStep>,
+): Promise<RestoreSource[]> {
+  const { catalog } = await withWaitingIndicator(t('Reading the backups'), sets.readCatalog(context));
+  const request = { streams, exclude, before: before === undefined ? undefined : Date.parse(before) };
+  const { points, unavailable } = selectDefaultRestorePoints({ catalog, unreadableSets: [] }, request);
+  const [error] = unavailable.values();
+  if (error !== undefined || points.size === 0)
+    throw error ?? new BackupError('notABackup', t('No backup of {0} has the selected streams.', context));
+  const groups = [...groupBy(points, ([, { directory }]) => directory)];
+  return await Promise.all(
+    groups.map(([source, group]) => readSelectedSource({ source, streams: group.map(([name]) => ({ name })) })),
+  );
 }
 
 /** Throws if the backup lacks a requested stream, so that a different stream is never restored in its place. */

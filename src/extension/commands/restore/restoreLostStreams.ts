@@ -1,4 +1,5 @@
 import { assessRepair, BackupError, isOvertaken, type RepairResult, type StreamRepair } from '../../../engine';
+import { isStreamSelected } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { DataLossCheck, DataLosses } from '../../services/backups/dataLosses';
 import { summarizeJudgement } from '../../ui/describeFindings';
@@ -30,7 +31,8 @@ export function createRestoreLostStreamsCommand(
     const [affected, ...others] = services.losses.listContexts();
     const known = getSingleContext(selection) ?? (others.length === 0 ? affected : undefined);
     const context = await contexts.chooseContextToConnect(known, t('Restore lost streams'), undefined, affected);
-    if (context !== undefined) await reviewRepair(services, restores, context, selection.contexts[0]?.streams);
+    const exclude = selection.step?.kind === 'repair' ? selection.step.exclude : undefined;
+    if (context !== undefined) await reviewRepair(services, restores, context, selection.contexts[0]?.streams, exclude);
   };
 }
 
@@ -39,12 +41,13 @@ async function reviewRepair(
   restores: RestorePrompts,
   context: string,
   streams: string[] | undefined,
+  exclude?: string[],
 ): Promise<void> {
   const { losses, backupSets, notifier } = services;
   backupSets.remote.reload();
   const check = await withWaitingIndicator(t('Checking {0} for data loss', context), losses.check(context, streams));
   const { plan, doubts, catalog } = check;
-  const listed = plan.filter(({ reason }) => reason !== 'intact');
+  const listed = plan.filter(({ name, reason }) => reason !== 'intact' && isStreamSelected(name, { exclude }));
   // Without a loss, a review would show only streams that it skips.
   if (listed.every(({ action, loss, reason }) => action === 'none' && loss === undefined && reason !== 'unmergeable'))
     return reportNoRepair(notifier, context, { plan: listed, doubts });

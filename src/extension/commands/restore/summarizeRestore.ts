@@ -1,9 +1,10 @@
 import { dirname } from 'node:path';
 import { assessRestore, needsAttention, type Finding, type RestoreResult } from '../../../engine';
 import { groupBy } from '../../../engine/helpers';
-import { buildHeadline, describeFindings, joinSentences, type Summary } from '../../ui/describeFindings';
+import { buildHeadline, countProblems, describeFindings, joinSentences, type Summary } from '../../ui/describeFindings';
 import { countMerged, countOf, formatStreamCount, formatStreamNameOrCount, joinWithAnd } from '../../ui/format';
 import { t } from '../../ui/l10n';
+import { withoutFinalPeriod } from '../../ui/shortenNotification';
 
 const groupableKinds: readonly Finding['kind'][] = ['canceled', 'replacedEmpty', 'replaced'];
 
@@ -25,9 +26,15 @@ export function summarizeRestore(
   const [canceled, emptied, replaced] = groupableKinds.map(nameGroup);
   const savedIn = result.streams.find((each) => each.replaced?.now === 'replaced' && each.replaced.savedIn)?.replaced
     ?.savedIn;
+  const folder = formatPath(dirname(savedIn ?? ''));
+  const setAsideCount = result.streams.reduce((sum, each) => sum + (each.replaced?.setAsideMessages ?? 0), 0);
+  const setAside = setAsideCount > 0 && countOf(setAsideCount, 'message');
   const safetyBackups =
-    replaced && t('The safety backups of {0} are in {1}.', replaced, formatPath(dirname(savedIn ?? '')));
-  const [outcome, match] = describeRestoreOutcome(context, result);
+    replaced &&
+    (setAside
+      ? t('The replace set aside up to {0} in the safety backups in {1}.', setAside, folder)
+      : t('The safety backups of {0} are in {1}.', replaced, folder));
+  const [outcome = '', match] = describeRestoreOutcome(context, result);
   const text = joinSentences([
     conclusion,
     outcome,
@@ -45,13 +52,14 @@ export function summarizeRestore(
   const toCaveat = (finding: Finding): Finding =>
     conclusion === undefined && finding.severity === 'urgent' ? { ...finding, severity: 'error' } : finding;
   const problems = { ...assessment, findings: findings.map(toCaveat) };
-  const details = [
-    ...notesOf(),
-    ...(safetyBackups ? [safetyBackups] : notesOf('replaced')),
-    match,
-    ...notesOf('clients'),
-  ];
-  const headline = buildHeadline(problems, conclusion, outcome, ...details);
+  const originals = safetyBackups ? [safetyBackups] : notesOf('replaced');
+  const details = setAside ? originals : [...notesOf(), ...originals, match, ...notesOf('clients')];
+  // A problem takes the second sentence, which would otherwise report the messages that were set aside.
+  const opening =
+    setAside && countProblems(problems) > 0
+      ? t('{0}, and set aside up to {1}.', withoutFinalPeriod(outcome), setAside)
+      : outcome;
+  const headline = buildHeadline(problems, conclusion, opening, ...details);
   return { text, headline, needsAttention: needsAttention(assessment) };
 }
 

@@ -39,9 +39,20 @@ eachServerTiered('the plan of a replace', (server) => {
     await deleteStream(server().url, 'ORDERS');
     await createOrdersStream(server().url);
     await publish(server().url, 200);
-    const [messages, consumer] = (await plan()).planned.warnings;
+    const { warnings, replaces } = (await plan()).planned;
+    const [messages, consumer] = warnings;
+    assert.deepEqual([replaces?.changedConsumers, replaces?.rewoundConsumers], [1, 0]);
     assert.match(messages ?? '', /up to 200 messages that are newer than the backup.*recreated or rewound/);
     assert.match(consumer ?? '', /BILLING is reset from ack floor 0 to 150: up to 150 messages/);
+  });
+
+  it('is followed by a result that also counts the messages that arrived after it', async () => {
+    const plan = await backUp();
+    await publish(server().url, 5);
+    const { run } = await plan();
+    await publish(server().url, 2);
+    assert.equal((await run()).replaced?.setAsideMessages, 7);
+    assert.equal((await (await plan()).run()).replaced?.setAsideMessages, undefined);
   });
 
   it('counts as newer every message that was published after an older backup was restored', async () => {

@@ -108,11 +108,15 @@ describe('the Recovery map', () => {
       const { map, actions, readStream } = await openMap(() => buildShop('n3-'));
       await map.handleMessage({ kind: 'stream', id: 'SAVED' });
       assert.deepEqual(readStream('SAVED').details?.actions, [
-        { name: 'restoreStream', label: 'Restore…', isPrimary: true },
+        { name: 'restoreStream', label: 'Replace with Backup…', isPrimary: true },
         { name: 'openRunbook', label: 'Open Runbook', isPrimary: false },
       ]);
       await map.handleMessage({ kind: 'action', action: 'restoreStream', id: 'SAVED', source: '/other' });
-      assert.deepEqual(actions[0]?.target, { stream: 'SAVED', source: sampleBackup.directory });
+      assert.deepEqual(actions[0]?.target, {
+        stream: 'SAVED',
+        source: sampleBackup.directory,
+        restoreAction: 'replace',
+      });
     });
 
     it('are ignored unless the map offers them', async () => {

@@ -147,6 +147,27 @@ describe('the notification after a restore', () => {
     );
   });
 
+  it('reports the messages that a replace set aside, even next to a warning', () => {
+    const replaced = { now: 'replaced' as const, savedIn: 'safe', steps: [], setAsideMessages: 7 };
+    const streams = [stream('A', { outcome: 'restored', compared: 'equal', replaced, consumersInUse: ['worker'] })];
+    const { headline = '' } = summarizeRestore('prod', { streams, seconds: 2 }, displayPath);
+    assert.match(headline, /and set aside up to 7 messages\. Now restart the clients/);
+  });
+
+  it('gives figures for a stream in use only if it has fewer messages than the backup', () => {
+    const format = (messages: string, because: string) => {
+      const explained = Object.entries({ messages, bytes: '99', lastSeq: '26' }).map(([what, actual]) => ({
+        what,
+        actual,
+        expected: '20',
+        because,
+      }));
+      return formatNotification([stream('A', { outcome: 'restored', compared: 'equal', explained })]);
+    };
+    assert.match(format('26', 'new messages have arrived'), /backup\. A is in use: new messages have arrived\.$/);
+    assert.match(format('5', 'max_msgs is 5'), /backup\. A: messages is 5 instead of 20: max_msgs is 5\.$/);
+  });
+
   it('names the unverified copy of a damaged stream that was replaced or kept', () => {
     const format = (now: 'replaced' | 'asItWas') =>
       formatNotification([stream('BAD', { replaced: { now, unverifiedCopy: 'copy', steps: [] } })]);

@@ -11,6 +11,7 @@ import {
 } from '../../../../src/engine';
 import { readJobs } from '../../../../src/engine/catalog/jobs/jobLog';
 import { recordFailedRun } from '../../../../src/engine/catalog/jobs/failedRuns';
+import { appendRestoreRecord } from '../../../../src/engine/catalog/logs/restoreLog';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { dayMs, writeSet } from '../../catalog/catalogSets';
 import { daysAgo, recordDrill, recordRun, truncateArchive } from './historyFixtures';
@@ -25,9 +26,31 @@ describe('HistoryReader', () => {
   const listStates = ({ events }: BackupHistory) =>
     events.map((event) => {
       if (event.kind === 'set') return event.safety ?? event.condition;
-      if (event.kind === 'reset') return event.isOpen ? 'reset' : 'accepted reset';
+      if (event.kind === 'reset') return event.state === 'open' ? 'reset' : `${event.state} reset`;
+      if (event.kind === 'restore') return event.summary;
       return event.kind === 'drill' ? `drill ${event.outcome}` : event.problem;
     });
+
+  it('keeps a data loss after its repair', async () => {
+    await writeSet(temp(), daysAgo(3), { A });
+    await writeSet(temp(), daysAgo(2), { A: recreated });
+    await writeSet(temp(), daysAgo(1), { A });
+    assert.ok(listStates(await read()).includes('repaired reset'));
+  });
+
+  it('lists a restore once if two locations record it, even after a damaged record', async () => {
+    const record = { time: daysAgo(1), summary: 'Restored.', addresses: [], streams: [] };
+    for (const name of ['one', 'two']) {
+      await writeSet(temp(name), daysAgo(2), { A });
+      mkdirSync(temp(name, 'test', '.catalog'), { recursive: true });
+      writeFileSync(
+        temp(name, 'test', '.catalog', 'restores.json'),
+        name === 'one' ? '{' : '{"restores":[null,{"streams":1}]}',
+      );
+      await appendRestoreRecord(temp(name, 'test'), record);
+    }
+    assert.deepEqual(listStates(await read(twoLocations())), ['good', 'good', 'Restored.']);
+  });
 
   it('lists every kind of event in order, as plain data', async () => {
     const first = await writeSet(temp(), daysAgo(9), { A });

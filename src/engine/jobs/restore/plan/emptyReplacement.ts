@@ -8,7 +8,7 @@ import type { ConfigurationKind } from '../../../results/configurationResults';
 import { countOf } from '../../../util/text/countOf';
 import { canStopIntake } from '../../safety/intakeWarnings';
 import { toFingerprint } from '../../safety/streamFingerprint';
-import type { PlannedStream, PlannedUpload } from './restorePlan';
+import type { PlannedStream, PlannedUpload, PlanWarning } from './restorePlan';
 
 /** Returns the error for an existing stream that `replace-empty` does not replace. */
 export function streamNotEmptyError({ config, state }: StreamInfo): BackupError {
@@ -42,7 +42,7 @@ export async function planEmptyReplacement(
   live: StreamInfo,
   listing: ConsumerListing,
   { config, summary, source }: PlannedUpload,
-): Promise<Required<Pick<PlannedStream, 'replaces' | 'emptyOriginal' | 'warnings'>>> {
+): Promise<Required<Pick<PlannedStream, 'replaces' | 'emptyOriginal'>> & { warnings: PlanWarning[] }> {
   const server = { version: api.rules.version, clustered: api.clustered };
   const saved = new Map([...summary.consumers, ...source.missingConsumers].map((each) => [each.name, each.config]));
   const deleted = [...listing.consumers.map(({ name }) => name), ...listing.missing].filter((name) => !saved.has(name));
@@ -67,7 +67,7 @@ export async function planEmptyReplacement(
       needsConfirmation: !(await canStopIntake(api, live.config)),
     },
     warnings: [
-      'The existing stream has never held a message. It will be deleted without a safety backup.',
+      { text: 'The existing stream has never held a message. It will be deleted without a safety backup.' },
       ...describeSettings('Settings of the existing stream', 'stream', live.config, config, server),
       ...consumerChanges,
       ...(deleted.length === 0 ? [] : [`Consumers that are not in the backup will be deleted: ${deleted.join(', ')}.`]),

@@ -10,18 +10,24 @@ import type { TargetServer } from '../checks/targetServer';
 import { renameBucketConfig, type BucketRename } from '../rewrite/renameBucket';
 import { planOutputs } from './effects/outputs';
 import { buildRenameWarnings, type StreamRenames } from './newNames';
-import type { PlannedStream, PlannedUpload, RestoreRequest, RewrittenUpload } from './restorePlan';
+import {
+  toWarningFields,
+  type PlannedStream,
+  type PlannedUpload,
+  type PlanWarning,
+  type RestoreRequest,
+  type RewrittenUpload,
+} from './restorePlan';
 import type { SourceVerification } from './verifySources';
 
 /** A stream and the upload that is prepared for it. */
 export interface PreparedUpload extends Pick<
   PlannedStream,
-  'outputs' | 'filtered' | 'nextSequence' | 'consumersInUse' | 'merge'
+  'outputs' | 'filtered' | 'nextSequence' | 'consumersInUse' | 'merge' | 'warnings' | 'details'
 > {
   name: string;
   renamedFrom?: string;
   upload: PlannedUpload;
-  warnings: string[];
 }
 
 /** A stream that is ready to upload, or the error that prevents its upload. */
@@ -70,7 +76,7 @@ export function prepareUpload(
     ...(request.nextSequence && { nextSequence: request.nextSequence }),
     // Clients may still be waiting for a stream that is missing from its own context.
     ...(isOwnBackup && name === from && { consumersInUse: [] }),
-    warnings: [
+    ...toWarningFields([
       ...describeNextSequence(upload, request),
       ...(source.manifestEntry?.salvage?.problems ?? []).map((text) => `Salvaged from a store directory: ${text}`),
       ...planned.warnings,
@@ -87,14 +93,14 @@ export function prepareUpload(
             ...describeConsumerStorage(rewritten),
           ]),
       ...warnings,
-    ],
+    ]),
   };
 }
 
 function describeNextSequence(
   { config, summary, rewritten }: PlannedUpload,
   { nextSequence }: RestoreRequest,
-): string[] {
+): PlanWarning[] {
   const isExact = nextSequence?.isExact === true;
   if (isExact && config.mirror !== undefined)
     return [
@@ -103,7 +109,7 @@ function describeNextSequence(
   // The warnings about a filter that drops messages state the next sequence.
   if (rewritten?.changes.lastSeq === undefined || rewritten.dropped > 0) return [];
   const caveat = isExact ? '' : ', or later if more messages arrive first';
-  return [`New messages continue at sequence ${summary.lastSeq + 1n}${caveat}.`];
+  return [{ text: `New messages continue at sequence ${summary.lastSeq + 1n}${caveat}.` }];
 }
 
 /** Warns about consumers that were ahead of the stream. Once they are restored at its end, nothing shows what they skipped. */

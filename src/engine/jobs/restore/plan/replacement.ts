@@ -11,7 +11,13 @@ import { describeReusedSequences, findReusedSequences } from '../rewrite/nextSeq
 import { describeConsumerChanges } from './effects/consumerChanges';
 import { describeMessagesLost, findNewerMessages } from './effects/messagesLost';
 import { planEmptyReplacement } from './emptyReplacement';
-import { rejectPlannedStream, type PlannedStream, type PlannedUpload, type RestoreRequest } from './restorePlan';
+import {
+  rejectPlannedStream,
+  toWarningFields,
+  type PlannedStream,
+  type PlannedUpload,
+  type RestoreRequest,
+} from './restorePlan';
 
 /** Splits the listed streams into those that a backup replaces and those that are kept. */
 export function partitionReplacedStreams(
@@ -87,7 +93,7 @@ export async function planReplacement(
     return { ...replacement, action: 'merge', warnings: [...planned.warnings, ...publisherWarnings] };
   if (isEmpty) {
     const empty = await planEmptyReplacement(api, live, consumers, upload);
-    return { ...replacement, ...empty, warnings: [...empty.warnings, ...publisherWarnings, ...planned.warnings] };
+    return { ...replacement, ...empty, ...toWarningFields([...empty.warnings, ...publisherWarnings], planned) };
   }
   const newerMessages = await findNewerMessages(api, live, upload);
   const consumerChanges = describeConsumerChanges(consumers, upload, newerMessages.hasReusedSequences);
@@ -104,13 +110,10 @@ export async function planReplacement(
       changedConsumers: consumerChanges.count,
       rewoundConsumers: consumerChanges.rewoundCount,
     },
-    warnings: [
-      ...deletionWarnings,
-      ...consumerChanges.warnings,
-      ...sequenceWarnings,
-      ...publisherWarnings,
-      ...planned.warnings,
-    ],
+    ...toWarningFields(
+      [...deletionWarnings, ...consumerChanges.warnings, ...sequenceWarnings, ...publisherWarnings],
+      planned,
+    ),
   };
 }
 

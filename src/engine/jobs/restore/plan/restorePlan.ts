@@ -163,6 +163,8 @@ export interface PlannedStream {
   expected: StreamFigures;
   /** Warnings that the user should see before the restore. */
   warnings: string[];
+  /** The entries of `warnings` that a front end need not display in full. */
+  details?: PlanDetail[] | undefined;
   /** The entries of `warnings` that report an unfinished replace or delete. They apply regardless of the action. */
   unfinished?: string[];
   /** The actions that `warnings` advise before the restore, or instead of it. */
@@ -181,6 +183,27 @@ export interface PlannedStream {
   rollbackVariants?: UploadVariant[];
   /** The data to upload. Undefined if the source could not be read. */
   upload?: PlannedUpload;
+}
+
+/**
+ * A warning that a front end may display on request, provided that it displays the action, the figures of `replaces` and
+ * `merge`, and the summary. Those must state every risk that the text does.
+ */
+export interface PlanDetail {
+  text: string;
+  /** The risk that the figures do not show, in words that are the same for every stream. */
+  summary?: string;
+}
+
+export type PlanWarning = string | PlanDetail;
+export type WarningFields = Pick<PlannedStream, 'warnings' | 'details'>;
+
+/** Returns the fields of a planned stream for some warnings, followed by those that it already has. */
+export function toWarningFields(added: readonly PlanWarning[], planned?: WarningFields): WarningFields {
+  return {
+    warnings: [...added.map((each) => (typeof each === 'string' ? each : each.text)), ...(planned?.warnings ?? [])],
+    details: [...added.filter((each) => typeof each !== 'string'), ...(planned?.details ?? [])],
+  };
 }
 
 export interface PlannedMerge {

@@ -196,7 +196,12 @@ async function restoreDeletedStream(
     await recordStreamChanges(request, plan, observations);
     const ends = { restored: BigInt(planned.expected.lastSeq), live: deletion.original?.state.lastSeq ?? 0n };
     const reusedSequences = planned.upload && findReusedSequences(planned.upload.config, ends);
-    const replaced = { ...buildReplacedReport(deletion, 'replaced'), ...(reusedSequences && { reusedSequences }) };
+    const setAsideMessages = countSetAsideMessages(planned, deletion);
+    const replaced = {
+      ...buildReplacedReport(deletion, 'replaced'),
+      ...(setAsideMessages > 0 && { setAsideMessages }),
+      ...(reusedSequences && { reusedSequences }),
+    };
     return { ...result, consumersInUse, replaced, ...(merge && { merged: merge.report }) };
   }
   const {
@@ -214,6 +219,13 @@ async function restoreDeletedStream(
     // A lost or damaged stream has no safety backup, so its only copy is the backup that was to be restored.
     replaced: { ...(now === 'onlyInBackup' && { savedIn: plan.source }), ...buildReplacedReport(deletion, now) },
   };
+}
+
+/** Adds the messages that arrived after the plan to those that it expected to remove. */
+function countSetAsideMessages({ replaces }: PlannedStream, { original, report }: SafeDeletion): number {
+  if (replaces === undefined || original === undefined || report.savedIn === undefined) return 0;
+  const { messages, lastSeq } = original.state;
+  return Math.min(messages, replaces.lostMessages + Math.max(0, Number(lastSeq - replaces.state.lastSeq)));
 }
 
 async function tryRestore(

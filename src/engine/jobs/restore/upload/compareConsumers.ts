@@ -19,6 +19,12 @@ import type { ChangedConsumer } from '../plan/effects/consumerRecreation';
 import type { PlannedUpload } from '../plan/restorePlan';
 import { diffValues } from './diffValues';
 
+/** The causes of the differences that any running application produces. */
+export const consumerActivity = {
+  used: 'the consumer has been used since the restore',
+  created: 'a client or the server has created a consumer since the restore',
+};
+
 /** Allowance for the error in the estimate of the server's clock. */
 const clockToleranceMs = 1000;
 
@@ -76,7 +82,7 @@ export function compareConsumers(
         explain(diffValues(`consumer ${name}`, 'present', 'missing'), explainRemoval(config, ageMs)),
       ),
       ...positions.flatMap(({ differences, because }) => explain(differences, because)),
-      ...explain(created.flatMap(describeAdded), 'a client or the server has created a consumer since the restore'),
+      ...explain(created.flatMap(describeAdded), consumerActivity.created),
     ],
     earlyConsumers: recreated.filter(
       (saved) =>
@@ -147,7 +153,7 @@ function explainPositionChange(
   // A standalone server resets a sourcing consumer to its ack floor when it loads the consumer (2.14+).
   if (isSourcingConsumer(config) && live.delivered.consumer === 0n && live.delivered.stream <= saved.delivered.stream)
     return 'the server resets its own sourcing consumers';
-  if (live.delivered.consumer > saved.delivered.consumer) return 'the consumer has been used since the restore';
+  if (live.delivered.consumer > saved.delivered.consumer) return consumerActivity.used;
   // A V2 archive records a position beyond the end of the stream as its last sequence. The server then starts an unused
   // consumer from its configuration again (measured on 2.15.2).
   const isUnused = saved.delivered.consumer === 0n && live.delivered.consumer === 0n;

@@ -1,4 +1,5 @@
 /** The history of a context's backups, as plain data. Times are in milliseconds since 1970. */
+import type { RestoreRecord } from '../../../catalog/logs/restoreLog';
 import type { SafetyReason } from '../../../results/recoveryResults';
 import type { RunStatus } from '../../run/report';
 import type { StreamBackupState } from '../status/backupStatus';
@@ -28,7 +29,7 @@ export interface BackupHistory {
   lastDrill: DrillEvent | undefined;
 }
 
-export type HistoryEvent = HistoryRun | ResetEvent | DrillEvent;
+export type HistoryEvent = HistoryRun | ResetEvent | RestoreEvent | DrillEvent;
 export type HistoryRun = SetEvent | FailureEvent;
 
 interface EventBase {
@@ -65,14 +66,17 @@ export interface FailureEvent extends EventBase {
   problem: string;
 }
 
-/** The resets that were detected together. A reset that a restore has repaired is not listed. */
+/** The resets that were detected together. */
 export interface ResetEvent extends EventBase {
   kind: 'reset';
-  /** False if the user has accepted the loss. */
-  isOpen: boolean;
+  state: 'open' | 'accepted' | 'repaired';
   streams: string[];
   /** The set with the last good backup from before the reset, if it is the same for all of the streams. */
   before: string | undefined;
+}
+
+export interface RestoreEvent extends EventBase, RestoreRecord {
+  kind: 'restore';
 }
 
 export interface DrillEvent extends EventBase {

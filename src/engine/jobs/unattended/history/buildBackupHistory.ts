@@ -6,7 +6,7 @@ import { assessLocation, type LocationRecords } from '../status/readStatus';
 import { reportStatus } from '../status/reportStatus';
 import type { BackupHistory, HistoryEvent, HistoryRun, SetEvent } from './backupHistory';
 import { buildTimelines } from './buildTimelines';
-import { listDrillEvents, listRunEvents, type LocationHistory } from './listRunEvents';
+import { listDrillEvents, listRestoreEvents, listRunEvents, type LocationHistory } from './listRunEvents';
 
 /** Builds the history from the records of the readable locations, without reading any file. */
 export async function buildBackupHistory(
@@ -17,7 +17,8 @@ export async function buildBackupHistory(
   const catalogs = locations.map(({ catalog }) => catalog);
   const catalog = await Catalog.merge(context, catalogs, Date.now());
   const status = await combineStatus(catalog, locations, maxAgeMs);
-  const { pointsByStream, resets } = await buildTimelines(catalog);
+  const restores = listRestoreEvents(locations);
+  const { pointsByStream, resets } = await buildTimelines(catalog, restores);
   const runs = sortByTime((await Promise.all(locations.map(listRunEvents))).flat());
   const drills = sortByTime(locations.flatMap(listDrillEvents));
   const regularRuns = runs.filter((run) => run.kind === 'failure' || (!run.safety && run.condition !== 'future'));
@@ -31,7 +32,7 @@ export async function buildBackupHistory(
     notes: status.notes,
     problems: [...status.unreadableSets.map(({ problem }) => problem), ...status.failedRuns.map(describeFailure)],
     // The sort is stable, so a reset precedes the set that revealed it.
-    events: sortByTime<HistoryEvent>([...resets, ...runs, ...drills]),
+    events: sortByTime<HistoryEvent>([...resets, ...runs, ...restores, ...drills]),
     streams: await mapYielding(names, (name) => {
       const { state, problems = [], messages } = statusByName.get(name) ?? {};
       return { name, state, problems, messages, points: pointsByStream.get(name) ?? [] };

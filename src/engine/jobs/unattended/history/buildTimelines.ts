@@ -4,7 +4,7 @@ import type { RestorePoint } from '../../../catalog/restorePoint';
 import { EventLoopYielder } from '../../../util/async/eventLoopYielder';
 import { groupBy } from '../../../util/groupBy';
 import { conditionOf } from '../status/listBackups';
-import type { ResetEvent, StreamPoint } from './backupHistory';
+import type { ResetEvent, RestoreEvent, StreamPoint } from './backupHistory';
 
 /** Resets that no backup revealed form one event if they were detected in the same period of this length. */
 const resetPeriodMs = 60_000;
@@ -12,6 +12,7 @@ const resetPeriodMs = 60_000;
 /** Returns the points of each stream, keyed by stream name, and the resets that those points refer to. */
 export async function buildTimelines(
   catalog: Catalog,
+  restores: readonly RestoreEvent[],
 ): Promise<{ pointsByStream: Map<string, StreamPoint[]>; resets: ResetEvent[] }> {
   const yielder = new EventLoopYielder();
   const pointsByStream = new Map<string, StreamPoint[]>();
@@ -26,18 +27,22 @@ export async function buildTimelines(
     }
     for (const [stream, { message }] of unsaved) addPoint(stream, toPoint(event, 'failed', undefined, message));
   }
+  for (const { id, streams } of restores)
+    for (const { name, problem } of streams)
+      addPoint(name, toPoint(id, problem === undefined ? 'good' : 'failed', undefined, problem));
   const resets = new Map<string, ResetEvent>();
   const setsByStart = new Map(catalog.regularSets.map((set) => [set.started, set]));
-  for await (const { stream, isOpen, reset } of findResets(catalog, yielder)) {
+  for await (const { stream, state, reset } of findResets(catalog, yielder)) {
     const { before, after, seenAt, reason } = reset;
     // A missing stream has no restore point in the set that revealed its loss.
     const revealing = after?.set ?? setsByStart.get(seenAt);
-    const id = `reset ${isOpen} ${revealing?.directory ?? Math.floor(seenAt / resetPeriodMs)}`;
+    const id = `reset ${state} ${revealing?.directory ?? Math.floor(seenAt / resetPeriodMs)}`;
     const time = revealing?.started ?? seenAt;
     const directory = before?.set.directory;
-    const event = resets.get(id) ?? { kind: 'reset', id, time, isOpen, streams: [], before: directory };
+    const event = resets.get(id) ?? { kind: 'reset', id, time, state, streams: [], before: directory };
     if (event.before !== directory) event.before = undefined;
-    event.streams.push(stream);
+    // A stream can be repaired and lose its data again within one period.
+    if (event.streams.at(-1) !== stream) event.streams.push(stream);
     resets.set(id, event);
     addPoint(stream, toPoint(id, 'reset', before, `It lost data: ${reason}.`));
   }
@@ -57,15 +62,15 @@ export function describePointProblem(catalog: Catalog, point: RestorePoint): str
   return point.wasVerified ? undefined : 'It was not verified during the backup.';
 }
 
-/** Yields the open resets, and the accepted ones. */
 async function* findResets(
   catalog: Catalog,
   yielder: EventLoopYielder,
-): AsyncGenerator<{ stream: string; isOpen: boolean; reset: Reset }, void> {
-  for (const [stream, { resets, acceptedResets }] of catalog.histories) {
+): AsyncGenerator<{ stream: string; state: ResetEvent['state']; reset: Reset }, void> {
+  for (const [stream, { resets, acceptedResets, repairedResets }] of catalog.histories) {
     await yielder.yieldIfDue();
-    for (const reset of resets) yield { stream, isOpen: true, reset };
-    for (const reset of acceptedResets) yield { stream, isOpen: false, reset };
+    for (const reset of resets) yield { stream, state: 'open', reset };
+    for (const reset of acceptedResets) yield { stream, state: 'accepted', reset };
+    for (const reset of repairedResets) yield { stream, state: 'repaired', reset };
   }
 }
 

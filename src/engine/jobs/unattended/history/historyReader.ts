@@ -4,6 +4,7 @@ import { CatalogReader, type CatalogOptions } from '../../../catalog/catalogRead
 import { readFailedRuns, type FailedRun } from '../../../catalog/jobs/failedRuns';
 import { listJobFailures, readJobs } from '../../../catalog/jobs/jobLog';
 import { readDrillRecords } from '../../../catalog/logs/drillLog';
+import { readRestoreRecords } from '../../../catalog/logs/restoreLog';
 import { readLocation } from '../../../catalog/readLocation';
 import { isCancelled, toPlainError } from '../../../errors';
 import { joinPath } from '../../../storage/address';
@@ -95,6 +96,7 @@ export class HistoryReader {
       jobs,
       scheduledFailure: scheduled[0],
       failures: [...scheduled, ...jobFailures],
+      restores: await readRestoreRecords(backups.contextFolder),
       drills: await readDrillRecords(backups.contextFolder, context),
     };
   }
@@ -107,6 +109,7 @@ export class HistoryReader {
       jobs: [],
       scheduledFailure: undefined,
       failures: [],
+      restores: [],
       catalog: await this.catalogs.readSets(sets, this.context, options),
       drills: await readDrillRecords(folder, this.context),
     };

@@ -2,6 +2,7 @@ import { basename } from 'node:path';
 import { parseSetFolderTime } from '../../../backupSet/layout/layout';
 import type { Catalog } from '../../../catalog/catalog';
 import type { FailedRun } from '../../../catalog/jobs/failedRuns';
+import type { RestoreRecord } from '../../../catalog/logs/restoreLog';
 import type { UnreadableSet } from '../../../catalog/readLocation';
 import type { CatalogSet } from '../../../catalog/restorePoint';
 import type { DrillRecord } from '../../../results/drillResults';
@@ -11,12 +12,13 @@ import { groupBy } from '../../../util/groupBy';
 import { exitCodes } from '../../run/report';
 import { toListedSet } from '../status/listBackups';
 import type { LocationRecords } from '../status/readStatus';
-import type { DrillEvent, HistoryRun, SetEvent } from './backupHistory';
+import type { DrillEvent, HistoryRun, RestoreEvent, SetEvent } from './backupHistory';
 import { describePointProblem } from './buildTimelines';
 
 export interface LocationHistory extends LocationRecords {
   /** The recorded failures of all jobs and schedules. */
   failures: readonly FailedRun[];
+  restores: readonly RestoreRecord[];
 }
 
 const maxExamples = 3;
@@ -40,6 +42,12 @@ export async function listRunEvents(location: LocationHistory): Promise<HistoryR
     else events.push({ kind: 'failure', id: `failure ${ended} ${directory}`, time: ended, directory, problem });
   }
   return events;
+}
+
+/** Lists each restore once, although every location records it. */
+export function listRestoreEvents(locations: readonly LocationHistory[]): RestoreEvent[] {
+  const records = new Map(locations.flatMap(({ restores }) => restores).map((each) => [`restore ${each.time}`, each]));
+  return [...records].map(([id, record]) => ({ ...record, kind: 'restore', id }));
 }
 
 export function listDrillEvents({ contextFolder, drills }: LocationHistory): DrillEvent[] {

@@ -1,4 +1,4 @@
-import type { RecoveryServer } from '../../../../engine';
+import { serverLabelOf, type RecoveryServer } from '../../../../engine';
 import type { GridView, MapView, Mark, ServerView } from '../../../../webview/protocol/recoveryMap';
 import type { ContextRecovery } from '../../../services/recovery/contextRecovery';
 import { formatFirstNames, joinWithDots } from '../../../ui/format';
@@ -29,7 +29,10 @@ export function buildMapView({ shown, selectedServers, isAssessing }: Recovery, 
   const simulation = {
     title: t('Simulation'),
     text: toDisplayText(
-      t('If {0} were lost. Nothing changes on the servers.', formatFirstNames(supposed, maxNamedServers)),
+      t(
+        'If {0} were lost. Nothing changes on the servers.',
+        report?.clustered ? formatFirstNames(supposed, maxNamedServers) : t('the server'),
+      ),
     ),
     actions: [toPageAction({ ...stopSimulationAction, isPrimary: true })],
   };
@@ -51,11 +54,20 @@ function buildGrid(source: MapSource, selected: readonly string[], state: MapSta
   const meta = describeMetaGroup(report, supposed.length > 0);
   // Without a system context, the members of the meta group are unknown.
   const quorumText = meta?.state === 'met' && report.allServers ? meta.seen : '';
-  const { simulated, ...actualMarks } = replicaMarks;
+  const streams = rows.map(({ entry, status }) =>
+    describeStream(entry, status, source, entry.name === state.selectedStream),
+  );
+  const shapes = new Set(
+    streams.flatMap(({ replicas, conditions }) => [...replicas, ...conditions]).map(({ shape }) => shape),
+  );
+  const marks = [...Object.values(replicaMarks), ...(['met', 'notMet', 'notKnown'] as const).map(markCondition)];
   return {
+    isClustered: report.clustered,
     labels: {
-      servers: t('Servers'),
-      serverHint: `${t('Select servers to simulate their loss.')} ${quorumText}`.trim(),
+      servers: report.clustered ? t('Servers') : t('Server'),
+      serverHint: report.clustered
+        ? `${t('Select servers to simulate their loss.')} ${quorumText}`.trim()
+        : t('Select the server to simulate its loss.'),
       streams: t('Streams'),
       stream: t('Stream'),
       backup: t('Last verified backup'),
@@ -65,14 +77,8 @@ function buildGrid(source: MapSource, selected: readonly string[], state: MapSta
     conditions: conditionTitles.map(([, title]) => title),
     servers: report.servers.map((server) => describeServer(server, source, selected.includes(server.name))),
     ...(list && { list }),
-    streams: rows.map(({ entry, status }) =>
-      describeStream(entry, status, source, entry.name === state.selectedStream),
-    ),
-    legend: [
-      ...Object.values(actualMarks),
-      ...(supposed.length > 0 ? [simulated] : []),
-      ...(['met', 'notMet', 'notKnown'] as const).map(markCondition),
-    ],
+    streams,
+    legend: marks.filter(({ shape }) => shapes.has(shape)),
     revealCount: state.revealCount,
   };
 }
@@ -80,19 +86,20 @@ function buildGrid(source: MapSource, selected: readonly string[], state: MapSta
 function describeServer(server: RecoveryServer, { report, supposed }: MapSource, isSelected: boolean): ServerView {
   const { name, online, offlineSince, version, cluster } = server;
   const isSimulated = supposed.includes(name);
+  const displayName = sanitizeName(serverLabelOf(name, report.context));
   const actualState: Mark = online ? { shape: 'ok', text: t('online') } : replicaMarks.offline;
   const detail = joinWithDots(
     online || isSimulated ? '' : describeOffline(offlineSince),
     online && name === report.quorumOfMeta?.leader ? t('meta leader') : '',
-    version,
+    report.clustered ? version : '',
     cluster,
   );
   return {
     id: name,
-    name: sanitizeName(name),
+    name: displayName,
     state: isSimulated ? replicaMarks.simulated : actualState,
     detail: toDisplayText(detail),
-    label: t('Simulate the loss of {0}', sanitizeName(name)),
+    label: t('Simulate the loss of {0}', displayName),
     isSelected,
     canSelect: online || isSimulated,
   };

@@ -40,23 +40,26 @@ export function markCondition(state: RecoveryCondition['state']): Mark {
   return { shape: conditionShapes[state], text: conditionStateLabels[state] };
 }
 
-/** Describes a row of the map. */
+/** Describes a row of the map. Replicas and automatic recovery apply only to a cluster. */
 export function describeStream(entry: MapEntry, status: Mark, source: MapSource, isSelected: boolean): StreamView {
   const { report, supposed } = source;
-  const live = isLive(entry) ? entry : undefined;
+  const clustered = report.clustered && isLive(entry) ? entry : undefined;
   const backup = newestBackupOf(entry.lastVerifiedBackup);
-  const replicas = (live?.peers ?? []).flatMap((peer) => {
+  const replicas = (clustered?.peers ?? []).flatMap((peer) => {
     const column = report.servers.findIndex(({ name }) => name === peer.server);
-    return live === undefined || column < 0 ? [] : { ...markReplica(live, peer, supposed), column };
+    return clustered === undefined || column < 0 ? [] : { ...markReplica(clustered, peer, supposed), column };
   });
   return {
     id: entry.name,
     name: sanitizeName(entry.name),
     status,
     backup: { text: describeBackupAge(backup, report), isMissing: backup === undefined },
-    conditions: live === undefined ? [] : conditionTitles.map(([name]) => markCondition(live.conditions[name].state)),
+    conditions:
+      clustered === undefined ? [] : conditionTitles.map(([name]) => markCondition(clustered.conditions[name].state)),
     replicas,
-    ...(replicas.length === 0 && { placeholder: live === undefined ? t('not on any server') : t('location unknown') }),
+    ...(replicas.length === 0 && {
+      placeholder: clustered === undefined ? t('not on any server') : t('location unknown'),
+    }),
     ...(isSelected && { details: describeDetails(entry, source) }),
   };
 }
@@ -70,11 +73,11 @@ function markReplica({ leader, differing }: StreamRecovery, peer: RecoveryPeer, 
 }
 
 function describeDetails(entry: MapEntry, { report, supposed }: MapSource): DetailsView {
-  const live = isLive(entry) ? entry : undefined;
+  const clustered = report.clustered && isLive(entry) ? entry : undefined;
   const why = isLive(entry) ? entry.why : describeBackupOnlyStream(entry, report.context);
   const sections = [
-    { title: t('Conditions for automatic recovery'), lines: live ? listConditions(live) : [] },
-    { title: t('Replicas'), lines: live?.peers.map((peer) => describeReplica(live, peer, supposed)) ?? [] },
+    { title: t('Conditions for automatic recovery'), lines: clustered ? listConditions(clustered) : [] },
+    { title: t('Replicas'), lines: clustered?.peers.map((peer) => describeReplica(clustered, peer, supposed)) ?? [] },
     { title: t('Other copies'), lines: listCopies(entry, report) },
   ];
   return {

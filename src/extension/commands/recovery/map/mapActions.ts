@@ -1,6 +1,6 @@
 import { findDataLosses, restorableBackupOf } from '../../../../engine';
 import type { Action } from '../../../../webview/protocol/recoveryMap';
-import type { ApiCommandName, RowCommandName } from '../../../ids';
+import type { ApiCommandName, CommandTarget, RowCommandName } from '../../../ids';
 import type { ShownRecovery } from '../../../services/recovery/contextRecovery';
 import { t } from '../../../ui/l10n';
 import { isLive, type MapEntry } from './mapEntries';
@@ -9,7 +9,7 @@ import { isLive, type MapEntry } from './mapEntries';
 export interface MapAction extends Action {
   name: ApiCommandName | RowCommandName;
   /** The selection within the context. Default: the whole context. */
-  target?: { stream: string; source?: string };
+  target?: Pick<CommandTarget, 'stream' | 'source' | 'restoreAction'>;
 }
 
 export const stopSimulationAction: MapAction = { name: 'endSupposition', label: t('Stop Simulation') };
@@ -45,11 +45,20 @@ export function listStreamActions(entry: MapEntry, isSimulated: boolean): MapAct
   // Without a source, the command prompts for the backup.
   const source = command?.id === 'restoreStream' ? command.options.source : live ? undefined : backup?.directory;
   const restoreTarget = { stream, ...(source !== undefined && { source }) };
+  // The review skips an existing stream by default, even if it does not respond.
+  const restore: MapAction =
+    verdict === 'restoreFromBackup' || verdict === 'leftByRestore'
+      ? {
+          name: 'restoreStream',
+          label: t('Replace with Backup…'),
+          target: { ...restoreTarget, restoreAction: 'replace' },
+        }
+      : { name: 'restoreStream', label: t('Restore…'), target: restoreTarget };
   const canRepair = repair?.loss !== undefined && repair.actionIfNamed !== 'none';
   const actions: (MapAction | false)[] = [
     backUp,
     canRepair && { name: 'restoreLostStreams', label: t('Restore Lost Stream…'), target: { stream } },
-    backup !== undefined && { name: 'restoreStream', label: t('Restore…'), target: restoreTarget },
+    backup !== undefined && restore,
     command?.id === 'promoteMirror' && { name: 'promoteMirror', label: t('Promote Mirror…'), target: { stream } },
     command?.id === 'restoreConsumers' && {
       name: 'restoreConsumers',

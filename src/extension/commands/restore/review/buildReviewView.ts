@@ -5,8 +5,8 @@ import { formatStreamNameOrCount, joinWithAnd } from '../../../ui/format';
 import { t } from '../../../ui/l10n';
 import { paginate } from '../../../ui/listView';
 import { describeFields } from './describeFields';
-import { listCautions, summarizeOffers } from './describeRepair';
-import { describeRow, listNotes, type RawNote } from './describeRow';
+import { arrangeNotes } from './arrangeNotes';
+import { describeRow } from './describeRow';
 import { createNote, toDisplayText } from '../../../ui/texts/displayText';
 import { sharedFields } from './parseReviewMessage';
 import { isRestorable, type RestoreReview } from './restoreReview';
@@ -21,14 +21,9 @@ const maxUnsearchedRows = 10;
 
 /** Builds everything that the review page displays. */
 export function buildReviewView(review: RestoreReview): ReviewView {
-  const { context, rows, choices, refreshError, list } = review;
-  const noted = choices.map((choice) => ({ choice, notes: dropRepeats(listNotes(review, choice)) }));
-  const shared = findSharedNotes(noted.flatMap(({ choice, notes }) => (isUpload(choice.action) ? [notes] : [])));
+  const { context, rows, refreshError, list } = review;
+  const { shared, rows: listed } = arrangeNotes(review);
   const query = list.query.trim().toLowerCase();
-  const listed = noted.map(({ choice, notes }) => {
-    const own = notes.filter(({ text }) => !shared.has(text));
-    return { choice, notes: own, hasWarnings: own.some(({ severity }) => severity !== 'info') };
-  });
   const matching = listed
     .filter(({ choice }) => choice.row.stream.toLowerCase().includes(query))
     // An expanded row stays, because it has no warnings while the user edits it.
@@ -50,8 +45,7 @@ export function buildReviewView(review: RestoreReview): ReviewView {
     notes: [
       ...(refreshError === undefined ? [] : [createNote('error', refreshError.message)]),
       ...review.warnings.map((text) => createNote('warning', text)),
-      ...[...listCautions(choices), ...summarizeOffers(choices)].map((text) => createNote('warning', text)),
-      ...[...shared.values()].map(({ severity, text }) => createNote(severity, t('Each stream to restore: {0}', text))),
+      ...shared.map(({ severity, text }) => createNote(severity, text)),
       ...[restart, caution].flatMap((text) => (text === undefined ? [] : createNote('info', text))),
       ...explainActions(review),
       ...(unseen.length === 0
@@ -68,13 +62,10 @@ export function buildReviewView(review: RestoreReview): ReviewView {
       t('Action'),
       t('Now on the server'),
       t('In the backup'),
-      t('Messages lost'),
-      t('Consumers rewound'),
+      t('Messages to remove'),
+      t('Effect on consumers'),
     ],
-    rows: [
-      ...(rows.length > 1 ? [describeAllRow(review)] : []),
-      ...displayed.map(({ choice, notes }) => describeRow(review, choice, notes)),
-    ],
+    rows: [...(rows.length > 1 ? [describeAllRow(review)] : []), ...displayed.map((row) => describeRow(review, row))],
     ...(rows.length > maxUnsearchedRows && { list: listView }),
     ...summarizeReview(review),
     refreshLabel: t('Refresh'),
@@ -94,16 +85,6 @@ function explainActions({ choices, target }: RestoreReview): Note[] {
   return isUndecided ? [createNote('info', text)] : [];
 }
 
-function dropRepeats(notes: readonly RawNote[]): RawNote[] {
-  return [...new Map(notes.map((note) => [note.text, note])).values()];
-}
-
-/** Returns the notes that all of several rows have word for word, by their text. */
-function findSharedNotes([first = [], ...others]: readonly (readonly RawNote[])[]): Map<string, RawNote> {
-  const isShared = ({ text }: RawNote) => others.every((notes) => notes.some((note) => note.text === text));
-  return new Map((others.length === 0 ? [] : first.filter(isShared)).map((note) => [note.text, note]));
-}
-
 /** Describes the row that changes every stream, including those that the search hides. */
 function describeAllRow(review: RestoreReview): RowView {
   const offered = new Set(review.rows.flatMap((row) => listActions(row, review.target.streams)));
@@ -121,7 +102,7 @@ function describeAllRow(review: RestoreReview): RowView {
   return {
     id: 'all',
     name: t('All streams'),
-    details: [],
+    newName: '',
     action: {
       label: t('Action for all streams'),
       value: options.find(({ value }) => value === review.actionForAll)?.value ?? '',

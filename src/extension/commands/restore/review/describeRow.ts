@@ -1,21 +1,17 @@
-import { describeSkippedEmptyStream, type PlannedStream } from '../../../../engine';
+import type { PlannedStream } from '../../../../engine';
 import { formatBytes, groupDigits } from '../../../../engine/helpers';
-import type { Note } from '../../../../webview/protocol/note';
 import type { Cell, RowAction, RowView } from '../../../../webview/protocol/restoreReview';
-import { countMerged, countOf } from '../../../ui/format';
+import { countMerged, countOf, joinWithDots } from '../../../ui/format';
 import { t } from '../../../ui/l10n';
 import { sanitizeName } from '../../../ui/sanitize';
-import { describeRowFields, findPlanFieldError } from './describeFields';
+import { describeRowFields } from './describeFields';
 import { createNote, toDisplayText } from '../../../ui/texts/displayText';
-import { describeRepair } from './describeRepair';
+import type { NotedRow } from './arrangeNotes';
 import type { RowChoice } from './readChoices';
 import { isRestorable, type RestoreReview } from './restoreReview';
 import { isUpload, listActions, targetOf } from './reviewRow';
 
-/** A note before it is prepared for display. */
-export type RawNote = Pick<Note, 'severity' | 'text'>;
-
-export function describeRow(review: RestoreReview, choice: RowChoice, notes: readonly RawNote[]): RowView {
+export function describeRow(review: RestoreReview, { choice, notes }: NotedRow): RowView {
   const { row, action, name } = choice;
   const stream = sanitizeName(row.stream);
   const isExpanded = isUpload(action) && row.isExpanded;
@@ -23,19 +19,25 @@ export function describeRow(review: RestoreReview, choice: RowChoice, notes: rea
   const isLost = review.target.streams.get(targetOf(row))?.isLost === true;
   const options = listActions(row, review.target.streams).map((value) => ({ value, label: labelOf(value, isLost) }));
   const planned = review.planOf(row)?.planned;
+  const source = t('From {0}.', row.from.name);
+  const backup = describeBackup(choice, planned);
   return {
     id: row.id,
     name: stream,
-    details: [
-      ...(name === row.stream || choice.errors.name !== undefined ? [] : [t('as {0}', sanitizeName(name))]),
-      ...(hasSeveralSources ? [toDisplayText(t('from {0}', row.from.name))] : []),
-    ],
+    newName: name === row.stream || choice.errors.name !== undefined ? '' : t('as {0}', sanitizeName(name)),
     action: { label: t('Action for {0}', stream), value: action, options },
-    cells: [describeServer(review, choice), describeBackup(choice, planned), ...describeCosts(choice, planned)],
-    notes: notes.map(({ severity, text }) => createNote(severity, text)),
+    cells: [
+      describeServer(review, choice),
+      { ...backup, tooltip: toDisplayText(joinWithDots(backup.tooltip, source)) },
+      ...describeCosts(choice, planned),
+    ],
+    notes: [
+      ...notes.map(({ severity, text }) => createNote(severity, text)),
+      ...(isExpanded && hasSeveralSources ? [createNote('info', source)] : []),
+    ],
     areNotesOutdated: isExpanded && review.planOf(row) === undefined,
     links: listLinks(review, choice),
-    ...(isUpload(action) && { toggle: { text: t('Options'), label: t('Options for {0}', stream), isExpanded } }),
+    ...(isUpload(action) && { toggle: { text: t('Details'), label: t('Details of {0}', stream), isExpanded } }),
     fields: isExpanded ? describeRowFields(review, choice) : [],
   };
 }
@@ -53,53 +55,6 @@ export function labelOf(action: RowAction, isLost = false): string {
   return labels[action];
 }
 
-/** Returns the errors and warnings of a row, without the errors that are shown at a visible field. */
-export function listNotes(review: RestoreReview, choice: RowChoice): RawNote[] {
-  const { row, errors } = choice;
-  const { planned, error } = review.planOf(row) ?? {};
-  const isAtField = findPlanFieldError(review, choice) !== undefined && row.isExpanded;
-  const failures = [
-    ...(row.isExpanded ? [] : Object.values(errors)),
-    ...(error === undefined || isAtField ? [] : [error.message]),
-    ...(planned?.error === undefined ? [] : [planned.error.message]),
-  ];
-  const warnings =
-    isRestorable(planned) || planned?.merge !== undefined
-      ? (planned?.warnings ?? [])
-      : (planned?.unfinished ?? review.target.unfinished.get(targetOf(row)) ?? []);
-  const information = [
-    describeAction(review, choice) ?? [],
-    describeRepair(choice, review.target.streams.get(row.stream)),
-  ].flat();
-  const others = isUpload(choice.action) ? (row.offers ?? []).map(({ text }) => text) : [];
-  return [
-    ...failures.map((text) => ({ severity: 'error' as const, text })),
-    ...information.map((text) => ({ severity: 'info' as const, text })),
-    ...[...others, ...warnings, ...describeSkip(review, choice)].map((text) => ({
-      severity: 'warning' as const,
-      text,
-    })),
-  ];
-}
-
-function describeSkip({ target }: RestoreReview, { row, action, name }: RowChoice): string[] {
-  const { config, state } = target.streams.get(name) ?? {};
-  const { messages } = row.backedUp?.manifestEntry ?? row.backedUp?.state ?? {};
-  if (action !== 'skip' || config === undefined || state === undefined || typeof messages !== 'number') return [];
-  const warning = describeSkippedEmptyStream({ config, state }, messages);
-  return warning === undefined ? [] : [warning];
-}
-
-function describeAction({ target }: RestoreReview, { row, action, name }: RowChoice): string | undefined {
-  if (action === 'update')
-    return t('A configuration plan opens next. No messages are restored, and lower limits can delete existing ones.');
-  if (action === 'replace' && row.preset.as !== undefined)
-    return t('Replace is selected because this step needs the name {0}, which an existing stream has.', name);
-  if (action === 'skip' && target.streams.get(name)?.isLost === true)
-    return t('A lost stream becomes available again if its servers come back with their data. Otherwise, replace it.');
-  return undefined;
-}
-
 function describeServer(review: RestoreReview, { row }: RowChoice): Cell {
   const existing = review.target.streams.get(targetOf(row));
   const planned = review.planOf(row)?.planned;
@@ -111,27 +66,29 @@ function describeServer(review: RestoreReview, { row }: RowChoice): Cell {
 
 function describeBackup({ row: { backedUp } }: RowChoice, planned: PlannedStream | undefined): Cell {
   const { messages, bytes } = backedUp?.manifestEntry ?? backedUp?.state ?? {};
-  const size =
+  const size: Cell =
     typeof messages === 'number' && typeof bytes === 'number'
       ? describeSize({ messages, bytes })
       : { text: t('Unknown') };
   if (planned?.merge !== undefined) {
     const { returned, unit } = planned.merge.report;
-    return { ...size, detail: t('{0} to bring back', countMerged(returned, unit)) };
+    return {
+      text: t('{0} to bring back', countMerged(returned, unit)),
+      tooltip: joinWithDots(size.text, size.tooltip),
+    };
   }
   if (planned?.filtered !== undefined) {
     const { kept, dropped } = planned.filtered;
-    const detail = [t('{0} kept', groupDigits(kept)), t('{0} dropped', groupDigits(dropped))].join('\n');
-    return { text: countOf(kept + dropped, 'message'), detail };
+    return { text: t('{0} kept, {1} dropped', groupDigits(kept), groupDigits(dropped)) };
   }
   return planned?.upload === undefined ? size : describeSize(planned.expected);
 }
 
 function describeSize({ messages, bytes }: { messages: number; bytes: number }): Cell {
-  return { text: countOf(messages, 'message'), detail: formatBytes(bytes) };
+  return { text: countOf(messages, 'message'), tooltip: formatBytes(bytes) };
 }
 
-/** Describes the messages that a replace loses and the consumers that it moves or deletes. */
+/** Describes the messages that a replace removes from the server, and the consumers that it moves or deletes. */
 function describeCosts({ action, request }: RowChoice, planned: PlannedStream | undefined): Cell[] {
   const both = (cell: Cell) => [cell, cell];
   if (request !== undefined && planned === undefined) return both({ text: '…' });
@@ -139,18 +96,22 @@ function describeCosts({ action, request }: RowChoice, planned: PlannedStream | 
   if (planned.action === 'restore') return both({ text: t('None') });
   if (planned.merge !== undefined) {
     const { redelivered } = planned.merge.report;
-    const repeats = { text: countOf(redelivered, 'message'), detail: t('delivered again'), isWarning: true };
+    const repeats = {
+      text: t('{0} redelivered', groupDigits(redelivered)),
+      tooltip: t('Messages that consumers receive a second time'),
+      isWarning: true,
+    };
     return [{ text: t('None') }, redelivered === 0 ? { text: t('None') } : repeats];
   }
   if (planned.replaces === undefined) return both({ text: t('Unknown'), isWarning: true });
   const { lostMessages: lost, changedConsumers: changed, rewoundConsumers: rewound } = planned.replaces;
+  const changes = joinWithDots(
+    rewound > 0 ? t('{0} rewound', groupDigits(rewound)) : '',
+    changed > rewound ? t('{0} changed', groupDigits(changed - rewound)) : '',
+  );
   return [
     lost === 0 ? { text: t('None') } : { text: t('Up to {0}', groupDigits(lost)), isWarning: true },
-    {
-      text: rewound === 0 ? t('None') : groupDigits(rewound),
-      ...(changed > rewound && { detail: countOf(changed - rewound, 'other change') }),
-      ...(changed > 0 && { isWarning: true }),
-    },
+    changed === 0 ? { text: t('None') } : { text: changes, isWarning: true },
   ];
 }
 
@@ -167,7 +128,7 @@ function listLinks(review: RestoreReview, { row, action }: RowChoice): RowView['
     ...(isUpload(action) ? otherBackups : []),
     ...(isUnfinished ? [{ name: 'resolveOperation' as const, label: t('Resolve Unfinished Operation…') }] : []),
     ...(canCompare && (row.isExpanded || action === 'update')
-      ? [{ name: 'compare' as const, label: t('Compare Configuration with Server') }]
+      ? [{ name: 'compare' as const, label: t('Diff Configuration with Server') }]
       : []),
     ...(hasFiles && isUpload(action)
       ? [{ name: 'showConfiguration' as const, label: t('Show Configuration in Backup') }]

@@ -1,6 +1,6 @@
 import type { ConsumerInfo, ConsumerListing, ConsumerPosition, ConsumerSnapshot } from '../../../../model';
 import { countOf } from '../../../../util/text/countOf';
-import type { PlannedUpload } from '../restorePlan';
+import type { PlannedUpload, PlanWarning } from '../restorePlan';
 
 /** Maximum number of consumers that one warning names. */
 const maxListedConsumers = 5;
@@ -15,7 +15,7 @@ export function describeConsumerChanges(
   { consumers, missing }: ConsumerListing,
   { summary, source, rewritten }: PlannedUpload,
   hasReusedSequences: boolean,
-): { warnings: string[]; count: number; rewoundCount: number } {
+): { warnings: PlanWarning[]; count: number; rewoundCount: number } {
   // A filter removes dropped messages from the pending ones, which is not a move of the consumer.
   const archived = [...summary.consumers, ...(rewritten?.original.consumers ?? [])];
   const { lastSeq } = rewritten?.original ?? summary;
@@ -32,7 +32,7 @@ export function describeConsumerChanges(
   });
   const unlistedCount = moves.length - maxListedConsumers;
   const warnings = [
-    ...moves.slice(0, maxListedConsumers).map(({ text }) => text),
+    ...moves.slice(0, maxListedConsumers).map(({ warning }) => warning),
     ...(unlistedCount > 0 ? [`The position of ${countOf(unlistedCount, 'more consumer')} changes too.`] : []),
     ...(missing.length > 0
       ? [
@@ -51,7 +51,7 @@ export function describeConsumerChanges(
 }
 
 interface ConsumerMove {
-  text: string;
+  warning: PlanWarning;
   /** Whether the consumer moves back, so that it can deliver acknowledged messages again. */
   isRewind: boolean;
 }
@@ -71,17 +71,23 @@ function describeAckFloorMove(
     const skipped = countMessagesBetween(archive, from, to);
     if (skipped === 0) return [];
     const text = `Consumer ${name} moves forward ${move} and skips up to ${countOf(skipped, 'unacknowledged message')}.`;
-    return [{ text, isRewind: false }];
+    return [{ warning: text, isRewind: false }];
   }
   const repeated = countMessagesBetween(archive, to, highestAckedSequenceOf(position));
+  const summary = 'Rewound consumers deliver acknowledged messages again.';
   if (from === to) {
     const isSame = position.delivered.stream === saved.delivered.stream && position.ackPending === saved.ackPending;
     if (isSame || repeated === 0) return [];
     const effect = `up to ${countOf(repeated, 'acknowledged message')} above it will be delivered again`;
-    return [{ text: `Consumer ${name} keeps ack floor ${to}, but ${effect}.`, isRewind: true }];
+    return [{ warning: { text: `Consumer ${name} keeps ack floor ${to}, but ${effect}.`, summary }, isRewind: true }];
   }
   const effect = repeated === 0 ? '' : `: up to ${countOf(repeated, 'acknowledged message')} will be delivered again`;
-  return [{ text: `Consumer ${name} moves back ${move}${effect}.`, isRewind: true }];
+  return [
+    {
+      warning: { text: `Consumer ${name} moves back ${move}${effect}.`, ...(repeated > 0 && { summary }) },
+      isRewind: true,
+    },
+  ];
 }
 
 /**
@@ -105,7 +111,8 @@ function describeConsumerReset(
   const pending = countMessagesBetween(archive, to, archive.lastSeq);
   const effect = pending === 0 ? '' : `: up to ${countOf(pending, 'message')} of the backup may be delivered again`;
   const text = `Consumer ${name} is reset from ack floor ${position.ackFloor.stream} to ${to}${effect}.`;
-  return [{ text, isRewind: pending > 0 }];
+  const summary = 'Consumers return to their positions in the backup, and may deliver messages again.';
+  return [{ warning: { text, ...(pending > 0 && { summary }) }, isRewind: to < position.ackFloor.stream }];
 }
 
 /** Returns an upper bound for the archive's messages with a sequence above `after` and up to `last`. */

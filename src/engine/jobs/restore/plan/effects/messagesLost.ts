@@ -7,7 +7,7 @@ import { readNextMessage } from '../../../../nats/messages/storedMessages';
 import { minBigint } from '../../../../util/bigintBounds';
 import { countOf } from '../../../../util/text/countOf';
 import { isServerTime, parseTimeToNanoseconds } from '../../../../util/serverTime';
-import type { PlannedUpload } from '../restorePlan';
+import type { PlannedUpload, PlanWarning } from '../restorePlan';
 
 /** How an existing stream relates to the backup that replaces it. */
 interface NewerMessages {
@@ -55,17 +55,18 @@ export async function findNewerMessages(
 export function describeMessagesLost(
   { state }: StreamInfo,
   { count, hasReusedSequences, isEstimate }: NewerMessages,
-): string {
-  if (state.messages === 0) return 'The existing stream will be deleted. It has no messages.';
+): PlanWarning {
+  if (state.messages === 0) return { text: 'The existing stream will be deleted. It has no messages.' };
   const deleted = `The existing stream will be deleted with its ${countOf(state.messages, 'message')}`;
   if (count === 0 && hasReusedSequences)
     return `${deleted}. It is a different stream than the one in the backup, so all of them may be lost.`;
-  if (count === 0) return `${deleted}. None is newer than the backup.`;
+  if (count === 0) return { text: `${deleted}. None is newer than the backup.` };
   const newer = count === 1 ? '1 message that is' : `up to ${countOf(count, 'message')} that are`;
   const rewoundNote = hasReusedSequences ? ' It was recreated or rewound after the backup.' : '';
-  const estimateNote =
-    isEstimate === true ? ' More messages may be lost if the stream was rewound, which could not be checked.' : '';
-  return `${deleted}, including ${newer} newer than the backup (the latest from ${state.lastTime}).${rewoundNote}${estimateNote}`;
+  const text = `${deleted}, including ${newer} newer than the backup (the latest from ${state.lastTime}).${rewoundNote}`;
+  if (isEstimate !== true) return { text };
+  const summary = 'More messages may be lost if the stream was rewound, which could not be checked.';
+  return { text: `${text} ${summary}`, summary };
 }
 
 /**

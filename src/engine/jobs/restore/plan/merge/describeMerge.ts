@@ -10,9 +10,15 @@ import { countOf } from '../../../../util/text/countOf';
 import { groupDigits } from '../../../../util/text/groupDigits';
 import { joinFirstNames, joinNames } from '../../../../util/text/joinNames';
 import { describeOmittedBlock } from '../../../source/describeOmittedBlock';
-import type { PlannedMerge } from '../restorePlan';
+import type { PlannedMerge, PlanWarning } from '../restorePlan';
 
 const maxListedNames = 10;
+
+const removedMessages = 'any message that was deleted on purpose, or processed and removed, since the backup';
+
+const renumberingEffects =
+  'Sequences that clients have stored become invalid. Ordered consumers, mirrors and sourcing streams that have read ' +
+  'those messages receive them again.';
 
 /** Returns the effect of a merge as a phrase, such as "brings back 200 messages and keeps 470". */
 export function describeMerge({ unit, returned, kept }: MergeReport): string {
@@ -56,8 +62,7 @@ export function describeRenumbering({ renumbered, appendedAt }: MergeReport): st
   if (renumbered === undefined) return [];
   return [
     `The stream had reused the backup's sequences, so the merge renumbers ${countOf(renumbered.messages, 'newer message')} by ` +
-      `+${groupDigits(renumbered.by)}. Sequences that clients have stored become invalid. Ordered consumers, mirrors and ` +
-      'sourcing streams that have read those messages receive them again.',
+      `+${groupDigits(renumbered.by)}. ${renumberingEffects}`,
   ];
 }
 
@@ -68,33 +73,37 @@ export function describeMergeSource({ manifestEntry }: SourceStream, summary: Ar
 }
 
 /** Returns the plan's warnings for the merge of a stream. */
-export function describeStreamMerge({ report, ranges, effects, backupOnly }: MergeTaskResult): string[] {
+export function describeStreamMerge({ report, ranges, effects, backupOnly }: MergeTaskResult): PlanWarning[] {
   const listed = ranges.map(([first, last]) => (first === last ? String(first) : `${first} to ${last}`));
   const unlistedCount = report.returned - countSequences(ranges);
   if (unlistedCount > 0) listed.push(`${groupDigits(unlistedCount)} more`);
   const changes = [
-    `These sequences of the backup return: ${joinNames(listed)}. That includes any message that was deleted on purpose, or ` +
-      'processed and removed, since the backup.',
-    ...describeRenumbering(report),
+    {
+      text: `These sequences of the backup return: ${joinNames(listed)}. That includes ${removedMessages}.`,
+      summary: `A merge also brings back ${removedMessages}.`,
+    },
+    ...describeRenumbering(report).map((text) =>
+      report.appendedAt === undefined
+        ? { text, summary: `The merge renumbers the newer messages. ${renumberingEffects}` }
+        : text,
+    ),
     ...describeConsumerEffects(effects),
   ];
   return [
     ...(report.returned === 0 ? [] : changes),
     ...describeMergeOmissions(report),
-    ...listAfter('These consumers return from the backup', backupOnly.restored),
+    ...listAfter('These consumers return from the backup', backupOnly.restored).map((text) => ({ text })),
     ...listAfter('These consumers are only in the backup, and can be restored separately', backupOnly.absent),
   ];
 }
 
-function describeConsumerEffects(effects: readonly ConsumerEffect[]): string[] {
+function describeConsumerEffects(effects: readonly ConsumerEffect[]): PlanWarning[] {
+  const owed = 'receive the returning messages that they had not acknowledged at the time of the backup';
   const count = (field: 'owed' | 'repeated') =>
     effects.filter((each) => each[field] > 0).map((each) => `${each.name} (${groupDigits(each[field])})`);
   return [
-    ...listAfter(
-      'These consumers receive the returning messages that they had not acknowledged at the time of the backup',
-      count('owed'),
-    ),
-    ...listAfter('These consumers also receive messages a second time', count('repeated')),
+    ...listAfter(`These consumers ${owed}`, count('owed')).map((text) => ({ text, summary: `Consumers ${owed}.` })),
+    ...listAfter('These consumers also receive messages a second time', count('repeated')).map((text) => ({ text })),
     ...listAfter(
       'An acknowledgment that arrives after the merge would apply to another message, so first stop any slow clients of these consumers',
       effects.filter(({ mayAcknowledgeLate }) => mayAcknowledgeLate).map(({ name }) => name),

@@ -14,10 +14,13 @@ import { buildRestoreConfig } from '../../checks/buildRestoreConfig';
 import type { TargetServer } from '../../checks/targetServer';
 import {
   createRejectedStream,
+  toWarningFields,
   type PlannedMerge,
   type PlannedStream,
   type PlannedUpload,
+  type PlanWarning,
   type ReadableSource,
+  type WarningFields,
 } from '../restorePlan';
 import { checkSource, verifySources, type VerifiedSource } from '../verifySources';
 import { describeBucketMerge, describeMergeSource, describeStreamMerge, describeUnusedOptions } from './describeMerge';
@@ -29,7 +32,7 @@ interface MergedStream {
   merge: PlannedMerge;
   /** Has the live configuration, without the request's overrides. */
   upload: PlannedUpload;
-  warnings: string[];
+  warnings: PlanWarning[];
 }
 
 interface PlannedMerges {
@@ -165,7 +168,7 @@ function buildPlannedMerge(
   return { ...found, plannedAt, source, sample: encodeArchiveSample(source.config, source.state, summary), options };
 }
 
-function withoutUpload(action: 'merge' | 'skip', merge: PlannedMerge, warnings: string[]): PlannedStream {
+function withoutUpload(action: 'merge' | 'skip', merge: PlannedMerge, warnings: PlanWarning[]): PlannedStream {
   const { config, state } = merge.live;
   const expected = statisticsOfState(state);
   return {
@@ -175,7 +178,7 @@ function withoutUpload(action: 'merge' | 'skip', merge: PlannedMerge, warnings: 
     trimmed: false,
     expected,
     merge,
-    warnings: [...warnings, ...describeUnusedOptions(merge)],
+    ...toWarningFields([...warnings, ...describeUnusedOptions(merge)]),
   };
 }
 
@@ -183,12 +186,12 @@ function withoutUpload(action: 'merge' | 'skip', merge: PlannedMerge, warnings: 
 export function prepareMergedUpload(
   { merge, upload, warnings }: MergedStream,
   server: TargetServer,
-): MergedStream & { name: string } {
+): Omit<MergedStream, 'warnings'> & WarningFields & { name: string } {
   const { config, warnings: changes } = buildRestoreConfig(
     upload.config,
     upload.summary,
     merge.options.overrides,
     server,
   );
-  return { name: config.name, merge, upload: { ...upload, config }, warnings: [...warnings, ...changes] };
+  return { name: config.name, merge, upload: { ...upload, config }, ...toWarningFields([...warnings, ...changes]) };
 }
