@@ -26,7 +26,7 @@ describe('the restore review screen', () => {
   async function openReview(options: Pick<VscodeOptions, 'theme'> = {}) {
     const vscode = cleanUp(await openWithContexts(temp(), { shop: { url } }, options), (each) => each.close());
     await vscode.openContainer('JetStream');
-    await vscode.runContextMenuEntry('Backups', / streams? ·/, 'Restore Streams…');
+    await vscode.runContextMenuEntry('Backups', /:\d+ streams?/, 'Restore Streams…');
     return vscode;
   }
 
@@ -41,7 +41,7 @@ describe('the restore review screen', () => {
     const contexts = { shop: { url }, other: { url } };
     const vscode = cleanUp(await openWithContexts(temp(), contexts), (each) => each.close());
     await vscode.openContainer('JetStream');
-    await vscode.clickRowButton('Backups', / streams? ·/, 'Restore Streams…');
+    await vscode.clickRowButton('Backups', /:\d+ streams?/, 'Restore Streams…');
     await vscode.pickQuickPick('shop');
     await vscode.review.press('Restore');
     await vscode.waitForNotification(/Restored ORDERS into shop/);

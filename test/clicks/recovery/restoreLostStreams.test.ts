@@ -110,7 +110,7 @@ describe('Restore Lost Streams in the workbench', () => {
       }
       await assertRepaired();
       await vscode.expandTreeRow('Backups', /^Safety backups3/);
-      await vscode.treeRow('Backups', /ORDERS · safety backup before a replacement/);
+      assert.match(await vscode.readRowTooltip('Backups', /^ORDERS/), /safety backup before a replacement/);
       await screenshot('repaired');
     });
   }
@@ -123,7 +123,7 @@ describe('Restore Lost Streams in the workbench', () => {
     await vscode.runContextMenuEntry('Contexts', /^shop/, 'Back Up Account');
     await vscode.waitForNotification(/6 streams lost data in shop/);
     await vscode.treeRow('Contexts', /^shop.*6 streams lost data/);
-    await vscode.treeRow('Backups', /after data loss.*3 streams/);
+    assert.match(await vscode.readRowTooltip('Backups', /after loss/), /Contents: 3 streams/);
 
     await vscode.runContextMenuEntry('Contexts', /^shop/, 'Show Backup History');
     const history = new HistoryPage(vscode.page);
@@ -136,7 +136,7 @@ describe('Restore Lost Streams in the workbench', () => {
     await vscode.review.waitFor(/6 streams will be restored: 357 messages/);
     await vscode.review.close();
 
-    await vscode.runContextMenuEntry('Backups', /after data loss/, 'Restore Streams…');
+    await vscode.runContextMenuEntry('Backups', /after loss/, 'Restore Streams…');
     await vscode.review.choose('ORDERS', 'Replace');
     await vscode.review.waitFor(/has 200 messages from before that loss/);
     await vscode.review.close();

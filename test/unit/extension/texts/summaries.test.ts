@@ -44,6 +44,8 @@ describe('the notification after a backup', () => {
       'The backup was canceled. Backed up and verified 2,380 of 10,000 streams: 2,380 messages, 0 B, in 2.0 s. ' +
         'The backups of 7,620 streams were canceled. Written to set.',
     );
+    const { headline } = summarizeBackup(createBackupResult([backedUpStream('A'), ...cancelled]), displayPath);
+    assert.match(headline ?? '', /^The backup was canceled\. Backed up and verified 1 of 7,621 streams/);
   });
 
   it('reports an incomplete backup first, and then the errors', () => {

@@ -113,7 +113,7 @@ function listCopies(entry: MapEntry, report: RecoveryReport): DetailLine[] {
     each === undefined
       ? describeBackupAge(each, report)
       : joinWithDots(
-          describeTimestamp(each.takenAt),
+          describeTimestamp(each.startedAt),
           countOf(each.messages, 'message'),
           safetyLabel(each.safety),
           each.isDamaged ? t('damaged or unverified') : '',
