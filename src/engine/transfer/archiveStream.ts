@@ -26,6 +26,9 @@ interface ArchiveStream {
 /** Maximum size of an archive that is read in one piece. With thousands of small archives, every disk call matters. */
 const maxSingleReadBytes = 256 * 1024;
 
+/** The buffers of this thread's finished range reads. */
+const freeRangeBuffers: Buffer[] = [];
+
 interface StreamOptions extends Pick<ReadOptions, 'inPlace' | 'allocate'> {
   /** Receives the bytes of the file, or the recompressed bytes of an unencrypted gzip file. */
   hash?: { update(bytes: Uint8Array): unknown } | undefined;
@@ -90,12 +93,7 @@ export async function openArchiveBytes(
     if (!(await containsGzip(file)))
       return { canSeek: true, read: (begin, end) => file.read({ inPlace: true, range: { begin, end } }) };
   } else if (format !== 'gzip') {
-    // Each read allocates its own buffers, and a rewrite makes several reads for each block.
-    const options = { signal, identity, inPlace: true, chunkSize: 256 * 1024 };
-    return {
-      canSeek: true,
-      read: (begin, end) => readChunks(path, { ...options, range: { begin, end } }),
-    };
+    return { canSeek: true, read: createRangeReader(path, { signal, identity }) };
   }
   async function* read(begin: number, end: number): AsyncGenerator<Uint8Array, void> {
     let position = 0;
@@ -144,6 +142,21 @@ export async function openArchiveForRestore(
   const isRewritten = changesConsumers || isRenamed === true || changes.dropsSubjectFiles === true;
   const rewritten = isRewritten ? rewriteArchiveV1(chunks, stream, changeConsumer) : chunks;
   return memory.track(prependConsumers(rewritten, stream, added));
+}
+
+/** Reads ranges of a file into reused buffers. A rewrite makes several reads for each block, and new buffers would pile up. */
+function createRangeReader(path: string, options: ReadOptions): ArchiveBytes['read'] {
+  const chunkSize = 256 * 1024;
+  return async function* (begin, end) {
+    const used: Buffer[] = [];
+    const allocate = (size: number) => {
+      const buffer = freeRangeBuffers.pop() ?? Buffer.allocUnsafeSlow(chunkSize);
+      used.push(buffer);
+      return buffer.subarray(0, size);
+    };
+    yield* readChunks(path, { ...options, chunkSize, allocate, inPlace: true, range: { begin, end } });
+    freeRangeBuffers.push(...used);
+  };
 }
 
 async function containsGzip(file: EncryptedFile): Promise<boolean> {

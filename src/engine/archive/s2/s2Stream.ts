@@ -25,6 +25,9 @@ export function* splitIntoSlices(bytes: Uint8Array): Generator<Uint8Array, void>
   for (let at = 0; at < bytes.length; at += sliceSize) yield bytes.subarray(at, at + sliceSize);
 }
 
+/** The buffer of the last finished decoder, if it is free. Copying a block starts two decoders, and new buffers would pile up. */
+const spareBodies: Uint8Array[] = [];
+
 /**
  * Decodes an S2 stream from slices of any size, and verifies the CRC of every chunk.
  *
@@ -42,7 +45,7 @@ export class S2Decoder {
   readonly chunkStart = { compressed: 0, plain: 0 };
 
   private readonly header = new Uint8Array(headerSize);
-  private body = new Uint8Array(64 * 1024);
+  private body = spareBodies.pop() ?? new Uint8Array(64 * 1024);
   /** Number of bytes still needed to complete the current chunk header or body. */
   private remainingBytes = headerSize;
   private inHeader = true;
@@ -98,6 +101,8 @@ export class S2Decoder {
     if (!this.inHeader || this.remainingBytes !== headerSize) {
       throw archiveTruncatedError(`it ends inside chunk ${this.chunkCount + (this.inHeader ? 1 : 0)}`);
     }
+    spareBodies[0] = this.body;
+    this.body = new Uint8Array(0);
   }
 
   private bufferChunkBytes(bytes: Uint8Array, position: number, count: number): void {
