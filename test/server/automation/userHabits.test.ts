@@ -97,6 +97,7 @@ describe('the command-line tool with the habits of the NATS CLI and restic', () 
     await run(0, 'apply', 'of-cli', '--dry-run');
     mkdirSync(folder('of-cli', 'CACHE'));
     assert.match((await run(4, 'verify', 'of-cli')).out, /CACHE is empty/);
+    await run(0, 'export', '--directory', 'of-cli');
   });
 
   it('reports the damaged manifest of a renamed set that also contains a backup of the NATS CLI', async () => {

@@ -3,10 +3,11 @@ import { BackupError } from '../../errors';
 import { ifExists } from '../../disk/readJson';
 import { resolveLinks } from '../../disk/resolveLinks';
 import { traitsOf } from '../../storage/traits';
-import { isPartialFolderName, isSetFolderName, listPossibleSets, manifestName } from '../layout/layout';
+import { isPartialFolderName, isSetFolderName, listPossibleSets } from '../layout/layout';
+import { hasSetManifest } from '../layout/listFolder';
 import { readManifest } from '../manifest/manifestFile';
-import { joinPath, parentOf, resolvePath } from '../../storage/address';
-import { pathExists, toFileProblem } from '../../storage/storedFiles';
+import { parentOf, resolvePath } from '../../storage/address';
+import { toFileProblem } from '../../storage/storedFiles';
 
 /**
  * Checks that a folder is not a backup set or inside one, even through a symbolic link. Completed sets are immutable.
@@ -36,7 +37,7 @@ async function listCandidates(folder: string): Promise<string[]> {
 /** Returns whether a folder is a set. A damaged manifest counts, but another program's manifest does not. */
 async function isBackupSet(path: string): Promise<boolean> {
   if (isPartialFolderName(basename(path))) return true;
-  if (!(await pathExists(joinPath(path, manifestName)))) return false;
+  if (!(await hasSetManifest(path))) return false;
   return await readManifest(path).then(
     () => true,
     (error: unknown) => toFileProblem(error).code !== 'notABackup',

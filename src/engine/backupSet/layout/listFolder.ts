@@ -92,6 +92,13 @@ export async function listFolder(path: string, signal?: AbortSignal): Promise<Fo
     : listing;
 }
 
+/** Returns whether a folder has a `manifest.json`, unless its layout shows that the file is another program's. */
+export async function hasSetManifest(path: string): Promise<boolean> {
+  if (!(await pathExists(joinPath(path, manifestName)))) return false;
+  const listing = isSetFolderName(basename(path)) ? undefined : await listFolderIfExists(path);
+  return listing === undefined || 'problem' in listing || !(await hasForeignLayout(listing));
+}
+
 /**
  * Returns whether a folder has archives or subfolders, but neither the name nor any subfolder of a set. Its
  * `manifest.json` then belongs to another program, and must not count as a damaged manifest.

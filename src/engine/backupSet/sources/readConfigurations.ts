@@ -14,11 +14,10 @@ import { readFileConfigurations, readSurroundingFiles } from './fromFile';
 import { readFolderConfigurations } from './fromFolder';
 import type { CollectedConfigurations } from '../configuration/collectedConfigurations';
 import { configFolder, dataFolder, isSystemFolderName, manifestName } from '../layout/layout';
-import { isEmptyFolder, isStreamFolder, listFolder, type FolderListing } from '../layout/listFolder';
+import { hasSetManifest, isEmptyFolder, isStreamFolder, listFolder, type FolderListing } from '../layout/listFolder';
 import { isStandaloneFile, deduplicateConfigurations } from '../configuration/deduplicateConfigurations';
 import { readSetConfigurations, type SetConfigurations } from './fromSet';
-import { isWithin, joinPath, parentOf } from '../../storage/address';
-import { pathExists } from '../../storage/storedFiles';
+import { isWithin, parentOf } from '../../storage/address';
 import { inferConsumerStreams, type StreamHints } from '../configuration/inferConsumerStreams';
 
 /**
@@ -117,7 +116,7 @@ async function readSetSource(path: string): Promise<ConfigurationSource | undefi
  * folder `onlyStreamFolder`.
  */
 async function tryReadSet(path: string, onlyStreamFolder?: string): Promise<SetConfigurations | undefined> {
-  if (!(await pathExists(joinPath(path, manifestName)))) return undefined;
+  if (!(await hasSetManifest(path))) return undefined;
   const set = await readSetConfigurations(path, onlyStreamFolder);
   return set === undefined || (onlyStreamFolder !== undefined && set.found.length === 0) ? undefined : set;
 }
