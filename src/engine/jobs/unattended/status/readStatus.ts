@@ -17,6 +17,7 @@ import type { DrillRecord } from '../../../results/drillResults';
 import { asOfTimeOf, assertNotAsOf, joinPath } from '../../../storage/address';
 import { mapYielding } from '../../../util/async/eventLoopYielder';
 import {
+  describeUnmatchedExclusions,
   describeUnmatchedPatterns,
   isStreamSelected,
   selectStreams,
@@ -117,7 +118,8 @@ export async function assessLocation(
   if (streams.some(({ name, hasOpenReset }) => hasOpenReset && catalog.histories.get(name)?.missingSince !== undefined))
     notes.push(copyStoreAdvice);
   notes.push(...describeQuietLosses(catalog, (name) => isStreamSelected(name, request)));
-  const warnings = describeUnmatchedPatterns(request, names);
+  const known = [...catalog.histories.keys(), ...catalog.listFailedStreams(), ...lost.keys()];
+  const warnings = [...describeUnmatchedPatterns(request, names), ...describeUnmatchedExclusions(request, known)];
   const lastDrill = drills.at(-1);
   const lastPassedDrill = drills.findLast(({ exitCode }) => exitCode === 0);
   return {
