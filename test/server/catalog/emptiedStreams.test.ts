@@ -67,7 +67,7 @@ for (const version of natsServerVersions) {
         const full = await site.backUp();
         await site.purge('KV_A');
         await site.changeKeys('KV_A', 'put', namesOf('other', count));
-        await assertKept(full, /(none|less than half) of the 1,000 keys/);
+        await assertKept(full, /(none|may have lost messages.* less than half) of the 1,000 keys/);
       });
 
     it('keeps a stream whose max_age was given in milliseconds', async () => {
@@ -168,16 +168,45 @@ for (const version of natsServerVersions) {
       await site.run(0, 'restore', '--yes');
     });
 
-    it('keeps a stream that is partly purged after a restore has skipped many sequences', async () => {
-      await site.create('A', 1000);
-      await site.backUp();
-      await site.delete('A');
-      await site.run(0, 'restore', '--next-sequence', '1000000', '--yes');
-      await site.publish('A', 10);
-      await assertQuiet();
-      await site.purge('A', 601);
-      await site.publish('A', 700);
-      await assertKept(site.listSets()[0]!, /at most 410 of the 1,010 messages/);
+    describe('after a restore has skipped more sequences than a server can list', () => {
+      const otherLocation = ['--directory', 'other'];
+
+      beforeEach(async () => {
+        await site.create('A', 1000);
+        await site.backUp();
+        await site.backUp(...otherLocation);
+        await site.delete('A');
+        await site.run(0, 'restore', '--next-sequence', '1000000', '--yes');
+        await site.publish('A', 10);
+      });
+
+      it('keeps a stream that is partly purged', async () => {
+        await assertQuiet();
+        await site.purge('A', 601);
+        await site.publish('A', 700);
+        await assertKept(site.listSets()[0]!, /at most 410 of the 1,010 messages/);
+      });
+
+      it('keeps a stream whose new messages outnumber those deleted from its middle', async () => {
+        await assertQuiet();
+        await site.deleteMessages('A', 301, 600);
+        await site.publish('A', 700);
+        await assertKept(site.listSets()[0]!, /at most 710 of the 1,010 messages/);
+      });
+
+      it('reports the loss of most messages from the middle in an increment', async () => {
+        await site.backUp('--incremental');
+        await site.deleteMessages('A', 201, 800);
+        await site.publish('A', 700);
+        const { resets, streams } = await backUp('--incremental');
+        assert.match(resets?.[0]?.reason ?? '', /at most 410 of the 1,010 messages/);
+        assert.deepEqual(streams[0]?.increment, { messages: 700 }, streams[0]?.fullBecause);
+      });
+
+      it('reports nothing in a location that has no record of the restore', async () => {
+        const { resets, partialLosses } = await backUp(...otherLocation);
+        assert.deepEqual([resets, partialLosses], [undefined, undefined]);
+      });
     });
 
     it('trims the history log although an old set is kept', async () => {

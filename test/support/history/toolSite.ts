@@ -108,6 +108,13 @@ export class ToolSite {
     );
   }
 
+  /** Deletes the messages from `first` to `last`, as another client would. */
+  async deleteMessages(stream: string, first: number, last: number): Promise<void> {
+    await withClient(this.server.url, async (_, jsm) => {
+      for (let seq = first; seq <= last; seq++) await jsm.streams.deleteMessage(stream, seq, false);
+    });
+  }
+
   async delete(stream: string): Promise<void> {
     await deleteStream(this.server.url, stream);
   }
