@@ -142,6 +142,12 @@ export type SequenceRange = [first: number, last: number];
 /** A message's sequence, and its timestamp in microseconds since the Unix epoch. */
 export type Checkpoint = [seq: number, microseconds: number];
 
+/**
+ * Some sequences in ascending order, each with the number of messages up to it. They show roughly where a stream's gaps
+ * are, however many it has. Empty if the sequences are not safe integers.
+ */
+export type SequenceOutline = [seq: number, messages: number][];
+
 /** The messages of a restore point, in the form from which an increment continues. */
 export interface StoredSequences {
   /** Sorted ranges that neither overlap nor touch. */
@@ -236,6 +242,8 @@ export interface ArchiveSummary {
    * snapshot.
    */
   longestGap?: number;
+  /** Present only for a new backup. For an increment, it includes the earlier messages. */
+  outline?: SequenceOutline | undefined;
   /** Consumers of a V1 archive whose ack floor has passed a pending message that exists. Absent if there are none. */
   consumersPastPending?: string[];
   /** Distribution of the messages. Present only if requested. */

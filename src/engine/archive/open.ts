@@ -1,5 +1,5 @@
 import { BackupError, isProcessFailure, toBackupError } from '../errors';
-import type { ArchiveFormat, ArchiveSummary } from '../model';
+import type { ArchiveFormat, ArchiveSummary, SequenceOutline } from '../model';
 import { bucketOf } from '../util/bucketNames';
 import { archiveTruncatedError, damagedSnapshotError } from './bytes/archiveErrors';
 import { EntryTally } from './bytes/entryTally';
@@ -53,6 +53,8 @@ interface ContentReader {
   end(): ContentSummary;
   /** See {@link ArchiveSummary.longestGap}. Valid after `end`. */
   readonly longestGap: number;
+  /** Call it once, after `end`. The last sequence must be a safe integer. */
+  buildOutline(lastSeq: number): SequenceOutline;
 }
 
 class Verifier implements ArchiveVerifier {
@@ -99,10 +101,12 @@ class Verifier implements ArchiveVerifier {
       const summary = this.reader.end();
       const sequences = this.recorder?.end(summary.messages + (summary.uncounted ?? 0));
       const { archiveBytes, uncompressedBytes } = this;
-      const gap = this.options.isNewSnapshot === true && { longestGap: this.reader.longestGap };
+      const gaps = this.options.isNewSnapshot === true && {
+longestGap: this.reader.longestGap,
+outline: summary.lastSeq > Number.MAX_SAFE_INTEGER ? [] : this.reader.buildOutline(Number(summary.lastSeq)) };
       const counted = this.entries && { entries: this.entries.summarize() };
       const recorded = sequences && { sequences: { ...sequences, ...counted } };
-      return { ...summary, archiveBytes, uncompressedBytes, ...gap, ...counted, ...recorded };
+      return { ...summary, archiveBytes, uncompressedBytes, ...gaps, ...counted, ...recorded };
     });
   }
 

@@ -1,7 +1,7 @@
-import type { ArchiveSummary, BucketEntries, ConsumerInfo, JsonObject, JsonValue, StreamInfo } from '../model';
+import type { ArchiveSummary, BucketEntries, ConsumerInfo, JsonObject, JsonValue, SequenceOutline, StreamInfo } from '../model';
 import { listOf, numberOf, objectOf, textOf } from '../nats/api/replies';
 import type { HeldMessages, MessageRange } from '../results/recoveryResults';
-import { maxBigint } from '../util/bigintBounds';
+import { maxBigint, minBigint } from '../util/bigintBounds';
 
 /** The state of a stream at one moment, reduced to what is needed to detect a reset. */
 export interface StreamSample extends MessageRange {
@@ -78,18 +78,60 @@ export function encodeSample(config: JsonObject, state: JsonObject): JsonObject 
 export function encodeArchiveSample(
   config: JsonObject,
   state: JsonObject,
-  archive: Pick<ArchiveSummary, 'messages' | 'lastSeq' | 'expiring' | 'entries' | 'consumers'>,
+  archive: Pick<ArchiveSummary, 'messages' | 'lastSeq' | 'expiring' | 'entries' | 'consumers' | 'outline'>,
   listed: readonly Pick<ConsumerInfo, 'name' | 'created'>[] = [],
 ): JsonObject {
-  const { messages, lastSeq, expiring = 0, entries, consumers } = archive;
+  const { messages, lastSeq, expiring = 0, entries, consumers, outline } = archive;
   const hasLaterMessages = lastSeq > sequenceOf(state['last_seq']);
   return {
     ...encodeSample(config, state),
     ...(hasLaterMessages && { archive_last_seq: lastSeq }),
     ...(config['allow_msg_ttl'] === true && { without_ttl: Math.max(0, messages - expiring) }),
     ...(entries && { entries: encodeEntries(entries) }),
+    ...encodeOutline(config, outline, lastSeq),
     ...(!hasLimitsRetention({ config }) && { consumers: encodeConsumers(consumers, listed) }),
   };
+}
+
+/** Omits the outline of a stream that has no gaps, or whose gaps are routine. */
+function encodeOutline(config: JsonObject, outline: SequenceOutline | undefined, lastSeq: bigint): JsonObject {
+  if (outline === undefined || hasRoutineGaps({ config })) return {};
+  const [beforeFirst = 0] = outline.findLast(([, messages]) => messages === 0) ?? [];
+  const messages = outline.at(-1)?.[1];
+  if (messages === 0 || messages === Number(lastSeq) - beforeFirst) return {};
+  return { outline: outline.map((point) => point.join(':')).join(' ') };
+}
+
+/** Returns undefined for a live state, and for a backup that has no outline. */
+export function decodeOutline({ config }: StreamSample): SequenceOutline | undefined {
+  if (config['outline'] === undefined) return undefined;
+  return [...textOf(config['outline']).matchAll(/(\d{1,16}):(\d{1,16})/g)].map(([, seq, count]) => [Number(seq), Number(count)]);
+}
+
+/** The limits between which an unknown number lies. */
+export interface Bounds {
+  min: number;
+  max: number;
+}
+
+/** Returns how many messages a state can have from the sequence `first` to `last`. */
+export function countMessagesBetween(sample: StreamSample, first: string, last: string): Bounds {
+  const from = maxBigint(BigInt(first), BigInt(sample.firstSeq));
+  const to = minBigint(BigInt(last), BigInt(sample.lastSeq));
+  const sequences = Math.max(0, Number(to - from + 1n));
+  const outline = decodeOutline(sample) ?? [];
+  const before = countMessagesUpTo(outline, Number(from) - 1);
+  const through = countMessagesUpTo(outline, Number(to));
+  const max = Math.max(0, Math.min(sample.messages, sequences, through.max - before.min));
+  return { min: Math.min(max, Math.max(0, sequences - countGaps(sample), through.min - before.max)), max };
+}
+
+function countMessagesUpTo(outline: SequenceOutline, seq: number): Bounds {
+  const previous = outline.findLast(([each]) => each <= seq);
+  if (previous === undefined) return { min: 0, max: Infinity };
+  const [previousSeq, atLeast] = previous;
+  const [nextSeq, atMost] = outline.find(([each]) => each > seq) ?? [Infinity, atLeast];
+  return { min: Math.max(atLeast, atMost - (nextSeq - seq)), max: Math.min(atMost, atLeast + (seq - previousSeq)) };
 }
 
 function encodeEntries({ count, sample, limit }: BucketEntries): JsonObject {
@@ -148,7 +190,12 @@ export function hasLimitsRetention({ config }: Pick<StreamSample, 'config'>): bo
   return (textOf(config['retention']) || 'limits') === 'limits';
 }
 
-export function overwritesMessages({ config }: StreamSample): boolean {
+/** Returns whether acknowledgments or newer messages remove messages from the middle of a stream. */
+export function hasRoutineGaps(sample: Pick<StreamSample, 'config'>): boolean {
+  return !hasLimitsRetention(sample) || overwritesMessages(sample);
+}
+
+export function overwritesMessages({ config }: Pick<StreamSample, 'config'>): boolean {
   return config['allow_rollup_hdrs'] === true || numberOf(config['max_msgs_per_subject']) > 0;
 }
 
@@ -181,7 +228,7 @@ export function countGaps(range: MessageRange): number {
 export function encodeIncrementSample(
   config: JsonObject,
   state: JsonObject,
-  { messages, expiring = 0, entries }: ArchiveSummary,
+  { messages, expiring = 0, entries, outline, lastSeq }: ArchiveSummary,
   previous: JsonObject = {},
 ): JsonObject {
   const olderCount = numberOf(state['messages']) - messages;
@@ -192,6 +239,7 @@ export function encodeIncrementSample(
       without_ttl: Math.min(olderCount, olderWithoutTtl) + messages - expiring,
     }),
     ...(entries && { entries: encodeEntries(entries) }),
+    ...encodeOutline(config, outline, lastSeq),
   };
 }
 

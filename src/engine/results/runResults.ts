@@ -99,6 +99,8 @@ export interface FoundReset {
   isVerified: boolean;
   /** Number of messages in that backup. */
   messages: number;
+  /** Present if a partial loss is only estimated, so that nothing may be missing. */
+  isEstimate?: true;
   /** Sentences that name both servers. Present if that backup came from another server or account than this one. */
   serverChange?: string;
 }

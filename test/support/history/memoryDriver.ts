@@ -30,7 +30,7 @@ import type {
   RestoreOutcome,
   ServerChange,
 } from './historyDriver';
-import { configs, encodeArchive, encodeState, formatTime, listRanges, merge, type MemoryStream } from './memoryStream';
+import { configs, encodeArchive, encodeState, formatTime, merge, type MemoryStream } from './memoryStream';
 
 const dayMs = 24 * 60 * 60 * 1000;
 
@@ -153,7 +153,7 @@ export class MemoryDriver implements HistoryDriver {
       .filter(([name]) => !failed.includes(name))
       .map(([name, stream]) => {
         const sample = decodeSample({ ...encodeArchive(stream), created: formatTime(stream.created) });
-        return [name, { time: started, sample, ranges: listRanges(stream) }] as const;
+        return [name, { time: started, sample }] as const;
       });
     const selected = sightings.filter(([name]) => isStreamSelected(name, selection));
     const deployment = this.identify('production');

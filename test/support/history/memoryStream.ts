@@ -1,7 +1,7 @@
 import { EntryTally } from '../../../src/engine/archive/bytes/entryTally';
+import { buildOutline } from '../../../src/engine/archive/bytes/outlineBuilder';
 import { encodeArchiveSample, encodeSample } from '../../../src/engine/catalog/streamSample';
-import type { JsonObject, SequenceRange } from '../../../src/engine/model';
-import { appendRange } from '../../../src/engine/util/sequenceRanges';
+import type { JsonObject } from '../../../src/engine/model';
 import type { StreamKind } from './historyDriver';
 
 export const configs: Record<StreamKind, JsonObject> = {
@@ -52,15 +52,10 @@ export function encodeArchive(stream: MemoryStream): JsonObject {
     messages: messages.length,
     lastSeq: BigInt(lastSeq),
     consumers,
+    outline: buildOutline(messages.map(({ seq }) => [seq, seq])),
     ...(tally && { entries: tally.summarize() }),
   };
   return encodeArchiveSample(config, encodeState(stream), archive, consumers);
-}
-
-export function listRanges({ messages }: MemoryStream): SequenceRange[] {
-  const ranges: SequenceRange[] = [];
-  for (const { seq } of messages) appendRange(ranges, seq);
-  return ranges;
 }
 
 /** Formats a time as the server does, without trailing zeros. */

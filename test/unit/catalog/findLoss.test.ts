@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
-import { findLoss, findRewind, type TimedState } from '../../../src/engine/catalog/judgement/compareStates';
+import { buildOutline } from '../../../src/engine/archive/bytes/outlineBuilder';
+import { findLoss, findPossibleRemoval, findRewind } from '../../../src/engine/catalog/judgement/compareStates';
 import { findLegacyLoss } from '../../../src/engine/catalog/judgement/findLegacyLoss';
-import type { ArchiveSummary } from '../../../src/engine/model';
+import type { ArchiveSummary, JsonObject, SequenceRange } from '../../../src/engine/model';
 import {
   decodeSample,
   encodeArchiveSample,
@@ -9,6 +10,7 @@ import {
   type StreamSample,
 } from '../../../src/engine/catalog/streamSample';
 import type { MessageRange } from '../../../src/engine/results/recoveryResults';
+import { countSequences } from '../../../src/engine/util/sequenceRanges';
 import { dayMs, buildStreamState, type FakeStream } from './catalogSets';
 
 const streamCreatedAt = Date.UTC(2026, 0, 1);
@@ -102,16 +104,16 @@ for (const find of [findLoss, findLegacyLoss])
 
 describe('the losses that only a set with a verdict reports', () => {
   const older = toSample({ first: 1, last: 1000 });
-  const classify = (newer: FakeStream | StreamSample, ranges?: TimedState['ranges'], from = older) => {
-    const state = { sample: 'last' in newer ? toSample(newer) : newer, time: comparisonTime, ranges };
+  const classify = (newer: FakeStream | StreamSample, from = older) => {
+    const state = { sample: 'last' in newer ? toSample(newer) : newer, time: comparisonTime };
     assert.equal(findLegacyLoss('A', from, state), undefined);
     return findLoss('A', from, state)?.kind;
   };
 
   it('include the recreation of a drained queue', () => {
     const drained = toSample({ first: 501, last: 500, config: { retention: 'workqueue' } });
-    assert.equal(classify({ first: 0, last: 0, messages: 0 }, undefined, drained), 'reset');
-    assert.equal(classify({ first: 1, last: 900, created: comparisonTime }, undefined, drained), 'reset');
+    assert.equal(classify({ first: 0, last: 0, messages: 0 }, drained), 'reset');
+    assert.equal(classify({ first: 1, last: 900, created: comparisonTime }, drained), 'reset');
   });
 
   it("include a fall of the server's last sequence that the archive's index does not show", () => {
@@ -138,25 +140,61 @@ describe('the losses that only a set with a verdict reports', () => {
       assert.equal(classify({ first: 1, last: 1000, messages: 200, config }), undefined);
   });
 
-  it('are not hidden by new messages', () => {
-    const newer = { first: 1, last: 3000, messages: 2200 };
-    const earlierGap: TimedState['ranges'] = [
-      [1, 100],
-      [901, 3000],
-    ];
-    const laterGap: TimedState['ranges'] = [
-      [1, 1500],
-      [2301, 3000],
-    ];
-    assert.deepEqual([classify(newer, earlierGap), classify(newer, laterGap)], ['reset', undefined]);
-    assert.equal(classify(newer, 'unavailable'), 'reset');
-  });
-
   it('are not explained by max_age or max_msgs if an older message survived', () => {
     for (const config of [{ max_age: hourNs }, { max_msgs: 300 }]) {
       assert.equal(classify({ first: 11, last: 1000, messages: 200, config }), 'reset');
       assert.equal(classify({ first: 801, last: 1000, config }), undefined);
     }
+  });
+});
+
+describe('a stream with gaps and new messages', () => {
+  function toBackup(ranges: SequenceRange[], config: JsonObject = {}, expiring = 0): StreamSample {
+    const messages = countSequences(ranges);
+    const last = ranges.at(-1)![1];
+    const archive = { messages, expiring, lastSeq: BigInt(last), consumers: [], outline: buildOutline(ranges) };
+    return decodeSample(encodeArchiveSample(config, buildStreamState({ first: ranges[0]![0], last, messages }), archive));
+  }
+  const range = (first: number, last: number): SequenceRange => [first, last];
+  const everyNth = (step: number, first: number, last: number) =>
+    Array.from({ length: (last - first) / step + 1 }, (_, at) => range(first + at * step, first + at * step));
+
+  function classify(older: StreamSample, sample: StreamSample, excused = 0) {
+    const state = { sample, time: comparisonTime };
+    return findLoss('A', older, state)?.kind ?? (findPossibleRemoval('A', older, state, excused) && 'doubt');
+  }
+
+  it('has a loss only if the gaps are among the earlier messages', () => {
+    const older = toBackup([range(1, 1000)]);
+    assert.equal(classify(older, toBackup([range(1, 100), range(901, 3000)])), 'reset');
+    assert.equal(classify(older, toBackup([range(1, 1500), range(2301, 3000)])), undefined);
+  });
+
+  it('is in doubt without an outline, unless a confirmed change explains the gaps', () => {
+    const older = toBackup([range(1, 1000)]);
+    const newer = toSample({ first: 1, last: 3000, messages: 2200 });
+    assert.deepEqual([classify(older, newer), classify(older, newer, 800)], ['doubt', undefined]);
+  });
+
+  it('has a loss in the middle although a larger gap has expired', () => {
+    const config = { max_age: hourNs };
+    const older = toBackup([range(1, 100), range(9001, 9900)], config);
+    assert.equal(classify(older, toBackup([range(9001, 9100), range(9401, 12_000)], config)), 'partialLoss');
+  });
+
+  it('has no loss if max_age and message TTLs together explain the removals', () => {
+    const config = { max_age: hourNs, allow_msg_ttl: true };
+    const older = toBackup([range(1, 1600)], config, 600);
+    assert.equal(classify(older, toBackup([range(601, 1000), range(1601, 3000)], config)), undefined);
+  });
+
+  it('is judged correctly with a gap after every message, as in a filtered mirror', () => {
+    const config = { max_age: hourNs };
+    const older = toBackup(everyNth(7, 7, 70_000), config);
+    for (const first of [7, 7000, 35_000, 69_993])
+      assert.equal(classify(older, toBackup(everyNth(7, first, 700_000), config)), undefined);
+    const cut = toBackup([...everyNth(7, 7000, 14_000), ...everyNth(7, 28_000, 700_000)], config);
+    assert.equal(classify(older, cut), 'partialLoss');
   });
 });
 

@@ -1,4 +1,4 @@
-import type { ArchiveSummary, Integer, StreamConfig } from '../../model';
+import type { ArchiveSummary, Integer, SequenceOutline, StreamConfig } from '../../model';
 import { archiveDamagedError } from '../bytes/archiveErrors';
 import type { BlockIndex } from './blockIndex';
 import { countSequencesPerPart, type SequenceRange } from './countSequencesPerPart';
@@ -7,6 +7,7 @@ import { findTruncatedBlocks } from './findTruncatedBlocks';
 import type { RecordTally, ScannedBlock } from './messageBlock';
 import { limits, requireWithinLimit } from '../bytes/limits';
 import type { LiveRecords } from '../bytes/messageObserver';
+import { OutlineBuilder } from '../bytes/outlineBuilder';
 import { SequenceSet } from '../bytes/sequenceSet';
 import { countBlockMessages, type StreamIndex } from './streamIndex';
 import { countOf } from '../../util/text/countOf';
@@ -47,6 +48,7 @@ export class StreamContents {
   private readonly blockIndexes = new Map<number, BlockIndex>();
   private streamIndex: StreamIndex | undefined;
   private isIndexAfterBlocks = false;
+  private liveBlocks: LiveRecords['blocks'];
   /** Largest number of sequences between the live records of two blocks. Set by {@link summarize}. */
   longestGap = 0;
   /**
@@ -124,6 +126,15 @@ export class StreamContents {
     return { ...contents, firstTime: formatNanosecondTime(times.first), lastTime: formatNanosecondTime(times.last) };
   }
 
+  /** Returns the outline of the messages that {@link summarize} has counted. */
+  buildOutline(lastSeq: number): SequenceOutline {
+    const builder = new OutlineBuilder();
+    const countLive = (first: number, last: number) => this.tally.live.countRange(BigInt(first), BigInt(last));
+    for (const block of this.liveBlocks?.values() ?? [{ firstSeq: 1, lastSeq }])
+      builder.addSparseRange(Number(block.firstSeq), Math.min(lastSeq, Number(block.lastSeq)), countLive);
+    return builder.finish();
+  }
+
   /**
    * Checks that sequences rise with the block number, and measures the gaps. A server would count a sequence once for
    * each block that has it, and finds a message by a binary search over the blocks.
@@ -170,6 +181,7 @@ export class StreamContents {
   }
 
   private reportLiveRecords(records: LiveRecords): void {
+    this.liveBlocks = records.blocks;
     this.tally.observer?.kept(records);
     this.tally.entries?.retain(records);
   }

@@ -3,6 +3,7 @@ import type {
   ArchiveSummary,
   ArchiveFileLocation,
   ArchiveIndexLocation,
+  SequenceOutline,
   EndMarkerLocation,
   JsonObject,
   StreamConfig,
@@ -116,6 +117,10 @@ export class TarArchiveReader {
 
   get longestGap(): number {
     return this.contents.longestGap;
+  }
+
+  buildOutline(lastSeq: number): SequenceOutline {
+    return this.contents.buildOutline(lastSeq);
   }
 
   private openFile(archivedPath: string, size: number): FileSink {

@@ -1,4 +1,4 @@
-import type { ConsumerSnapshot, JsonObject, StreamConfig } from '../../model';
+import type { ConsumerSnapshot, JsonObject, SequenceOutline, StreamConfig } from '../../model';
 import { hasMessageId } from '../../util/hasMessageId';
 import { describeInvalidName } from '../../util/existingName';
 import { archiveDamagedError, archiveTruncatedError } from '../bytes/archiveErrors';
@@ -8,6 +8,7 @@ import { highestSequence, limits, requireWithinLimit } from '../bytes/limits';
 import type { MessageObserver } from '../bytes/messageObserver';
 import { readTtlHeader } from '../bytes/messageTtl';
 import { checkConsumerName, checkTime, parseObject } from '../bytes/metaFile';
+import { OutlineBuilder } from '../bytes/outlineBuilder';
 import { SourceTally } from '../bytes/sourceTally';
 import { SpreadTally } from '../bytes/spreadTally';
 import { isObject } from '../../util/isObject';
@@ -83,6 +84,9 @@ export class NatsArchiveReader {
   private firstSeq: bigint | undefined;
   /** Largest number of consecutive sequences without a message, before the latest message. */
   private longestGapSoFar = 0;
+  private readonly outline = new OutlineBuilder();
+  /** First sequence after the latest gap. The outline has the messages before it. */
+  private rangeStart = 1;
   private lastSeqHigh = 0;
   private lastSeqLow = 0;
   /** Last sequence that `state.json` declares, as two 32-bit halves. */
@@ -146,6 +150,11 @@ export class NatsArchiveReader {
   get longestGap(): number {
     const last = this.messages > 0 ? uint64FromHalves(this.lastSeqHigh, this.lastSeqLow) : this.state.firstSeq - 1n;
     return Math.max(this.longestGapSoFar, Number(this.state.lastSeq - last));
+  }
+
+  buildOutline(): SequenceOutline {
+    this.endRange();
+    return this.outline.finish();
   }
 
   private describeProgress(): string {
@@ -293,6 +302,13 @@ export class NatsArchiveReader {
         ? Number(uint64FromHalves(high, low) - this.state.firstSeq)
         : (high - this.lastSeqHigh) * 0x1_0000_0000 + low - this.lastSeqLow - 1;
     if (gap > this.longestGapSoFar) this.longestGapSoFar = gap;
+    if (gap === 0 && this.firstSeq !== undefined) return;
+    this.endRange();
+    this.rangeStart = high * highHalfMultiplier + low;
+  }
+
+  private endRange(): void {
+    this.outline.addRange(this.rangeStart, this.lastSeqHigh * highHalfMultiplier + this.lastSeqLow);
   }
 
   private checkSequenceOrder(high: number, low: number): void {

@@ -1,19 +1,18 @@
 /** Comparisons of two states of one stream. */
-import type { SequenceRange } from '../../model';
 import { numberOf } from '../../nats/api/replies';
 import type { MessageRange } from '../../results/recoveryResults';
 import { clockSkewMs } from '../../util/serverTime';
 import { countOf } from '../../util/text/countOf';
-import { clipRanges, countSequences } from '../../util/sequenceRanges';
 import {
   countGaps,
-  countNewSequences,
+  countMessagesBetween,
   countSharedSequences,
-  countTrimmedSequences,
   decodeEntries,
   hasLimitsRetention,
+  hasRoutineGaps,
   isKnownTime,
   overwritesMessages,
+  type Bounds,
   type StreamSample,
 } from '../streamSample';
 import { compareEntries, isBucket } from './compareEntries';
@@ -25,11 +24,6 @@ const minLostShare = { reset: 0.9, resetWithoutTrim: 0.5, warning: 0.1 } as cons
 export interface TimedState {
   sample: StreamSample;
   time: number;
-  /**
-   * Sequences of the stream's messages, which show whether its gaps are among the earlier messages or the new ones.
-   * Absent if they were not requested, and `unavailable` if the server could not list them or the backup was not compared.
-   */
-  ranges?: readonly SequenceRange[] | 'unavailable' | undefined;
 }
 
 /** A loss of messages that no stream limit explains. */
@@ -54,31 +48,39 @@ export function findLoss(stream: string, older: StreamSample, state: TimedState)
   return isBucket(stream, newer) ? (loss ?? { kind: 'partialLoss', reason }) : { kind: 'reset', reason };
 }
 
+/** Assumes the best about gaps whose position is unknown, because an alarm needs evidence. */
 function findRemoval(stream: string, older: StreamSample, state: TimedState): Loss | undefined {
-  const newer = state.sample;
-  const gaps = countEarlierGaps(older, state);
-  const survivors = Math.min(older.messages, countSharedSequences(older, newer) - gaps);
-  const kind = classifyLoss(stream, older, state, survivors, Math.max(0, gaps - countGaps(older)));
+  const { before, after } = countSharedMessages(older, state.sample);
+  const survivors = Math.min(before.max, after.max);
+  const kind = classifyLoss(stream, older, state, survivors, before.min - survivors);
   return kind && { kind, reason: describeSurvivors(older, survivors) };
+}
+
+/**
+ * Assumes the worst about gaps whose position is unknown, because doubt is enough to keep a backup. Returns a clause that
+ * describes the loss, if one is possible.
+ *
+ * @param excused Number of messages that confirmed changes have removed.
+ */
+export function findPossibleRemoval(stream: string, older: StreamSample, state: TimedState, excused: number): string | undefined {
+  if (countGaps(state.sample) === 0 || hasRoutineGaps(state.sample)) return undefined;
+  const { before, after } = countSharedMessages(older, state.sample);
+  const survivors = after.min + excused;
+  const kind = classifyLoss(stream, older, state, survivors, before.max - survivors);
+  return kind && `its gaps may include some of the ${countOf(older.messages, 'message')} that it had`;
+}
+
+/** Counts the messages of both states from the first sequence of `newer` to the last one of `older`. */
+function countSharedMessages(older: StreamSample, newer: StreamSample): { before: Bounds; after: Bounds } {
+  return {
+    before: countMessagesBetween(older, newer.firstSeq, older.lastSeq),
+    after: countMessagesBetween(newer, newer.firstSeq, older.lastSeq),
+  };
 }
 
 export function describeSurvivors(older: MessageRange, survivors: number): string {
   const share = survivors === 0 ? 'none' : `at most ${survivors}`;
   return `it has ${share} of the ${countOf(older.messages, 'message')} that it had, and no stream limit explains the loss`;
-}
-
-/** Returns whether {@link findLoss} needs the stream's sequences, because new messages could hide a loss. */
-export function needsSequences(older: StreamSample, newer: StreamSample): boolean {
-  const newGaps = countGaps(newer) - countGaps(older);
-  // Earlier gaps leave open how many messages were among the sequences that the stream has lost from its start.
-  const uncertainTrim = Math.min(countGaps(older), countTrimmedSequences(older, newer));
-  const canHideLoss = countSharedSequences(older, newer) > 0 && BigInt(newer.lastSeq) > BigInt(older.lastSeq);
-  return (
-    canHideLoss &&
-    hasLimitsRetention(newer) &&
-    !overwritesMessages(newer) &&
-    Math.max(newGaps, uncertainTrim) >= Math.max(1, older.messages * minLostShare.warning)
-  );
 }
 
 /**
@@ -199,7 +201,8 @@ function classifyLoss(
   const isTrimExplained = haveOldestExpired(older, state, survivors) || isNearSizeLimit(newer);
   if (overwritesMessages(newer) && (isTrimExplained || wereMessagesOverwritten(stream, older, newer))) return undefined;
   const total = newer.config['allow_msg_ttl'] === true ? older.withoutTtl : older.messages;
-  const lost = Math.min(total - survivors, isTrimExplained ? lostInMiddle : Infinity);
+  const withTtl = older.messages - total;
+  const lost = Math.min(total - survivors, isTrimExplained ? lostInMiddle - withTtl : Infinity);
   if (lost <= 0) return undefined;
   if (lost >= total * minLostShare.reset)
     return isBucket(stream, newer) ? classifyBucketLoss(stream, older, newer) : 'reset';
@@ -219,32 +222,6 @@ function classifyBucketLoss(stream: string, older: StreamSample, newer: StreamSa
   if (total - survivors >= total * minLostShare.reset) return 'reset';
   // A purged bucket whose keys were written again looks like one whose keys were all updated before a compaction.
   return 2 * Math.min(survivors, shared) < total ? 'partialLoss' : undefined;
-}
-
-/** Returns the number of sequences that the newer state lacks, from its first one to the last one of `older`. */
-function countEarlierGaps(older: StreamSample, { sample: newer, ranges }: TimedState): number {
-  const shared = countSharedSequences(older, newer);
-  const atLeast = Math.max(0, shared - newer.messages);
-  const unlisted = Math.max(atLeast, countLastingGap(older, newer));
-  if (ranges === undefined) return unlisted;
-  // A stream without earlier gaps is not one from which applications delete, so its new messages are presumably complete.
-  if (ranges === 'unavailable')
-    return countGaps(older) > 0 || !needsSequences(older, newer) ? unlisted : Math.min(shared - 1, countGaps(newer));
-  // The sequences were listed after the backup, and the oldest messages may have expired since.
-  const earlier = clipRanges(ranges, 0, Number(older.lastSeq));
-  const first = earlier[0]?.[0];
-  return first === undefined ? atLeast : Math.max(atLeast, Number(older.lastSeq) - first + 1 - countSequences(earlier));
-}
-
-/**
- * Returns the size of a gap that both states have, such as the sequences that a restore skipped. A server cannot list a
- * large gap. If the number of gaps is unchanged and exceeds all other changes, the new messages have none.
- */
-function countLastingGap(older: StreamSample, newer: StreamSample): number {
-  const gaps = countGaps(older);
-  const isDominant = gaps > countTrimmedSequences(older, newer) + countNewSequences(older, newer);
-  const isUnchanged = gaps === countGaps(newer) && gaps < countSharedSequences(older, newer);
-  return isDominant && isUnchanged && !overwritesMessages(newer) ? gaps : 0;
 }
 
 /**

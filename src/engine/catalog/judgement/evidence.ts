@@ -115,8 +115,7 @@ function isDeferred({ verdict }: CatalogSet): boolean {
 function toSighting(point: RestorePoint): Step {
   const { time, sample, listedState, set } = point;
   const isConfigurationOnly = sample === undefined;
-  const ranges = isDeferred(set) ? 'unavailable' : undefined;
-  return { kind: 'sighting', time, sample: sample ?? listedState, ranges, isConfigurationOnly, run: runOf(set), point };
+  return { kind: 'sighting', time, sample: sample ?? listedState, isConfigurationOnly, run: runOf(set), point };
 }
 
 function runOf({ started, verdict }: CatalogSet): Run {

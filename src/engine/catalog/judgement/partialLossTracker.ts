@@ -1,7 +1,7 @@
 import { countOf } from '../../util/text/countOf';
-import type { DataRestorePoint } from '../restorePoint';
-import { countSharedSequences, type StreamSample } from '../streamSample';
-import { isRestoreOf, type TimedState } from './compareStates';
+import type { DataRestorePoint, RestorePoint } from '../restorePoint';
+import { countSharedSequences, decodeOutline, type StreamSample } from '../streamSample';
+import { findPossibleRemoval, isRestoreOf, type TimedState } from './compareStates';
 import { findContentLoss, type ContentBaseline } from './findContentLoss';
 import type { Finding } from './records';
 
@@ -54,16 +54,28 @@ export class PartialLossTracker {
     return entries === undefined ? sample : { ...sample, config: { entries, ...sample.config } };
   }
 
-  /** Adds a loss if the content has halved, unless another finding already protects the previous backup. */
-  compareContent(state: TimedState): void {
+  /**
+   * Adds a loss if the content has halved or gaps can hide a removal, unless another finding already protects the previous
+   * backup.
+   *
+   * @param point The restore point of the state, if its set has been written.
+   */
+  compareContent(state: TimedState, point: RestorePoint | undefined): void {
     const { stream, baseline } = this;
     if (baseline === undefined) return;
     const lastSeen = baseline.point.time;
     const isKnown = this.findings.some(
       (each) => each.lastSeen === lastSeen && each.seenAt > baseline.time && !each.restoredAt,
     );
-    const loss = isKnown ? undefined : findContentLoss(stream, baseline, state);
-    if (loss !== undefined) this.add({ lastSeen, seenAt: state.time, ...loss });
+    if (isKnown) return;
+    const loss = findContentLoss(stream, baseline, state);
+    if (loss !== undefined) return this.add({ lastSeen, seenAt: state.time, ...loss });
+    // A live state never shows where its gaps are, so the next backup decides.
+    if (point === undefined && decodeOutline(state.sample) === undefined) return;
+    // The result of a restore has no outline, but the restored backup does.
+    const older = isRestoreOf(baseline.point.sample, baseline.sample) ? baseline.point.sample : baseline.sample;
+    const reason = findPossibleRemoval(stream, older, state, baseline.confirmedRemovals);
+    if (reason !== undefined) this.add({ lastSeen, seenAt: state.time, reason, isEstimate: true });
   }
 
   /** Adds the loss of the messages that a stream had only between a reset and its repair. */

@@ -140,8 +140,8 @@ export class StreamReplay {
     return selectLatestPoint(good.filter(({ isComplete }) => isComplete)) ?? good.at(-1);
   }
 
-  private applySighting({ sample, isConfigurationOnly, time, ranges, run, point }: Step & { kind: 'sighting' }): void {
-    const state = sample === undefined || isConfigurationOnly === true ? undefined : { sample, time, ranges };
+  private applySighting({ sample, isConfigurationOnly, time, run, point }: Step & { kind: 'sighting' }): void {
+    const state = sample === undefined || isConfigurationOnly === true ? undefined : { sample, time };
     if (sample !== undefined) this.decidePending(run, sample, state);
     if (!this.isJudged(run, this.tip?.time ?? this.lastSeen)) {
       if (state !== undefined) this.compare(state, run);
@@ -149,7 +149,7 @@ export class StreamReplay {
       if (this.missingSince !== undefined && ending?.findings[0].kind === 'lost' && this.hasReturned(ending.era, state))
         this.resume(ending, time);
       if (state !== undefined && !isLegacy(run) && this.current.isWrittenOff !== true)
-        this.tracker.compareContent(state);
+        this.tracker.compareContent(state, point);
     }
     this.markPresent(time);
     this.deployment = run.deployment;

@@ -131,10 +131,10 @@ export function explainChoice(choice: Choice, { notes, omissions, alternatives }
     notes.push(
       `A safety backup has newer messages of stream ${stream}, up to sequence ${safety.sample.lastSeq}, and is not restored: ${describePoint(safety)}.`,
     );
-  for (const { reason, before: last, salvaged } of history.partialLosses)
+  for (const { reason, isEstimate, before: last, salvaged } of history.partialLosses)
     if (salvaged === undefined && last.time < time) {
       notes.push(
-        `Stream ${stream} lost messages before this backup: ${reason}. The lost messages are in ${last.set.directory}`,
+        `Stream ${stream} ${isEstimate ? 'may have lost' : 'lost'} messages before this backup: ${reason}. The lost messages are in ${last.set.directory}`,
       );
       alternatives.push(toMergeStep(last));
     }

@@ -1,7 +1,6 @@
 import type { ManifestCache } from '../../backupSet/manifest/manifestCache';
 import { listSavedConsumers } from '../../backupSet/manifest/savedConsumers';
 import type { Catalog } from '../../catalog/catalog';
-import { needsSequences } from '../../catalog/judgement/compareStates';
 import type { Deployment } from '../../catalog/judgement/deployment';
 import { deferJudgement, judgeRun, type Judgement } from '../../catalog/judgement/judgeRun';
 import type { Finding } from '../../catalog/judgement/records';
@@ -12,12 +11,10 @@ import { describeServerChange } from '../../catalog/queries/describeServerChange
 import { isDataRestorePoint } from '../../catalog/restorePoint';
 import { decodeSample, toLiveSample } from '../../catalog/streamSample';
 import { isCancelled, messageOf } from '../../errors';
-import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jetstreamApi';
-import { readLiveSequences } from '../../nats/messages/readLiveSequences';
+import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import type { BackupResult, DeletedConsumers, FoundReset } from '../../results/runResults';
 import { raceWithAbort } from '../../util/async/abort';
-import { EventLoopYielder } from '../../util/async/eventLoopYielder';
-import { inParallel } from '../../util/async/inParallel';
+import { EventLoopYielder, mapYielding } from '../../util/async/eventLoopYielder';
 import type { StreamSelection } from '../../util/streamSelection';
 import { identifyDeployment } from '../server/knownServer';
 import { contextFolderOf, type StartedBackupRequest } from './backupRequest';
@@ -77,9 +74,7 @@ async function compare(
   const { request, api, startedAt, unsure, unselected = [], signal } = run;
   const started = startedAt.getTime();
   const catalog = await request.catalogReader.read([contextFolderOf(request)], request.settings.context, { signal });
-  const sightings = await inParallel(backups, maxConcurrentApiRequests, async (backup) => {
-    return [backup.result.name, await readSighting(backup, catalog, run)] as const;
-  });
+  const sightings = await mapYielding(backups, (backup) => [backup.result.name, toSighting(backup, startedAt)] as const);
   const judgement = await judgeRun(catalog, {
     started,
     deployment: identifyDeployment(api),
@@ -123,24 +118,15 @@ function selectListedStreams(
 }
 
 /** Returns what the backup saw of a stream, or undefined if the stream does not exist. */
-async function readSighting(
-  { result, info, summary, sample: stored }: StreamBackup,
-  catalog: Catalog,
-  { api, startedAt }: ComparedRun,
-): Promise<Sighting | undefined> {
-  const { name, outcome, error, messages, bytes, takenAt = startedAt.toISOString() } = result;
+function toSighting({ result, info, summary, sample: stored }: StreamBackup, startedAt: Date): Sighting | undefined {
+  const { outcome, error, messages, bytes, takenAt = startedAt.toISOString() } = result;
   const time = Date.parse(takenAt);
   if (outcome === 'configurationOnly' && info !== undefined)
     return { time, sample: toLiveSample(info), isConfigurationOnly: true };
   if (outcome !== 'backedUp' || info === undefined || summary === undefined)
     return error?.code === 'streamNotFound' ? undefined : { time: startedAt.getTime(), sample: undefined };
   const archived = { messages, bytes, firstSeq: String(summary.firstSeq), lastSeq: String(summary.lastSeq) };
-  const sample = decodeSample(storedSampleOf(info, stored), archived);
-  const history = catalog.histories.get(name);
-  const previous = history?.baseline ?? history?.latest?.sample;
-  if (previous === undefined || !needsSequences(previous, sample)) return { time, sample };
-  const live = await readLiveSequences(api.connection, name).catch(() => undefined);
-  return { time, sample, ranges: live?.ranges ?? 'unavailable' };
+  return { time, sample: decodeSample(storedSampleOf(info, stored), archived) };
 }
 
 function describeJudgement(catalog: Catalog, { revealed, expected, verdict }: Judgement): CatalogFindings {
@@ -161,7 +147,7 @@ function describeJudgement(catalog: Catalog, { revealed, expected, verdict }: Ju
 
 function toFoundReset(
   catalog: Catalog,
-  { stream, kind, lastSeen, reason }: Finding,
+  { stream, kind, lastSeen, reason, isEstimate }: Finding,
   deployment?: Deployment,
 ): FoundReset | undefined {
   const replay = catalog.replay(stream);
@@ -179,6 +165,7 @@ function toFoundReset(
     directory: point.set.directory,
     isVerified,
     messages: point.sample?.messages ?? 0,
+    ...(isEstimate && { isEstimate }),
     ...(serverChange !== undefined && { serverChange }),
   };
 }

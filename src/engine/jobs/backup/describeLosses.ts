@@ -29,10 +29,10 @@ export function describeOtherLosses({
   const resetStreams = new Set(resets.map(({ stream }) => stream));
   const missing = missingStreams.filter((stream) => !resetStreams.has(stream));
   const warnings: string[] = [];
-  for (const { stream, reason, directory } of partialLosses.slice(0, maxListedStreams))
-    warnings.push(`Stream ${stream} lost messages: ${reason}. Its backup in ${directory} is kept for 30 days.`);
+  for (const { stream, reason, directory, isEstimate } of partialLosses.slice(0, maxListedStreams))
+    warnings.push(`Stream ${stream} ${isEstimate ? 'may have lost' : 'lost'} messages: ${reason}. Its backup in ${directory} is kept for 30 days.`);
   if (partialLosses.length > maxListedStreams)
-    warnings.push(`In total, ${countOf(partialLosses.length, 'stream')} lost some of their messages.`);
+    warnings.push(`In total, ${countOf(partialLosses.length, 'stream')} may have lost some of their messages.`);
   if (missing.length > 0) {
     const names = joinFirstNames(missing, maxListedStreams);
     warnings.push(`These streams no longer exist, and their last backups are kept: ${names}.`);

@@ -1,4 +1,5 @@
 import { isCountInDoubt } from '../../archive/bytes/entryTally';
+import { buildOutline } from '../../archive/bytes/outlineBuilder';
 import type { MessageSource } from '../../archive/messages/messageSource';
 import { createArchiveVerifier } from '../../archive/open';
 import { lastMessageOf } from '../../archive/write/streamContent';
@@ -49,7 +50,7 @@ export async function writeStreamArchive(
       verifier.write(bytes);
       file.write(bytes);
     });
-    const summary = verifier.end();
+    const summary = { ...verifier.end(), outline: buildOutline(moment.ranges) };
     const expectedCount = countSequences(clipRanges(moment.ranges, after + 1));
     if (summary.messages !== expectedCount) {
       const text = `The archive of stream ${stream} has ${summary.messages} instead of ${expectedCount} messages.`;

@@ -108,7 +108,7 @@ export async function acceptSnapshot(
     sample: encodeArchiveSample(
       snapshot.config,
       snapshot.state,
-      { ...summary, consumers: [...summary.consumers, ...missingConsumers] },
+      { ...summary, outline: (tail.rewritten ?? snapshot).summary.outline, consumers: [...summary.consumers, ...missingConsumers] },
       backup.consumers,
     ),
   };
