@@ -157,7 +157,7 @@ export interface StoredSequences {
    * message.
    */
   checkpoints: Checkpoint[];
-  /** Present for a bucket, except in the sets of release fb52ec9 and earlier. */
+  /** Present for a bucket, except in the sets of release 0.3.0 and earlier. */
   entries?: BucketEntries;
 }
 

@@ -102,8 +102,9 @@ class Verifier implements ArchiveVerifier {
       const sequences = this.recorder?.end(summary.messages + (summary.uncounted ?? 0));
       const { archiveBytes, uncompressedBytes } = this;
       const gaps = this.options.isNewSnapshot === true && {
-longestGap: this.reader.longestGap,
-outline: summary.lastSeq > Number.MAX_SAFE_INTEGER ? [] : this.reader.buildOutline(Number(summary.lastSeq)) };
+        longestGap: this.reader.longestGap,
+        outline: summary.lastSeq > Number.MAX_SAFE_INTEGER ? [] : this.reader.buildOutline(Number(summary.lastSeq)),
+      };
       const counted = this.entries && { entries: this.entries.summarize() };
       const recorded = sequences && { sequences: { ...sequences, ...counted } };
       return { ...summary, archiveBytes, uncompressedBytes, ...gaps, ...counted, ...recorded };

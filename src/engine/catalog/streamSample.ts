@@ -1,4 +1,12 @@
-import type { ArchiveSummary, BucketEntries, ConsumerInfo, JsonObject, JsonValue, SequenceOutline, StreamInfo } from '../model';
+import type {
+  ArchiveSummary,
+  BucketEntries,
+  ConsumerInfo,
+  JsonObject,
+  JsonValue,
+  SequenceOutline,
+  StreamInfo,
+} from '../model';
 import { listOf, numberOf, objectOf, textOf } from '../nats/api/replies';
 import type { HeldMessages, MessageRange } from '../results/recoveryResults';
 import { maxBigint, minBigint } from '../util/bigintBounds';
@@ -7,7 +15,7 @@ import { maxBigint, minBigint } from '../util/bigintBounds';
 export interface StreamSample extends MessageRange {
   /** Last sequence as the server reported it. `lastSeq` is later if the archive or its index ends later. */
   serverLastSeq: string;
-  /** Creation time of the stream (RFC 3339). Absent in the records of release fe4dc63 and after a restore. */
+  /** Creation time of the stream (RFC 3339). Absent in the records of release 0.2.0 and after a restore. */
   created?: string;
   isMirror: boolean;
   isInMemory: boolean;
@@ -105,7 +113,10 @@ function encodeOutline(config: JsonObject, outline: SequenceOutline | undefined,
 /** Returns undefined for a live state, and for a backup that has no outline. */
 export function decodeOutline({ config }: StreamSample): SequenceOutline | undefined {
   if (config['outline'] === undefined) return undefined;
-  return [...textOf(config['outline']).matchAll(/(\d{1,16}):(\d{1,16})/g)].map(([, seq, count]) => [Number(seq), Number(count)]);
+  return [...textOf(config['outline']).matchAll(/(\d{1,16}):(\d{1,16})/g)].map(([, seq, count]) => [
+    Number(seq),
+    Number(count),
+  ]);
 }
 
 /** The limits between which an unknown number lies. */

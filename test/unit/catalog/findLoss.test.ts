@@ -153,7 +153,9 @@ describe('a stream with gaps and new messages', () => {
     const messages = countSequences(ranges);
     const last = ranges.at(-1)![1];
     const archive = { messages, expiring, lastSeq: BigInt(last), consumers: [], outline: buildOutline(ranges) };
-    return decodeSample(encodeArchiveSample(config, buildStreamState({ first: ranges[0]![0], last, messages }), archive));
+    return decodeSample(
+      encodeArchiveSample(config, buildStreamState({ first: ranges[0]![0], last, messages }), archive),
+    );
   }
   const range = (first: number, last: number): SequenceRange => [first, last];
   const everyNth = (step: number, first: number, last: number) =>

@@ -39,7 +39,8 @@ export class OutlineBuilder {
 
   private advance(seq: number, count: number): void {
     const point = this.points.at(-1)!;
-    if (!this.isPrecise(seq - point[0], this.messages + count - point[1])) this.points.push([this.lastSeq, this.messages]);
+    if (!this.isPrecise(seq - point[0], this.messages + count - point[1]))
+      this.points.push([this.lastSeq, this.messages]);
     this.lastSeq = seq;
     this.messages += count;
   }

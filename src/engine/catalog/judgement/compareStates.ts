@@ -62,7 +62,12 @@ function findRemoval(stream: string, older: StreamSample, state: TimedState): Lo
  *
  * @param excused Number of messages that confirmed changes have removed.
  */
-export function findPossibleRemoval(stream: string, older: StreamSample, state: TimedState, excused: number): string | undefined {
+export function findPossibleRemoval(
+  stream: string,
+  older: StreamSample,
+  state: TimedState,
+  excused: number,
+): string | undefined {
   if (countGaps(state.sample) === 0 || hasRoutineGaps(state.sample)) return undefined;
   const { before, after } = countSharedMessages(older, state.sample);
   const survivors = after.min + excused;
@@ -109,7 +114,7 @@ export function findRewind(older: MessageRange, newer: MessageRange): string | u
  * Returns whether two states prove that a stream existed for the whole time between them: they share a message, or the
  * creation time is unchanged and the last sequence did not fall.
  *
- * @param older Its sample is undefined for a set of release fe4dc63 that has no messages.
+ * @param older Its sample is undefined for a set of release 0.2.0 that has no messages.
  */
 export function hasSurvived(older: { sample: StreamSample | undefined; time: number }, newer: StreamSample): boolean {
   const { sample, time } = older;

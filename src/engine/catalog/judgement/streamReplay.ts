@@ -189,7 +189,7 @@ export class StreamReplay {
     this.deployment = run.deployment;
     if (this.missingSince !== undefined) return;
     const isIntended = this.isDeletionConfirmed || this.current.isWrittenOff === true;
-    // Release fe4dc63 counts every missing stream as deleted. Otherwise `explainEndings` looks for proof.
+    // Release 0.2.0 counts every missing stream as deleted. Otherwise `explainEndings` looks for proof.
     if (!isLegacy(run) && !isIntended && !this.isJudged(run, this.lastSeen))
       this.end(this.createFinding('lost', this.lastSeen, run.started, missingReason), run);
     this.missingSince = run.started;
@@ -226,7 +226,7 @@ export class StreamReplay {
       else this.missingSince ??= time;
       return;
     }
-    // Release fe4dc63 also recorded restores to other servers, so its observations do not show that the stream exists.
+    // Release 0.2.0 also recorded restores to other servers, so its observations do not show that the stream exists.
     if (target !== undefined || isConfirmed || this.current !== before) this.markPresent(time);
     this.isDeletionConfirmed = false;
     if (isRestored && state.sample.messages > 0) this.current.hadMessages = true;
@@ -429,7 +429,7 @@ interface Change {
   isMissing?: boolean;
 }
 
-/** Returns whether release fe4dc63 or an earlier one recorded a state, so that the rules of that release apply to it. */
+/** Returns whether release 0.2.0 or an earlier one recorded a state, so that the rules of that release apply to it. */
 function isLegacy({ deployment }: Run): boolean {
   return deployment === undefined;
 }

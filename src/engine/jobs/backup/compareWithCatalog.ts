@@ -74,7 +74,10 @@ async function compare(
   const { request, api, startedAt, unsure, unselected = [], signal } = run;
   const started = startedAt.getTime();
   const catalog = await request.catalogReader.read([contextFolderOf(request)], request.settings.context, { signal });
-  const sightings = await mapYielding(backups, (backup) => [backup.result.name, toSighting(backup, startedAt)] as const);
+  const sightings = await mapYielding(
+    backups,
+    (backup) => [backup.result.name, toSighting(backup, startedAt)] as const,
+  );
   const judgement = await judgeRun(catalog, {
     started,
     deployment: identifyDeployment(api),

@@ -30,7 +30,9 @@ export function describeOtherLosses({
   const missing = missingStreams.filter((stream) => !resetStreams.has(stream));
   const warnings: string[] = [];
   for (const { stream, reason, directory, isEstimate } of partialLosses.slice(0, maxListedStreams))
-    warnings.push(`Stream ${stream} ${isEstimate ? 'may have lost' : 'lost'} messages: ${reason}. Its backup in ${directory} is kept for 30 days.`);
+    warnings.push(
+      `Stream ${stream} ${isEstimate ? 'may have lost' : 'lost'} messages: ${reason}. Its backup in ${directory} is kept for 30 days.`,
+    );
   if (partialLosses.length > maxListedStreams)
     warnings.push(`In total, ${countOf(partialLosses.length, 'stream')} may have lost some of their messages.`);
   if (missing.length > 0) {

@@ -108,7 +108,11 @@ export async function acceptSnapshot(
     sample: encodeArchiveSample(
       snapshot.config,
       snapshot.state,
-      { ...summary, outline: (tail.rewritten ?? snapshot).summary.outline, consumers: [...summary.consumers, ...missingConsumers] },
+      {
+        ...summary,
+        outline: (tail.rewritten ?? snapshot).summary.outline,
+        consumers: [...summary.consumers, ...missingConsumers],
+      },
       backup.consumers,
     ),
   };
