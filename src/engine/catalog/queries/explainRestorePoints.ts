@@ -28,6 +28,7 @@ export interface Explanation {
 
 /** Returns the sentence that explains why a stream is restored only if it is named, or not at all. */
 export function explainExclusion(
+  catalog: Catalog,
   stream: string,
   history: StreamHistory,
   point: DataRestorePoint | undefined,
@@ -39,7 +40,14 @@ export function explainExclusion(
   if (isDeleted(history) && missingSince < before)
     return `${opening} it no longer existed at a later backup. Name it to restore it.`;
   const isTooNew = point === undefined && points.every(({ time }) => time >= before);
-  return isTooNew ? `${opening} it has no backup from before ${new Date(before).toISOString()}.` : undefined;
+  return isTooNew ? `${opening} it ${describeTooEarly(catalog, stream, before)}` : undefined;
+}
+
+function describeTooEarly(catalog: Catalog, stream: string, before: number): string {
+  const history = catalog.histories.get(stream);
+  const oldest = history && listRegularPoints(history).find((point) => point.isComplete && catalog.isGood(point));
+  const advice = oldest && ` For its oldest backup, specify a time after ${new Date(oldest.time).toISOString()}.`;
+  return `has no backup from before ${new Date(before).toISOString()}.${advice ?? ''}`;
 }
 
 function describeOnlyCopy(point: DataRestorePoint): string {
@@ -231,10 +239,7 @@ export function noRestorePointError(catalog: Catalog, stream: string, before = I
     return new BackupError('notABackup', text);
   }
   if (points.length === 0 && all.length > 0)
-    return new BackupError(
-      'notABackup',
-      `Stream ${stream} has no backup from before ${new Date(before).toISOString()}.`,
-    );
+    return new BackupError('notABackup', `Stream ${stream} ${describeTooEarly(catalog, stream, before)}`);
   const reset = resets.map(({ reason }) => `Stream ${stream} lost data: ${reason}. `).at(-1) ?? '';
   const withData = points.findLast(({ sample }) => sample !== undefined);
   if (withData !== undefined) {

@@ -62,7 +62,7 @@ export function selectDefaultRestorePoints(
     const history = catalog.histories.get(stream);
     const point = history && selectPoint(catalog, history, request.before);
     const isNamed = request.streams?.includes(stream) === true;
-    const exclusion = history && explainExclusion(stream, history, point, request.before);
+    const exclusion = history && explainExclusion(catalog, stream, history, point, request.before);
     if (exclusion !== undefined && !isNamed) {
       result.notes.push(exclusion);
     } else if (history === undefined || point === undefined) {
