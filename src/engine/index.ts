@@ -1,18 +1,5 @@
 /** The engine's operations and their types. Front ends import only this file and `helpers.ts`. */
-export * from './errors';
-export { collectSteps, createRepairStep, type NextStep, type RestoreStep } from './nextStep';
-export { findCommandNeeds, type CommandNeeds } from './catalog/queries/findCommandNeeds';
-export * from './lazyLoading/operations';
-export * from './model';
-export * from './progress';
-export * from './results/bucketResults';
-export * from './results/configurationResults';
-export * from './results/consumerResults';
-export * from './results/drillResults';
-export * from './results/peerResults';
-export * from './results/recoveryResults';
-export * from './results/repairResults';
-export * from './results/runResults';
+export type { ChangedFile, SetChanges } from './backupSet/check/detectSetChanges';
 export { configurationFolderOf } from './backupSet/configuration/configurationFolder';
 export type {
   ConfigurationProblem,
@@ -21,35 +8,33 @@ export type {
 } from './backupSet/configuration/configurationSource';
 export { findUndoFolder } from './backupSet/configuration/findUndoFolder';
 export { undoFolderOf } from './backupSet/configuration/saveConfigurations';
-export { isSetFolderName, parseSetFolderTime } from './backupSet/layout/layout';
+export { isSetFolderName, manifestName, parseSetFolderTime } from './backupSet/layout/layout';
 export { configurationFileName, contextFolderName } from './backupSet/layout/names';
-export { detectSetChanges, type ChangedFile, type SetChanges } from './backupSet/check/detectSetChanges';
-export { isPartial } from './backupSet/manifest/isPartial';
 export { identifySource, type IdentifiedSource } from './backupSet/manifest/identifySource';
-export { manifestName } from './backupSet/layout/layout';
-export type { SetEncryption } from './backupSet/manifest/manifest';
-export type { ManifestStream } from './backupSet/manifest/manifest';
+export { isPartial } from './backupSet/manifest/isPartial';
+export type { ManifestStream, SetEncryption } from './backupSet/manifest/manifest';
+export { listSavedConsumers, type SavedConsumers } from './backupSet/manifest/savedConsumers';
 export type { SetSummary } from './backupSet/manifest/summarizeManifest';
 export { removeAbandonedSet } from './backupSet/read/abandonedSets';
 export { listConfigurationFiles } from './backupSet/read/configurationFiles';
-export { listStreamFiles, type StreamFile } from './backupSet/read/listStreamFiles';
-export { findBackups, type FoundBackup } from './backupSet/read/findBackups';
+export type { FoundBackup } from './backupSet/read/findBackups';
 export { inspectSource } from './backupSet/read/inspectSource';
+export { findNewestSet, suggestAsOf } from './backupSet/read/listContextSets';
+export { listStreamFiles, type StreamFile } from './backupSet/read/listStreamFiles';
 export { outlineSet } from './backupSet/read/outlineSet';
 export { readListedStreams } from './backupSet/read/readSet';
-export { findNewestSet } from './backupSet/read/listContextSets';
 export { backupSetFolderOf, type BackupSource, type SourceStream } from './backupSet/read/source';
 export { ConfigurationReader, type FolderConfigurations } from './backupSet/sources/configurationReader';
 export { readConfigurations } from './backupSet/sources/readConfigurations';
-export { listSavedConsumers, type SavedConsumers } from './backupSet/manifest/savedConsumers';
-export { findConsumerBackups, type ConsumerBackup, type KnownBackups } from './catalog/queries/findConsumerBackups';
-export { acceptResets } from './catalog/acceptResets';
-export type { Catalog } from './catalog/catalog';
+export { acceptReportedResets } from './catalog/acceptResets';
+export { Catalog } from './catalog/catalog';
 export { CatalogReader, readCatalog } from './catalog/catalogReader';
-export { hasNoSoundSet, readLocation } from './catalog/readLocation';
 export type { Deployment } from './catalog/judgement/deployment';
-export { fingerprintLosses } from './catalog/queries/fingerprintLosses';
 export { judgeLiveStream, toLiveAccount, type LiveAccount, type LiveReading } from './catalog/liveState';
+export type { Gap } from './catalog/logs/gapLog';
+export { findCommandNeeds, type CommandNeeds } from './catalog/queries/findCommandNeeds';
+export { findConsumerBackups, type ConsumerBackup, type KnownBackups } from './catalog/queries/findConsumerBackups';
+export { fingerprintLosses } from './catalog/queries/fingerprintLosses';
 export {
   findDataLosses,
   findOpenResets,
@@ -58,164 +43,208 @@ export {
   listBackupsBeforeResets,
   restorableBackupOf,
 } from './catalog/queries/recoveryBackups';
-export type { RetentionRule } from './catalog/retention/retentionSlots';
 export { readDefaultRestorePoints, selectDefaultRestorePoints } from './catalog/queries/selectDefaultRestorePoints';
-export type { Gap } from './catalog/logs/gapLog';
-export { assessSet, describeThawing, type SetHealth } from './catalog/setHealth';
-export { readSetDrills, type SetDrills } from './catalog/readSetDrills';
+export { hasNoSoundSet, readLocation } from './catalog/readLocation';
+export type { SetDrills } from './catalog/readSetDrills';
+export type { RetentionRule } from './catalog/retention/retentionSlots';
+export { describeThawing, type SetHealth } from './catalog/setHealth';
+export { SetReader, type AssessedBackup } from './catalog/setReader';
+export { firstUnacknowledgedSequence, isAheadOfStream } from './config/fields/consumerSettings';
 export { describeChange } from './config/fields/describeField';
-export { diffConfigurations } from './config/fields/differences';
+export type { RestoreOverrides } from './config/fields/overrides';
 export { parseDuration, parseSize } from './config/fields/parseFieldQuantity';
 export { findEntityNameProblem } from './config/names/entityName';
-export { originStreamNamesOf, relatedStreamName } from './config/names/origins';
-export { canonicalConsumerConfig, canonicalStreamConfig } from './config/text/canonicalJson';
-export { detectConfigurationKind } from './config/text/detectConfigurationKind';
-export { firstUnacknowledgedSequence, isAheadOfStream } from './config/fields/consumerSettings';
+export { originStreamNamesOf, relatedStreamName, selectNextBatch } from './config/names/origins';
 export { isServerOwnedConsumer, isUsersDurableConsumer } from './config/names/serverOwned';
-export { hasNoConsumers } from './jobs/server/hasNoConsumers';
-export { findMissingUrlWarning } from './contexts/contextFile';
-export { looksLikeConfiguration } from './config/text/looksLikeConfiguration';
-export { withStreamName } from './config/text/streamFieldEdits';
+export { formatConfiguration } from './config/text/canonicalJson';
+export { detectConfigurationKind } from './config/text/detectConfigurationKind';
 export { findQuantityAt } from './config/text/findQuantityAt';
 export { listQuantities, type WrittenQuantity } from './config/text/listQuantities';
+export { looksLikeConfiguration } from './config/text/looksLikeConfiguration';
+export { withStreamName } from './config/text/streamFieldEdits';
 export {
-  findEffectiveChanges,
+  findFieldDrift,
   formatToMatch,
   newestServerDefaults,
   type ServerDefaults,
 } from './config/verdict/formatToMatch';
 export { checkContextFile } from './contexts/checkContextFile';
-export { emptyContextFile, type ContextFile } from './contexts/contextFile';
-export { findContextNameProblem } from './contexts/contextName';
-export { listCredentialCommands } from './contexts/listCredentialCommands';
 export { configRoot } from './contexts/configRoot';
+export { emptyContextFile, findMissingUrlWarning, type ContextFile } from './contexts/contextFile';
+export { findContextNameProblem } from './contexts/contextName';
 export { ContextStore, readContextFile, type ContextEntry } from './contexts/contextStore';
+export { listCredentialCommands } from './contexts/listCredentialCommands';
 export { registerContextSecrets } from './contexts/registerContextSecrets';
 export { resolveContext } from './contexts/resolveContext';
-export { formatProxyForDisplay } from './contexts/socksProxy';
 export { formatUrlForDisplay } from './contexts/serverAddresses';
-export type { BackupRequest } from './jobs/backup/backupRequest';
-export { BucketClient } from './jobs/entries/bucketClient';
-export type * from './jobs/entries/bucketRequests';
-export { mergeRevisions, type KnownRevision } from './jobs/entries/mergeRevisions';
+export { formatProxyForDisplay } from './contexts/socksProxy';
+export type { Keyring } from './encryption/keyring';
+export { parseIdentities, parseRecipients } from './encryption/parseKeys';
+export { readIdentityFile, readRecipientsFile } from './encryption/readKeyFile';
 export {
-  assessEntryRestore,
-  describePlannedEntries,
-  isEntryWrite,
-  predictEntryRestore,
-} from './jobs/entries/assessEntryRestore';
-export { suggestEarlierBackup } from './jobs/entries/suggestEarlierBackup';
-export { findBucketByName } from './jobs/entries/findBucketArchive';
+  BackupError,
+  ContextError,
+  fromPlainError,
+  isBackupError,
+  isCancelled,
+  messageOf,
+  reasonOf,
+  stepsOfError,
+  toBackupError,
+  toPlainError,
+  type ErrorCode,
+  type PlainError,
+} from './errors';
+export { assessBackup, isCompleteBackup } from './jobs/backup/assessBackup';
+export type { BackupRequest } from './jobs/backup/backupRequest';
+export { assessApply, assessExport, describePlannedChanges } from './jobs/configuration/assessConfiguration';
+export { assessDrift } from './jobs/configuration/assessDrift';
 export type { BackupConfigurationRequest } from './jobs/configuration/backupConfiguration';
 export type { BackupComparison, CompareBackupsRequest } from './jobs/configuration/compare/compareBackups';
 export type { CompareConfigurationRequest, LiveComparison } from './jobs/configuration/compare/compareLive';
 export type { NamedConfiguration } from './jobs/configuration/compare/comparison';
 export { readServerDefaults } from './jobs/configuration/compare/readServerDefaults';
-export type { RestoreOverrides } from './config/fields/overrides';
 export {
   createsEmptyStream,
   withUpdateStreams,
-  type ConfigurationPlan,
   type ApplyRequest,
+  type ConfigurationPlan,
   type ConfigurationRequest,
   type PlannedConfiguration,
   type PlanSource,
 } from './jobs/configuration/plan/plan';
 export type { StreamChangeRequest } from './jobs/configuration/plan/planStreamChange';
 export { expandStreamSelection } from './jobs/configuration/read/expandStreamSelection';
-export type { CopyStreamsRequest } from './jobs/restore/copyStreams';
-export { consumeTemporaryBackup, temporaryBackupOptions } from './jobs/restore/temporaryBackup';
+export { assessRemoval } from './jobs/delete/assessRemoval';
 export { planRemoval, type RemovalPlan } from './jobs/delete/planRemoval';
 export type { Removal, RemoveRequest } from './jobs/delete/removeFromStreams';
+export { assessDrill } from './jobs/drill/assessDrill';
 export type { DrillRequest } from './jobs/drill/drillRequest';
 export { formatDrillReport } from './jobs/drill/formatDrillReport';
 export {
-  assessConsumerRestore,
-  describeConsumerMove,
-  describeOtherPosition,
-} from './jobs/restore/consumers/assessConsumerRestore';
-export { assessDrill } from './jobs/drill/assessDrill';
-export type { ExportTgzRequest, ExtractToStoreRequest } from './jobs/restore/extract/extractRequest';
-export type * from './jobs/unattended/history/backupHistory';
-export { HistoryReader, type HistoryLocation, type HistoryRequest } from './jobs/unattended/history/historyReader';
-export { BackupMessageReader, type BackedUpStream } from './jobs/messages/backupMessageReader';
-export { readLiveMessages } from './jobs/messages/liveMessages';
-export { dismissOperation } from './jobs/recovery/interrupted/dismissOperation';
-export type { ResolutionPlan } from './jobs/recovery/interrupted/planResolution';
-export { resolutionsOf, type Resolution } from './jobs/journal/resolutionsOf';
+  assessEntryRestore,
+  describePlannedEntries,
+  isEntryWrite,
+  predictEntryRestore,
+} from './jobs/entries/assessEntryRestore';
+export { BucketClient } from './jobs/entries/bucketClient';
+export type {
+  BackedUpBucket,
+  BucketPlace,
+  EntryRestorePlan,
+  EntryToRestore,
+  LiveBucket,
+} from './jobs/entries/bucketRequests';
+export { findBucketByName } from './jobs/entries/findBucketArchive';
+export { mergeRevisions, type KnownRevision } from './jobs/entries/mergeRevisions';
+export { suggestEarlierBackup } from './jobs/entries/suggestEarlierBackup';
 export { findOperations, type UnfinishedOperation } from './jobs/journal/findOperations';
 export { describeOperation } from './jobs/journal/operationWarnings';
+export { resolutionsOf, type Resolution } from './jobs/journal/resolutionsOf';
+export { BackupMessageReader, type BackedUpStream } from './jobs/messages/backupMessageReader';
+export { readLiveMessages } from './jobs/messages/liveMessages';
+export { assessCleanUp, assessReplicas, assessResolution, assessStepDown } from './jobs/recovery/assessChanges';
+export { assessRisks, listStreamsNeedingAction, riskOf } from './jobs/recovery/assessRisks';
+export { describeReset } from './jobs/recovery/describeResetBackups';
+export { dismissOperation } from './jobs/recovery/interrupted/dismissOperation';
+export type { ResolutionPlan } from './jobs/recovery/interrupted/planResolution';
 export type { ResolutionResult } from './jobs/recovery/interrupted/resolveOperation';
 export { listOtherContextsAtRisk } from './jobs/recovery/peers/listOtherContextsAtRisk';
 export { planStreamRemoval, type StreamRemoval } from './jobs/recovery/peers/planStreamRemoval';
 export { readServerAccounts } from './jobs/recovery/peers/readServerAccounts';
 export { removeServer } from './jobs/recovery/peers/removeServer';
 export { stepDown, type StepDownRequest } from './jobs/recovery/peers/stepDown';
-export type { PointInTimePlan } from './jobs/restore/planPointInTime';
-export { assertCanRollBack } from './jobs/restore/assertCanRollBack';
-export type { RollBackRequest, RollBackResult } from './jobs/restore/rollBackToPoint';
+export { serverLabelOf } from './jobs/recovery/peerStates';
 export type { MirrorOnServer } from './jobs/recovery/promote/inspectMirror';
 export {
-  assertPromotionPlanHolds,
   decidePromotion,
   listPromotedNameChoices,
   type MirrorPromotionOptions,
 } from './jobs/recovery/promote/promotion';
-export { describeRestoreLeftover } from './jobs/recovery/restoreLeftovers';
 export { buildFailbackSteps, buildPromotionSteps } from './jobs/recovery/promotionSteps';
 export type { RecoveryRequest } from './jobs/recovery/recoveryRequest';
+export { assessRepair } from './jobs/recovery/repair/assessRepair';
+export type { RepairProposal, RepairRequest } from './jobs/recovery/repair/repair';
+export { describeRestoreLeftover } from './jobs/recovery/restoreLeftovers';
 export { buildOfflineSteps } from './jobs/recovery/runbook/offlineSteps';
-export { toNextSteps } from './jobs/recovery/runbook/toNextSteps';
 export { buildRunbook, type Runbook } from './jobs/recovery/runbook/runbook';
 export { unknownServersPlaceholder } from './jobs/recovery/runbook/serverSteps';
-export type { RunbookCommand, RunbookPhase, RunbookStep, RunbookTarget } from './jobs/recovery/runbook/step';
-export { describeReset } from './jobs/recovery/describeResetBackups';
+export type { RunbookCommand, RunbookPhase, RunbookStep } from './jobs/recovery/runbook/step';
+export { toNextSteps } from './jobs/recovery/runbook/toNextSteps';
+export { assessSalvage } from './jobs/recovery/salvage/assessSalvage';
+export type { SalvageRequest } from './jobs/recovery/salvage/salvageRequest';
 export { simulateServerLoss } from './jobs/recovery/simulateServerLoss';
-export { exitCodes, reportError, reportReadError, type RunReport, type RunStatus } from './jobs/run/report';
-export { needsAttention, sortBySeverity, type Finding, type Judgement } from './jobs/run/assessment';
-export { assessBackup, isCompleteBackup } from './jobs/backup/assessBackup';
-export { assessRisks, listStreamsNeedingAction, riskOf } from './jobs/recovery/assessRisks';
-export { describePlannedChanges, assessApply, assessExport } from './jobs/configuration/assessConfiguration';
-export * from './jobs/recovery/assessChanges';
-export { serverLabelOf } from './jobs/recovery/peerStates';
-export { assessDrift } from './jobs/configuration/assessDrift';
-export { describePruneExtent, describePrunePlan, assessPrune, reportPrunePlan } from './jobs/sets/prune/assessPrune';
+export { findSetBeforeLoss } from './jobs/repairPlan/findSetBeforeLoss';
+export { isOvertaken } from './jobs/repairPlan/isOvertaken';
+export { listRepairOffers } from './jobs/repairPlan/listOffers';
+export { planRepair } from './jobs/repairPlan/planRepair';
+export { assertCanRollBack } from './jobs/restore/assertCanRollBack';
 export {
+  assessRestore,
   describeExpiredMessages,
   describeRestorePlan,
-  assessRestore,
   findOriginal,
-  statusOfRestorePlan,
-  stepsOfRestorePlan,
 } from './jobs/restore/assessRestore';
-export { findDamage } from './jobs/sets/verify/isInconclusive';
-export { assessVerification } from './jobs/sets/verify/assessVerification';
-export { describeSkippedEmptyStream, isUnusedStream } from './jobs/server/emptyStreams';
-export { needsConfirmation } from './jobs/restore/plan/restorePlan';
-export { mergeRestorePlans } from './jobs/restore/plan/mergeRestorePlans';
+export { assessRestorePlan } from './jobs/restore/assessRestorePlan';
 export {
-  createRejectedStream,
+  assessConsumerRestore,
+  describeConsumerMove,
+  describeOtherPosition,
+} from './jobs/restore/consumers/assessConsumerRestore';
+export {
+  countChangedConsumers,
+  mayDeleteMessages,
+  type ConsumerRestorePlan,
+  type ConsumerRestoreRequest,
+} from './jobs/restore/consumers/consumerRestorePlan';
+export type { CopyStreamsRequest } from './jobs/restore/copyStreams';
+export { assessExtraction } from './jobs/restore/extract/assessExtraction';
+export type { ExportTgzRequest, ExtractToStoreRequest } from './jobs/restore/extract/extractRequest';
+export { mergeRestorePlans } from './jobs/restore/plan/mergeRestorePlans';
+export type { PlanRequest } from './jobs/restore/plan/planRestore';
+export {
   discardRestorePlan,
+  needsConfirmation,
   type PlannedStream,
   type RestorePlan,
   type RestoreRequest,
 } from './jobs/restore/plan/restorePlan';
-export { parseMessageFilter } from './jobs/restore/rewrite/parseMessageFilter';
+export type { PointInTimePlan } from './jobs/restore/planPointInTime';
+export type { AnnotatedPlan } from './jobs/restore/planSelectedStreams';
 export { autoNextSequence, parseNextSequence, parseNextSequenceOption } from './jobs/restore/rewrite/nextSequence';
-export { describeClientRestart } from './jobs/server/clientRestart';
+export { parseMessageFilter } from './jobs/restore/rewrite/parseMessageFilter';
+export type { RollBackRequest, RollBackResult } from './jobs/restore/rollBackToPoint';
+export { consumeTemporaryBackup, temporaryBackupOptions } from './jobs/restore/temporaryBackup';
+export { needsAttention, sortBySeverity, type Finding, type Judgement } from './jobs/run/assessment';
 export { runOperation, type OperationContext } from './jobs/run/operationContext';
-export { deploymentOf, describeKnownServer, identifyServer } from './jobs/server/knownServer';
-export { reportUnmatchedSelection } from './jobs/run/reportUnmatchedSelection';
-export { computeNextBackup, minRetryDelayMs, type BackupSchedule } from './jobs/unattended/schedule/nextBackup';
-export { ScheduledBackup, type ScheduledReport } from './jobs/unattended/schedule/scheduledBackup';
-export { canHaveTimeOfDay, isTimeOfDay } from './jobs/unattended/schedule/timeOfDay';
-export { assertSetDeletable, assessSetDeletion, type SetDeletionImpact } from './jobs/sets/prune/assessSetDeletion';
-export { deleteSet } from './jobs/sets/prune/assessSetDeletion';
-export { resolveRenameTarget, findSetNameProblem } from './jobs/sets/findSetNameProblem';
+export { exitCodes, reportError, reportReadError, type RunReport, type RunStatus } from './jobs/run/report';
+export { createKeyFile, proveKey, recipientsOf } from './jobs/safety/keys';
+export { describeClientRestart } from './jobs/server/clientRestart';
+export { describeSkippedEmptyStream, isUnusedStream } from './jobs/server/emptyStreams';
+export { hasNoConsumers } from './jobs/server/hasNoConsumers';
+export { describeKnownServer, identifyDeployment, readLiveAccount } from './jobs/server/knownServer';
+export { findSetNameProblem, resolveRenameTarget } from './jobs/sets/findSetNameProblem';
+export { assessPrune, describePruneExtent, describePrunePlan, reportPrunePlan } from './jobs/sets/prune/assessPrune';
+export { assessSetDeletion, deleteSet, deleteSets, type SetDeletionImpact } from './jobs/sets/prune/assessSetDeletion';
 export { createPrunePlan, planPruning, type PruneRequest } from './jobs/sets/prune/planPruning';
 export { pruneSets } from './jobs/sets/prune/pruneSets';
 export { removeLeftovers } from './jobs/sets/removeLeftovers';
-export type { BackupStatus } from './jobs/unattended/status/backupStatus';
+export { testLocation, type LocationTestResult } from './jobs/sets/testLocation';
+export { assessVerification } from './jobs/sets/verify/assessVerification';
+export { findDamage } from './jobs/sets/verify/isInconclusive';
+export { openBackup, OpenedBackup } from './jobs/source/openBackup';
+export type {
+  BackupHistory,
+  HistoryEvent,
+  RestoreEvent,
+  SetEvent,
+  StreamPoint,
+  StreamTimeline,
+} from './jobs/unattended/history/backupHistory';
+export { HistoryReader, type HistoryLocation, type HistoryRequest } from './jobs/unattended/history/historyReader';
+export { computeNextBackup, minRetryDelayMs, type BackupSchedule } from './jobs/unattended/schedule/nextBackup';
+export { ScheduledBackup, type ScheduledReport } from './jobs/unattended/schedule/scheduledBackup';
+export { canHaveTimeOfDay, isTimeOfDay } from './jobs/unattended/schedule/timeOfDay';
 export { checkStatus } from './jobs/unattended/status/checkStatus';
 export {
   listBackups,
@@ -223,62 +252,186 @@ export {
   type ListedRestorePoint,
   type ListedSet,
 } from './jobs/unattended/status/listBackups';
-export { compareNames, JetStreamApi, type FirstStreamPage } from './nats/api/jetstreamApi';
 export {
-  mayBeRestoreLeftover,
+  applyConfiguration,
+  assessRecovery,
+  awaitReplicas,
+  backup,
+  backupAccounts,
+  backupConfiguration,
+  cleanUpRestore,
+  compareBackups,
+  compareConfiguration,
+  copySet,
+  copyStandaloneSet,
+  copyStreams,
+  drill,
+  exportTgz,
+  extractToStore,
+  inspectMirror,
+  planConfiguration,
+  planConsumerRestore,
+  planPointInTime,
+  planResolution,
+  planRestore,
+  planSelectedStreams,
+  planServerRemoval,
+  planStreamChange,
+  previewBackup,
+  promoteMirror,
+  removeFromStreams,
+  removePeer,
+  repair,
+  resolveOperation,
+  restore,
+  restoreConsumers,
+  rollBackToPoint,
+  runBackupJob,
+  salvageStore,
+  scaleReplicas,
+  verifyBackup,
+} from './lazyLoading/operations';
+export type {
+  AccountInfo,
+  Bucket,
+  ClusterInfo,
+  ConnectionSettings,
+  ConsumerConfig,
+  ConsumerInfo,
+  Integer,
+  JsonObject,
+  JsonValue,
+  MessageFilter,
+  ReplicaInfo,
+  StreamConfig,
+  StreamInfo,
+  StreamListing,
+  StreamState,
+} from './model';
+export { compareNames, JetStreamApi, type FirstStreamPage } from './nats/api/jetstreamApi';
+export { subscribeToStreamAdvisories } from './nats/api/streamAdvisories';
+export {
   findGroupReplicaProblem,
   findStreamReplicaProblem,
+  mayBeRestoreLeftover,
   unavailableStreamProblem,
   type ReplicaProblem,
   type ReplicaProblemKind,
 } from './nats/cluster/replicaProblem';
-export { subscribeToStreamAdvisories } from './nats/api/streamAdvisories';
 export { connectServer } from './nats/connection/connect';
 export { readOnlyContextError } from './nats/connection/readOnly';
-export type { ConnectionStatus, ServerConnection } from './nats/connection/serverConnection';
-export { type MessagePage, type MessageQuery, type StoredMessage } from './results/messageResults';
-export { stoppedConfirmationText, detectFolderUsage } from './serverStore/assertServerStopped';
+export { ServerConnection, type ConnectionStatus } from './nats/connection/serverConnection';
+export { collectSteps, createRepairStep, type NextStep, type RestoreStep } from './nextStep';
+export { RateLimiter, type Emit, type Phase, type RunProgress } from './progress';
+export type {
+  BucketComparison,
+  BucketEntry,
+  EntryDifference,
+  EntryHistory,
+  EntryPage,
+  EntryQuery,
+  EntryRestoreResult,
+  EntrySelector,
+  EntryState,
+  EntryValue,
+  PlannedEntry,
+  ReadEntry,
+  RestoredEntry,
+} from './results/bucketResults';
+export type {
+  AppliedChange,
+  BackupConfigurationResult,
+  BackupState,
+  CompareBackupsResult,
+  ComparedConfiguration,
+  ComparedField,
+  CompareWithLiveResult,
+  ComparisonProblem,
+  ConfigurationKind,
+  FailedChange,
+  FieldChange,
+  GoneFile,
+  MessagesAtStake,
+  PlainValue,
+  PlanAction,
+  PlannedChange,
+  RestoreConfigurationResult,
+  StreamChoice,
+} from './results/configurationResults';
+export type { ConsumerAction, ConsumerAhead, ConsumerMove, RestoreConsumersResult } from './results/consumerResults';
+export type {
+  DrilledBackup,
+  DrillOutcome,
+  DrillResult,
+  ExpiredMessages,
+  StreamDrillResult,
+  WriteProbe,
+} from './results/drillResults';
+export type { MessagePage, MessageQuery, StoredMessage } from './results/messageResults';
+export type {
+  RemovePeerResult,
+  ReplicaOutcome,
+  ScaleReplicasResult,
+  ServerRemovalPlan,
+  StepDownResult,
+  StreamAtStake,
+} from './results/peerResults';
+export type {
+  AcceptResetResult,
+  CleanedUpStream,
+  CleanUpRestoreResult,
+  FailedRestore,
+  GuidedStep,
+  OpenLoss,
+  RecoveryCondition,
+  RecoveryConditions,
+  RecoveryPeer,
+  RecoveryReport,
+  RecoveryServer,
+  RecoveryVerdict,
+  RepairAction,
+  RepairCaution,
+  RepairOffer,
+  RepairReason,
+  SafetyReason,
+  SavedStream,
+  SeenMirror,
+  StreamRecovery,
+  StreamRepair,
+  StreamReset,
+  VerifiedBackup,
+} from './results/recoveryResults';
+export type { RepairResult } from './results/repairResults';
+export type {
+  AccountBackup,
+  BackupResult,
+  CopyBackupResult,
+  DeleteBackupResult,
+  DeletedConsumers,
+  Difference,
+  ExportTgzResult,
+  ExtractedStream,
+  ExtractToStoreResult,
+  FoundReset,
+  PruneBackupsResult,
+  PrunedSet,
+  RemovedSet,
+  RemoveResult,
+  RenameBackupResult,
+  ReplacedStream,
+  ReplacementStep,
+  RestoreResult,
+  StreamBackupResult,
+  StreamFigures,
+  StreamRestoreResult,
+  VerifiedArchive,
+  VerifyProblem,
+  VerifyResult,
+} from './results/runResults';
+export type { SalvagedStream, SalvageFindings, SalvageResult } from './results/salvageResults';
+export { detectFolderUsage, stoppedConfirmationText } from './serverStore/assertServerStopped';
 export { findStore, type ServerStore } from './serverStore/findStore';
-export { type Keyring } from './encryption/keyring';
-export { parseIdentities, parseRecipients } from './encryption/parseKeys';
-export { readIdentityFile, readRecipientsFile } from './encryption/readKeyFile';
-export { generateKey, proveKey, recipientsOf } from './jobs/safety/keys';
 export type { S3Credentials, S3Settings, StorageAccess } from './storage/s3Settings';
-export { testLocation, type LocationTestResult } from './jobs/sets/testLocation';
 export { configureStorage, storageOf } from './storage/storageOf';
 export type { Runtime } from './transfer/threads/workerPool';
 export { WorkerThreads } from './transfer/threads/workerThreads';
-
-export { openBackup, type OpenedBackup } from './jobs/source/openBackup';
-export type { AssessedBackup, SetReader } from './catalog/setReader';
-export type { PlanRequest } from './jobs/restore/plan/planRestore';
-
-export { suggestAsOf } from './backupSet/read/listContextSets';
-export { assessSalvage } from './jobs/recovery/salvage/assessSalvage';
-export type { SalvageRequest } from './jobs/recovery/salvage/salvageRequest';
-export type { SalvagedStream, SalvageFindings, SalvageResult } from './results/salvageResults';
-export {
-  countChangedConsumers,
-  mayDeleteMessages,
-  type ConsumerRestorePlan,
-  type ConsumerRestoreRequest,
-} from './jobs/restore/consumers/consumerRestorePlan';
-export { findSetBeforeLoss } from './jobs/repairPlan/findSetBeforeLoss';
-export { isOvertaken } from './jobs/repairPlan/isOvertaken';
-export { listRepairOffers } from './jobs/repairPlan/listOffers';
-export { assessRepair } from './jobs/recovery/repair/assessRepair';
-export type { RepairProposal, RepairRequest } from './jobs/recovery/repair/repair';
-export { assessRestorePlan } from './jobs/restore/assessRestorePlan';
-export { planRepair } from './jobs/repairPlan/planRepair';
-export { describeMerge } from './jobs/restore/plan/merge/describeMerge';
-export { assessRemoval } from './jobs/delete/assessRemoval';
-export { assessExtraction } from './jobs/restore/extract/assessExtraction';
-export { selectNextBatch } from './config/names/origins';
-export type { AnnotatedPlan } from './jobs/restore/planSelectedStreams';
-export { identifyDeployment } from './jobs/server/knownServer';
-export { readLiveAccount } from './jobs/server/knownServer';
-export { createKeyFile } from './jobs/safety/keys';
-export { formatConfiguration } from './config/text/canonicalJson';
-export { findFieldDrift } from './config/verdict/formatToMatch';
-export { acceptReportedResets } from './catalog/acceptResets';
-export { deleteSets } from './jobs/sets/prune/assessSetDeletion';

@@ -5,8 +5,8 @@ import {
   type OperationContext,
   type PlainError,
   type RestoreRequest,
-  type RunEvent,
 } from '../../src/engine';
+import type { RunEvent } from '../../src/engine/progress';
 
 const operationNames = [
   'applyConfiguration',

@@ -3,7 +3,7 @@
  * decimal strings because they can exceed 2^53. Other quantities are numbers.
  */
 import type { PlainError } from '../errors';
-import type { ArchiveFormat, ConsumerPosition, JsonObject } from '../model';
+import type { ArchiveFormat } from '../model';
 import type { NextStep } from '../nextStep';
 import type { ConsumerAhead } from './consumerResults';
 
@@ -470,11 +470,4 @@ export interface VerifyResult {
    * Sentences that describe other omissions or possible omissions of the backup. Absent if there are none.
    */
   gaps?: string[];
-}
-
-/** A consumer that a snapshot omitted, as stored in the manifest. */
-export interface MissingConsumer {
-  name: string;
-  config: JsonObject;
-  position: ConsumerPosition;
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
-import { generateKey } from '../../../src/engine';
+import { generateKey } from '../../../src/engine/jobs/safety/keys';
 import { useCleanUp } from '../../support/disk/cleanUp';
 import { useTempDir } from '../../support/disk/tempDir';
 import { runtime } from '../../support/engine/engineRun';

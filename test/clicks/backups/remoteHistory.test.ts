@@ -1,4 +1,4 @@
-import { generateKey } from '../../../src/engine';
+import { generateKey } from '../../../src/engine/jobs/safety/keys';
 import { useCleanUp } from '../../support/disk/cleanUp';
 import { runtime } from '../../support/engine/engineRun';
 import { useTool } from '../../support/engine/useTool';

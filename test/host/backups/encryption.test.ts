@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { workspace } from 'vscode';
-import { generateKey } from '../../../src/engine';
+import { generateKey } from '../../../src/engine/jobs/safety/keys';
 import type { BackupResult, VerifyResult } from '../../../src/extension/api';
 import { useTempDir } from '../../support/disk/tempDir';
 import { runtime } from '../../support/engine/engineRun';

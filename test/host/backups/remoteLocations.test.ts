@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { LanguageModelTextPart, lm, Task, tasks, TaskScope, window, workspace } from 'vscode';
-import { findNewestSet, generateKey } from '../../../src/engine';
+import { findNewestSet } from '../../../src/engine';
+import { generateKey } from '../../../src/engine/jobs/safety/keys';
 import type {
   BackupResult,
   CompareWithLiveResult,

@@ -5,7 +5,7 @@ import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { commands, Position, Uri, window, workspace, type TextDocument } from 'vscode';
-import { canonicalStreamConfig } from '../../../src/engine';
+import { canonicalStreamConfig } from '../../../src/engine/config/text/canonicalJson';
 import { liveUri } from '../../../src/extension/services/documents/uris';
 import { eventually } from '../../support/eventually';
 import { writeContext } from '../../support/vscode/hostContext';

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
-import { generateKey, type BackupResult } from '../../../src/engine';
+import type { BackupResult } from '../../../src/engine';
+import { generateKey } from '../../../src/engine/jobs/safety/keys';
 import { runtime } from '../../support/engine/engineRun';
 import { useTool } from '../../support/engine/useTool';
 import { startNatsServer, type NatsServer } from '../../support/servers/natsServer';

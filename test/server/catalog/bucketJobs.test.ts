@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import {
   checkStatus,
-  generateKey,
   listBackups,
   minRetryDelayMs,
   runBackupJob,
@@ -11,6 +10,7 @@ import {
 } from '../../../src/engine';
 import { markRemoteRun } from '../../../src/engine/catalog/jobs/remoteRunMarker';
 import { writeUploadMarker } from '../../../src/engine/backupSet/location/s3/uploadMarker';
+import { generateKey } from '../../../src/engine/jobs/safety/keys';
 import { createKeyring, setKeyring } from '../../support/encryption/testKeys';
 import { useTempDir } from '../../support/disk/tempDir';
 import { deletedSetDirectories, runPrune } from '../../support/engine/catalogRun';

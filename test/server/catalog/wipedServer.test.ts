@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { RetentionPolicy, StorageType } from 'nats';
-import type { BackupStatus } from '../../../src/engine';
+import type { BackupStatus } from '../../../src/engine/jobs/unattended/status/backupStatus';
 import { useToolSite, type ToolSite } from '../../support/history/toolSite';
 import { startRelay } from '../../support/servers/network/relay';
 

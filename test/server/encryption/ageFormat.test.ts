@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
-import { generateKey } from '../../../src/engine';
 import { findHeader, maxHeaderBytes } from '../../../src/engine/archive/age/ageHeader';
 import { chunkBytes, sealedChunkBytes } from '../../../src/engine/archive/age/agePayload';
 import { openArchiveFile } from '../../../src/engine/backupSet/write/openArchiveFile';
@@ -10,6 +9,7 @@ import { sha256Of } from '../../../src/engine/disk/privateFile';
 import { EncryptedFile, type DecryptOptions } from '../../../src/engine/encryption/encryptedFile';
 import { createKeyForFile, type Encryption } from '../../../src/engine/encryption/fileKeys';
 import { toBackupError } from '../../../src/engine/errors';
+import { generateKey } from '../../../src/engine/jobs/safety/keys';
 import { useTempDir } from '../../support/disk/tempDir';
 import { useAgeCommand } from '../../support/encryption/ageCommand';
 import { eachCipher } from '../../support/encryption/eachCipher';

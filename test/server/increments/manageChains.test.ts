@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import {
-  assertSetDeletable,
   assessSetDeletion,
   copySet,
   copyStandaloneSet,
@@ -11,6 +10,7 @@ import {
   selectDefaultRestorePoints,
 } from '../../../src/engine';
 import { createSet } from '../../../src/engine/backupSet/write/writeSet';
+import { assertSetDeletable } from '../../../src/engine/jobs/sets/prune/assessSetDeletion';
 import { minorVersionOf } from '../../../src/engine/util/serverVersion';
 import { flipBit } from '../../support/disk/flipBit';
 import { setKeys, testKey, useKeys } from '../../support/encryption/testKeys';

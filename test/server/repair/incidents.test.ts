@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { BackupStatus } from '../../../src/engine';
+import type { BackupStatus } from '../../../src/engine/jobs/unattended/status/backupStatus';
 import { useTempDir } from '../../support/disk/tempDir';
 import type { Incident } from '../../support/incidents/incident';
 import { IncidentSite, type SiteOptions } from '../../support/incidents/incidentSite';

@@ -7,10 +7,10 @@ import {
   type BucketPlace,
   type EntryQuery,
   type EntryRestorePlan,
-  type EntryRestoreRequest,
   type EntryToRestore,
 } from '../../../src/engine';
 import { streamNameOf } from '../../../src/engine/helpers';
+import type { EntryRestoreRequest } from '../../../src/engine/jobs/entries/bucketRequests';
 import { useTempDir } from '../disk/tempDir';
 import { runNatsCliOrThrow } from '../servers/natsCli';
 import { backupRequest, finishRun, plainSettings, runBackup } from './engineRun';

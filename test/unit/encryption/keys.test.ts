@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import {
-  generateKey,
   isBackupError,
   parseIdentities,
   parseRecipients,
@@ -10,6 +9,7 @@ import {
   readRecipientsFile,
   recipientsOf,
 } from '../../../src/engine';
+import { generateKey } from '../../../src/engine/jobs/safety/keys';
 import { redact } from '../../../src/engine/redact';
 import { useTempDir } from '../../support/disk/tempDir';
 import { otherTestKey, testKey } from '../../support/encryption/testKeys';

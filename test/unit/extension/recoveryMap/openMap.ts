@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
-import type { RecoveryPicture, RecoveryReport, SeenStream } from '../../../../src/engine';
+import type { RecoveryReport } from '../../../../src/engine';
 import { assessStreams } from '../../../../src/engine/jobs/recovery/assessStreams';
+import type { RecoveryPicture, SeenStream } from '../../../../src/engine/results/recoveryResults';
 import type { MapAction } from '../../../../src/extension/commands/recovery/map/mapActions';
 import { RecoveryMap } from '../../../../src/extension/commands/recovery/map/recoveryMap';
 import { ContextRecovery } from '../../../../src/extension/services/recovery/contextRecovery';

@@ -11,11 +11,9 @@ import {
   type BackupResult,
   type PrunedSet,
   type RecoveryReport,
-  type RemovedFrom,
   type ResolutionPlan,
   type ResolutionResult,
   type RunReport,
-  type SeenStream,
   type StreamBackupResult,
   type StreamRestoreResult,
   type VerifiedArchive,
@@ -23,6 +21,8 @@ import {
 } from '../../../../src/engine';
 import { createEmptyStreamResult } from '../../../../src/engine/jobs/backup/backupStreams';
 import { assessStream } from '../../../../src/engine/jobs/recovery/assessStreams';
+import type { SeenStream } from '../../../../src/engine/results/recoveryResults';
+import type { RemovedFrom } from '../../../../src/engine/results/runResults';
 import { presentRecovery, presentVerification } from '../../../../src/extension/agents/formatToolResult';
 import { summarizeBackup } from '../../../../src/extension/commands/backup/summarizeBackup';
 import { summarizeVerification } from '../../../../src/extension/commands/verify/summarizeVerification';

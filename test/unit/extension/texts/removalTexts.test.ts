@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { RemovedFrom } from '../../../../src/engine';
+import type { RemovedFrom } from '../../../../src/engine/results/runResults';
 import { describePendingRemoval, summarizeRemoval } from '../../../../src/extension/commands/delete/removalTexts';
 
 describe('the messages for a deletion', () => {

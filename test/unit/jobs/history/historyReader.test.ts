@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { cpSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import {
-  acceptResets,
   checkStatus,
   HistoryReader,
   readCatalog,
   type BackupHistory,
   type HistoryRequest,
 } from '../../../../src/engine';
+import { acceptResets } from '../../../../src/engine/catalog/acceptResets';
 import { readJobs } from '../../../../src/engine/catalog/jobs/jobLog';
 import { recordFailedRun } from '../../../../src/engine/catalog/jobs/failedRuns';
 import { appendRestoreRecord } from '../../../../src/engine/catalog/logs/restoreLog';

@@ -1,0 +1,43 @@
+import assert from 'node:assert/strict';
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { repositoryRoot } from '../support/servers/tools';
+
+/** Lower this number when the exports shrink. Before you raise it, try to move the importer's logic into the engine. */
+const maxExports = 571;
+
+const namedExport = /^export (?:type )?\{([^}]*)\} from '[^']+';$/gm;
+const engineImport = /\{([^{}]*)\} from '[./]+\/engine(?:\/helpers)?'/g;
+
+function readSources(paths: readonly string[]): string {
+  return paths.map((path) => readFileSync(join(repositoryRoot, 'src', path), 'utf8')).join('\n');
+}
+
+function listNames(source: string, statement: RegExp): string[] {
+  return [...source.matchAll(statement)]
+    .flatMap(([, list = '']) => list.split(','))
+    .flatMap((entry) => /(?:type )?(\w+)/.exec(entry)?.[1] ?? []);
+}
+
+describe("the engine's exports", () => {
+  const entryPoints = readSources(['engine/index.ts', 'engine/helpers.ts']);
+  const exported = listNames(entryPoints, namedExport);
+
+  it('are all listed by name', () => {
+    assert.deepEqual(entryPoints.replace(namedExport, '').match(/^export .*/gm), null);
+  });
+
+  it('do not grow', () => {
+    assert.ok(exported.length <= maxExports, `${exported.length} names are exported, and the limit is ${maxExports}.`);
+  });
+
+  it('are all imported by a front end', () => {
+    const files = readdirSync(join(repositoryRoot, 'src'), { recursive: true, encoding: 'utf8' });
+    const frontEnds = readSources(files.filter((path) => /^(cli|extension)\b.*\.ts$/.test(path)));
+    const imported = new Set(listNames(frontEnds, engineImport));
+    assert.deepEqual(
+      exported.filter((name) => !imported.has(name)),
+      [],
+    );
+  });
+});
