@@ -30,6 +30,8 @@ export interface SafetyBackupRequest
    * Absolute paths of other backup locations in which the change is recorded, so that it is not reported as a reset.
    */
   otherLocations?: readonly string[];
+  /** Collects the records of changed streams, even if no location can store them. */
+  recordedChanges?: StreamObservation[];
   toolVersion: string;
 }
 
@@ -46,6 +48,7 @@ export async function recordStreamChanges(
   if (observations.length === 0) return;
   const target = deploymentOf(server);
   const targeted = observations.map((observation) => ({ ...observation, target }));
+  for (const observation of targeted) request.recordedChanges?.push(observation);
   // The user may restore through another context than the one that takes the backups.
   const opened = source === undefined ? undefined : openBackup(backups.find(({ path }) => path === source) ?? source);
   const sourceContext = await opened?.findBackedUpContext().catch(() => undefined);

@@ -1,3 +1,5 @@
+import { Catalog } from '../../../catalog/catalog';
+import type { StreamObservation } from '../../../catalog/judgement/records';
 import { describeIgnoredSets } from '../../../catalog/queries/explainRestorePoints';
 import type { ContextBackups } from '../../../catalog/readLocation';
 import { messageOf } from '../../../errors';
@@ -45,6 +47,8 @@ export interface RepairProposal {
   toConfirm: string[];
 }
 
+type RepairRun = RepairRequest & { recordedChanges: StreamObservation[] };
+
 type Comparison = Pick<RepairResult, 'plan' | 'gaps'>;
 
 /** The actions in the order in which a running application makes them necessary. */
@@ -55,7 +59,8 @@ const escalation: readonly RepairAction[] = ['restore', 'replaceEmpty', 'merge']
  *
  * @throws BackupError if the server or the backups cannot be read, or the first plan is not approved.
  */
-export async function repair(request: RepairRequest, ctx: OperationContext): Promise<RepairResult> {
+export async function repair(options: RepairRequest, ctx: OperationContext): Promise<RepairResult> {
+  const request: RepairRun = { ...options, recordedChanges: [] };
   const comparison = await compareWithBackups(request, ctx);
   const remaining = selectRemaining(
     comparison.plan.filter((each) => isLeftOut(each) || hasOtherLoss(each)),
@@ -83,12 +88,13 @@ export async function repair(request: RepairRequest, ctx: OperationContext): Pro
 
 /** Reads the backups after the server, so that they have the record of every change that the server shows. */
 async function compareWithBackups(
-  request: RepairRequest,
+  request: RepairRun,
   { signal, emit }: OperationContext,
 ): Promise<Comparison & Pick<RepairResult, 'unfinished'>> {
   const live = await withApi(request, signal, readLiveAccount);
   const backups = await request.readBackups();
-  const { catalog, doubts = [] } = backups;
+  const { doubts = [] } = backups;
+  const catalog = await withOwnChanges(backups.catalog, request);
   // The safety backup of an unfinished operation can have newer messages than any restore point.
   const operations = [...(await findOperationWarnings(request.safetyFolder, request.settings.context))].filter(
     ([name]) => isStreamSelected(name, request),
@@ -114,7 +120,17 @@ async function compareWithBackups(
   return { plan, gaps, unfinished: operations.flatMap(([, advice]) => advice) };
 }
 
-async function preview(comparison: Comparison, request: RepairRequest, ctx: OperationContext) {
+/** Adds the records that a read-only location could not store. Only its record shows that a bucket has been merged. */
+async function withOwnChanges(catalog: Catalog, { recordedChanges }: RepairRun): Promise<Catalog> {
+  const { log } = catalog.input;
+  const keyOf = ({ stream, time }: StreamObservation) => `${stream} ${time}`;
+  const stored = new Set(log.observations.map(keyOf));
+  const unstored = recordedChanges.filter((each) => !stored.has(keyOf(each)));
+  if (unstored.length === 0) return catalog;
+  return await Catalog.build({ ...catalog.input, log: { ...log, observations: [...log.observations, ...unstored] } });
+}
+
+async function preview(comparison: Comparison, request: RepairRun, ctx: OperationContext) {
   const restorePlan = await planRepairRestore(comparison.plan, request, ctx);
   await discardRestorePlan(restorePlan);
   return {
@@ -123,8 +139,8 @@ async function preview(comparison: Comparison, request: RepairRequest, ctx: Oper
   };
 }
 
-async function approveAndRestore(comparison: Comparison, request: RepairRequest, ctx: OperationContext) {
-  const { settings, overrides, parallel, safetyFolder, otherLocations = [], toolVersion } = request;
+async function approveAndRestore(comparison: Comparison, request: RepairRun, ctx: OperationContext) {
+  const { settings, overrides, parallel, safetyFolder, otherLocations = [], toolVersion, recordedChanges } = request;
   const restorePlan = await planRepairRestore(comparison.plan, request, ctx);
   const toConfirm = restorePlan.streams.filter(needsConfirmation).map(({ name }) => name);
   try {
@@ -134,7 +150,7 @@ async function approveAndRestore(comparison: Comparison, request: RepairRequest,
     await discardRestorePlan(restorePlan);
     throw error;
   }
-  const target = { settings, overrides, parallel, safetyFolder, otherLocations, toolVersion };
+  const target = { settings, overrides, parallel, safetyFolder, otherLocations, toolVersion, recordedChanges };
   return await restore(
     { ...target, source: restorePlan.source, existing: 'fail', confirmedDeletions: toConfirm },
     restorePlan,
@@ -143,7 +159,7 @@ async function approveAndRestore(comparison: Comparison, request: RepairRequest,
 }
 
 /** Adds the losses that remain to a result, and repairs the streams that an application created or used first. */
-async function followUp(result: RepairResult, request: RepairRequest, ctx: OperationContext): Promise<void> {
+async function followUp(result: RepairResult, request: RepairRun, ctx: OperationContext): Promise<void> {
   const { plan, gaps, unfinished } = await compareWithBackups(request, ctx);
   result.gaps = [...new Set([...result.gaps, ...gaps])];
   result.unfinished = unfinished;
