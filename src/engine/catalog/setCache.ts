@@ -85,8 +85,12 @@ export class SetCache {
     }
   }
 
-  /** Returns the names of the folders that the index or an earlier search knows as sets. */
+  /**
+   * Returns the names of the folders that need no request, because the index or an earlier search knows them as sets. If
+   * requests are free, every folder is examined again.
+   */
   async listKnownSets(contextFolder: string, signal?: AbortSignal): Promise<Set<string>> {
+    if (!traitsOf(contextFolder).isMetered) return new Set();
     await this.indexes.open(contextFolder, signal);
     return new Set([...this.sets.keys()].flatMap((set) => (dirname(set) === contextFolder ? basename(set) : [])));
   }

@@ -1,6 +1,7 @@
 import { stat } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import { gunzip, gzip } from 'node:zlib';
+import { locationOf } from '../backupSet/location/locationOf';
 import type { SetSummary } from '../backupSet/manifest/summarizeManifest';
 import { isCancelled, type PlainError } from '../errors';
 import { storageOf } from '../storage/storageOf';
@@ -8,8 +9,8 @@ import { pathExists } from '../storage/storedFiles';
 import { traitsOf } from '../storage/traits';
 import { EventLoopYielder, mapYielding } from '../util/async/eventLoopYielder';
 import { parseReplyJson, stringifyJson } from '../util/json/losslessJson';
-import { catalogPath, createCatalogFolder } from './logs/catalogFolder';
-import { type CatalogSet, type RestorePoint } from './restorePoint';
+import { catalogPath } from './logs/catalogFolder';
+import type { CatalogSet, RestorePoint } from './restorePoint';
 
 /**
  * The index of the sets in a context's folder. It caches what their manifests contain, so that a long history does not cost
@@ -78,7 +79,7 @@ export async function writeSetIndex(contextFolder: string, entries: ReadonlyMap<
       newline,
     ]);
     const stored = await promisify(gzip)(Buffer.concat([heading, ...lines.flat()]), { level: 3 });
-    await createCatalogFolder(contextFolder);
+    await locationOf(contextFolder).createCatalogFolder(contextFolder);
     await storageOf(contextFolder).write(catalogPath(contextFolder, fileName), stored);
   } catch {
     // The next reader tries again.

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
+import { folderLocation } from '../../../src/engine/backupSet/location/folder/folderLocation';
 import { withReadLock } from '../../../src/engine/backupSet/location/withReadLock';
-import { createCatalogFolder } from '../../../src/engine/catalog/logs/catalogFolder';
 import { markFailedRun } from '../../../src/engine/catalog/jobs/diskFullMarkers';
-import { GapLog } from '../../../src/engine/catalog/logs/gapLog';
 import { recordJobRun } from '../../../src/engine/catalog/jobs/jobLog';
+import { GapLog } from '../../../src/engine/catalog/logs/gapLog';
 import { deleteSet } from '../../../src/engine/jobs/sets/prune/assessSetDeletion';
 import { buildRelease, type Release } from '../../releases/buildRelease';
 import { withFillableDisk } from '../../support/disk/fullDisk';
@@ -36,7 +36,7 @@ describe(`release ${commit} in a location whose disk was full @quick`, () => {
         const write = (age: number) => writeSet(location, Date.now() - age * dayMs, { A: { first: 1, last: 5 } });
         const older = await write(2);
         await write(1);
-        await createCatalogFolder(join(location, 'test'));
+        await folderLocation.createCatalogFolder(join(location, 'test'));
         await body(location, fill, older);
       });
     });

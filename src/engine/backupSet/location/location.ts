@@ -1,7 +1,8 @@
-import { type FileState, type FolderRemoval, type RequestOptions } from '../../storage/storage';
+import type { PlainError } from '../../errors';
+import type { FileState, FolderRemoval, RequestOptions } from '../../storage/storage';
 import type { FolderListing } from '../layout/listFolder';
-import { type Manifest, type ManifestFileEntry } from '../manifest/manifest';
-import { type BackupSetWriter, type CreateSetOptions } from '../write/writeSet';
+import type { Manifest, ManifestFileEntry } from '../manifest/manifest';
+import type { BackupSetWriter, CreateSetOptions } from '../write/writeSet';
 
 /** The state of each file by its path in the set. */
 export type FileStates = ReadonlyMap<string, FileState>;
@@ -37,6 +38,65 @@ export interface Leftover extends FolderRemoval {
   path: string;
   /** Present if the remains could not be removed. */
   error?: unknown;
+}
+
+/** A file of a backup set to copy. */
+export interface CopiedFile {
+  /** Path relative to the set's folder, with forward slashes. */
+  path: string;
+  size: number;
+  /** Hash from the manifest, or undefined if the manifest does not list the file. */
+  sha256?: string;
+}
+
+/** A copy of a set that is about to be written. */
+export interface SetCopy {
+  source: string;
+  sourceLocation: Location;
+  /** Path of the copy. */
+  directory: string;
+  /** Start time of the backup. */
+  started: Date;
+  /** The files to copy. The manifest is last, so that an incomplete copy never looks like a set. */
+  files: CopiedFile[];
+  bytes: number;
+  /** Called with the number of bytes copied so far. */
+  onProgress: (bytes: number) => void;
+  /** Copies and verifies files of a source on this computer, off the main thread. */
+  copyInWorker: (files: CopiedFile[], folder: string) => Promise<void>;
+  signal: AbortSignal;
+}
+
+/** Access to the source of a copy through files on this computer. */
+export interface LocalFiles {
+  /** Calls `body` with a path that is valid until `body` ends. */
+  use(file: CopiedFile, body: (localFile: string) => Promise<void>): Promise<void>;
+  close(): Promise<void>;
+}
+
+/** Files of a set that a prune relies on, and the two ways to compare them with the manifest. */
+export interface Rehash {
+  manifest: Manifest;
+  files: ManifestFileEntry[];
+  /** Compares all of them off the main thread. They must be on this computer. */
+  checkInWorker: () => Promise<RehashResult['problems']>;
+  /** Compares some of them concurrently, with {@link Location.checkFile}. */
+  check: (files: ManifestFileEntry[]) => Promise<RehashResult['problems']>;
+  signal: AbortSignal;
+}
+
+export interface RehashResult {
+  problems: { path: string; error: PlainError }[];
+  /** The states of the intact files from before they were read. Present if no lock keeps them from being replaced. */
+  intact?: FileStates;
+}
+
+export type ReleaseLock = () => Promise<void>;
+
+export interface LockWait {
+  signal: AbortSignal;
+  /** Called if another process holds the lock. */
+  onWait: () => void;
 }
 
 /**
@@ -84,7 +144,7 @@ export interface Location {
    * Keeps the set that contains a path from being deleted or renamed until the returned function is called, as far as the
    * location has locks. Never throws.
    */
-  lockForReading(path: string): Promise<() => Promise<void>>;
+  lockForReading(path: string): Promise<ReleaseLock>;
   /**
    * Checks that a set was not deleted while it was being read. Call it before reporting a file of the set as missing.
    *
@@ -126,8 +186,45 @@ export interface Location {
    */
   startVerification(set: string, manifest: Manifest): Promise<() => Promise<unknown>>;
 
-  /** Returns a sentence that explains why a prune must leave a set alone, if there is a reason. */
-  findRemovalObstacle(set: string): Promise<string | undefined>;
+  /** Returns whether something at a path rules out a new copy there. The remains of an interrupted copy do not. */
+  isTaken(directory: string): Promise<boolean>;
+  /**
+   * Writes and verifies a copy in this location. Readers do not list it until it is complete. Never overwrites a set.
+   *
+   * @returns False if another process completed a set at that path before this one began to write.
+   * @throws BackupError `archiveMismatch`, `diskFull`, `fileAccess`, `cancelled`
+   */
+  writeCopy(copy: SetCopy): Promise<boolean>;
+  /**
+   * Checks that the files which were added to a set after its backup can be copied to any location.
+   *
+   * @throws BackupError `fileAccess`
+   */
+  assertCopyable(set: string, added: readonly string[]): void;
+  /** Writes, verifies and flushes the files of a source in this location into a local folder. Throws like {@link writeCopy}. */
+  exportFiles(copy: SetCopy, folder: string): Promise<void>;
+  /** Opens a source in this location for an upload. @throws BackupError `diskFull` */
+  openLocalFiles(copy: SetCopy): Promise<LocalFiles>;
+  /** Returns the SHA-256 of a file of a set. */
+  hashFile(set: string, file: CopiedFile, signal: AbortSignal): Promise<string>;
+
+  /** Prepares the folder in which the catalog keeps its records about the sets of a context. */
+  createCatalogFolder(contextFolder: string): Promise<void>;
+  /**
+   * Excludes other prunes from a context's folder, as far as the location has locks.
+   *
+   * @param wait If absent, the result is undefined while another prune holds the lock.
+   * @throws BackupError `diskFull`, `fileAccess`, `cancelled`
+   */
+  lockForPruning(contextFolder: string, wait?: LockWait): Promise<ReleaseLock | undefined>;
+  /** Compares files with their manifest. Needs no private key, because the manifest has the hashes of the ciphertext. */
+  rehashFiles(set: string, rehash: Rehash): Promise<RehashResult>;
+  /**
+   * Returns a sentence that explains why a prune must leave a set alone, if there is a reason.
+   *
+   * @param isAsWritten Whether the last check found the set settled and unchanged, which can save requests.
+   */
+  findRemovalObstacle(set: string, isAsWritten: boolean): Promise<string | undefined>;
   /**
    * Returns whether a folder has a manifest file, and checks that it may be deleted or renamed now.
    *

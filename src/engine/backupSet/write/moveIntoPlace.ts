@@ -1,10 +1,11 @@
 import { lstat, rename, rmdir } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { systemErrorCodeOf, withFileErrors } from '../../disk/fileError';
+import { removeHiddenFolder } from '../../disk/gitIgnore';
 import { ifExists } from '../../disk/readJson';
 import { retryWhileFileBusy } from '../../disk/retryWhileFileBusy';
+import { BackupError } from '../../errors';
 import { isInsideFolder } from '../../util/isInsideFolder';
-import { removeHiddenFolder } from '../../disk/gitIgnore';
 
 /**
  * Error codes with which a rename fails if its target is a nonempty folder. Windows reports `EPERM`, as for a busy file,
@@ -61,4 +62,9 @@ async function tryRename(from: string, to: string): Promise<boolean> {
     if (targetExistsCodes.includes(systemErrorCodeOf(error) ?? '')) return false;
     throw error;
   }
+}
+
+export function alreadyExistsError(directory: string): BackupError {
+  const text = `${directory} already exists and was not replaced. Choose another location, or rename the backup.`;
+  return new BackupError('fileAccess', text);
 }

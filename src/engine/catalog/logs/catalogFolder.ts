@@ -1,9 +1,7 @@
-import { rmdir, stat } from 'node:fs/promises';
+import { stat } from 'node:fs/promises';
 import { catalogFolderName } from '../../backupSet/layout/layout';
-import { gitIgnoreName, ignoreAllText } from '../../disk/gitIgnore';
-import { createPrivateFolder } from '../../disk/privateFile';
+import { locationOf } from '../../backupSet/location/locationOf';
 import { ifExists } from '../../disk/readJson';
-import { replaceFile } from '../../disk/replaceFile';
 import { toBackupError } from '../../errors';
 import type { JsonObject } from '../../model';
 import { joinPath } from '../../storage/address';
@@ -20,27 +18,13 @@ export function catalogPath(contextFolder: string, ...names: string[]): string {
   return joinPath(contextFolder, catalogFolderName, ...names);
 }
 
-/** Creates a local catalog folder with a `.gitignore`, because a context's folder is often under version control. */
-export async function createCatalogFolder(contextFolder: string): Promise<void> {
-  if (!traitsOf(contextFolder).isOnDisk) return;
-  const isNew = (await createPrivateFolder(catalogPath(contextFolder))) !== undefined;
-  if (!isNew) return;
-  try {
-    await replaceFile(catalogPath(contextFolder, gitIgnoreName), ignoreAllText);
-  } catch (error) {
-    // Otherwise the folder would never get its `.gitignore`.
-    await rmdir(catalogPath(contextFolder)).catch(() => undefined);
-    throw error;
-  }
-}
-
 /**
  * Atomically writes a JSON file of the catalog.
  *
  * @throws BackupError An error of the storage.
  */
 export async function writeCatalogFile(contextFolder: string, names: string[], content: object): Promise<void> {
-  await createCatalogFolder(contextFolder);
+  await locationOf(contextFolder).createCatalogFolder(contextFolder);
   await storageOf(contextFolder).write(catalogPath(contextFolder, ...names), `${stringifyJson(content)}\n`);
 }
 

@@ -5,6 +5,7 @@ import { systemErrorCodeOf, withFileErrors } from '../../disk/fileError';
 import { isAbandoned } from '../../disk/owner';
 import { ifExists, readJsonObject } from '../../disk/readJson';
 import { BackupError, toBackupError } from '../../errors';
+import { traitsOf } from '../../storage/traits';
 import { isInsideFolder } from '../../util/isInsideFolder';
 import { parseRecord, type OperationRecord, type OriginalStream } from './operationRecord';
 import { recordFileName, removeRecord } from './recordedOperation';
@@ -86,6 +87,8 @@ function isUploadOf({ kind, isDeleted, context, stream }: OperationRecord, other
 
 async function readRecords(location: string): Promise<FoundOperations> {
   const found: FoundOperations = { operations: [], problems: [] };
+  // A bucket holds no records.
+  if (!traitsOf(location).isOnDisk) return found;
   const parent = join(location, operationsFolderName);
   const recordProblem = (thrown: unknown) => {
     const { code, message, cause } = toBackupError(thrown);

@@ -1,7 +1,6 @@
 import { describeTemporaryValues } from '../../config/fields/temporaryValue';
 import type { StreamInfo } from '../../model';
 import type { Advice } from '../../nextStep';
-import { traitsOf } from '../../storage/traits';
 import { findInterruptedUploads, findOperations, type UnfinishedOperation } from './findOperations';
 import { resolutionsOf } from './resolutionsOf';
 
@@ -17,7 +16,7 @@ export async function findOperationWarnings(
   context: string,
 ): Promise<Map<string, Advice[]>> {
   const warnings = new Map<string, Advice[]>();
-  if (location === undefined || !traitsOf(location).isOnDisk) return warnings;
+  if (location === undefined) return warnings;
   for (const operation of (await findOperations(location)).operations) {
     if (operation.context !== context) continue;
     const { stream } = operation;
@@ -49,7 +48,6 @@ export async function findTemporaryLimitWarnings(
   streams: readonly StreamInfo[],
 ): Promise<Map<string, Required<Advice>>> {
   const warnings = new Map<string, Required<Advice>>();
-  if (!traitsOf(location).isOnDisk) return warnings;
   for (const { stream, limits = [] } of await findInterruptedUploads(location, context)) {
     const live = streams.find(({ config }) => config.name === stream);
     const saved = limits.filter(({ field, relaxed }) => live?.config[field] === relaxed);

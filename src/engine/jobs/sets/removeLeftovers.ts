@@ -1,7 +1,6 @@
 import { locationOf } from '../../backupSet/location/locationOf';
 import { SetCache } from '../../catalog/setCache';
 import { messageOf } from '../../errors';
-import { traitsOf } from '../../storage/traits';
 import type { OperationContext } from '../run/operationContext';
 
 /** Removes the unfinished sets that killed runs left in a context's folder. Never throws. */
@@ -10,9 +9,7 @@ export async function removeLeftovers(
   { emit, signal }: Pick<OperationContext, 'emit' | 'signal'>,
   sets = new SetCache(),
 ): Promise<void> {
-  const known = traitsOf(contextFolder).isMetered
-    ? await sets.listKnownSets(contextFolder, signal).catch(() => undefined)
-    : undefined;
+  const known = await sets.listKnownSets(contextFolder, signal).catch(() => undefined);
   const options = { signal, isKnown: (name: string) => known?.has(name) === true };
   for await (const { path, error, remainingParts } of locationOf(contextFolder).removeLeftovers(
     contextFolder,

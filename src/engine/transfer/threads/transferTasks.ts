@@ -1,6 +1,7 @@
 import type { ArchiveAdjustments } from '../../archive/adaptArchiveForServer';
 import type { FileKey } from '../../archive/age/ageHeader';
 import type { StreamChanges } from '../../archive/v1/tarRewriter';
+import type { CopiedFile } from '../../backupSet/location/location';
 import type { ManifestFileEntry } from '../../backupSet/manifest/manifest';
 import type { FileIdentity } from '../../disk/archiveFile';
 import type { Encryption } from '../../encryption/fileKeys';
@@ -213,15 +214,6 @@ export interface ExtractTask {
   path: string;
   /** Owner to assign to the folder, if it is not the current user. */
   owner?: StoreOwner;
-}
-
-/** A file of a backup set to copy. */
-export interface CopiedFile {
-  /** Path relative to the set's folder, with forward slashes. */
-  path: string;
-  size: number;
-  /** Hash from the manifest, or undefined if the manifest does not list the file. */
-  sha256?: string;
 }
 
 /** A task that copies the files of a backup set to another folder and verifies the copies. */

@@ -1,14 +1,15 @@
 import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, readdirSync, rmSync, utimesSync } from 'node:fs';
 import { join } from 'node:path';
+import { folderLocation } from '../../../../src/engine/backupSet/location/folder/folderLocation';
 import { withReadLock } from '../../../../src/engine/backupSet/location/withReadLock';
-import { catalogPath, createCatalogFolder } from '../../../../src/engine/catalog/logs/catalogFolder';
-import { acquireLock } from '../../../../src/engine/disk/lock';
+import { catalogPath } from '../../../../src/engine/catalog/logs/catalogFolder';
 import { fileError } from '../../../../src/engine/disk/fileError';
-import { ScheduledBackup } from '../../../../src/engine/jobs/unattended/schedule/scheduledBackup';
+import { acquireLock } from '../../../../src/engine/disk/lock';
 import { deleteSet } from '../../../../src/engine/jobs/sets/prune/assessSetDeletion';
 import { pruneSets } from '../../../../src/engine/jobs/sets/prune/pruneSets';
 import { removeLeftovers } from '../../../../src/engine/jobs/sets/removeLeftovers';
+import { ScheduledBackup } from '../../../../src/engine/jobs/unattended/schedule/scheduledBackup';
 import { checkStatus } from '../../../../src/engine/jobs/unattended/status/checkStatus';
 import type { PrunedSet } from '../../../../src/engine/results/runResults';
 import { createAbandonedSet } from '../../../support/disk/backupSetFixtures';
@@ -34,7 +35,7 @@ for (const shortage of shortages) {
       it(title, async function () {
         await withFillableDisk(this, shortage, temp(), async (disk) => {
           const write = (age: number) => writeSet(disk.folder, Date.now() - age * dayMs, streams);
-          await createCatalogFolder(join(disk.folder, 'test'));
+          await folderLocation.createCatalogFolder(join(disk.folder, 'test'));
           await body(disk, [await write(3), await write(2), await write(1)]);
         });
       });

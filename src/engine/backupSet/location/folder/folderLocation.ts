@@ -1,25 +1,35 @@
 import { randomBytes } from 'node:crypto';
-import { lstat, readdir } from 'node:fs/promises';
+import { lstat, readdir, rmdir } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { assertInsideFolder } from '../../../disk/assertInsideFolder';
 import { ignoreDiskFull, systemErrorCodeOf, withFileErrors } from '../../../disk/fileError';
+import { gitIgnoreName, ignoreAllText, removeHiddenFolder } from '../../../disk/gitIgnore';
 import { hashFile } from '../../../disk/hashFile';
+import { acquireLock, tryAcquireLock } from '../../../disk/lock';
 import { isAbandoned, mayOwnerBeSuspended } from '../../../disk/owner';
+import { createPrivateFolder } from '../../../disk/privateFile';
 import { ifExists, statRegularFile } from '../../../disk/readJson';
+import { replaceFile } from '../../../disk/replaceFile';
 import { removeWithRetry, renameWithRetry } from '../../../disk/retryWhileFileBusy';
 import { isConvertedText } from '../../../disk/sha256OfText';
 import { BackupError, messageOf } from '../../../errors';
 import { joinPath } from '../../../storage/address';
 import { pathExists } from '../../../storage/storedFiles';
 import { isDriveRoot } from '../../../util/isDriveRoot';
-import { formatSetFolderName, isPartialFolderName, manifestName, partialFolderName } from '../../layout/layout';
+import {
+  catalogFolderName,
+  formatSetFolderName,
+  isPartialFolderName,
+  manifestName,
+  partialFolderName,
+} from '../../layout/layout';
 import { hashMismatchError, sizeMismatchError } from '../../layout/mismatchErrors';
 import type { ManifestFileEntry } from '../../manifest/manifest';
 import { createSet } from '../../write/writeSet';
-import { type CheckFileOptions, type Leftover, type Location } from '../location';
+import type { CheckFileOptions, Leftover, Location } from '../location';
+import { copyIntoFolder } from './copyIntoFolder';
 import { readFileStates, scanSets, surveySets } from './fileStates';
 import { acquireReadLock, assertNotReadLocked } from './readLocks';
-import { removeHiddenFolder } from '../../../disk/gitIgnore';
 
 /** Tolerance in milliseconds for comparing modification times. Some file systems have a resolution of two seconds. */
 const timestampToleranceMs = 2000;
@@ -45,6 +55,27 @@ export const folderLocation: Location = {
   checkFile,
   // The catalog's verification log has the time of each file.
   startVerification: () => Promise.resolve(() => Promise.resolve()),
+  isTaken: async (directory) =>
+    (await withFileErrors('check the destination', directory, () => ifExists(lstat(directory)))) !== undefined,
+  writeCopy: (copy) => copyIntoFolder(copy).then(() => true),
+  assertCopyable: () => undefined,
+  exportFiles: ({ files, copyInWorker }, folder) => copyInWorker(files, folder),
+  openLocalFiles: ({ source }) =>
+    Promise.resolve({
+      async use({ path }, body) {
+        await assertInsideFolder(source, join(source, path));
+        await body(join(source, path));
+      },
+      close: () => Promise.resolve(),
+    }),
+  hashFile: (set, { path }, signal) => hashFile(joinPath(set, path), signal),
+  createCatalogFolder,
+  async lockForPruning(contextFolder, wait) {
+    await createCatalogFolder(contextFolder);
+    const path = join(contextFolder, catalogFolderName, 'prune.lock');
+    return await (wait === undefined ? tryAcquireLock(path) : acquireLock(path, wait.signal, wait.onWait));
+  },
+  rehashFiles: async (_, { checkInWorker }) => ({ problems: await checkInWorker() }),
   findRemovalObstacle: (set) =>
     lstat(set).then((found) => (found.isSymbolicLink() ? 'It is a symbolic link to a backup.' : undefined), messageOf),
   isChangeableSet,
@@ -66,6 +97,20 @@ async function checkFile(
   }
   if ((await hashFile(file, signal, onRead)) !== sha256 && !(await isConvertedText(file, { size, sha256 })))
     throw hashMismatchError(file);
+}
+
+/** Creates the catalog folder with a `.gitignore`, because a context's folder is often under version control. */
+async function createCatalogFolder(contextFolder: string): Promise<void> {
+  const folder = join(contextFolder, catalogFolderName);
+  const isNew = (await createPrivateFolder(folder)) !== undefined;
+  if (!isNew) return;
+  try {
+    await replaceFile(join(folder, gitIgnoreName), ignoreAllText);
+  } catch (error) {
+    // Otherwise the folder would never get its `.gitignore`.
+    await rmdir(folder).catch(() => undefined);
+    throw error;
+  }
 }
 
 async function isChangeableSet(set: string): Promise<boolean> {

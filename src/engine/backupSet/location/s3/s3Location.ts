@@ -9,16 +9,26 @@ import { isSetFolderName, listPossibleSets, manifestName, uploadMarkerName } fro
 import { isStreamFolder, resemblesSet } from '../../layout/listFolder';
 import { hashMismatchError, sizeMismatchError } from '../../layout/mismatchErrors';
 import type { ManifestFileEntry } from '../../manifest/manifest';
-import type { FileStates, Location, SetPresence, SurveyOptions } from '../location';
+import type { FileStates, Location, Rehash, RehashResult, SetPresence, SurveyOptions } from '../location';
 import { removeAbandonedUploads } from './abandonedUploads';
+import { downloadFiles, openDownloads, uploadCopy } from './copyObjects';
 import { assertDownloadSpace, downloadArchive } from './downloadArchive';
 import { fetchConfirmed } from './fetchConfirmed';
 import { listPrefixes } from './listPrefixes';
-import { assertHasManifestObject, hasManifestObject, isBeingUploaded, readUploadState } from './readUploadState';
+import {
+  assertHasManifestObject,
+  hasManifestObject,
+  isBeingUploaded,
+  isSameObject,
+  readUploadState,
+} from './readUploadState';
 import { recordObjectVersions } from './recordObjectVersions';
 import { removeRemoteSet } from './removeRemoteSet';
 import { readUploadMarker } from './uploadMarker';
 import { createRemoteSet } from './writeRemoteSet';
+
+/** Size above which files are downloaded one at a time, so that the temporary folder holds only one large archive. */
+const maxConcurrentFileBytes = 16 * 1024 * 1024;
 
 /**
  * Sets in object storage. A bucket has neither locks nor atomic renames, so a reader can find a set that is only partly
@@ -61,8 +71,35 @@ export const bucketLocation: Location = {
     const states = await readFileStates(set);
     return () => recordObjectVersions(set, manifest, states);
   },
-  findRemovalObstacle: async (set) =>
-    (await readUploadState(set)).condition === 'busy' ? 'Another process is uploading or deleting it.' : undefined,
+  isTaken: hasManifestObject,
+  writeCopy: uploadCopy,
+  assertCopyable(set, added) {
+    // On Windows, a backslash in the key of an object could lead out of the copy's folder.
+    const unsafePath = added.find((path) => path.includes('\\'));
+    if (unsafePath !== undefined) {
+      const text = `${joinPath(set, unsafePath)} was added after the backup and has a backslash in its name. Delete it, then copy again.`;
+      throw new BackupError('fileAccess', text);
+    }
+  },
+  exportFiles: downloadFiles,
+  openLocalFiles: openDownloads,
+  async hashFile(set, { path, size }, signal) {
+    const copy = await downloadArchive({ path: joinPath(set, path), size }, { signal });
+    await copy.remove();
+    return copy.sha256;
+  },
+  createCatalogFolder: () => Promise.resolve(),
+  lockForPruning: () => Promise.resolve(() => Promise.resolve()),
+  rehashFiles: (set, rehash) =>
+    rehashObjects(set, rehash).catch((error: unknown) => {
+      if (toBackupError(error).code !== 'changedMeanwhile') throw error;
+      // Another process has deleted the set, which the check before each removal reports.
+      return { problems: [] };
+    }),
+  async findRemovalObstacle(set, isAsWritten) {
+    const isBusy = !isAsWritten && (await readUploadState(set)).condition === 'busy';
+    return isBusy ? 'Another process is uploading or deleting it.' : undefined;
+  },
   isChangeableSet: hasManifestObject,
   deleteSet: (set) => removeRemoteSet(resolvePath(set)),
   removeLeftovers: removeAbandonedUploads,
@@ -139,4 +176,20 @@ async function checkInMemory(
 async function assertSize(path: string, listed: ManifestFileEntry, signal: AbortSignal | undefined): Promise<void> {
   const found = await storageOf(path).stat(path, { signal });
   if (found !== undefined && found.size !== listed.size) throw sizeMismatchError(path, found.size, listed.size);
+}
+
+/** Downloads and hashes objects, and records the ETags of those that match the manifest. */
+async function rehashObjects(set: string, { manifest, files, check, signal }: Rehash): Promise<RehashResult> {
+  const { stored, recorded } = await readUploadState(set, signal);
+  const problems = await check(files.filter(({ size }) => size <= maxConcurrentFileBytes));
+  for (const file of files.filter(({ size }) => size > maxConcurrentFileBytes)) problems.push(...(await check([file])));
+  const hashed = new Set(files.map(({ path }) => path));
+  const failed = new Set(problems.map(({ path }) => path));
+  const intact = new Map(
+    [...stored].filter(([path, state]) =>
+      hashed.has(path) ? !failed.has(path) : isSameObject(state, recorded.get(path)),
+    ),
+  );
+  await recordObjectVersions(set, manifest, intact);
+  return { problems, intact };
 }

@@ -1,28 +1,29 @@
-import { lstat, stat } from 'node:fs/promises';
+import { stat } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
 import { assertOutsideSets } from '../../../backupSet/check/assertOutsideSets';
 import { checkFiles } from '../../../backupSet/check/checkFiles';
 import { detectSetChanges } from '../../../backupSet/check/detectSetChanges';
 import { formatSetFolderName, gitFileNames, manifestName } from '../../../backupSet/layout/layout';
 import { contextFolderName } from '../../../backupSet/layout/names';
+import type { CopiedFile, SetCopy } from '../../../backupSet/location/location';
 import { locationOf } from '../../../backupSet/location/locationOf';
-import { downloadArchive } from '../../../backupSet/location/s3/downloadArchive';
 import { withReadLock } from '../../../backupSet/location/withReadLock';
 import { manifestVersionOf, type Manifest } from '../../../backupSet/manifest/manifest';
 import { readManifest } from '../../../backupSet/manifest/manifestFile';
+import { alreadyExistsError } from '../../../backupSet/write/moveIntoPlace';
 import { ignoreUnreadable } from '../../../catalog/logs/catalogFolder';
+import { GapLog } from '../../../catalog/logs/gapLog';
+import { copyHistory } from '../../../catalog/logs/historyLog';
 import { VerificationLog } from '../../../catalog/logs/verificationLog';
 import { withFileErrors } from '../../../disk/fileError';
 import { gitIgnoreName } from '../../../disk/gitIgnore';
-import { hashFile } from '../../../disk/hashFile';
-import { ifExists } from '../../../disk/readJson';
 import { BackupError, toBackupError } from '../../../errors';
 import type { CopyBackupResult } from '../../../results/runResults';
 import { assertNotAsOf, joinPath } from '../../../storage/address';
 import { storageOf } from '../../../storage/storageOf';
 import { pathExists, realPathOf } from '../../../storage/storedFiles';
 import { traitsOf } from '../../../storage/traits';
-import type { CopiedFile } from '../../../transfer/threads/transferTasks';
+import { withWorkers } from '../../../transfer/threads/workerPool';
 import { inParallel } from '../../../util/async/inParallel';
 import { isDriveRoot } from '../../../util/isDriveRoot';
 import { countOf } from '../../../util/text/countOf';
@@ -30,12 +31,7 @@ import { formatBytes } from '../../../util/text/formatBytes';
 import { reportProgress, type OperationContext } from '../../run/operationContext';
 import { RunMeter } from '../../run/runMeter';
 import { removeLeftovers } from '../removeLeftovers';
-import { claimPrefix } from './claimPrefix';
-import { copyCatalogRecords } from './copyCatalogRecords';
-import { copyIntoBucket } from './copyIntoBucket';
-import { copyIntoFolder } from './copyIntoFolder';
 import { findMissingAncestors } from './findMissingAncestors';
-import { alreadyExistsError, type SetCopy } from './setCopy';
 
 export interface CopySetRequest {
   /** Absolute path or address of a set. */
@@ -106,7 +102,13 @@ async function copy(
     const transfer = { bytes: copied, total: bytes, archiveBytes: copied, chunks: 0 };
     ctx.emit({ kind: 'progress', progress: meter.report({ stream: name, phase: 'copy', ...transfer }) });
   };
-  const setCopy: SetCopy = { source, directory, started, files, bytes, onProgress, ctx };
+  const { signal } = ctx;
+  const copyInWorker = async (some: CopiedFile[], folder: string) => {
+    const task = { kind: 'copy', stream: basename(source), from: source, to: folder, files: some } as const;
+    await withWorkers(ctx, 'copy', (pool) => pool.run(task, (progress) => onProgress(progress.bytes), signal));
+  };
+  const sourceLocation = locationOf(source);
+  const setCopy = { source, sourceLocation, directory, started, files, bytes, onProgress, copyInWorker, signal };
   const buildResult = () => ({
     directory,
     files: files.length,
@@ -114,17 +116,16 @@ async function copy(
     seconds: (performance.now() - startTime) / 1000,
   });
   const explainMissingFile = async (error: unknown) => {
-    if (toBackupError(error).code === 'fileAccess') await locationOf(source).assertNotDeleted(source);
+    if (toBackupError(error).code === 'fileAccess') await sourceLocation.assertNotDeleted(source);
     throw error;
   };
-  const isFree = !(await isTaken(directory));
+  const isFree = !(await locationOf(directory).isTaken(directory));
   if (isFree && removesLeftovers) await removeLeftovers(dirname(directory), ctx);
-  if (!isFree || (!traitsOf(directory).hasLocks && !(await claimPrefix(setCopy)))) {
+  if (!isFree || !(await locationOf(directory).writeCopy(setCopy).catch(explainMissingFile))) {
     if (!acceptsExistingCopy || (await isSameSet(directory, source))) throw alreadyExistsError(directory);
-    await withReadLock(directory, () => assertIntactCopy(setCopy), ctx.signal).catch(explainMissingFile);
+    await withReadLock(directory, () => assertIntactCopy(setCopy), signal).catch(explainMissingFile);
     return { ...buildResult(), wasAlreadyCopied: true };
   }
-  await (traitsOf(directory).isOnDisk ? copyIntoFolder : copyIntoBucket)(setCopy).catch(explainMissingFile);
   await clearEarlierFailures(directory);
   reportProgress(ctx, meter.end(name));
   const text = `Copied ${source} to ${directory} and verified every file (${countOf(files.length, 'file')}, ${formatBytes(bytes)})`;
@@ -150,12 +151,7 @@ async function listFilesToCopy(source: string, manifest: Manifest): Promise<Copi
     const text = `${damage.problem.message} The backup was not copied because it is damaged.`;
     throw new BackupError(damage.problem.code, text, { cause: damage.problem });
   }
-  // On Windows, a backslash in the key of an object could lead out of the copy's folder.
-  const unsafePath = traitsOf(source).isOnDisk ? undefined : added.find((path) => path.includes('\\'));
-  if (unsafePath !== undefined) {
-    const text = `${joinPath(source, unsafePath)} was added after the backup and has a backslash in its name. Delete it, then copy again.`;
-    throw new BackupError('fileAccess', text);
-  }
+  locationOf(source).assertCopyable(source, added);
   const sizeOf = async (path: string) => (await storageOf(source).stat(joinPath(source, path)))?.size;
   const extraFiles: CopiedFile[] = [];
   for (const path of [...added, ...gitFileNames]) {
@@ -174,11 +170,6 @@ async function assertHasManifest(source: string): Promise<void> {
   throw new BackupError('notABackup', text);
 }
 
-async function isTaken(directory: string): Promise<boolean> {
-  if (!traitsOf(directory).isOnDisk) return await locationOf(directory).hasSet(directory);
-  return (await withFileErrors('check the destination', directory, () => ifExists(lstat(directory)))) !== undefined;
-}
-
 async function isSameSet(a: string, b: string): Promise<boolean> {
   return (await realPathOf(a)) === (await realPathOf(b));
 }
@@ -188,12 +179,11 @@ async function isSameSet(a: string, b: string): Promise<boolean> {
  *
  * @throws BackupError `fileAccess` if they differ; `cancelled`, or an error of the storage.
  */
-async function assertIntactCopy({ source, directory, files, ctx }: SetCopy): Promise<void> {
-  const { signal } = ctx;
+async function assertIntactCopy({ source, sourceLocation, directory, files, signal }: SetCopy): Promise<void> {
   // A copy in a folder has its own `.gitignore`.
   const copied = files.filter(({ path }) => path !== gitIgnoreName);
   const hashed = await inParallel(copied, 8, async (file) => {
-    return { ...file, sha256: file.sha256 ?? (await hashSourceFile(source, file, signal)) };
+    return { ...file, sha256: file.sha256 ?? (await sourceLocation.hashFile(source, file, signal)) };
   });
   const [difference] = await checkFiles(directory, { files: hashed }, { signal });
   if (difference === undefined) return;
@@ -213,10 +203,17 @@ async function isStandaloneCopy(directory: string, source: string): Promise<bool
   return copy.started === original.started && manifestVersionOf(copy) === 1 && manifestVersionOf(original) > 1;
 }
 
-async function hashSourceFile(set: string, { path: name, size }: CopiedFile, signal: AbortSignal): Promise<string> {
-  const path = joinPath(set, name);
-  if (traitsOf(path).isOnDisk) return await hashFile(path, signal);
-  const copy = await downloadArchive({ path, size }, { signal });
-  await copy.remove();
-  return copy.sha256;
+/**
+ * Copies the decisions and findings that the catalog keeps next to a set, so that its copy is judged in the same way.
+ *
+ * @throws BackupError An error of the storage.
+ */
+export async function copyCatalogRecords(source: string, copy: string, { context, started }: Manifest): Promise<void> {
+  await copyHistory(dirname(source), dirname(copy), context);
+  const gaps = new GapLog();
+  for (const gap of await gaps.read(dirname(source))) {
+    const isOfSet = gap.context === context && gap.started === Date.parse(started);
+    const error = isOfSet ? await gaps.record(dirname(copy), gap) : undefined;
+    if (error !== undefined) throw toBackupError(error);
+  }
 }

@@ -5,6 +5,7 @@ import { locationOf } from '../../../backupSet/location/locationOf';
 import { withReadLock } from '../../../backupSet/location/withReadLock';
 import { manifestVersionOf, type Manifest } from '../../../backupSet/manifest/manifest';
 import { readManifest } from '../../../backupSet/manifest/manifestFile';
+import { alreadyExistsError } from '../../../backupSet/write/moveIntoPlace';
 import { ignoreUnreadable } from '../../../catalog/logs/catalogFolder';
 import { BackupError } from '../../../errors';
 import type { CopyBackupResult } from '../../../results/runResults';
@@ -12,9 +13,7 @@ import { joinPath, resolvePath } from '../../../storage/address';
 import { withWorkers, type WorkerPool } from '../../../transfer/threads/workerPool';
 import type { OperationContext } from '../../run/operationContext';
 import { verifyBackup } from '../verify/verify';
-import { copyCatalogRecords } from './copyCatalogRecords';
-import { readCopySource, type CopySetRequest } from './copySet';
-import { alreadyExistsError } from './setCopy';
+import { copyCatalogRecords, readCopySource, type CopySetRequest } from './copySet';
 import { writeStandaloneSet } from './writeStandaloneSet';
 
 /**

@@ -15,7 +15,6 @@ import { SetCache } from '../../../catalog/setCache';
 import { BackupError, isDamageCode } from '../../../errors';
 import { joinPath } from '../../../storage/address';
 import { pathExists, toFileProblem } from '../../../storage/storedFiles';
-import { traitsOf } from '../../../storage/traits';
 import { inParallel } from '../../../util/async/inParallel';
 import { groupBy } from '../../../util/groupBy';
 import { joinNames } from '../../../util/text/joinNames';
@@ -77,7 +76,7 @@ export class DependentFinder {
       .filter((name) => name !== catalogFolderName)
       .map((name) => joinPath(folder, name))
       .filter((other) => !excluded.has(other));
-    const known = traitsOf(folder).isMetered ? await this.sets.listKnownSets(folder) : new Set<string>();
+    const known = await this.sets.listKnownSets(folder);
     const unknown = others
       .filter((other) => !this.increments.has(other))
       .map((other) => basename(other))

@@ -21,7 +21,7 @@ export function createOperationFinder(localLocations: readonly string[] = []): O
   let found: Promise<FoundOperations[]> | undefined;
   return async (set) => {
     if (traitsOf(set).isOnDisk) return await findForLocalSet(set);
-    found ??= Promise.all(localLocations.filter((each) => traitsOf(each).isOnDisk).map(findOperations));
+    found ??= Promise.all(localLocations.map(findOperations));
     const records = await found;
     const [problem] = records.flatMap(({ problems }) => problems);
     if (problem !== undefined) throw problem;

@@ -10,7 +10,6 @@ import type { RetentionRule } from '../../../catalog/retention/retentionSlots';
 import { messageOf } from '../../../errors';
 import type { PrunedSet } from '../../../results/runResults';
 import { assertNotAsOf, resolvePath } from '../../../storage/address';
-import { traitsOf } from '../../../storage/traits';
 import { inParallel } from '../../../util/async/inParallel';
 import { createOperationFinder, type OperationFinder } from './operationFinder';
 import { listReliedPoints, ReplacementChecker, type ReliedPoint } from './replacementChecker';
@@ -159,9 +158,7 @@ async function findRemovalObstacle(
   findOperation: OperationFinder,
   checker: ReplacementChecker,
 ): Promise<RetentionDecision | undefined> {
-  // The check of a bucket's set has shown whether another process is working on it.
-  const isSettled = traitsOf(directory).isMetered && checker.isAsWritten(directory);
-  const obstacle = isSettled ? undefined : await locationOf(directory).findRemovalObstacle(directory);
+  const obstacle = await locationOf(directory).findRemovalObstacle(directory, checker.isAsWritten(directory));
   if (obstacle !== undefined) return { isKept: true, why: obstacle };
   try {
     const operation = await findOperation(directory);

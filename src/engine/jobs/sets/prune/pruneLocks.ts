@@ -1,10 +1,7 @@
 import { basename } from 'node:path';
+import type { LockWait, ReleaseLock } from '../../../backupSet/location/location';
 import { locationOf } from '../../../backupSet/location/locationOf';
-import { catalogPath, createCatalogFolder } from '../../../catalog/logs/catalogFolder';
 import { ignoreDiskFull } from '../../../disk/fileError';
-import { acquireLock, tryAcquireLock } from '../../../disk/lock';
-
-type ReleaseLock = () => Promise<void>;
 
 /**
  * The locks of one prune.
@@ -20,19 +17,23 @@ export class PruneLocks {
   mayOverlap = false;
 
   /**
-   * Waits for the lock of a context's folder.
+   * Acquires the lock of a context's folder, unless the disk is full.
    *
+   * @returns False if `wait` is absent and another prune holds the lock.
    * @throws BackupError `cancelled`, `fileAccess`
    */
-  async lockFolder(folder: string, signal: AbortSignal, onWait: () => void): Promise<void> {
+  async lockFolder(folder: string, wait?: LockWait): Promise<boolean> {
     try {
-      await createCatalogFolder(folder);
-      this.releases.push(await acquireLock(lockPathOf(folder), signal, onWait));
+      const release = await locationOf(folder).lockForPruning(folder, wait);
+      if (release === undefined) return false;
+      this.releases.push(release);
+      this.unlockedFolders.delete(folder);
     } catch (error) {
       ignoreDiskFull(error);
       this.unlockedFolders.add(folder);
       this.mayOverlap = true;
     }
+    return true;
   }
 
   /** Protects a set that the prune relies on from deletion. Never throws. */
@@ -48,18 +49,10 @@ export class PruneLocks {
    */
   async findObstacle(): Promise<string | undefined> {
     if (!this.mayOverlap) return undefined;
-    for (const folder of this.unlockedFolders) {
-      try {
-        await createCatalogFolder(folder);
-        // Waiting could deadlock with a prune that waits for the lock of another folder.
-        const release = await tryAcquireLock(lockPathOf(folder));
-        if (release === undefined) return `Another prune of ${folder} is running. Prune again when it has finished.`;
-        this.releases.push(release);
-        this.unlockedFolders.delete(folder);
-      } catch (error) {
-        ignoreDiskFull(error);
-      }
-    }
+    // Waiting could deadlock with a prune that waits for the lock of another folder.
+    for (const folder of this.unlockedFolders)
+      if (!(await this.lockFolder(folder)))
+        return `Another prune of ${folder} is running. Prune again when it has finished.`;
     for (const set of this.readSets)
       if (!(await locationOf(set).hasSet(set)))
         return `The backup ${basename(set)} was deleted during the prune. Prune again.`;
@@ -69,8 +62,4 @@ export class PruneLocks {
   async release(): Promise<void> {
     for (const release of this.releases.splice(0).reverse()) await release();
   }
-}
-
-function lockPathOf(folder: string): string {
-  return catalogPath(folder, 'prune.lock');
 }

@@ -61,9 +61,9 @@ async function prune(request: PruneRun, ctx: OperationContext): Promise<PrunedSe
   const candidates = preview.sets.filter(({ action, directory }) => action === 'remove' && isConfirmed(directory));
   const folders = [...new Set(candidates.map(({ directory }) => dirname(directory)))].sort();
   if (folders.length === 0) return preview.sets;
-  for (const folder of folders.filter((each) => traitsOf(each).hasLocks)) {
+  for (const folder of folders) {
     const onWait = () => ctx.emit({ kind: 'message', level: 'info', text: `Waiting for another prune of ${folder}.` });
-    await request.locks.lockFolder(folder, ctx.signal, onWait);
+    await request.locks.lockFolder(folder, { signal: ctx.signal, onWait });
   }
   const shouldRemove = ({ action, directory }: PrunedSet) =>
     action === 'remove' && isConfirmed(directory) && folders.includes(dirname(directory));
