@@ -1,17 +1,15 @@
+import { limitOf, type LimitField } from '../../config/fields/streamLimits';
 import type { BackupError } from '../../errors';
 import type { StreamConfig } from '../../model';
 import { formatDuration } from '../../util/text/formatDuration';
 import { groupDigits } from '../../util/text/groupDigits';
 import { lifetimeOf, readTtlHeader } from '../bytes/messageTtl';
 import { splitIntoHalves } from '../bytes/uint64';
-import { countedSizeOf, type MessageRecord, sequenceOf, timestampOf } from '../messages/messageRecord';
+import { countedSizeOf, sequenceOf, timestampOf, type MessageRecord } from '../messages/messageRecord';
 import { forEachMessage } from '../messages/messageSource';
 import { mergeRefusedError, MessageSelection, type MergeInput } from './mergeInput';
 import type { MergeLayout } from './mergeLayout';
 import { mergeMessages } from './mergeMessages';
-
-export const limitFields = ['max_age', 'max_msgs', 'max_bytes', 'max_msgs_per_subject'] as const;
-type LimitField = (typeof limitFields)[number];
 
 /**
  * Applies the limits of a merged stream before the server does. A returning message is left out only if the backup's own
@@ -146,9 +144,4 @@ function isExpired(message: MessageRecord, config: StreamConfig, now: number): b
   const hasTtl = headersSize > 0 && config['allow_msg_ttl'] === true;
   const header = hasTtl ? readTtlHeader(bytes, headersAt, headersAt + headersSize) : undefined;
   return now - timestampOf(message) >= lifetimeOf(config, header);
-}
-
-export function limitOf(config: StreamConfig, field: LimitField): number {
-  const limit = Number(config[field] ?? 0);
-  return limit > 0 ? limit : Infinity;
 }

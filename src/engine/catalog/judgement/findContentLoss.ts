@@ -2,6 +2,7 @@
  * The rule that keeps a backup if the next one has less than half of its content. It raises no alarm, so doubt is enough,
  * and each excuse covers only the messages that it can have removed.
  */
+import { limitFields, limitOf, type LimitField } from '../../config/fields/streamLimits';
 import { numberOf } from '../../nats/api/replies';
 import { clockSkewMs } from '../../util/serverTime';
 import { countOf } from '../../util/text/countOf';
@@ -23,9 +24,6 @@ import type { TimedState } from './compareStates';
 const minLostContent = 20;
 /** Share of the new messages that must have been delivered. A snapshot reads consumers and messages at different times. */
 const minDeliveredShare = 0.99;
-
-const limitFields = ['max_age', 'max_msgs', 'max_bytes', 'max_msgs_per_subject'] as const;
-type LimitField = (typeof limitFields)[number];
 
 type Consumers = ReadonlyMap<string, RecordedConsumer>;
 
@@ -90,12 +88,8 @@ function withAnnouncedSize(sample: StreamSample): StreamSample {
   return { ...sample, messages: numberOf(messages), bytes: Math.min(sample.bytes, numberOf(bytes)) };
 }
 
-function limitOf({ config }: StreamSample, field: LimitField): number {
-  return numberOf(config[field]) > 0 ? numberOf(config[field]) : Infinity;
-}
-
 function listLoweredLimits(older: StreamSample, newer: StreamSample): LimitField[] {
-  return limitFields.filter((field) => limitOf(newer, field) < limitOf(older, field));
+  return limitFields.filter((field) => limitOf(newer.config, field) < limitOf(older.config, field));
 }
 
 function mayBeRolledUp(older: StreamSample, newer: StreamSample): boolean {
@@ -115,7 +109,7 @@ function countExpired(
   deleted: number,
 ): number {
   const withTtl = older.config['allow_msg_ttl'] === true ? Math.max(0, older.messages - older.withoutTtl) : 0;
-  const maxAge = limitOf(older, 'max_age');
+  const maxAge = limitOf(older.config, 'max_age');
   const cutoff = time + clockSkewMs - maxAge / 1e6;
   const first = Date.parse(older.firstTime ?? '') || 0;
   const last = Date.parse(older.lastTime ?? '') || first;
@@ -134,7 +128,10 @@ function countExpired(
 function countDisplaced(older: StreamSample, newer: StreamSample): number {
   if (older.config['discard'] === 'new') return 0;
   const averageBytes = Math.max(1, older.bytes / older.messages);
-  const capacity = Math.min(limitOf(older, 'max_msgs'), Math.floor(limitOf(older, 'max_bytes') / averageBytes));
+  const capacity = Math.min(
+    limitOf(older.config, 'max_msgs'),
+    Math.floor(limitOf(older.config, 'max_bytes') / averageBytes),
+  );
   return Math.max(0, older.messages + countNewSequences(older, newer) - capacity);
 }
 

@@ -1,4 +1,5 @@
 import { damagedSnapshotError } from '../../../archive/bytes/archiveErrors';
+import { limitFields, limitOf } from '../../../config/fields/streamLimits';
 import type { BackupError } from '../../../errors';
 import type { ArchiveFormat, ArchiveSummary, ConsumerSnapshot, StreamConfig, StreamState } from '../../../model';
 import { countOf } from '../../../util/text/countOf';
@@ -56,16 +57,13 @@ function computeMessageCountBounds(
   return { least: Math.max(0, announced.messages - Math.max(0, removed)), most: announced.messages + gained };
 }
 
-/** Stream configuration fields that make the server remove messages if their value is above 0. */
-const removalLimitFields = ['max_age', 'max_msgs', 'max_bytes', 'max_msgs_per_subject'] as const;
-
 /**
  * Lists the possible causes of messages being removed during a snapshot, based on the stream's configuration.
  *
  * @param mayBeDamage Whether the messages may have been in a damaged block; see `findVanishedMessages`.
  */
 export function explainMissingMessages(config: StreamConfig, missingCount: number, mayBeDamage = false): string {
-  const activeLimits = removalLimitFields.filter((field) => Number(config[field] ?? 0) > 0);
+  const activeLimits = limitFields.filter((field) => limitOf(config, field) < Infinity);
   const causes = [
     ...(config.retention === 'workqueue' || config.retention === 'interest' ? ['acknowledgments'] : []),
     ...(activeLimits.length > 0 ? [`its limits (${activeLimits.join(', ')})`] : []),

@@ -1,11 +1,10 @@
-import type { ArchiveSummary, Integer, MessagePart, StreamConfig } from '../../../model';
+import { limitOf, type LimitField } from '../../../config/fields/streamLimits';
+import type { ArchiveSummary, MessagePart, StreamConfig } from '../../../model';
 import { textOf } from '../../../nats/api/replies';
 import type { ServerRules } from '../../../nats/api/serverRules';
-import { formatDuration } from '../../../util/text/formatDuration';
 import { countOf } from '../../../util/text/countOf';
+import { formatDuration } from '../../../util/text/formatDuration';
 import { groupDigits } from '../../../util/text/groupDigits';
-
-type LimitField = 'max_msgs' | 'max_bytes' | 'max_age' | 'max_msgs_per_subject';
 
 export const keepExpiredAdvice = 'To keep them, restore the stream with a longer max_age, or with max_age 0.';
 
@@ -53,7 +52,7 @@ export function predictLimitRemovals({
   const keepsAll = sent.discard === 'new' && rules.discardNewKeepsAll;
   const removals: LimitRemoval[] = [];
   const addRemoval = (field: LimitField, count: (limit: number) => number, exact: boolean) => {
-    const limit = normalizeLimit(sent[field]);
+    const limit = limitOf(sent, field);
     if (limit === Infinity) return;
     const text = field === 'max_age' ? formatDuration(sent[field] ?? 0) : groupDigits(limit);
     const removed = Math.min(messages, count(limit));
@@ -115,12 +114,12 @@ export function exceedsTotalBeforeSubjectLimit(
     rules: Pick<ServerRules, 'streamIndexVersion' | 'discardNewKeepsAll'>;
   },
 ): boolean {
-  if (summary.format !== 'v1' || normalizeLimit(sent.max_msgs_per_subject) === Infinity) return false;
+  if (summary.format !== 'v1' || limitOf(sent, 'max_msgs_per_subject') === Infinity) return false;
   if (sent.discard === 'new' && rules.discardNewKeepsAll) return false;
   const hidden = (summary.uncounted ?? 0) + (rules.streamIndexVersion > 0 ? 0 : (summary.index?.hides ?? 0));
   if (hidden + (summary.spread?.abovePerSubject.messages ?? 0) === 0) return false;
   const bytes = hidden > 0 ? summary.uncompressedBytes : summary.bytes;
-  return (field === 'max_msgs' ? summary.messages + hidden : bytes) > normalizeLimit(sent[field]);
+  return (field === 'max_msgs' ? summary.messages + hidden : bytes) > limitOf(sent, field);
 }
 
 /**
@@ -154,7 +153,7 @@ export function haveAllExpired(
 ): boolean {
   // Go's zero time, which means that the time is unknown, is before the Unix epoch.
   const newest = Date.parse(lastTimeOf(summary));
-  return summary.messages > 0 && newest > 0 && newest < now - normalizeLimit(config.max_age) / 1e6;
+  return summary.messages > 0 && newest > 0 && newest < now - limitOf(config, 'max_age') / 1e6;
 }
 
 /** Returns the time of an archive's last message, or an empty string if it is unknown. */
@@ -184,9 +183,4 @@ function countNewestThatFit(maxBytes: number, parts: readonly MessagePart[]): nu
 function countOlderThan(time: number, parts: readonly MessagePart[]): number {
   const last = parts.findLastIndex(({ oldest }) => oldest <= time);
   return parts.slice(0, last + 1).reduce((sum, { messages }) => sum + messages, 0);
-}
-
-/** Returns a limit as a number. Servers write 0 or -1 for unlimited, which becomes `Infinity`. */
-function normalizeLimit(limit: Integer | undefined): number {
-  return limit === undefined || limit <= 0 ? Infinity : Number(limit);
 }

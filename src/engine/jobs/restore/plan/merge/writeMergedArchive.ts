@@ -1,11 +1,11 @@
 import { mergeRefusedError } from '../../../../archive/merge/mergeInput';
-import { limitFields, limitOf } from '../../../../archive/merge/mergeLimits';
 import { isPartial } from '../../../../backupSet/manifest/isPartial';
 import { inspectSource } from '../../../../backupSet/read/inspectSource';
 import type { SourceStream } from '../../../../backupSet/read/source';
 import { withOverrides } from '../../../../config/fields/overrides';
+import { limitFields, limitOf } from '../../../../config/fields/streamLimits';
 import { createTemporaryFolder, type TemporaryEntry } from '../../../../disk/temporary/temporaryFolder';
-import { type BackupError, fromPlainError, type PlainError } from '../../../../errors';
+import { fromPlainError, type BackupError, type PlainError } from '../../../../errors';
 import type { StreamConfig, StreamInfo } from '../../../../model';
 import { bigintOf } from '../../../../nats/api/replies';
 import type { MergedArchive, MergeTask, MergeTaskResult } from '../../../../transfer/threads/mergeTask';
