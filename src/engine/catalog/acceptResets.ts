@@ -66,7 +66,7 @@ function encodeRange({ messages, firstSeq, lastSeq, firstTime = '' }: MessageRan
  */
 export async function recordAcceptances(context: string, resets: readonly Reset[]): Promise<void> {
   const entries = resets.flatMap((reset) => {
-    const folders = new Set(reset.lost.map(({ set }) => dirname(set.directory)));
+    const folders = new Set(reset.earlierPoints.map(({ set }) => dirname(set.directory)));
     return [...folders].map((folder) => ({ folder, acceptance: toAcceptance(reset) }));
   });
   for (const [folder, group] of groupBy(entries, (each) => each.folder)) {
@@ -75,11 +75,11 @@ export async function recordAcceptances(context: string, resets: readonly Reset[
 }
 
 /** Returns the record that accepts a reset. Release 0.2.0 reads it too, and ignores `seenAt`. */
-export function toAcceptance({ stream, lost, lastSeen, seenAt }: Reset): ResetAcceptance {
+export function toAcceptance({ stream, earlierPoints, lastSeen, seenAt }: Reset): ResetAcceptance {
   return {
     stream,
-    from: Math.min(lost[0]?.time ?? lastSeen, lastSeen),
-    through: lost.at(-1)?.time ?? lastSeen,
+    from: Math.min(earlierPoints[0]?.time ?? lastSeen, lastSeen),
+    through: earlierPoints.at(-1)?.time ?? lastSeen,
     seenAt,
   };
 }

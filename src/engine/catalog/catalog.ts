@@ -204,10 +204,10 @@ export class Catalog {
   }
 
   /**
-   * Returns the time before which the backups predate the latest loss, in milliseconds since 1970. Several jobs can
-   * reveal one loss, so this is the start of the first backup that did. Returns undefined if no reset is open.
+   * Returns the time before which the backups predate the latest reset, in milliseconds since 1970. Several jobs can
+   * reveal one reset, so this is the start of the first backup that did. Returns undefined if no reset is open.
    */
-  findLatestLossTime(streams: Iterable<string>): number | undefined {
+  findLatestResetTime(streams: Iterable<string>): number | undefined {
     const resets = [...streams].flatMap((stream) => this.histories.get(stream)?.resets ?? []);
     const lastIntact = resets.reduce((time, { lastSeen }) => Math.max(time, lastSeen), -Infinity);
     const times = resets
@@ -274,8 +274,9 @@ export function selectBackup(history: StreamHistory): VerifiedBackup | undefined
 function selectBackupWithResets(history: StreamHistory): VerifiedBackup | undefined {
   const { latest, onlyCopy, resets, baseline } = history;
   const lastState = baseline && { baseline: messageRangeOf(baseline) };
-  const selected = selectReset(history) ?? resets.findLast(({ lost }) => lost.some(isDataRestorePoint));
-  const point = selected?.before ?? selected?.lost.findLast(isDataRestorePoint);
+  const selected =
+    selectReset(history) ?? resets.findLast(({ earlierPoints }) => earlierPoints.some(isDataRestorePoint));
+  const point = selected?.before ?? selected?.earlierPoints.findLast(isDataRestorePoint);
   if (selected === undefined || point === undefined)
     return latest === undefined
       ? onlyCopy && toVerifiedBackup(onlyCopy)

@@ -84,8 +84,8 @@ export function judgeLiveStream(catalog: Catalog, info: StreamInfo, reading: Liv
   const { sample } = toSighting(recorded, info, time);
   const previous = recorded.baseline ?? recorded.latest?.sample;
   // A view calls this for thousands of streams, so replay only the histories that the live state can change.
-  const hasLoss = sample && previous && findLoss(name, previous, { sample, time })?.kind === 'reset';
-  if (recorded.resets.length === 0 && !hasLoss) return selectLiveBackup(recorded, time, true);
+  const hasReset = sample && previous && findLoss(name, previous, { sample, time })?.kind === 'reset';
+  if (recorded.resets.length === 0 && !hasReset) return selectLiveBackup(recorded, time, true);
   const run = { started: time, deployment, isNew: true } as const;
   const history = catalog.buildHistory(catalog.replay(name, [{ kind: 'sighting', time, sample, run }]));
   const isReset = history.resets.at(-1)?.seenAt === time;

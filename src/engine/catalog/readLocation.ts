@@ -51,8 +51,8 @@ export async function readLocation(
 
 /** Returns whether a location has no set that is merely archived, or that is readable and not damaged in every stream. */
 export function hasNoSoundSet({ catalog, unreadableSets }: ContextBackups): boolean {
-  const isLost = ({ points }: CatalogSet) => points.length > 0 && points.every((point) => catalog.isDamaged(point));
-  return catalog.input.sets.every(isLost) && !unreadableSets.some(({ isArchived }) => isArchived);
+  const isDamaged = ({ points }: CatalogSet) => points.length > 0 && points.every((point) => catalog.isDamaged(point));
+  return catalog.input.sets.every(isDamaged) && !unreadableSets.some(({ isArchived }) => isArchived);
 }
 
 async function describeIfUnreadable(directory: string): Promise<UnreadableSet[]> {

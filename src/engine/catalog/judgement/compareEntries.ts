@@ -39,14 +39,15 @@ export function compareEntries(stream: string, older: StreamSample, newer: Strea
   const after = decodeEntries(newer);
   const total = before?.count ?? Math.ceil(countSubjects(older) / subjectsPerEntry);
   const remaining = Math.min(total, after?.count ?? countSubjects(newer));
-  const lostSubjects = countSubjects(older) - countSubjects(newer);
-  const newMarkers = after === undefined ? 0 : Math.max(0, (total - after.count) * subjectsPerEntry - lostSubjects);
-  const share = before && after ? estimateSurvivingShare(before, after) : !before && lostSubjects > 0 ? undefined : 1;
+  const removedSubjects = countSubjects(older) - countSubjects(newer);
+  const newMarkers = after === undefined ? 0 : Math.max(0, (total - after.count) * subjectsPerEntry - removedSubjects);
+  const share =
+    before && after ? estimateSurvivingShare(before, after) : !before && removedSubjects > 0 ? undefined : 1;
   // The share is unknown without an earlier sample, or if a bucket has grown so much that the samples do not overlap.
   const estimate =
     share === undefined ? Math.min(countSharedSequences(older, newer), total - newMarkers) : Math.round(share * total);
   // Each lost entry takes a new message or reduces the number of subjects.
-  const untouched = total - countNewSequences(older, newer) - Math.max(0, lostSubjects);
+  const untouched = total - countNewSequences(older, newer) - Math.max(0, removedSubjects);
   return {
     noun,
     total,

@@ -18,7 +18,7 @@ import {
 import { compareEntries, isBucket } from './compareEntries';
 
 /** Minimum share of unexplained losses for a reset, for a reset if they are not the oldest messages, and for a warning. */
-const minLostShare = { reset: 0.9, resetWithoutTrim: 0.5, warning: 0.1 } as const;
+const minLossShare = { reset: 0.9, resetWithoutTrim: 0.5, warning: 0.1 } as const;
 
 /** A state of a stream, and the time at which it was recorded, in milliseconds since 1970. */
 export interface TimedState {
@@ -26,7 +26,7 @@ export interface TimedState {
   time: number;
 }
 
-/** A loss of messages that no stream limit explains. */
+/** A removal or rewind that nothing explains. It is a reset if there is evidence for an alarm, and otherwise partial. */
 export interface Loss {
   kind: 'reset' | 'partialLoss';
   /** Clause that describes the evidence. */
@@ -128,27 +128,28 @@ export function hasSurvived(older: { sample: StreamSample | undefined; time: num
 }
 
 /**
- * Returns whether `newer` has the messages of `lost` again, provided that it has no reset compared with `lost`. The
+ * Returns whether `newer` has the messages of `original` again, provided that it has no reset compared with `original`. The
  * absence of a reset alone does not prove that the messages are back.
  *
- * @param previous A state after the loss. If it still had messages of `lost`, `newer` must have more of them.
+ * @param previous A state after the loss. If it still had messages of `original`, `newer` must have more of them.
  */
 export function hasRegainedMessages(
-  lost: StreamSample,
+  original: StreamSample,
   newer: StreamSample,
   previous: StreamSample | undefined,
 ): boolean {
-  if (!hasMessageOf(lost, newer)) return false;
+  if (!hasMessageOf(original, newer)) return false;
   if (previous === undefined || previous.messages === 0) return true;
-  if (newer.lastTime === lost.lastTime && newer.lastTime !== previous.lastTime) return true;
+  if (newer.lastTime === original.lastTime && newer.lastTime !== previous.lastTime) return true;
   const hasFilledGaps =
-    BigInt(previous.serverLastSeq) >= BigInt(lost.serverLastSeq) &&
+    BigInt(previous.serverLastSeq) >= BigInt(original.serverLastSeq) &&
     newer.firstSeq === previous.firstSeq &&
     countGaps(newer) < countGaps(previous);
   return (
     hasFilledGaps ||
     BigInt(newer.firstSeq) < BigInt(previous.firstSeq) ||
-    (!hasMessageOf(lost, previous) && findRewind({ ...previous, lastSeq: previous.serverLastSeq }, newer) !== undefined)
+    (!hasMessageOf(original, previous) &&
+      findRewind({ ...previous, lastSeq: previous.serverLastSeq }, newer) !== undefined)
   );
 }
 
@@ -180,8 +181,8 @@ export function isNearSizeLimit({ config, messages, bytes }: StreamSample): bool
 export function haveOldestExpired(older: StreamSample, { sample, time }: TimedState, survivors: number): boolean {
   const maxAgeMs = numberOf(sample.config['max_age']) / 1e6;
   if (maxAgeMs <= 0) return false;
-  const lostTime = survivors === 0 ? older.lastTime : older.firstTime;
-  return lostTime === undefined || Date.parse(lostTime) + maxAgeMs <= time + clockSkewMs;
+  const publishedAt = survivors === 0 ? older.lastTime : older.firstTime;
+  return publishedAt === undefined || Date.parse(publishedAt) + maxAgeMs <= time + clockSkewMs;
 }
 
 /** Returns whether rollups or a per-subject limit can have replaced the messages of `older`. */
@@ -191,29 +192,29 @@ export function wereMessagesOverwritten(stream: string, older: StreamSample, new
   if (newer.config['allow_rollup_hdrs'] === true && !/^(KV|OBJ)_/.test(stream)) return true;
   // Overwriting replaces the messages of a subject, but keeps the subject.
   const countField = older.subjects > 0 && newer.subjects > 0 ? 'subjects' : 'messages';
-  return older[countField] - newer[countField] < older[countField] * minLostShare.reset;
+  return older[countField] - newer[countField] < older[countField] * minLossShare.reset;
 }
 
-/** @param lostInMiddle Number of lost messages that are newer than a surviving one. No limit of age or size explains them. */
+/** @param removedInMiddle Number of lost messages that are newer than a surviving one. No limit of age or size explains them. */
 function classifyLoss(
   stream: string,
   older: StreamSample,
   state: TimedState,
   survivors: number,
-  lostInMiddle: number,
+  removedInMiddle: number,
 ): Loss['kind'] | undefined {
   const newer = state.sample;
   const isTrimExplained = haveOldestExpired(older, state, survivors) || isNearSizeLimit(newer);
   if (overwritesMessages(newer) && (isTrimExplained || wereMessagesOverwritten(stream, older, newer))) return undefined;
   const total = newer.config['allow_msg_ttl'] === true ? older.withoutTtl : older.messages;
   const withTtl = older.messages - total;
-  const lost = Math.min(total - survivors, isTrimExplained ? lostInMiddle - withTtl : Infinity);
-  if (lost <= 0) return undefined;
-  if (lost >= total * minLostShare.reset)
+  const removed = Math.min(total - survivors, isTrimExplained ? removedInMiddle - withTtl : Infinity);
+  if (removed <= 0) return undefined;
+  if (removed >= total * minLossShare.reset)
     return isBucket(stream, newer) ? classifyBucketLoss(stream, older, newer) : 'reset';
   if (overwritesMessages(newer)) return undefined;
-  if (Math.min(lost, lostInMiddle) >= total * minLostShare.resetWithoutTrim) return 'reset';
-  return lost >= total * minLostShare.warning ? 'partialLoss' : undefined;
+  if (Math.min(removed, removedInMiddle) >= total * minLossShare.resetWithoutTrim) return 'reset';
+  return removed >= total * minLossShare.warning ? 'partialLoss' : undefined;
 }
 
 /** Classifies the loss of nearly all messages of a bucket by its entries, because a compaction removes only markers. */
@@ -224,7 +225,7 @@ function classifyBucketLoss(stream: string, older: StreamSample, newer: StreamSa
   const { total, survivors } = compareEntries(stream, older, newer);
   // An estimate can miss a few entries among very many markers.
   if (total === 0) return entries.limit === Infinity ? undefined : 'partialLoss';
-  if (total - survivors >= total * minLostShare.reset) return 'reset';
+  if (total - survivors >= total * minLossShare.reset) return 'reset';
   // A purged bucket whose keys were written again looks like one whose keys were all updated before a compaction.
   return 2 * Math.min(survivors, shared) < total ? 'partialLoss' : undefined;
 }

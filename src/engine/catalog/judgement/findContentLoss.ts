@@ -21,7 +21,7 @@ import { compareEntries, isBucket } from './compareEntries';
 import type { TimedState } from './compareStates';
 
 /** Number of entries or messages below which a loss is ignored, unless none remains. */
-const minLostContent = 20;
+const minLossSize = 20;
 /** Share of the new messages that must have been delivered. A snapshot reads consumers and messages at different times. */
 const minDeliveredShare = 0.99;
 
@@ -79,7 +79,7 @@ function findMessageLoss(baseline: ContentBaseline, state: TimedState): ContentL
 }
 
 function isHalved(expected: number, remaining: number): boolean {
-  return 2 * remaining < expected && (remaining === 0 || expected - remaining >= minLostContent);
+  return 2 * remaining < expected && (remaining === 0 || expected - remaining >= minLossSize);
 }
 
 /** Uses the server's counts, because the archive of a busy stream can also hold messages that limits have removed. */

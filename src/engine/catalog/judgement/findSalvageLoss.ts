@@ -19,12 +19,12 @@ export function findSalvageLoss(
   // The sequences of a stream that was recreated in between are not comparable.
   if (lostSequences === undefined || findRewind(backup.sample, { ...sample, lastSeq }) !== undefined) return undefined;
   // A damaged store may not show how far the stream had come.
-  const lost = clipRanges(
+  const unsalvaged = clipRanges(
     [...lostSequences, [Number(sample.lastSeq) + 1, Infinity]],
     Number(firstSeq),
     Number(lastSeq),
   );
-  const count = countSequences(lost);
+  const count = countSequences(unsalvaged);
   const atMost = Math.min(count, messages);
   return atMost === 0 ? undefined : { backup, atLeast: Math.max(0, count - countGaps(backup.sample)), atMost };
 }

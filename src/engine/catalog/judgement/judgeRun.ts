@@ -61,8 +61,8 @@ export async function judgeRun(catalog: KnownHistory, evidence: RunEvidence): Pr
     ? await mapYielding(evidence.witnesses ?? [], ([stream, sighting]) => replayWith(stream, sighting))
     : [];
   const { deleted, expected, alarmedRuns } = explainEndings(replays, [...replays, ...witnesses]);
-  const isLoss = (ending: Ending) => !deleted.has(ending) && !expected.has(ending);
-  const ledgers = await mapYielding(replays, (replay) => new Ledger(catalog, replay, replay.endings.filter(isLoss)));
+  const isReset = (ending: Ending) => !deleted.has(ending) && !expected.has(ending);
+  const ledgers = await mapYielding(replays, (replay) => new Ledger(catalog, replay, replay.endings.filter(isReset)));
 
   const isRevealed = ({ stream, seenAt }: Finding) => seenAt === (sightings.get(stream)?.time ?? started);
   const isExpectedPartialLoss = (finding: Finding) =>

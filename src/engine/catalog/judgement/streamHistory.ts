@@ -5,13 +5,13 @@ import { listPartialLosses, type PartialLoss } from './partialLosses';
 import type { Finding, ResetAcceptance } from './records';
 import { selectLatestPoint, type Ending, type StreamReplay } from './streamReplay';
 
-/** An unexpected loss or rewind of a stream's messages, or the loss of the stream. */
+/** A loss that raises an alarm: the stream was recreated, rewound or emptied, or is lost. Users read "data loss". */
 export interface Reset extends Pick<Finding, 'stream' | 'kind' | 'lastSeen' | 'seenAt' | 'reason'> {
   /** The restore points from before the reset and since the previous one, oldest first. Never empty. */
-  lost: RestorePoint[];
-  /** The last good restore point in `lost`. Undefined if all are damaged or have only the configuration. */
+  earlierPoints: RestorePoint[];
+  /** The last good restore point in `earlierPoints`. Undefined if all are damaged or have only the configuration. */
   before: DataRestorePoint | undefined;
-  /** Whether a backup has saved a message in the period of `lost`. */
+  /** Whether a backup has saved a message in the period of `earlierPoints`. */
   hadMessages: boolean;
   /** The restore point that revealed the reset. Undefined if there is none, or it was pruned. */
   after: RestorePoint | undefined;
@@ -116,9 +116,9 @@ export function selectReset({ resets }: StreamHistory): Reset | undefined {
  * an open reset never supersede each other.
  */
 export function groupCompetingPoints({ points, resets }: StreamHistory): RestorePoint[][] {
-  const lost = new Set(resets.flatMap((reset) => reset.lost));
-  const others = points.filter((point) => point.set.safety === undefined && !lost.has(point));
-  return [others, ...resets.map((reset) => reset.lost)];
+  const earlierPoints = new Set(resets.flatMap((reset) => reset.earlierPoints));
+  const others = points.filter((point) => point.set.safety === undefined && !earlierPoints.has(point));
+  return [others, ...resets.map((reset) => reset.earlierPoints)];
 }
 
 function toReset(
@@ -129,7 +129,7 @@ function toReset(
   return {
     stream,
     kind,
-    lost: era.points,
+    earlierPoints: era.points,
     before: replay.findLastGoodPoint(era),
     hadMessages,
     after,

@@ -215,7 +215,7 @@ export class StreamReplay {
       const run = { started: time, deployment: target, expectResets: isMissing ? [] : this.expectResets };
       this.compare(state, run, { isConfirmed, isRestored, isMissing });
     }
-    if (isAccepted) this.current.isWrittenOff ||= stored === undefined || this.hasLostEverything(state);
+    if (isAccepted) this.current.isWrittenOff ||= stored === undefined || this.hasNoEarlierMessage(state);
     if (isRestored) this.current.isWrittenOff = false;
     if (merge === undefined) this.trackChange(observation, state);
     this.tip = { sample: isRestored ? state.sample : this.tracker.withKnownEntries(state.sample), time };
@@ -242,10 +242,10 @@ export class StreamReplay {
     const backup = merge.backup && decodeSample(merge.backup);
     if (backup !== undefined && !merge.hasSuperseded) tracker.closeByMerge(backup, time);
     const repaired = this.endings.filter(({ era, restoredAt }) => {
-      const lost = this.findLastGoodPoint(era)?.sample;
-      if (restoredAt !== undefined || lost === undefined || backup === undefined) return restoredAt === time;
-      const continues = endsLike(lost, backup) || hasMessageOf(lost, backup);
-      return continues && findLoss(stream, lost, { sample: backup, time }) === undefined;
+      const original = this.findLastGoodPoint(era)?.sample;
+      if (restoredAt !== undefined || original === undefined || backup === undefined) return restoredAt === time;
+      const continues = endsLike(original, backup) || hasMessageOf(original, backup);
+      return continues && findLoss(stream, original, { sample: backup, time }) === undefined;
     });
     if (repaired.length === 0) return;
     for (const ending of repaired) {
@@ -277,7 +277,7 @@ export class StreamReplay {
    * Returns whether an accepted state has none of the current era's messages. It still has them if the user accepted
    * only the reset of an earlier era.
    */
-  private hasLostEverything({ sample, time }: TimedState): boolean {
+  private hasNoEarlierMessage({ sample, time }: TimedState): boolean {
     const last = this.tip?.sample;
     if (last === undefined || !this.current.hadMessages) return !this.current.hadMessages;
     // An acceptance records no configuration, without which a drained queue or a limit would look like a loss.
@@ -325,8 +325,8 @@ export class StreamReplay {
 
   /** Returns whether the result of a restore is the last good state before a reset that is not yet repaired. */
   private isRestoredBy({ era, restoredAt }: Ending, result: StreamSample): boolean {
-    const lost = restoredAt === undefined ? this.findLastGoodPoint(era)?.sample : undefined;
-    return lost !== undefined && endsLike(lost, result);
+    const original = restoredAt === undefined ? this.findLastGoodPoint(era)?.sample : undefined;
+    return original !== undefined && endsLike(original, result);
   }
 
   /** Ends the current era if a state reveals a reset, and resumes an earlier era if the state has its messages again. */
@@ -336,12 +336,14 @@ export class StreamReplay {
     const { sample, time } = state;
     const restored = this.endings.findLast((ending) => {
       if (ending.restoredAt !== undefined) return false;
-      const lost = this.findLastGoodPoint(ending.era)?.sample;
-      if (lost === undefined) return false;
+      const original = this.findLastGoodPoint(ending.era)?.sample;
+      if (original === undefined) return false;
       const isBack =
         (change.isRestored && this.isRestoredBy(ending, sample)) ||
-        [this.findRemnant(ending, lost), tip?.sample].every((previous) => hasRegainedMessages(lost, sample, previous));
-      return isBack && find(stream, lost, state)?.kind !== 'reset';
+        [this.findRemnant(ending, original), tip?.sample].every((previous) =>
+          hasRegainedMessages(original, sample, previous),
+        );
+      return isBack && find(stream, original, state)?.kind !== 'reset';
     });
     // A rollback or purge records a state that is later than the last backup. Restoring that backup is the best that
     // the user can do after a loss, so it must not open a reset that asks for the same backup again.
@@ -363,10 +365,10 @@ export class StreamReplay {
   }
 
   /** Returns the first backed-up state after a reset that still had some of the earlier messages. */
-  private findRemnant({ findings: [{ seenAt }] }: Ending, lost: StreamSample): StreamSample | undefined {
+  private findRemnant({ findings: [{ seenAt }] }: Ending, original: StreamSample): StreamSample | undefined {
     return [...this.endings.map(({ era }) => era), this.current]
       .flatMap(({ points }) => points)
-      .find(({ time, sample }) => time >= seenAt && sample !== undefined && hasMessageOf(lost, sample))?.sample;
+      .find(({ time, sample }) => time >= seenAt && sample !== undefined && hasMessageOf(original, sample))?.sample;
   }
 
   private applyFinding(finding: Finding): void {

@@ -105,7 +105,7 @@ interface Choice {
 export function explainChoice(choice: Choice, { notes, omissions, alternatives }: Explanation): void {
   const { catalog, history, point, before } = choice;
   const { stream, time, sample } = point;
-  const ownReset = history.resets.find(({ lost }) => lost.includes(point));
+  const ownReset = history.resets.find(({ earlierPoints }) => earlierPoints.includes(point));
   if (ownReset?.kind === 'lost') notes.push(`Stream ${stream} was lost, and is restored from before the loss.`);
   else if (ownReset !== undefined)
     notes.push(`Stream ${stream} is restored from before it lost data: ${ownReset.reason}.`);
@@ -123,8 +123,8 @@ export function explainChoice(choice: Choice, { notes, omissions, alternatives }
       `Stream ${stream} is restored from an older backup, because its backup failed in ${failedSet.directory}`,
     );
 
-  for (const { lost, before: last, hadMessages, reason, seenAt } of history.resets) {
-    if (lost.includes(point) || !hadMessages || seenAt > before) continue;
+  for (const { earlierPoints, before: last, hadMessages, reason, seenAt } of history.resets) {
+    if (earlierPoints.includes(point) || !hadMessages || seenAt > before) continue;
     const opening = `Stream ${stream} also lost data at ${new Date(seenAt).toISOString()}: ${reason}.`;
     const text =
       last === undefined

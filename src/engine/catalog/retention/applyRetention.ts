@@ -169,14 +169,9 @@ function evaluateSafetyBackup(point: RestorePoint, history: StreamHistory, catal
   if (point === onlyCopy) return 'onlyCopy';
   if (catalog.input.now - point.time < minSafetyAgeMs) return 'recentSafety';
   // The safety backup may contain messages that were published after the last backup and lost in the reset.
-  const canHoldLostMessages = resets.some(
-    ({ before, seenAt }) => (before?.time ?? 0) < point.time && point.time < seenAt,
-  );
+  const precedesReset = resets.some(({ before, seenAt }) => (before?.time ?? 0) < point.time && point.time < seenAt);
   const isReplaced =
-    latest !== undefined &&
-    latest.time > point.time &&
-    !canHoldLostMessages &&
-    !hasUnconfirmedMessageLoss(point, history);
+    latest !== undefined && latest.time > point.time && !precedesReset && !hasUnconfirmedMessageLoss(point, history);
   return isReplaced ? undefined : 'neededSafety';
 }
 

@@ -58,7 +58,7 @@ function isStillLive(
 /** Returns the last good restore point before each loss that `chosen` does not repair, newest first. */
 function listBeforeOtherLosses({ resets, partialLosses }: StreamHistory, chosen: DataRestorePoint): DataRestorePoint[] {
   const losses = [
-    ...resets.filter(({ lost }) => !lost.includes(chosen)),
+    ...resets.filter(({ earlierPoints }) => !earlierPoints.includes(chosen)),
     ...partialLosses.filter(({ before }) => before.time < chosen.time),
   ];
   return [...new Set(losses.flatMap(({ before }) => before ?? []))]

@@ -41,7 +41,7 @@ export async function planRepair(
   const catalog = live === undefined ? recorded : await addLiveFindings(recorded, live);
   const times = {
     now: catalog.input.now,
-    latestLoss: catalog.findLatestLossTime(catalog.histories.keys()) ?? Infinity,
+    latestLoss: catalog.findLatestResetTime(catalog.histories.keys()) ?? Infinity,
     live: live?.time,
   };
   const named = new Set(selection.streams);

@@ -27,11 +27,11 @@ export async function cleanUpAfterPrune(
   const folders = new Set(sets.filter((set) => removed.has(set.directory)).map((set) => dirname(set.directory)));
   if (folders.size === 0) return;
   const after = await catalog.withoutSets(new Set([...removed, ...(await findVanishedSets(catalog, removed))]));
-  const openLostPoints = new Set(
-    [...catalog.histories.values()].flatMap(({ resets }) => resets.flatMap(({ lost }) => lost)),
+  const protectedPoints = new Set(
+    [...catalog.histories.values()].flatMap(({ resets }) => resets.flatMap(({ earlierPoints }) => earlierPoints)),
   );
   const apparentResets = [...after.histories.values()].flatMap(({ resets }) =>
-    resets.filter(({ lost }) => !lost.some((point) => openLostPoints.has(point))),
+    resets.filter(({ earlierPoints }) => !earlierPoints.some((point) => protectedPoints.has(point))),
   );
   await recordAcceptances(context, apparentResets).catch(() => undefined);
   const findings = listForgottenDeletions(catalog, after);

@@ -143,7 +143,7 @@ function findLatestLoss(
   catalog: Catalog,
   streams: readonly string[],
 ): Pick<BackupStatus, 'lossTime' | 'usedSinceLoss'> {
-  const time = catalog.findLatestLossTime(streams);
+  const time = catalog.findLatestResetTime(streams);
   if (time === undefined) return {};
   const usedSinceLoss = streams.filter((stream) => {
     const { resets = [], missingSince, baseline, latest } = catalog.histories.get(stream) ?? {};
