@@ -21,7 +21,7 @@ export function restorableBackupOf(backup: VerifiedBackup | undefined): Verified
 }
 
 /**
- * Returns the backup that replaces a stream whose servers are lost. That is the stream's latest loss, so an older one
+ * Returns the backup that replaces a stream whose servers have failed. That is the stream's latest loss, so an older one
  * does not select the backup. There is no repair plan for such a stream in a simulation, or if no server responds.
  */
 export function replacementBackupOf({

@@ -4,6 +4,6 @@ export type LimitField = (typeof limitFields)[number];
 
 /** Returns a limit as a number. Servers write 0 or -1 for unlimited, which becomes `Infinity`. */
 export function limitOf(config: Partial<Record<LimitField, unknown>>, field: LimitField): number {
-  const limit = Number(config[field]);
-  return limit > 0 ? limit : Infinity;
+  const limit = config[field];
+  return (typeof limit === 'number' || typeof limit === 'bigint') && limit > 0 ? Number(limit) : Infinity;
 }
