@@ -1,16 +1,21 @@
 import assert from 'node:assert/strict';
 import { basename, dirname } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { checkFiles } from '../../../src/engine/backupSet/check/checkFiles';
 import { detectSetChanges } from '../../../src/engine/backupSet/check/detectSetChanges';
 import type { Leftover } from '../../../src/engine/backupSet/location/location';
 import { locationOf } from '../../../src/engine/backupSet/location/locationOf';
 import { readManifest } from '../../../src/engine/backupSet/manifest/manifestFile';
 import { findBackups } from '../../../src/engine/backupSet/read/findBackups';
+import { sha256Of } from '../../../src/engine/disk/privateFile';
 import { toBackupError } from '../../../src/engine/errors';
+import { copySet } from '../../../src/engine/jobs/sets/copySet/copySet';
 import { joinPath } from '../../../src/engine/storage/address';
 import { storageOf } from '../../../src/engine/storage/storageOf';
+import { traitsOf } from '../../../src/engine/storage/traits';
 import { neverAborted } from '../../../src/engine/util/async/abort';
 import { useTempDir } from '../../support/disk/tempDir';
+import { finishRun } from '../../support/engine/engineRun';
 import { startGarage } from '../../support/storage/garage';
 import { startMinio } from '../../support/storage/minio';
 import { useObjectStore, useS3Server } from '../../support/storage/s3Server';
@@ -143,6 +148,79 @@ function itBehavesAsLocation(newLocation: () => Promise<string>): void {
     await location().deleteSet(set, startedAt);
     assert.deepEqual([await location().hasSet(set), await listFiles()], [false, keptFiles]);
     assert.deepEqual([await listSets(), (await detectSetChanges(kept)).problems], [[`set ${kept}`], []]);
+  });
+
+  const localFolder = useTempDir();
+  const copy = async (source: string, target: string, acceptsExistingCopy = false) =>
+    await finishRun((ctx) => copySet({ source, target, acceptsExistingCopy }, ctx));
+
+  async function damageArchive(set: string): Promise<void> {
+    const { size } = (await storageOf(set).stat(joinPath(set, archive)))!;
+    await storageOf(set).write(joinPath(set, archive), 'x'.repeat(size));
+  }
+
+  it('copies a set with an added file to a folder, back, and within its own kind', async () => {
+    let set = await writeSet();
+    await storageOf(set).write(joinPath(set, 'notes.txt'), 'added later');
+    for (const target of [localFolder('export'), joinPath(root, 'import'), joinPath(root, 'sibling')]) {
+      const directory = joinPath(target, 'local', basename(set));
+      assert.equal(await locationOf(target).isTaken(directory), false);
+      await copy(set, target);
+      assert.deepEqual(await checkFiles(directory, await readManifest(directory)), []);
+      const hash = await locationOf(target).hashFile(directory, { path: 'notes.txt', size: 11 }, neverAborted);
+      assert.equal(hash, sha256Of(Buffer.from('added later')));
+      await assert.rejects(copy(set, target), /already exists and was not replaced/);
+      assert.equal((await copy(set, target, true)).result.wasAlreadyCopied, true);
+      set = directory;
+    }
+  });
+
+  it('leaves the path of a copy free if the source turns out to be damaged', async () => {
+    const set = await writeSet();
+    await damageArchive(set);
+    for (const target of [localFolder('export'), joinPath(root, 'sibling')]) {
+      await assert.rejects(copy(set, target), { code: 'archiveMismatch' });
+      assert.equal(await locationOf(target).isTaken(joinPath(target, 'local', basename(set))), false);
+    }
+  });
+
+  it('rejects an added name with a backslash unless it comes from this file system', () => {
+    const check = () => location().assertCopyable(root, ['..\\notes.txt']);
+    if (traitsOf(root).isOnDisk) assert.doesNotThrow(check);
+    else assert.throws(check, /has a backslash in its name/);
+  });
+
+  it('excludes a second prune until the first has ended, if it has locks', async () => {
+    await writeSet();
+    const release = await location().lockForPruning(contextFolder(), {
+      signal: neverAborted,
+      onWait: () => assert.fail(),
+    });
+    assert.equal((await location().lockForPruning(contextFolder())) === undefined, traitsOf(root).hasLocks);
+    await release!();
+    await ((await location().lockForPruning(contextFolder())) ?? assert.fail('The lock was not released.'))();
+  });
+
+  it('hides the folder of the catalog from Git if it is on disk', async () => {
+    await location().createCatalogFolder(contextFolder());
+    assert.deepEqual(await listFiles(), traitsOf(root).isOnDisk ? ['local/.catalog/.gitignore'] : []);
+  });
+
+  it('reports a damaged file once when it rehashes a set, and never as intact', async () => {
+    const set = await writeSet();
+    await damageArchive(set);
+    const manifest = await readManifest(set);
+    const { files } = manifest;
+    const check = async (some: typeof files) =>
+      (await checkFiles(set, { files: some })).map(({ path, problem }) => ({ path, error: problem }));
+    const rehash = { manifest, files, check, checkInWorker: () => check(files), signal: neverAborted };
+    const { problems, intact } = await location().rehashFiles(set, rehash);
+    assert.deepEqual(
+      problems.map(({ path }) => path),
+      [archive],
+    );
+    for (const { path } of files)
+      assert.equal(intact?.has(path), traitsOf(root).hasLocks ? undefined : path !== archive);
   });
 
   it('either prevents the deletion of a set that is being read, or reports it to the reader', async () => {
