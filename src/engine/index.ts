@@ -252,45 +252,7 @@ export {
   type ListedRestorePoint,
   type ListedSet,
 } from './jobs/unattended/status/listBackups';
-export {
-  applyConfiguration,
-  assessRecovery,
-  awaitReplicas,
-  backup,
-  backupAccounts,
-  backupConfiguration,
-  cleanUpRestore,
-  compareBackups,
-  compareConfiguration,
-  copySet,
-  copyStandaloneSet,
-  copyStreams,
-  drill,
-  exportTgz,
-  extractToStore,
-  inspectMirror,
-  planConfiguration,
-  planConsumerRestore,
-  planPointInTime,
-  planResolution,
-  planRestore,
-  planSelectedStreams,
-  planServerRemoval,
-  planStreamChange,
-  previewBackup,
-  promoteMirror,
-  removeFromStreams,
-  removePeer,
-  repair,
-  resolveOperation,
-  restore,
-  restoreConsumers,
-  rollBackToPoint,
-  runBackupJob,
-  salvageStore,
-  scaleReplicas,
-  verifyBackup,
-} from './lazyLoading/operations';
+export * from './lazyLoading/operations';
 export type {
   AccountInfo,
   Bucket,
@@ -368,14 +330,7 @@ export type {
   WriteProbe,
 } from './results/drillResults';
 export type { MessagePage, MessageQuery, StoredMessage } from './results/messageResults';
-export type {
-  RemovePeerResult,
-  ReplicaOutcome,
-  ScaleReplicasResult,
-  ServerRemovalPlan,
-  StepDownResult,
-  StreamAtStake,
-} from './results/peerResults';
+export * from './results/peerResults';
 export type {
   AcceptResetResult,
   CleanedUpStream,
@@ -401,7 +356,7 @@ export type {
   StreamReset,
   VerifiedBackup,
 } from './results/recoveryResults';
-export type { RepairResult } from './results/repairResults';
+export * from './results/repairResults';
 export type {
   AccountBackup,
   BackupResult,

@@ -7,6 +7,8 @@ import { repositoryRoot } from '../support/servers/tools';
 const maxExports = 571;
 
 const namedExport = /^export (?:type )?\{([^}]*)\} from '[^']+';$/gm;
+const wildcardExport = /^export \* from '([^']+)';$/gm;
+const declaration = /^export (?:async )?(?:const|function|class|interface|type) (\w+)/gm;
 const engineImport = /\{([^{}]*)\} from '[./]+\/engine(?:\/helpers)?'/g;
 
 function readSources(paths: readonly string[]): string {
@@ -21,10 +23,18 @@ function listNames(source: string, statement: RegExp): string[] {
 
 describe("the engine's exports", () => {
   const entryPoints = readSources(['engine/index.ts', 'engine/helpers.ts']);
-  const exported = listNames(entryPoints, namedExport);
+  const wholeModules = readSources([...entryPoints.matchAll(wildcardExport)].map(([, path]) => `engine/${path}.ts`));
+  const sources = entryPoints.replace(wildcardExport, '') + wholeModules;
+  const exported = [...listNames(sources, namedExport), ...listNames(sources, declaration)];
 
-  it('are all listed by name', () => {
-    assert.deepEqual(entryPoints.replace(namedExport, '').match(/^export .*/gm), null);
+  it('all have a form that can be counted', () => {
+    assert.equal(
+      sources
+        .replace(namedExport, '')
+        .replace(declaration, '')
+        .match(/^export .*/gm),
+      null,
+    );
   });
 
   it('do not grow', () => {

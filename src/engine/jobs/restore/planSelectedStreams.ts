@@ -1,4 +1,4 @@
-import { ManifestCache } from '../../backupSet/manifest/manifestCache';
+import type { ManifestCache } from '../../backupSet/manifest/manifestCache';
 import { suggestAsOf } from '../../backupSet/read/listContextSets';
 import { readDefaultRestorePoints, type ReadBackups } from '../../catalog/queries/selectDefaultRestorePoints';
 import { hasNoSoundSet } from '../../catalog/readLocation';
@@ -16,7 +16,7 @@ import { optionName } from '../../util/userTerms';
 import { planRepair } from '../repairPlan/planRepair';
 import type { OperationContext } from '../run/operationContext';
 import { reportUnmatchedSelection } from '../run/reportUnmatchedSelection';
-import { OpenedBackup } from '../source/openBackup';
+import type { OpenedBackup } from '../source/openBackup';
 import { planRestore } from './plan/planRestore';
 import { planRestoreFromSources } from './plan/planRestoreFromSources';
 import { createRejectedStream, type RestorePlan, type RestoreRequest } from './plan/restorePlan';
