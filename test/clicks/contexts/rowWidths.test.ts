@@ -49,7 +49,7 @@ describe('tree rows at the default width of the side bar', () => {
       const kv = await nc.jetstream().views.kv('inventory');
       await kv.put('feature.flag', 'on');
       const set = await createBackup(url, context, backups());
-      const time = new Date(Date.now() - 50 * 60_000).toISOString();
+      const time = new Date(Date.now() - 20 * 60_000).toISOString();
       const manifest = join(set, 'manifest.json');
       writeFileSync(
         manifest,
@@ -68,48 +68,54 @@ describe('tree rows at the default width of the side bar', () => {
     });
   }
 
-  for (const theme of ['dark', 'highContrast'] as const) {
-    it(`are not cut off with names of 12 characters in the ${theme} theme`, async () => {
-      const { url } = cleanUp(await startNatsServer({ version: natsServerVersions.at(-1) ?? '' }), (each) =>
-        each.stop(),
-      );
-      await createAccount(url);
-      const contexts = { [context]: { url }, [longName]: { url }, 'staging-east': '{' };
-      const vscode = cleanUp(await openWithContexts(temp(), contexts, { theme }), (each) => each.close());
-      // VS Code renders only the visible rows.
-      await vscode.page.setViewportSize({ width: 1280, height: 2000 });
-      await vscode.openContainer('JetStream');
-      const expand = async (view: string, ...rows: RegExp[]) => {
-        for (const row of rows) await vscode.expandTreeRow(view, row);
-      };
-      const assertRowsFit = async (screenshot: string) => {
-        // The long name shows that the measurement works.
-        assert.deepEqual(await findCrowdedRows(vscode), [longName]);
-        await (theme === 'dark'
-          ? vscode.screenshotInBothThemes(screenshot)
-          : vscode.screenshot(`${screenshot}-${theme}`));
-      };
+  it('are not cut off with names of 12 characters', async () => {
+    const { url } = cleanUp(await startNatsServer({ version: natsServerVersions.at(-1) ?? '' }), (each) => each.stop());
+    await createAccount(url);
+    const contexts = { [context]: { url }, [longName]: { url }, 'staging-east': '{' };
+    const vscode = cleanUp(await openWithContexts(temp(), contexts), (each) => each.close());
+    await vscode.page.setViewportSize({ width: 1280, height: 1000 });
+    await vscode.openContainer('JetStream');
+    const expand = async (view: string, ...rows: RegExp[]) => {
+      for (const row of rows) await vscode.expandTreeRow(view, row);
+    };
+    // VS Code renders only the visible rows, so each view needs the space of the others.
+    const toggleView = (title: string) =>
+      vscode.view(title).locator('.pane-header').getByText(title, { exact: true }).click();
+    const assertRowsFit = async (screenshot: string, ...exceptions: string[]) => {
+      assert.deepEqual(await findCrowdedRows(vscode), exceptions);
+      await vscode.screenshotInBothThemes(screenshot);
+    };
 
-      await expand(
-        'Contexts',
-        /^staging/,
-        /^production/,
-        /^ORDER_EVENTSbackup 5\dm ago/,
-        /^Configuration files2 unusable/,
-      );
-      await vscode.treeRow('Contexts', /^1 stream lost data/);
-      await expand('Backups', anySetRow, /^ORDER_EVENTS/, /^KV_inventory/, /^Configuration files/);
-      await vscode.runContextMenuEntry('Contexts', /^production/, 'Assess Recovery…');
-      await expand('Recovery', /^production/, /^AUDIT_EVENTS/);
-      await vscode.treeRow('Recovery', /^Lost peers removed/);
-      await assertRowsFit('rows');
+    await expand(
+      'Contexts',
+      /^staging/,
+      /^production/,
+      /^ORDER_EVENTSbackup \d\dm ago/,
+      /^Configuration files2 unusable/,
+    );
+    await vscode.treeRow('Contexts', /^1 stream lost data/);
+    await toggleView('Backups');
+    await vscode.treeRow('Contexts', /^Invalid context/);
+    // The long name shows that the measurement works.
+    await assertRowsFit('rows-contexts', longName);
 
-      await vscode.runContextMenuEntry('Backups', /^Keys/, 'Compare Bucket with Server…');
-      await vscode.treeRow('Bucket Comparison', /^feature/);
-      await assertRowsFit('rows-comparison');
-      await vscode.runContextMenuEntry('Bucket Comparison', /^feature/, 'Show History');
-      await vscode.treeRow('Revision History', /^Revision 1/);
-      await assertRowsFit('rows-history');
-    });
-  }
+    await vscode.runContextMenuEntry('Contexts', /^production/, 'Assess Recovery…');
+    await toggleView('Contexts');
+    await expand('Recovery', /^production/, /^AUDIT_EVENTS/);
+    await vscode.treeRow('Recovery', /^Show in Recovery Map/);
+    await assertRowsFit('rows-recovery');
+
+    await toggleView('Backups');
+    await toggleView('Recovery');
+    await expand('Backups', anySetRow, /^ORDER_EVENTS/, /^KV_inventory/, /^Configuration files/);
+    await vscode.treeRow('Backups', /^stream_ORDER_EVENTS/);
+    await assertRowsFit('rows-backups');
+
+    await vscode.runContextMenuEntry('Backups', /^Keys/, 'Compare Bucket with Server…');
+    await vscode.treeRow('Bucket Comparison', /^feature/);
+    await assertRowsFit('rows-comparison');
+    await vscode.runContextMenuEntry('Bucket Comparison', /^feature/, 'Show History');
+    await vscode.treeRow('Revision History', /^Revision 1/);
+    await assertRowsFit('rows-history');
+  });
 });

@@ -133,11 +133,17 @@ export class ScheduleRunner implements Disposable {
     const partialLosses = result.partialLosses?.map(({ stream }) => stream) ?? [];
     if (partialLosses.length > 0)
       notifier.warn(
-        t(
-          'Some messages of {0} were lost. The scheduled backup of {1} keeps the last backup before the loss for 30 days.',
-          formatStreamNameOrCount(partialLosses),
-          context,
-        ),
+        result.partialLosses?.some(({ isEstimate }) => isEstimate)
+          ? t(
+              'Some messages of {0} may have been lost. The scheduled backup of {1} keeps the last backup before the loss for 30 days.',
+              formatStreamNameOrCount(partialLosses),
+              context,
+            )
+          : t(
+              'Some messages of {0} were lost. The scheduled backup of {1} keeps the last backup before the loss for 30 days.',
+              formatStreamNameOrCount(partialLosses),
+              context,
+            ),
         showHistory,
       );
     return result;

@@ -22,7 +22,7 @@ export class SavedConsumerRow extends Row {
   override item(): TreeItem {
     const item = new TreeItem(this.consumer);
     item.id = `consumer:${this.source}:${this.stream}:${this.consumer}`;
-    item.description = this.position === undefined ? '' : t('at {0}', this.position);
+    item.description = this.position === undefined ? '' : t('seq {0}', this.position);
     item.iconPath = new ThemeIcon('inbox');
     item.contextValue = 'savedConsumer';
     return item;

@@ -102,7 +102,7 @@ class AccountRow extends Row {
   }
 
   protected override load(): Promise<readonly Row[]> {
-    const { servers, notKnown } = this.report;
+    const { clustered, servers, notKnown } = this.report;
     const deleted = this.listDeleted();
     const notes = new DetailRow(this, {
       label: t('Not determined'),
@@ -113,7 +113,7 @@ class AccountRow extends Row {
     });
     return Promise.resolve([
       this.createMetaGroupRow(),
-      ...servers.map((server) => new ServerRow(this, server)),
+      ...(clustered ? servers : []).map((server) => new ServerRow(this, server)),
       ...(notKnown.length === 0 ? [] : [notes]),
       ...(deleted.length === 0 ? [] : [new BackupOnlyStreamsRow(this, this.context, deleted)]),
     ]);

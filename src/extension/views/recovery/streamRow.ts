@@ -36,8 +36,8 @@ const briefStatusLabels: Partial<Record<StreamRecovery['verdict'], string>> = {
 };
 
 /**
- * A stream with its recovery status. Its children show the four conditions for automatic recovery, and its replicas. A
- * simulated status offers no repair, because the failure has not happened.
+ * A stream with its recovery status. In a cluster, its children show the four conditions for automatic recovery, and
+ * its replicas. A simulated status offers no repair, because the failure has not happened.
  */
 export class StreamRow extends Row {
   override readonly context: string;
@@ -100,9 +100,13 @@ export class StreamRow extends Row {
   protected override load(): Promise<readonly Row[]> {
     const { why, conditions, peers, consumersAhead = [] } = this.recovery;
     const opens = createCommandTarget({ context: this.context, stream: this.stream });
-    return Promise.resolve([
+    const rows = [
       new DetailRow(this, { label: t('Show in Recovery Map'), icon: new ThemeIcon('table'), sentences: [why], opens }),
       ...consumersAhead.map((consumer) => new ConsumerAheadRow(this, consumer)),
+    ];
+    if (!this.report.clustered) return Promise.resolve(rows);
+    return Promise.resolve([
+      ...rows,
       ...conditionTitles.map(([name, label]) => {
         const { state, seen } = conditions[name];
         const description = conditionStateLabels[state];
