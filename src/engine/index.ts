@@ -144,8 +144,8 @@ export { resolutionsOf, type Resolution } from './jobs/journal/resolutionsOf';
 export { BackupMessageReader, type BackedUpStream } from './jobs/messages/backupMessageReader';
 export { readLiveMessages } from './jobs/messages/liveMessages';
 export { assessCleanUp, assessReplicas, assessResolution, assessStepDown } from './jobs/recovery/assessChanges';
-export { assessRisks, listStreamsNeedingAction, riskOf } from './jobs/recovery/assessRisks';
-export { describeReset } from './jobs/recovery/describeResetBackups';
+export { assessRisks, listStreamsNeedingAction, riskOf } from './jobs/recovery/risks/assessRisks';
+export { describeReset } from './jobs/recovery/risks/describeResetBackups';
 export { dismissOperation } from './jobs/recovery/interrupted/dismissOperation';
 export type { ResolutionPlan } from './jobs/recovery/interrupted/planResolution';
 export type { ResolutionResult } from './jobs/recovery/interrupted/resolveOperation';
@@ -154,18 +154,18 @@ export { planStreamRemoval, type StreamRemoval } from './jobs/recovery/peers/pla
 export { readServerAccounts } from './jobs/recovery/peers/readServerAccounts';
 export { removeServer } from './jobs/recovery/peers/removeServer';
 export { stepDown, type StepDownRequest } from './jobs/recovery/peers/stepDown';
-export { serverLabelOf } from './jobs/recovery/peerStates';
+export { serverLabelOf } from './jobs/recovery/risks/peerStates';
 export type { MirrorOnServer } from './jobs/recovery/promote/inspectMirror';
 export {
   decidePromotion,
   listPromotedNameChoices,
   type MirrorPromotionOptions,
 } from './jobs/recovery/promote/promotion';
-export { buildFailbackSteps, buildPromotionSteps } from './jobs/recovery/promotionSteps';
-export type { RecoveryRequest } from './jobs/recovery/recoveryRequest';
-export { assessRepair } from './jobs/recovery/repair/assessRepair';
-export type { RepairProposal, RepairRequest } from './jobs/recovery/repair/repair';
-export { describeRestoreLeftover } from './jobs/recovery/restoreLeftovers';
+export { buildFailbackSteps, buildPromotionSteps } from './jobs/recovery/risks/promotionSteps';
+export type { RecoveryRequest } from './jobs/recovery/risks/recoveryRequest';
+export { assessRepair } from './jobs/recovery/assessRepair';
+export type { RepairProposal, RepairRequest } from './jobs/recovery/repair';
+export { describeRestoreLeftover } from './jobs/recovery/risks/restoreLeftovers';
 export { buildOfflineSteps } from './jobs/recovery/runbook/offlineSteps';
 export { buildRunbook, type Runbook } from './jobs/recovery/runbook/runbook';
 export { unknownServersPlaceholder } from './jobs/recovery/runbook/serverSteps';
@@ -173,7 +173,7 @@ export type { RunbookCommand, RunbookPhase, RunbookStep } from './jobs/recovery/
 export { toNextSteps } from './jobs/recovery/runbook/toNextSteps';
 export { assessSalvage } from './jobs/recovery/salvage/assessSalvage';
 export type { SalvageRequest } from './jobs/recovery/salvage/salvageRequest';
-export { simulateServerLoss } from './jobs/recovery/simulateServerLoss';
+export { simulateServerLoss } from './jobs/recovery/risks/simulateServerLoss';
 export { findSetBeforeLoss } from './jobs/repairPlan/findSetBeforeLoss';
 export { isOvertaken } from './jobs/repairPlan/isOvertaken';
 export { listRepairOffers } from './jobs/repairPlan/listOffers';

@@ -5,7 +5,7 @@ export { backupConfiguration } from '../jobs/configuration/backupConfiguration';
 export { compareBackups } from '../jobs/configuration/compare/compareBackups';
 export { compareConfiguration } from '../jobs/configuration/compare/compareLive';
 export { planServerRemoval } from '../jobs/recovery/peers/planServerRemoval';
-export { assessRecovery } from '../jobs/recovery/assessRecovery';
+export { assessRecovery } from '../jobs/recovery/risks/assessRecovery';
 export { previewBackup } from '../jobs/unattended/schedule/previewBackup';
 export { runBackupJob } from '../jobs/unattended/schedule/runBackupJob';
 export { verifyBackup } from '../jobs/sets/verify/verify';

@@ -5,7 +5,7 @@ import { DiscardPolicy, RetentionPolicy, AckPolicy, nanos, type StreamConfig } f
 import { acceptResets } from '../../../src/engine/catalog/acceptResets';
 import { readCatalog } from '../../../src/engine/catalog/catalogReader';
 import { findOpenResets } from '../../../src/engine/catalog/queries/recoveryBackups';
-import { assessRecovery } from '../../../src/engine/jobs/recovery/assessRecovery';
+import { assessRecovery } from '../../../src/engine/jobs/recovery/risks/assessRecovery';
 import { removeFromStreams, type Removal } from '../../../src/engine/jobs/delete/removeFromStreams';
 import { assessBackup } from '../../../src/engine/jobs/backup/assessBackup';
 import { planRestore } from '../../../src/engine/jobs/restore/plan/planRestore';

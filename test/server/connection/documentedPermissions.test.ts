@@ -8,7 +8,7 @@ import { compareConfiguration } from '../../../src/engine/jobs/configuration/com
 import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
 import { removeFromStreams, type Removal } from '../../../src/engine/jobs/delete/removeFromStreams';
 import { readLiveMessages } from '../../../src/engine/jobs/messages/liveMessages';
-import { assessRecovery } from '../../../src/engine/jobs/recovery/assessRecovery';
+import { assessRecovery } from '../../../src/engine/jobs/recovery/risks/assessRecovery';
 import type { OperationContext } from '../../../src/engine/jobs/run/operationContext';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import { connectServer } from '../../../src/engine/nats/connection/connect';

@@ -3,7 +3,7 @@ import { planStreamRemoval } from '../../../src/engine/jobs/recovery/peers/planS
 import { removePeer } from '../../../src/engine/jobs/recovery/peers/removePeer';
 import { removeServer } from '../../../src/engine/jobs/recovery/peers/removeServer';
 import { stepDown } from '../../../src/engine/jobs/recovery/peers/stepDown';
-import { assessRecovery } from '../../../src/engine/jobs/recovery/assessRecovery';
+import { assessRecovery } from '../../../src/engine/jobs/recovery/risks/assessRecovery';
 import type { ConnectionSettings } from '../../../src/engine/model';
 import { finishRun } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';

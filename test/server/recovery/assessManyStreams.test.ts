@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { assessRecovery } from '../../../src/engine/jobs/recovery/assessRecovery';
+import { assessRecovery } from '../../../src/engine/jobs/recovery/risks/assessRecovery';
 import { inParallel } from '../../../src/engine/util/async/inParallel';
 import { finishRun, plainSettings } from '../../support/engine/engineRun';
 import { withNatsServer } from '../../support/servers/natsServer';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { JetStreamManager, NatsConnection } from 'nats';
 import { readCatalog } from '../../../src/engine/catalog/catalogReader';
-import { assessRecovery } from '../../../src/engine/jobs/recovery/assessRecovery';
+import { assessRecovery } from '../../../src/engine/jobs/recovery/risks/assessRecovery';
 import { useTempDir } from '../../support/disk/tempDir';
 import { backupRequest, finishRun, plainSettings, runBackup } from '../../support/engine/engineRun';
 import { eachServerTiered } from '../../support/servers/eachServer';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { connect, type NatsConnection } from 'nats';
-import { assessRecovery } from '../../../src/engine/jobs/recovery/assessRecovery';
-import { cleanUpRestore } from '../../../src/engine/jobs/recovery/cleanUpRestore';
+import { assessRecovery } from '../../../src/engine/jobs/recovery/risks/assessRecovery';
+import { cleanUpRestore } from '../../../src/engine/jobs/recovery/interrupted/cleanUpRestore';
 import { finishRun, plainSettings } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';
 import { eachCluster } from '../../support/servers/cluster';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { assessRecovery } from '../../../src/engine/jobs/recovery/assessRecovery';
+import { assessRecovery } from '../../../src/engine/jobs/recovery/risks/assessRecovery';
 import { inspectMirror } from '../../../src/engine/jobs/recovery/promote/inspectMirror';
 import type { OperationContext } from '../../../src/engine/jobs/run/operationContext';
 import { finishRun, plainSettings } from '../../support/engine/engineRun';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { readCatalog } from '../../../src/engine/catalog/catalogReader';
-import { assessRecovery } from '../../../src/engine/jobs/recovery/assessRecovery';
+import { assessRecovery } from '../../../src/engine/jobs/recovery/risks/assessRecovery';
 import { buildRunbook } from '../../../src/engine/jobs/recovery/runbook/runbook';
 import { useTempDir } from '../../support/disk/tempDir';
 import { backupRequest, finishRun, plainSettings, runBackup } from '../../support/engine/engineRun';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { AckPolicy, type StreamConfig } from 'nats';
 import { backupConfiguration } from '../../../src/engine/jobs/configuration/backupConfiguration';
-import { buildFailbackSteps, buildPromotionSteps } from '../../../src/engine/jobs/recovery/promotionSteps';
+import { buildFailbackSteps, buildPromotionSteps } from '../../../src/engine/jobs/recovery/risks/promotionSteps';
 import { inspectMirror } from '../../../src/engine/jobs/recovery/promote/inspectMirror';
 import type { SeenMirror } from '../../../src/engine/results/recoveryResults';
 import { useTempDir } from '../../support/disk/tempDir';

@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { connect } from 'nats';
 import { readCatalog } from '../../../src/engine/catalog/catalogReader';
-import { assessRecovery } from '../../../src/engine/jobs/recovery/assessRecovery';
+import { assessRecovery } from '../../../src/engine/jobs/recovery/risks/assessRecovery';
 import { buildRunbook, type Runbook } from '../../../src/engine/jobs/recovery/runbook/runbook';
 import type { OperationContext } from '../../../src/engine/jobs/run/operationContext';
 import { serverRules } from '../../../src/engine/nats/api/serverRules';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { assessRecovery } from '../../../src/engine/jobs/recovery/assessRecovery';
+import { assessRecovery } from '../../../src/engine/jobs/recovery/risks/assessRecovery';
 import type { ConnectionSettings } from '../../../src/engine/model';
 import { finishRun, plainSettings } from '../../support/engine/engineRun';
 import { eachServer } from '../../support/servers/eachServer';

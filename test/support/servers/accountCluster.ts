@@ -4,7 +4,7 @@ import {
   planServerRemoval,
   type ServerRemovalRequest,
 } from '../../../src/engine/jobs/recovery/peers/planServerRemoval';
-import { assessRecovery } from '../../../src/engine/jobs/recovery/assessRecovery';
+import { assessRecovery } from '../../../src/engine/jobs/recovery/risks/assessRecovery';
 import type { ConnectionSettings } from '../../../src/engine/model';
 import type { ServerRemovalPlan } from '../../../src/engine/results/peerResults';
 import type { RecoveryReport } from '../../../src/engine/results/recoveryResults';

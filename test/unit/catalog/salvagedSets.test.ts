@@ -5,7 +5,7 @@ import { findPointWithNewerMessages } from '../../../src/engine/catalog/judgemen
 import { isDataRestorePoint } from '../../../src/engine/catalog/restorePoint';
 import { selectDefaultRestorePoints } from '../../../src/engine/catalog/queries/selectDefaultRestorePoints';
 import { toLiveSample } from '../../../src/engine/catalog/streamSample';
-import { assessStream } from '../../../src/engine/jobs/recovery/assessStreams';
+import { assessStream } from '../../../src/engine/jobs/recovery/risks/assessStreams';
 import { buildOfflineSteps } from '../../../src/engine/jobs/recovery/runbook/offlineSteps';
 import { buildRunbook } from '../../../src/engine/jobs/recovery/runbook/runbook';
 import { planRepair } from '../../../src/engine/jobs/repairPlan/planRepair';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { RecoveryReport } from '../../../../src/engine';
-import { assessStreams } from '../../../../src/engine/jobs/recovery/assessStreams';
+import { assessStreams } from '../../../../src/engine/jobs/recovery/risks/assessStreams';
 import type { RecoveryPicture, SeenStream } from '../../../../src/engine/results/recoveryResults';
 import type { MapAction } from '../../../../src/extension/commands/recovery/map/mapActions';
 import { RecoveryMap } from '../../../../src/extension/commands/recovery/map/recoveryMap';

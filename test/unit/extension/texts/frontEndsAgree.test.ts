@@ -20,7 +20,7 @@ import {
   type VerifyResult,
 } from '../../../../src/engine';
 import { createEmptyStreamResult } from '../../../../src/engine/jobs/backup/backupStreams';
-import { assessStream } from '../../../../src/engine/jobs/recovery/assessStreams';
+import { assessStream } from '../../../../src/engine/jobs/recovery/risks/assessStreams';
 import type { SeenStream } from '../../../../src/engine/results/recoveryResults';
 import type { RemovedFrom } from '../../../../src/engine/results/runResults';
 import { presentRecovery, presentVerification } from '../../../../src/extension/agents/formatToolResult';

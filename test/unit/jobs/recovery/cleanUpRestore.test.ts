@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { matchesLeftover } from '../../../../src/engine/jobs/recovery/cleanUpRestore';
+import { matchesLeftover } from '../../../../src/engine/jobs/recovery/interrupted/cleanUpRestore';
 import { toStreamInfo } from '../../../../src/engine/nats/api/replies';
 
 const created = '2026-12-01T12:00:00Z';

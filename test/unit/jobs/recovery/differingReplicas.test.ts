@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { findDifferingReplicas } from '../../../../src/engine/jobs/recovery/findDifferingReplicas';
+import { findDifferingReplicas } from '../../../../src/engine/jobs/recovery/risks/findDifferingReplicas';
 import { toStreamInfo } from '../../../../src/engine/nats/api/replies';
 import type { ServerReport } from '../../../../src/engine/nats/cluster/serverReports';
 import { idleServer } from './pictures';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { evaluateSpareServer } from '../../../../src/engine/jobs/recovery/evaluateSpareServer';
+import { evaluateSpareServer } from '../../../../src/engine/jobs/recovery/risks/evaluateSpareServer';
 import type { RecoveryServer, SeenStream } from '../../../../src/engine/results/recoveryResults';
 import { createStream, createTopology, parsePeers } from './pictures';
 

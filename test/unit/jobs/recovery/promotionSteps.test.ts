@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { buildFailbackSteps, buildPromotionSteps } from '../../../../src/engine/jobs/recovery/promotionSteps';
+import { buildFailbackSteps, buildPromotionSteps } from '../../../../src/engine/jobs/recovery/risks/promotionSteps';
 import {
   decidePromotion,
   listPromotedNameChoices,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { latestBackupOf } from '../../../../src/engine/catalog/queries/recoveryBackups';
-import { assessStreams } from '../../../../src/engine/jobs/recovery/assessStreams';
+import { assessStreams } from '../../../../src/engine/jobs/recovery/risks/assessStreams';
 import { buildOfflineSteps } from '../../../../src/engine/jobs/recovery/runbook/offlineSteps';
 import { buildRunbook } from '../../../../src/engine/jobs/recovery/runbook/runbook';
 import type { RunbookStep } from '../../../../src/engine/jobs/recovery/runbook/step';

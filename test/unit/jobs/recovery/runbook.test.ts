@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { buildOfflineSteps } from '../../../../src/engine/jobs/recovery/runbook/offlineSteps';
 import { buildRunbook, type Runbook } from '../../../../src/engine/jobs/recovery/runbook/runbook';
-import { assessStream } from '../../../../src/engine/jobs/recovery/assessStreams';
+import { assessStream } from '../../../../src/engine/jobs/recovery/risks/assessStreams';
 import type { RunbookStepKind } from '../../../../src/engine/jobs/recovery/runbook/step';
 import type {
   LeftByRestore,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { assessStream, assessStreams } from '../../../../src/engine/jobs/recovery/assessStreams';
-import { simulateServerLoss } from '../../../../src/engine/jobs/recovery/simulateServerLoss';
+import { assessStream, assessStreams } from '../../../../src/engine/jobs/recovery/risks/assessStreams';
+import { simulateServerLoss } from '../../../../src/engine/jobs/recovery/risks/simulateServerLoss';
 import type {
   RecoveryPicture,
   RecoveryReport,

@@ -5,8 +5,8 @@
 import { fromPlainError, toBackupError } from '../../../errors';
 import { withoutEvents, type OperationContext } from '../../run/operationContext';
 import { withApi, type ServerTarget } from '../../server/withApi';
-import { cleanUpRestore } from '../cleanUpRestore';
-import { describeRestoreLeftover } from '../restoreLeftovers';
+import { describeRestoreLeftover } from '../risks/restoreLeftovers';
+import { cleanUpRestore } from './cleanUpRestore';
 
 /** Returns the plan's warning if a stream is the leftover of an interrupted upload. Changes nothing. */
 export async function describeLeftover(

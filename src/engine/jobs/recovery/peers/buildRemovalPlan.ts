@@ -4,7 +4,7 @@ import { serverRules } from '../../../nats/api/serverRules';
 import type { ServerRemovalPlan, StreamAtStake } from '../../../results/peerResults';
 import type { RecoveryReport, StreamRecovery } from '../../../results/recoveryResults';
 import { optionName } from '../../../util/userTerms';
-import { isOffline, quorumOf } from '../peerStates';
+import { isOffline, quorumOf } from '../risks/peerStates';
 
 export interface ServerRemoval {
   /** Name of the server, or its ID if no server knows its name anymore. */

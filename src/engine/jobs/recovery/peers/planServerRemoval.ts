@@ -3,8 +3,8 @@ import type { ConnectionSettings } from '../../../model';
 import type { ServerRemovalPlan } from '../../../results/peerResults';
 import type { RecoveryReport } from '../../../results/recoveryResults';
 import { withoutEvents, type OperationContext } from '../../run/operationContext';
-import { assessRecovery } from '../assessRecovery';
-import type { RecoveryRequest } from '../recoveryRequest';
+import { assessRecovery } from '../risks/assessRecovery';
+import type { RecoveryRequest } from '../risks/recoveryRequest';
 import { buildRemovalPlan } from './buildRemovalPlan';
 import { readServerAccounts, type ServerAccounts } from './readServerAccounts';
 

@@ -2,7 +2,7 @@ import { BackupError } from '../../../errors';
 import { serverRules } from '../../../nats/api/serverRules';
 import type { RecoveryReport, StreamRecovery } from '../../../results/recoveryResults';
 import { optionName } from '../../../util/userTerms';
-import { isOffline, formatServerNames } from '../peerStates';
+import { isOffline, formatServerNames } from '../risks/peerStates';
 
 /** The planned removal of a peer from one stream, or the error that prevents it. */
 export interface StreamRemoval {

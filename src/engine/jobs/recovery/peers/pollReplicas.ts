@@ -10,8 +10,8 @@ import { poll } from '../../../util/async/retry';
 import { countOf } from '../../../util/text/countOf';
 import { reportProgress, type OperationContext } from '../../run/operationContext';
 import type { ServerWatch } from '../../server/serverWatch';
-import { formatServerNames } from '../peerStates';
-import { ServerStatusTracker } from '../serverStatusTracker';
+import { formatServerNames } from '../risks/peerStates';
+import { ServerStatusTracker } from '../risks/serverStatusTracker';
 
 const pollIntervalMs = 1000;
 /**

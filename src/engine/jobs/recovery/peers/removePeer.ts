@@ -8,8 +8,8 @@ import { assertWritable } from '../../../nats/connection/readOnly';
 import type { RemovePeerResult, ReplicaOutcome } from '../../../results/peerResults';
 import type { OperationContext } from '../../run/operationContext';
 import { ServerWatch } from '../../server/serverWatch';
-import { queryReplica } from '../discoverStreams';
-import { serverNameOf } from '../serverStatusTracker';
+import { queryReplica } from '../risks/discoverStreams';
+import { serverNameOf } from '../risks/serverStatusTracker';
 import type { StreamRemoval } from './planStreamRemoval';
 import { pollReplicas } from './pollReplicas';
 

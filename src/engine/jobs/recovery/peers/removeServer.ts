@@ -11,7 +11,7 @@ import { throwIfAborted } from '../../../util/async/abort';
 import { inParallel } from '../../../util/async/inParallel';
 import type { OperationContext } from '../../run/operationContext';
 import { ServerWatch } from '../../server/serverWatch';
-import { serverNameOf } from '../serverStatusTracker';
+import { serverNameOf } from '../risks/serverStatusTracker';
 import { pollReplicas } from './pollReplicas';
 import { withSystemConnection, type PairedSettings } from './withSystemConnection';
 

@@ -11,7 +11,7 @@ import type { StepDownResult } from '../../../results/peerResults';
 import { poll } from '../../../util/async/retry';
 import { optionName } from '../../../util/userTerms';
 import { connectForRun } from '../../server/connectForRun';
-import { groupByMetaGroup, formatGroupLabel } from '../metaGroup';
+import { groupByMetaGroup, formatGroupLabel } from '../risks/metaGroup';
 import { withSystemConnection } from './withSystemConnection';
 
 /** Time to wait for a new leader. An election that is not expedited can take up to 10 seconds. */

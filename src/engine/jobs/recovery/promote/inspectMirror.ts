@@ -12,8 +12,8 @@ import type { OperationContext } from '../../run/operationContext';
 import { identifyServer, type KnownServer } from '../../server/knownServer';
 import { ServerWatch } from '../../server/serverWatch';
 import { assignedStreamsOf } from '../../server/streamAvailability';
-import { contentsOf } from '../buildObservedStreams';
-import { hasRestartedBehindMirror } from '../hasRestartedBehindMirror';
+import { contentsOf } from '../risks/buildObservedStreams';
+import { hasRestartedBehindMirror } from '../risks/hasRestartedBehindMirror';
 import { findUsableBucketName } from './bucketMirror';
 
 export interface MirrorRequest {

@@ -1,8 +1,8 @@
 import { replacementBackupOf } from '../../../catalog/queries/recoveryBackups';
 import type { StreamRecovery } from '../../../results/recoveryResults';
 import { countOf } from '../../../util/text/countOf';
-import { describeMirrorAhead, findMirrorAhead } from '../assessUnreachable';
-import { hasQuorum } from '../peerStates';
+import { describeMirrorAhead, findMirrorAhead } from '../risks/assessUnreachable';
+import { hasQuorum } from '../risks/peerStates';
 import { buildShellCommand } from './buildShellCommand';
 import { formatNamesOrCount, singularOrPlural, type RunbookCommand, type RunbookState, type StepRule } from './step';
 import {

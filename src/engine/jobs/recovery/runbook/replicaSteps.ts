@@ -1,5 +1,5 @@
 import type { StreamRecovery } from '../../../results/recoveryResults';
-import { isOffline } from '../peerStates';
+import { isOffline } from '../risks/peerStates';
 import { formatNamesOrCount, singularOrPlural, type RunbookCommand, type RunbookState, type StepRule } from './step';
 import {
   namesOf,

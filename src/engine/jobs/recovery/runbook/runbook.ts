@@ -4,7 +4,7 @@ import type { RecoveryReport, RecoveryServer, StreamRecovery } from '../../../re
 import { EventLoopYielder } from '../../../util/async/eventLoopYielder';
 import { clientRestartAdvice } from '../../server/clientRestart';
 import { describeConsumersAhead } from '../../server/consumersAhead';
-import { isOffline } from '../peerStates';
+import { isOffline } from '../risks/peerStates';
 import {
   compareConfigurationRule,
   keepDisksRule,

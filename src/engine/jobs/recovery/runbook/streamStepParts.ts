@@ -1,7 +1,7 @@
 import { restorableBackupOf } from '../../../catalog/queries/recoveryBackups';
 import type { RecoveryVerdict, SeenStream, StreamRecovery, VerifiedBackup } from '../../../results/recoveryResults';
 import { countOf } from '../../../util/text/countOf';
-import { describeSalvage } from '../describeSalvage';
+import { describeSalvage } from '../risks/describeSalvage';
 import { formatNamesOrCount, singularOrPlural, type RunbookCommand, type RunbookState, type StepRule } from './step';
 
 const maxSalvagedStreams = 5;

@@ -1,6 +1,6 @@
-import { replacementBackupOf } from '../../catalog/queries/recoveryBackups';
-import { createPlaceholderSubjectError } from '../../config/names/pausedSubject';
-import { serverRules } from '../../nats/api/serverRules';
+import { replacementBackupOf } from '../../../catalog/queries/recoveryBackups';
+import { createPlaceholderSubjectError } from '../../../config/names/pausedSubject';
+import { serverRules } from '../../../nats/api/serverRules';
 import type {
   LeftByRestore,
   RecoveryCommand,
@@ -9,10 +9,10 @@ import type {
   RecoveryPicture,
   SeenStream,
   StreamRecovery,
-} from '../../results/recoveryResults';
-import { mapYielding } from '../../util/async/eventLoopYielder';
-import { countOf } from '../../util/text/countOf';
-import { describeConsumersAhead } from '../server/consumersAhead';
+} from '../../../results/recoveryResults';
+import { mapYielding } from '../../../util/async/eventLoopYielder';
+import { countOf } from '../../../util/text/countOf';
+import { describeConsumersAhead } from '../../server/consumersAhead';
 import { assessRestartedOrigin, assessUnreachable, describeMirrorAhead } from './assessUnreachable';
 import { describeDamage, describeReset } from './describeResetBackups';
 import { describeSalvage } from './describeSalvage';

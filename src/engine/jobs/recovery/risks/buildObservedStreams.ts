@@ -1,7 +1,7 @@
-import { hasPlaceholderSubject } from '../../config/names/pausedSubject';
-import type { JsonObject, StreamInfo } from '../../model';
-import type { ServerReport } from '../../nats/cluster/serverReports';
-import { listOf, numberOf, objectOf, textOf } from '../../nats/api/replies';
+import { hasPlaceholderSubject } from '../../../config/names/pausedSubject';
+import type { JsonObject, StreamInfo } from '../../../model';
+import { listOf, numberOf, objectOf, textOf } from '../../../nats/api/replies';
+import type { ServerReport } from '../../../nats/cluster/serverReports';
 import type {
   HeldMessages,
   LeftByRestore,
@@ -9,8 +9,8 @@ import type {
   SeenStream,
   StreamExtent,
   VerifiedBackup,
-} from '../../results/recoveryResults';
-import { mapYielding } from '../../util/async/eventLoopYielder';
+} from '../../../results/recoveryResults';
+import { mapYielding } from '../../../util/async/eventLoopYielder';
 import type { ServerStatusTracker } from './serverStatusTracker';
 
 /** All information collected about the streams of an account. */

@@ -1,7 +1,7 @@
-import { serverRules } from '../../nats/api/serverRules';
-import type { GuidedStep, SeenMirror } from '../../results/recoveryResults';
+import { serverRules } from '../../../nats/api/serverRules';
+import type { GuidedStep, SeenMirror } from '../../../results/recoveryResults';
+import { countOf } from '../../../util/text/countOf';
 import { isFullMirror } from './buildObservedStreams';
-import { countOf } from '../../util/text/countOf';
 
 /**
  * Returns the ordered steps for promoting a mirror to replace its origin.

@@ -1,19 +1,19 @@
-import { isDamageCode } from '../../../errors';
-import { collectSteps, type NextStep } from '../../../nextStep';
-import type { StreamRepair } from '../../../results/recoveryResults';
-import type { RepairResult } from '../../../results/repairResults';
-import { groupBy } from '../../../util/groupBy';
-import { countOf } from '../../../util/text/countOf';
-import { joinFirstNames } from '../../../util/text/joinNames';
+import { isDamageCode } from '../../errors';
+import { collectSteps, type NextStep } from '../../nextStep';
+import type { StreamRepair } from '../../results/recoveryResults';
+import type { RepairResult } from '../../results/repairResults';
+import { groupBy } from '../../util/groupBy';
+import { countOf } from '../../util/text/countOf';
+import { joinFirstNames } from '../../util/text/joinNames';
 import {
   listAcceptanceSteps,
   listAlternativesToMerge,
   listOfferSteps,
   listRepairSteps,
-} from '../../repairPlan/listRepairSteps';
-import { assessRestore } from '../../restore/assessRestore';
-import { createAssessment, toFindings, type Assessment, type Finding } from '../../run/assessment';
-import type { RunStatus } from '../../run/report';
+} from '../repairPlan/listRepairSteps';
+import { assessRestore } from '../restore/assessRestore';
+import { createAssessment, toFindings, type Assessment, type Finding } from '../run/assessment';
+import type { RunStatus } from '../run/report';
 
 const maxListedStreams = 10;
 

@@ -1,8 +1,8 @@
-import { BackupError } from '../../errors';
-import type { RecoveryPeer, RecoveryReport, SeenStream, StreamRecovery } from '../../results/recoveryResults';
-import { mapYielding } from '../../util/async/eventLoopYielder';
-import { isOffline } from './peerStates';
+import { BackupError } from '../../../errors';
+import type { RecoveryPeer, RecoveryReport, SeenStream, StreamRecovery } from '../../../results/recoveryResults';
+import { mapYielding } from '../../../util/async/eventLoopYielder';
 import { assessStreams } from './assessStreams';
+import { isOffline } from './peerStates';
 
 /**
  * Simulates the loss of additional servers and returns the resulting assessment. Sends no requests.

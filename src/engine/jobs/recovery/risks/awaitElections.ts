@@ -1,10 +1,10 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import type { StreamInfo } from '../../model';
-import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jetstreamApi';
-import { throwIfAborted } from '../../util/async/abort';
-import { inParallel } from '../../util/async/inParallel';
+import type { StreamInfo } from '../../../model';
+import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { throwIfAborted } from '../../../util/async/abort';
+import { inParallel } from '../../../util/async/inParallel';
+import { poll } from '../../../util/async/retry';
 import { doesMetaLeaderRespond, queryReplica } from './discoverStreams';
-import { poll } from '../../util/async/retry';
 
 /** Timeout for an election. A group with a quorum elects a leader within nine seconds. */
 const electionTimeoutMs = 10_000;

@@ -1,5 +1,5 @@
-import type { RecoveryConditions, RecoveryPicture, RecoveryServer, SeenStream } from '../../results/recoveryResults';
-import { isServerVersionAtLeast } from '../../util/serverVersion';
+import type { RecoveryConditions, RecoveryPicture, RecoveryServer, SeenStream } from '../../../results/recoveryResults';
+import { isServerVersionAtLeast } from '../../../util/serverVersion';
 import { isOffline } from './peerStates';
 
 type SpareServerCondition = RecoveryConditions['freeServer'];

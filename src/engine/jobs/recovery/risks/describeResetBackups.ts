@@ -1,7 +1,7 @@
-import { listBackupsBeforeResets } from '../../catalog/queries/recoveryBackups';
-import type { StreamRepair, VerifiedBackup } from '../../results/recoveryResults';
-import { countOf } from '../../util/text/countOf';
-import { joinFirstNames } from '../../util/text/joinNames';
+import { listBackupsBeforeResets } from '../../../catalog/queries/recoveryBackups';
+import type { StreamRepair, VerifiedBackup } from '../../../results/recoveryResults';
+import { countOf } from '../../../util/text/countOf';
+import { joinFirstNames } from '../../../util/text/joinNames';
 
 const maxListedBackups = 3;
 

@@ -1,18 +1,18 @@
-import { BackupError, isBackupError, toPlainError } from '../../errors';
-import type { ConnectionSettings, StreamInfo } from '../../model';
-import { JetStreamApi } from '../../nats/api/jetstreamApi';
-import { assertWritable } from '../../nats/connection/readOnly';
+import { BackupError, isBackupError, toPlainError } from '../../../errors';
+import type { ConnectionSettings, StreamInfo } from '../../../model';
+import { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { assertWritable } from '../../../nats/connection/readOnly';
 import type {
   CleanedUpStream,
   CleanUpRestoreResult,
   FailedRestore,
   LeftByRestore,
-} from '../../results/recoveryResults';
-import { throwIfAborted } from '../../util/async/abort';
-import type { OperationContext } from '../run/operationContext';
-import { ServerWatch } from '../server/serverWatch';
-import { describeRestoreLeftover, findRestoreLeftovers, observeAccount } from './restoreLeftovers';
-import { querySystemAccount, type SystemAccount } from './systemAccount';
+} from '../../../results/recoveryResults';
+import { throwIfAborted } from '../../../util/async/abort';
+import type { OperationContext } from '../../run/operationContext';
+import { ServerWatch } from '../../server/serverWatch';
+import { describeRestoreLeftover, findRestoreLeftovers, observeAccount } from '../risks/restoreLeftovers';
+import { querySystemAccount, type SystemAccount } from '../risks/systemAccount';
 
 interface CleanUpRestoreRequest {
   settings: ConnectionSettings;

@@ -1,9 +1,9 @@
-import { createPlaceholderSubjectError } from '../../config/names/pausedSubject';
-import { stepsFieldOf } from '../../nextStep';
-import type { RecoveryReport, RecoveryVerdict, SavedStream, StreamRecovery } from '../../results/recoveryResults';
-import { countOf } from '../../util/text/countOf';
-import { listPartialLossSteps } from '../repairPlan/listRepairSteps';
-import { createAssessment, type Assessment, type Finding, type Severity } from '../run/assessment';
+import { createPlaceholderSubjectError } from '../../../config/names/pausedSubject';
+import { stepsFieldOf } from '../../../nextStep';
+import type { RecoveryReport, RecoveryVerdict, SavedStream, StreamRecovery } from '../../../results/recoveryResults';
+import { countOf } from '../../../util/text/countOf';
+import { listPartialLossSteps } from '../../repairPlan/listRepairSteps';
+import { createAssessment, type Assessment, type Finding, type Severity } from '../../run/assessment';
 import { describeReset } from './describeResetBackups';
 
 const severityByVerdict: Readonly<Record<RecoveryVerdict, Severity | undefined>> = {

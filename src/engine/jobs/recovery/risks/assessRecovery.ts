@@ -1,9 +1,9 @@
-import { judgeLiveAccount } from '../../catalog/liveState';
-import { isBackupError, isCancelled } from '../../errors';
-import type { StreamInfo, StreamListing } from '../../model';
-import { compareNames, JetStreamApi } from '../../nats/api/jetstreamApi';
-import { findReachableServers } from '../../nats/cluster/contextAccount';
-import type { ServerReport } from '../../nats/cluster/serverReports';
+import { judgeLiveAccount } from '../../../catalog/liveState';
+import { isBackupError, isCancelled } from '../../../errors';
+import type { StreamInfo, StreamListing } from '../../../model';
+import { compareNames, JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { findReachableServers } from '../../../nats/cluster/contextAccount';
+import type { ServerReport } from '../../../nats/cluster/serverReports';
 import type {
   LeftByRestore,
   RecoveryPicture,
@@ -11,16 +11,16 @@ import type {
   SavedStream,
   StreamRepair,
   VerifiedBackup,
-} from '../../results/recoveryResults';
-import { throwIfAborted } from '../../util/async/abort';
-import { mapYielding } from '../../util/async/eventLoopYielder';
-import { countOf } from '../../util/text/countOf';
-import { joinNames } from '../../util/text/joinNames';
-import { planRepair } from '../repairPlan/planRepair';
-import type { OperationContext } from '../run/operationContext';
-import { identifyDeployment } from '../server/knownServer';
-import { ServerWatch } from '../server/serverWatch';
-import { assignedStreamsOf } from '../server/streamAvailability';
+} from '../../../results/recoveryResults';
+import { throwIfAborted } from '../../../util/async/abort';
+import { mapYielding } from '../../../util/async/eventLoopYielder';
+import { countOf } from '../../../util/text/countOf';
+import { joinNames } from '../../../util/text/joinNames';
+import { planRepair } from '../../repairPlan/planRepair';
+import type { OperationContext } from '../../run/operationContext';
+import { identifyDeployment } from '../../server/knownServer';
+import { ServerWatch } from '../../server/serverWatch';
+import { assignedStreamsOf } from '../../server/streamAvailability';
 import { assessStreams } from './assessStreams';
 import { awaitElections, awaitMetaLeader } from './awaitElections';
 import { buildObservedStreams, selectCurrentStates } from './buildObservedStreams';

@@ -1,7 +1,7 @@
-import type { ClusterInfo, ReplicaInfo, StreamInfo } from '../../model';
-import type { ServerReport } from '../../nats/cluster/serverReports';
-import { isRecentlyActiveReplica, isUnresponsiveReplica } from '../../nats/cluster/replicaActivity';
-import type { RecoveryPeer, RecoveryServer } from '../../results/recoveryResults';
+import type { ClusterInfo, ReplicaInfo, StreamInfo } from '../../../model';
+import { isRecentlyActiveReplica, isUnresponsiveReplica } from '../../../nats/cluster/replicaActivity';
+import type { ServerReport } from '../../../nats/cluster/serverReports';
+import type { RecoveryPeer, RecoveryServer } from '../../../results/recoveryResults';
 
 const unknownServerNamePattern = /^Server name unknown at this time \(peerID: (\w+)\)$/;
 

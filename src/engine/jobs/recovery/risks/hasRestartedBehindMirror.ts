@@ -1,4 +1,4 @@
-import type { SeenStream } from '../../results/recoveryResults';
+import type { SeenStream } from '../../../results/recoveryResults';
 
 type StreamContents = Pick<SeenStream, 'holds' | 'lastMessageAt'>;
 

@@ -1,16 +1,16 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import type { StreamInfo, StreamListing } from '../../model';
-import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jetstreamApi';
-import { mayBeRestoreLeftover } from '../../nats/cluster/replicaProblem';
-import type { ServerReport } from '../../nats/cluster/serverReports';
-import { isUnresponsiveReplica } from '../../nats/cluster/replicaActivity';
-import { listenForRestores } from '../../nats/stream/restoreMonitor';
-import type { FailedRestore, LeftByRestore } from '../../results/recoveryResults';
-import { raceWithAbort } from '../../util/async/abort';
-import { inParallel } from '../../util/async/inParallel';
+import type { StreamInfo, StreamListing } from '../../../model';
+import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { isUnresponsiveReplica } from '../../../nats/cluster/replicaActivity';
+import { mayBeRestoreLeftover } from '../../../nats/cluster/replicaProblem';
+import type { ServerReport } from '../../../nats/cluster/serverReports';
+import { listenForRestores } from '../../../nats/stream/restoreMonitor';
+import type { FailedRestore, LeftByRestore } from '../../../results/recoveryResults';
+import { raceWithAbort } from '../../../util/async/abort';
+import { inParallel } from '../../../util/async/inParallel';
+import { countOf } from '../../../util/text/countOf';
 import { queryReplica } from './discoverStreams';
 import { ServerStatusTracker, serverNameOf } from './serverStatusTracker';
-import { countOf } from '../../util/text/countOf';
 
 /** Maximum number of unresponsive streams that are queried individually. More would take minutes. */
 const maxIndividualQueries = 64;

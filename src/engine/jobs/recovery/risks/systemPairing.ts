@@ -1,10 +1,10 @@
-import { BackupError } from '../../errors';
-import { findClientAccount, findReachableServers, readUserAccount } from '../../nats/cluster/contextAccount';
-import { isApiImported } from '../../nats/api/importedApi';
-import type { JetStreamApi } from '../../nats/api/jetstreamApi';
-import { readAccounts, readServers } from '../../nats/cluster/readServerReports';
-import type { ServerReport } from '../../nats/cluster/serverReports';
-import type { ServerConnection } from '../../nats/connection/serverConnection';
+import { BackupError } from '../../../errors';
+import { isApiImported } from '../../../nats/api/importedApi';
+import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { findClientAccount, findReachableServers, readUserAccount } from '../../../nats/cluster/contextAccount';
+import { readAccounts, readServers } from '../../../nats/cluster/readServerReports';
+import type { ServerReport } from '../../../nats/cluster/serverReports';
+import type { ServerConnection } from '../../../nats/connection/serverConnection';
 import { groupByMetaGroup } from './metaGroup';
 
 /** Proof that a system context reaches the servers that hold the streams of a context. */

@@ -1,30 +1,30 @@
-import { Catalog } from '../../../catalog/catalog';
-import type { StreamObservation } from '../../../catalog/judgement/records';
-import { describeIgnoredSets } from '../../../catalog/queries/explainRestorePoints';
-import type { ContextBackups } from '../../../catalog/readLocation';
-import { messageOf } from '../../../errors';
-import type { RepairAction, StreamRepair } from '../../../results/recoveryResults';
-import type { RepairResult } from '../../../results/repairResults';
-import type { StreamRestoreResult } from '../../../results/runResults';
-import { isStreamSelected, type StreamSelection } from '../../../util/streamSelection';
-import { findOperationWarnings } from '../../journal/operationWarnings';
-import { isOvertaken } from '../../repairPlan/isOvertaken';
-import { planRepair } from '../../repairPlan/planRepair';
-import { describeRestorePlan } from '../../restore/assessRestore';
-import { planRestoreFromSources } from '../../restore/plan/planRestoreFromSources';
+import { Catalog } from '../../catalog/catalog';
+import type { StreamObservation } from '../../catalog/judgement/records';
+import { describeIgnoredSets } from '../../catalog/queries/explainRestorePoints';
+import type { ContextBackups } from '../../catalog/readLocation';
+import { messageOf } from '../../errors';
+import type { RepairAction, StreamRepair } from '../../results/recoveryResults';
+import type { RepairResult } from '../../results/repairResults';
+import type { StreamRestoreResult } from '../../results/runResults';
+import { isStreamSelected, type StreamSelection } from '../../util/streamSelection';
+import { findOperationWarnings } from '../journal/operationWarnings';
+import { isOvertaken } from '../repairPlan/isOvertaken';
+import { planRepair } from '../repairPlan/planRepair';
+import { describeRestorePlan } from '../restore/assessRestore';
+import { planRestoreFromSources } from '../restore/plan/planRestoreFromSources';
 import {
   createNotRestoredResult,
   discardRestorePlan,
   needsConfirmation,
   type RestorePlan,
-} from '../../restore/plan/restorePlan';
-import type { ReplaceRequest } from '../../restore/replace/replaceStream';
-import { restore } from '../../restore/restore';
-import { autoNextSequence } from '../../restore/rewrite/nextSequence';
-import type { OperationContext } from '../../run/operationContext';
-import { reportUnmatchedSelection } from '../../run/reportUnmatchedSelection';
-import { readLiveAccount } from '../../server/knownServer';
-import { withApi } from '../../server/withApi';
+} from '../restore/plan/restorePlan';
+import type { ReplaceRequest } from '../restore/replace/replaceStream';
+import { restore } from '../restore/restore';
+import { autoNextSequence } from '../restore/rewrite/nextSequence';
+import type { OperationContext } from '../run/operationContext';
+import { reportUnmatchedSelection } from '../run/reportUnmatchedSelection';
+import { readLiveAccount } from '../server/knownServer';
+import { withApi } from '../server/withApi';
 import { describeLeftOut } from './assessRepair';
 
 export interface RepairRequest

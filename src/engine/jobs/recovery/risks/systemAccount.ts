@@ -1,12 +1,12 @@
-import { messageOf } from '../../errors';
-import type { ConnectionSettings } from '../../model';
-import type { JetStreamApi } from '../../nats/api/jetstreamApi';
-import { readAccounts } from '../../nats/cluster/readServerReports';
-import type { ServerReport } from '../../nats/cluster/serverReports';
-import { connectServer } from '../../nats/connection/connect';
-import type { ServerConnection } from '../../nats/connection/serverConnection';
-import { throwIfAborted } from '../../util/async/abort';
-import { joinNames } from '../../util/text/joinNames';
+import { messageOf } from '../../../errors';
+import type { ConnectionSettings } from '../../../model';
+import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { readAccounts } from '../../../nats/cluster/readServerReports';
+import type { ServerReport } from '../../../nats/cluster/serverReports';
+import { connectServer } from '../../../nats/connection/connect';
+import type { ServerConnection } from '../../../nats/connection/serverConnection';
+import { throwIfAborted } from '../../../util/async/abort';
+import { joinNames } from '../../../util/text/joinNames';
 import { verifyPairing, type SystemPairing } from './systemPairing';
 
 /** Server reports received through a system context. The report lists are empty if that context cannot be used. */

@@ -1,6 +1,6 @@
-import type { Catalog } from '../../catalog/catalog';
-import type { ConnectionSettings } from '../../model';
-import type { FailedRestore } from '../../results/recoveryResults';
+import type { Catalog } from '../../../catalog/catalog';
+import type { ConnectionSettings } from '../../../model';
+import type { FailedRestore } from '../../../results/recoveryResults';
 
 export interface RecoveryRequest {
   settings: ConnectionSettings;

@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import type { StreamInfo } from '../../model';
-import type { ServerReport } from '../../nats/cluster/serverReports';
+import type { StreamInfo } from '../../../model';
+import type { ServerReport } from '../../../nats/cluster/serverReports';
 import { heldMessagesOf, replicasByStream } from './buildObservedStreams';
 
 /** Time for a replica to apply the entries that it has already received. */

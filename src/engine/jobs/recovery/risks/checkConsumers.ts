@@ -1,12 +1,12 @@
-import { isBackupError, isCancelled } from '../../errors';
-import type { StreamInfo } from '../../model';
-import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jetstreamApi';
-import type { ConsumerAhead } from '../../results/consumerResults';
-import type { SeenStream } from '../../results/recoveryResults';
-import { throwIfAborted } from '../../util/async/abort';
-import { inParallel } from '../../util/async/inParallel';
-import { countOf } from '../../util/text/countOf';
-import { findConsumersAhead } from '../server/consumersAhead';
+import { isBackupError, isCancelled } from '../../../errors';
+import type { StreamInfo } from '../../../model';
+import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
+import type { ConsumerAhead } from '../../../results/consumerResults';
+import type { SeenStream } from '../../../results/recoveryResults';
+import { throwIfAborted } from '../../../util/async/abort';
+import { inParallel } from '../../../util/async/inParallel';
+import { countOf } from '../../../util/text/countOf';
+import { findConsumersAhead } from '../../server/consumersAhead';
 import { isOffline } from './peerStates';
 
 /** Time after which no more listings are started, so that a slow account cannot hold up the assessment. */

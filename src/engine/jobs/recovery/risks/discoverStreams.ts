@@ -1,12 +1,12 @@
-import { isBackupError, isCancelled } from '../../errors';
-import type { StreamInfo, StreamListing } from '../../model';
-import { apiRequest } from '../../nats/api/apiRequest';
-import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jetstreamApi';
-import { toStreamInfo } from '../../nats/api/replies';
-import type { ServerReport } from '../../nats/cluster/serverReports';
-import { throwIfAborted } from '../../util/async/abort';
-import { inParallel } from '../../util/async/inParallel';
-import { assignedStreamsOf, isMetaLeaderMissing } from '../server/streamAvailability';
+import { isBackupError, isCancelled } from '../../../errors';
+import type { StreamInfo, StreamListing } from '../../../model';
+import { apiRequest } from '../../../nats/api/apiRequest';
+import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { toStreamInfo } from '../../../nats/api/replies';
+import type { ServerReport } from '../../../nats/cluster/serverReports';
+import { throwIfAborted } from '../../../util/async/abort';
+import { inParallel } from '../../../util/async/inParallel';
+import { assignedStreamsOf, isMetaLeaderMissing } from '../../server/streamAvailability';
 
 /** Number of timeouts after which no further stream is queried individually. More would take minutes. */
 const maxTimeouts = 64;

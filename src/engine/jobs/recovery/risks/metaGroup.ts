@@ -1,5 +1,5 @@
-import type { ServerReport } from '../../nats/cluster/serverReports';
-import type { MetaQuorum } from '../../results/recoveryResults';
+import type { ServerReport } from '../../../nats/cluster/serverReports';
+import type { MetaQuorum } from '../../../results/recoveryResults';
 import { isOffline, quorumOf } from './peerStates';
 import type { ServerStatusTracker } from './serverStatusTracker';
 
