@@ -23,7 +23,8 @@ export async function restoreFromMirror(
   ctx: OperationContext,
 ): Promise<Outcome> {
   const { settings, safetyFolder, overrides, confirmedDeletions } = target;
-  const findConfigurationFolder = () => findDefaultConfigurationFolder(invocation, settings.context);
+  const findConfigurationFolder = () =>
+    findDefaultConfigurationFolder(invocation, invocation.flags.name ?? settings.context);
   const mirror = await inspectMirror({ settings, stream, findConfigurationFolder }, ctx);
   const { origin } = mirror;
   if (origin === stream)

@@ -235,6 +235,8 @@ describe('the restore command', () => {
     writeFileSync(folder('fields.json'), '{"subjects": ["other"]}');
     assert.deepEqual(await promote('--config', 'fields.json'), { subjects: ['other'], isInferred: false });
     assert.deepEqual(await promote('--directory', 'empty'), { subjects: ['ORDERS'], isInferred: true });
+    await run(0, 'export', '--name', 'other');
+    assert.deepEqual(await promote('--name', 'other'), { subjects: ['ORDERS'], isInferred: false });
   });
 
   it('requires another safety directory if the safety backup cannot be written', async () => {
