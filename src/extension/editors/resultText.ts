@@ -43,6 +43,11 @@ async function renderOverview({ streams, lacking }: ResultPage): Promise<PageLin
       `  ${restoredAs}: ${outcome === 'cancelled' ? t('canceled') : withLocalTimes(error?.message ?? '')}`,
     ),
   );
+  const setAsideCount = restored.reduce((sum, { replaced }) => sum + (replaced?.setAsideMessages ?? 0), 0);
+  const setAside = t(
+    'The replace set aside up to {0} in the safety backups that are named below.',
+    countOf(setAsideCount, 'message'),
+  );
   const matchingCountText = formatStreamCount(restored.length - unmatchedStreams.length, totalCount);
   const success = restored.some(({ merged }) => merged !== undefined)
     ? t('Read back and verified: {0}.', matchingCountText)
@@ -55,7 +60,7 @@ async function renderOverview({ streams, lacking }: ResultPage): Promise<PageLin
     ...(unmatchedStreams.length === 0
       ? []
       : ['', styled('warning', t('Restored, but different or not compared: {0}.', namesOf(unmatchedStreams)))]),
-    ...restored.filter(({ replaced }) => replaced?.setAsideMessages).flatMap(describeOriginal),
+    ...(setAsideCount === 0 ? [] : ['', styled('warning', setAside)]),
     ...(lacking.length === 0 ? [] : ['', styled('heading', t('Not restored:')), '', ...notRestoredLines]),
   ];
 }

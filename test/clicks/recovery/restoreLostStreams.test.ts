@@ -144,7 +144,7 @@ describe('Restore Lost Streams in the workbench', () => {
     await vscode.runContextMenuEntry('Contexts', /^shop/, 'Assess Recovery…');
     const map = new RecoveryMapPage(vscode.page);
     await map.row('AUDIT').filter({ hasText: 'data loss' }).waitFor();
-    await map.waitFor(/6 streams lost data.*data loss: 6/s);
+    await map.waitFor(headline);
     await vscode.screenshot('lost-map');
     await map.button('Restore Lost Streams…').click();
     await vscode.review.waitFor(/6 streams will be restored: 357 messages/);
@@ -181,7 +181,7 @@ describe('Restore Lost Streams in the workbench', () => {
     await vscode.waitForNotification(/Another data loss is still open.*200 messages/);
     await vscode.screenshot('lost-remaining');
     await vscode.clickNotification(/Another data loss/, 'Restore Lost Messages of ORDERS…');
-    await vscode.review.waitFor(/200 messages to bring back/);
+    await vscode.review.waitFor(/200 to bring back/);
   });
 
   it('plans a merge for a stream that receives a message during the review', async () => {

@@ -22,12 +22,12 @@ describe('The screens after a standalone server lost ten streams', () => {
       const { url } = cleanUp(await startNatsServer({ version: natsServerVersions.at(-1) ?? '' }), (each) =>
         each.stop(),
       );
-      // Each stream has its own figures, so that no note is shared by coincidence.
+      // Each stream has its own figures and names, so that no note is shared by coincidence.
       const createAndBackUp = async (count: number) => {
         for (const [index, name] of names.entries()) {
           await createNumberedStream(url, name, count + index);
-          await createConsumer(url, name, 'worker');
-          await consume(url, name, 'worker', count / 2);
+          await createConsumer(url, name, `worker${index}`);
+          await consume(url, name, `worker${index}`, count / 2);
         }
         await createBackup(url, 'shop', temp('workspace', 'jetstream-backups'));
       };
@@ -69,10 +69,12 @@ describe('The screens after a standalone server lost ten streams', () => {
       await vscode.waitForInputPrompt(/10 streams will be paused/);
       await page.keyboard.press('Escape');
       await review.choose('All streams', 'Replace existing streams');
-      await review.waitFor(/Up to 65 messages will then exist only in a safety backup/);
+      await review.waitFor(
+        /newer than the backup will be deleted.*Up to 65 messages will then exist only in a safety backup/,
+      );
       await assertFits('replace');
       await review.row('AUDIT').getByRole('button', { name: 'Details of AUDIT' }).click();
-      await review.waitFor(/worker is reset from ack floor 1 to 60/);
+      await review.waitFor(/worker0 is reset from ack floor 1 to 60/);
       await vscode.screenshot(`ten-details-${theme}`);
       await page.keyboard.press('ControlOrMeta+Enter');
       await vscode.waitForInputPrompt(/10 streams will be deleted/);

@@ -53,10 +53,10 @@ export function summarizeRestore(
     conclusion === undefined && finding.severity === 'urgent' ? { ...finding, severity: 'error' } : finding;
   const problems = { ...assessment, findings: findings.map(toCaveat) };
   const originals = safetyBackups ? [safetyBackups] : notesOf('replaced');
-  const details = setAside ? originals : [...notesOf(), ...originals, match, ...notesOf('clients')];
-  // A problem takes the second sentence, which would otherwise report the messages that were set aside.
+  const details = [...notesOf(), ...originals, match, ...notesOf('clients')];
+  // Another finding takes the second sentence, which would otherwise report the messages that were set aside.
   const opening =
-    setAside && countProblems(problems) > 0
+    setAside && countProblems(problems) + notesOf().length > 0
       ? t('{0}, and set aside up to {1}.', withoutFinalPeriod(outcome), setAside)
       : outcome;
   const headline = buildHeadline(problems, conclusion, opening, ...details);

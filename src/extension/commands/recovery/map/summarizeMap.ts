@@ -81,7 +81,9 @@ function countStreams(report: RecoveryReport): Mark[] {
     ({ lastVerifiedBackup }) => newestBackupOf(lastVerifiedBackup) === undefined,
   ).length;
   const label = report.unreadLocations === undefined ? t('no verified backup') : t('backups unknown');
-  return unsaved === 0 ? counts : [...counts, { shape: 'notMet', text: `${label}: ${groupDigits(unsaved)}` }];
+  // A single count would repeat the headline.
+  if (unsaved === 0) return counts.length > 1 ? counts : [];
+  return [...counts, { shape: 'notMet', text: `${label}: ${groupDigits(unsaved)}` }];
 }
 
 function listNotes(report: RecoveryReport, supposed: readonly string[]): Note[] {

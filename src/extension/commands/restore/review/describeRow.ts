@@ -73,7 +73,7 @@ function describeBackup({ row: { backedUp } }: RowChoice, planned: PlannedStream
   if (planned?.merge !== undefined) {
     const { returned, unit } = planned.merge.report;
     return {
-      text: t('{0} to bring back', countMerged(returned, unit)),
+      text: t('{0} to bring back', unit === 'message' ? groupDigits(returned) : countMerged(returned, unit)),
       tooltip: joinWithDots(size.text, size.tooltip),
     };
   }
@@ -101,7 +101,7 @@ function describeCosts({ action, request }: RowChoice, planned: PlannedStream | 
       tooltip: t('Messages that consumers receive a second time'),
       isWarning: true,
     };
-    return [{ text: t('None') }, redelivered === 0 ? { text: t('None') } : repeats];
+    return [{ text: t('None') }, redelivered === 0 ? { text: t('Not rewound') } : repeats];
   }
   if (planned.replaces === undefined) return both({ text: t('Unknown'), isWarning: true });
   const { lostMessages: lost, changedConsumers: changed, rewoundConsumers: rewound } = planned.replaces;

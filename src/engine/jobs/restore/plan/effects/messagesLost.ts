@@ -64,9 +64,12 @@ export function describeMessagesLost(
   const newer = count === 1 ? '1 message that is' : `up to ${countOf(count, 'message')} that are`;
   const rewoundNote = hasReusedSequences ? ' It was recreated or rewound after the backup.' : '';
   const text = `${deleted}, including ${newer} newer than the backup (the latest from ${state.lastTime}).${rewoundNote}`;
-  if (isEstimate !== true) return { text };
-  const summary = 'More messages may be lost if the stream was rewound, which could not be checked.';
-  return { text: `${text} ${summary}`, summary };
+  const caveat =
+    isEstimate === true ? ' More messages may be lost if the stream was rewound, which could not be checked.' : '';
+  return {
+    text: text + caveat,
+    summary: `Messages that are newer than the backup will be deleted from the server.${caveat}`,
+  };
 }
 
 /**

@@ -98,6 +98,8 @@ export function describeStreamMerge({ report, ranges, effects, backupOnly }: Mer
 }
 
 function describeConsumerEffects(effects: readonly ConsumerEffect[]): PlanWarning[] {
+  const lateAck =
+    'An acknowledgment that arrives after the merge would apply to another message, so first stop any slow clients';
   const owed = 'receive the returning messages that they had not acknowledged at the time of the backup';
   const count = (field: 'owed' | 'repeated') =>
     effects.filter((each) => each[field] > 0).map((each) => `${each.name} (${groupDigits(each[field])})`);
@@ -105,9 +107,9 @@ function describeConsumerEffects(effects: readonly ConsumerEffect[]): PlanWarnin
     ...listAfter(`These consumers ${owed}`, count('owed')).map((text) => ({ text, summary: `Consumers ${owed}.` })),
     ...listAfter('These consumers also receive messages a second time', count('repeated')).map((text) => ({ text })),
     ...listAfter(
-      'An acknowledgment that arrives after the merge would apply to another message, so first stop any slow clients of these consumers',
+      `${lateAck} of these consumers`,
       effects.filter(({ mayAcknowledgeLate }) => mayAcknowledgeLate).map(({ name }) => name),
-    ),
+    ).map((text) => ({ text, summary: `${lateAck}.` })),
   ];
 }
 
