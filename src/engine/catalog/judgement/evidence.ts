@@ -2,7 +2,7 @@ import { EventLoopYielder } from '../../util/async/eventLoopYielder';
 import { groupBy } from '../../util/groupBy';
 import { isStreamSelected } from '../../util/streamSelection';
 import { isSalvaged, type CatalogSet, type RestorePoint } from '../restorePoint';
-import type { Finding, HistoryLog, ResetAcceptance, StreamObservation } from './records';
+import type { StreamFinding, HistoryLog, ResetAcceptance, StreamObservation } from './records';
 import type { Run, Step } from './streamReplay';
 
 /** Everything that the sets and the history log of a context record, indexed by stream. */
@@ -13,7 +13,7 @@ export class Evidence {
   /** Time of the earliest backup that the records account for, in milliseconds since 1970. */
   since = Infinity;
   /** The findings of each stream, keyed by kind and time, because every later set repeats a finding. */
-  private readonly findings = new Map<string, Map<string, Finding>>();
+  private readonly findings = new Map<string, Map<string, StreamFinding>>();
   private readonly observations = new Map<string, StreamObservation[]>();
   /** The sets that failed to save a stream although it existed, by stream name. */
   private readonly failures = new Map<string, CatalogSet[]>();
@@ -93,7 +93,7 @@ export class Evidence {
   private addRecords({ findings, acceptances }: Omit<HistoryLog, 'observations'>): void {
     groupBy(acceptances, ({ stream }) => stream, this.acceptances);
     for (const finding of findings) {
-      const known = this.findings.get(finding.stream) ?? new Map<string, Finding>();
+      const known = this.findings.get(finding.stream) ?? new Map<string, StreamFinding>();
       this.findings.set(finding.stream, known);
       // One state can show partial losses of several restore points.
       const key = `${finding.kind} ${finding.seenAt} ${finding.kind === 'partialLoss' ? finding.lastSeen : ''}`;

@@ -4,7 +4,7 @@ import type { Deployment } from './deployment';
 import type { Evidence } from './evidence';
 import { expectsResets, explainEndings } from './explainEndings';
 import { selectCurrentFindings } from './partialLosses';
-import type { Finding, ResetAcceptance, SetVerdict, StreamVerdict } from './records';
+import type { StreamFinding, ResetAcceptance, SetVerdict, StreamVerdict } from './records';
 import { isAccepted, type StreamHistory } from './streamHistory';
 import { missingReason, type Ending, type Run, type Sighting, type Step, type StreamReplay } from './streamReplay';
 
@@ -31,22 +31,22 @@ interface RunEvidence {
   expectResets?: readonly string[] | undefined;
 }
 
-export interface Judgement {
+export interface RunVerdicts {
   /** The verdict for the run's manifest. */
   verdict: SetVerdict;
   /** The verdict for each restore point of the run, by stream name. */
   streams: Map<string, StreamVerdict>;
   /** The findings that this run is the first to make. */
-  revealed: Finding[];
+  revealed: StreamFinding[];
   /** The resets that this run revealed and accepted, because they were expected. */
-  expected: Finding[];
+  expected: StreamFinding[];
 }
 
 /**
  * Compares what a run saw with the earlier evidence and decisions, and decides for each stream whether it was reset,
  * lost or deleted. The result depends only on the arguments.
  */
-export async function judgeRun(catalog: KnownHistory, evidence: RunEvidence): Promise<Judgement> {
+export async function judgeRun(catalog: KnownHistory, evidence: RunEvidence): Promise<RunVerdicts> {
   const { started, deployment, sightings, listed, expectResets } = evidence;
   const run: Run = { started, deployment, expectResets, isNew: true };
   const replayWith = (stream: string, sighting: Sighting | undefined) => {
@@ -64,8 +64,8 @@ export async function judgeRun(catalog: KnownHistory, evidence: RunEvidence): Pr
   const isReset = (ending: Ending) => !deleted.has(ending) && !expected.has(ending);
   const ledgers = await mapYielding(replays, (replay) => new Ledger(catalog, replay, replay.endings.filter(isReset)));
 
-  const isRevealed = ({ stream, seenAt }: Finding) => seenAt === (sightings.get(stream)?.time ?? started);
-  const isExpectedPartialLoss = (finding: Finding) =>
+  const isRevealed = ({ stream, seenAt }: StreamFinding) => seenAt === (sightings.get(stream)?.time ?? started);
+  const isExpectedPartialLoss = (finding: StreamFinding) =>
     isRevealed(finding) && expectsResets(run, finding.stream) && !alarmedRuns.has(started);
   const findings = ledgers.flatMap((ledger) => ledger.listFindings(started, isExpectedPartialLoss));
 
@@ -92,7 +92,7 @@ export async function judgeRun(catalog: KnownHistory, evidence: RunEvidence): Pr
 export function deferJudgement({
   deployment,
   expectResets = [],
-}: Pick<RunEvidence, 'deployment' | 'expectResets'>): Judgement {
+}: Pick<RunEvidence, 'deployment' | 'expectResets'>): RunVerdicts {
   const verdict: SetVerdict = {
     deployment,
     findings: [],
@@ -110,7 +110,7 @@ function hasLaterPoint({ histories }: KnownHistory, stream: string, time = Infin
 /** The findings and decisions about one stream that still matter, in the form in which a new set repeats them. */
 class Ledger {
   private readonly acceptances: readonly ResetAcceptance[];
-  private readonly resets: { finding: Finding; isOpen: boolean; delimitsPoints: boolean }[] = [];
+  private readonly resets: { finding: StreamFinding; isOpen: boolean; delimitsPoints: boolean }[] = [];
   /** Time until which every reset of the stream is closed. */
   private readonly closedUntil: number;
 
@@ -125,7 +125,7 @@ class Ledger {
       const { era, restoredAt } = ending;
       const { stream, kind, lastSeen, seenAt, reason } = ending.findings[0];
       const hasAcceptance = isAccepted(ending, this.acceptances);
-      const finding: Finding = { stream, kind, lastSeen, seenAt, reason };
+      const finding: StreamFinding = { stream, kind, lastSeen, seenAt, reason };
       if (restoredAt !== undefined) finding.restoredAt = restoredAt;
       if (hasAcceptance) finding.isAccepted = true;
       const delimitsPoints = restoredAt === undefined ? era.points.length > 0 : oldestPointTime < restoredAt;
@@ -138,7 +138,7 @@ class Ledger {
   }
 
   /** @param started Start of the run that is being judged. */
-  listFindings(started: number, isExpected: (partialLoss: Finding) => boolean): Finding[] {
+  listFindings(started: number, isExpected: (partialLoss: StreamFinding) => boolean): StreamFinding[] {
     const { stream, lastSeen, missingSince, partialLosses } = this.replay;
     const { histories, input } = this.catalog;
     const resets = this.resets

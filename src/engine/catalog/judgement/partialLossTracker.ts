@@ -3,7 +3,7 @@ import type { DataRestorePoint, RestorePoint } from '../restorePoint';
 import { countSharedSequences, decodeOutline, type StreamSample } from '../streamSample';
 import { findPossibleRemoval, isRestoreOf, type TimedState } from './compareStates';
 import { findContentLoss, type ContentBaseline } from './findContentLoss';
-import type { Finding } from './records';
+import type { StreamFinding } from './records';
 
 /**
  * Collects the partial losses of one stream during a replay. It compares content from backup to backup, because the states
@@ -11,7 +11,7 @@ import type { Finding } from './records';
  */
 export class PartialLossTracker {
   /** The partial losses, oldest first. */
-  readonly findings: Finding[] = [];
+  readonly findings: StreamFinding[] = [];
   /** The stream's restore points so far, oldest first. */
   private readonly points: DataRestorePoint[] = [];
   /** Times of the salvages so far that have lost something. */
@@ -95,7 +95,7 @@ export class PartialLossTracker {
     if (point !== undefined) this.add({ lastSeen: point.time, seenAt, reason });
   }
 
-  add(loss: Omit<Finding, 'stream' | 'kind'>): void {
+  add(loss: Omit<StreamFinding, 'stream' | 'kind'>): void {
     this.findings.push({ ...loss, stream: this.stream, kind: 'partialLoss' });
   }
 

@@ -2,13 +2,13 @@ import { dayMs } from '../../util/dayMs';
 import { countOf } from '../../util/text/countOf';
 import type { DataRestorePoint } from '../restorePoint';
 import { findSalvageLoss } from './findSalvageLoss';
-import type { Finding } from './records';
+import type { StreamFinding } from './records';
 
 /** Time for which a partial loss is reported, and the restore point before it is kept. */
 export const partialLossPeriodMs = 30 * dayMs;
 
 /** A loss of content that raises no alarm, but protects a restore point. */
-export interface PartialLoss extends Pick<Finding, 'seenAt' | 'reason' | 'isEstimate'> {
+export interface PartialLoss extends Pick<StreamFinding, 'seenAt' | 'reason' | 'isEstimate'> {
   /** The last good restore point before the loss. */
   before: DataRestorePoint;
   /** Time at which that restore point was restored or merged. */
@@ -23,11 +23,11 @@ export interface PartialLoss extends Pick<Finding, 'seenAt' | 'reason' | 'isEsti
  *
  * @param findings The partial losses of one stream, oldest first.
  */
-export function selectCurrentFindings(findings: readonly Finding[], now: number): Finding[] {
-  const isCurrent = ({ seenAt }: Finding, time: number) => time - seenAt < partialLossPeriodMs;
-  const contentOf = ({ content = 0, restoredAt }: Finding) => (restoredAt === undefined ? content : 0);
+export function selectCurrentFindings(findings: readonly StreamFinding[], now: number): StreamFinding[] {
+  const isCurrent = ({ seenAt }: StreamFinding, time: number) => time - seenAt < partialLossPeriodMs;
+  const contentOf = ({ content = 0, restoredAt }: StreamFinding) => (restoredAt === undefined ? content : 0);
   // Decide in order, so that a finding whose restore point was released does not return when the fullest one expires.
-  let kept: Finding[] = [];
+  let kept: StreamFinding[] = [];
   for (const newest of findings.filter(({ content }) => content !== undefined)) {
     const candidates = [...kept.filter((each) => isCurrent(each, newest.seenAt)), newest];
     kept = [candidates.reduce((fullest, each) => (contentOf(each) > contentOf(fullest) ? each : fullest)), newest];
@@ -41,7 +41,7 @@ export function selectCurrentFindings(findings: readonly Finding[], now: number)
  * @param listBackups Returns the good and complete regular restore points, oldest first.
  */
 export function listPartialLosses(
-  findings: readonly Finding[],
+  findings: readonly StreamFinding[],
   salvagedPoints: readonly DataRestorePoint[],
   listBackups: () => DataRestorePoint[],
   now: number,

@@ -9,7 +9,7 @@ import { decodeDeployment, type Deployment } from './deployment';
 const findingKinds = ['reset', 'lost', 'deleted', 'partialLoss'] as const;
 
 /** The result of comparing a stream with its earlier states, if the comparison found a change. */
-export type Finding = {
+export type StreamFinding = {
   stream: string;
   /**
    * `reset`: the stream was recreated, rewound or emptied. `lost`: it is missing, and nothing proves that the server
@@ -71,7 +71,7 @@ export type StreamObservation = {
 export interface HistoryLog {
   observations: StreamObservation[];
   acceptances: ResetAcceptance[];
-  findings: Finding[];
+  findings: StreamFinding[];
 }
 
 /** The findings and decisions that a set repeats, so that a copy of the set reaches the same judgement. */
@@ -82,7 +82,7 @@ export type SetVerdict = {
    * then are those in `findings` and `acceptances`. Absent if the comparison failed or was canceled.
    */
   since?: number;
-  findings: Finding[];
+  findings: StreamFinding[];
   acceptances: ResetAcceptance[];
   /** Patterns of the streams whose resets the backup expected. */
   expectResets?: string[];
@@ -112,7 +112,7 @@ export function decodeStreamVerdict({ survivedSince, hadMessages }: JsonObject):
 }
 
 /** Decodes the member `findings`. Skips the kinds that a later release has added. */
-export function decodeFindings(json: JsonObject): Finding[] {
+export function decodeFindings(json: JsonObject): StreamFinding[] {
   return entriesOf(json, 'findings').flatMap((entry) => {
     const { stream, lastSeen, seenAt, reason, content, isEstimate, restoredAt, isAccepted, deployment } = entry;
     const kind = findingKinds.find((each) => each === entry['kind']);

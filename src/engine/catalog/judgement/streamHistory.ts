@@ -2,11 +2,11 @@ import { isDataRestorePoint, isSalvaged, type DataRestorePoint, type RestorePoin
 import type { StreamSample } from '../streamSample';
 import { findPointWithNewerMessages } from './findPointWithNewerMessages';
 import { listPartialLosses, type PartialLoss } from './partialLosses';
-import type { Finding, ResetAcceptance } from './records';
+import type { StreamFinding, ResetAcceptance } from './records';
 import { selectLatestPoint, type Ending, type StreamReplay } from './streamReplay';
 
 /** A loss that raises an alarm: the stream was recreated, rewound or emptied, or is lost. Users read "data loss". */
-export interface Reset extends Pick<Finding, 'stream' | 'kind' | 'lastSeen' | 'seenAt' | 'reason'> {
+export interface Reset extends Pick<StreamFinding, 'stream' | 'kind' | 'lastSeen' | 'seenAt' | 'reason'> {
   /** The restore points from before the reset and since the previous one, oldest first. Never empty. */
   earlierPoints: RestorePoint[];
   /** The last good restore point in `earlierPoints`. Undefined if all are damaged or have only the configuration. */
@@ -90,7 +90,7 @@ export function buildHistory(replay: StreamReplay, input: HistoryInput): StreamH
 /** Returns whether the user has accepted a reset, as any location or job has recorded it. */
 export function isAccepted({ era, findings }: Ending, acceptances: readonly ResetAcceptance[]): boolean {
   const lastPointTime = era.points.findLast(isDataRestorePoint)?.time ?? NaN;
-  const covers = ({ from, through, seenAt }: ResetAcceptance, finding: Finding) =>
+  const covers = ({ from, through, seenAt }: ResetAcceptance, finding: StreamFinding) =>
     seenAt === undefined
       ? from <= lastPointTime && lastPointTime <= through
       : from <= finding.lastSeen && (finding.lastSeen < seenAt || finding.seenAt <= seenAt);

@@ -14,7 +14,7 @@ import {
 import { isSameDeployment, mayBeSameDeployment, type Deployment } from './deployment';
 import { findLegacyLoss } from './findLegacyLoss';
 import { PartialLossTracker } from './partialLossTracker';
-import type { Finding, StreamObservation, StreamVerdict } from './records';
+import type { StreamFinding, StreamObservation, StreamVerdict } from './records';
 
 /** A backup, or a connected command that reads the live state. */
 export interface Run {
@@ -42,7 +42,7 @@ export type Step =
   | { kind: 'absence'; time: number; run: Run }
   | { kind: 'lossySalvage'; time: number }
   | { kind: 'observation'; time: number; observation: StreamObservation }
-  | { kind: 'finding' | 'restoration'; time: number; finding: Finding };
+  | { kind: 'finding' | 'restoration'; time: number; finding: StreamFinding };
 
 /** An unbroken run of a stream's restore points between two resets. A restore of the lost messages resumes it. */
 interface Era {
@@ -58,7 +58,7 @@ interface Era {
 export interface Ending {
   era: Era;
   /** The reset, followed by the same reset as other jobs or locations have recorded it. */
-  findings: [Finding, ...Finding[]];
+  findings: [StreamFinding, ...StreamFinding[]];
   /** The run whose states show the reset. Undefined if a backup has recorded the reset. */
   seenBy: Run | undefined;
   /** The restore point that revealed the reset, if there is one. */
@@ -125,7 +125,7 @@ export class StreamReplay {
   }
 
   /** Every partial loss, oldest first. */
-  get partialLosses(): readonly Finding[] {
+  get partialLosses(): readonly StreamFinding[] {
     return this.tracker.findings;
   }
 
@@ -371,7 +371,7 @@ export class StreamReplay {
       .find(({ time, sample }) => time >= seenAt && sample !== undefined && hasMessageOf(original, sample))?.sample;
   }
 
-  private applyFinding(finding: Finding): void {
+  private applyFinding(finding: StreamFinding): void {
     const { kind, lastSeen, seenAt, deployment } = finding;
     this.deployment = deployment ?? this.deployment;
     if (kind === 'partialLoss') this.tracker.add(finding);
@@ -381,13 +381,13 @@ export class StreamReplay {
     if (kind === 'lost' || kind === 'deleted') this.missingSince ??= seenAt;
   }
 
-  private applyRestoration(finding: Finding, time: number): void {
+  private applyRestoration(finding: StreamFinding, time: number): void {
     const ending = this.endings.find(({ findings }) => findings.includes(finding));
     if (ending !== undefined) this.resume(ending, time);
   }
 
   /** A recorded reset is kept even without restore points, because a copy of the location may have some. */
-  private end(finding: Finding, seenBy: Run | undefined): void {
+  private end(finding: StreamFinding, seenBy: Run | undefined): void {
     if (seenBy === undefined || this.current.points.length > 0)
       this.endings.push({ era: this.current, findings: [finding], seenBy });
     this.current = { points: [], hadMessages: false };
@@ -419,7 +419,7 @@ export class StreamReplay {
     return isNew !== true && this.rules.isJudged(previousTime, started);
   }
 
-  private createFinding(kind: Finding['kind'], lastSeen: number, seenAt: number, reason: string): Finding {
+  private createFinding(kind: StreamFinding['kind'], lastSeen: number, seenAt: number, reason: string): StreamFinding {
     return { stream: this.stream, kind, lastSeen, seenAt, reason };
   }
 }

@@ -2,7 +2,7 @@ import { locationOf } from '../../backupSet/location/locationOf';
 import { assertFilesFitManifest } from '../../backupSet/manifest/manifestLimits';
 import type { BackupSetWriter } from '../../backupSet/write/writeSet';
 import { CatalogReader } from '../../catalog/catalogReader';
-import type { Judgement } from '../../catalog/judgement/judgeRun';
+import type { RunVerdicts } from '../../catalog/judgement/judgeRun';
 import type { Encryption } from '../../encryption/fileKeys';
 import { readKeys } from '../../encryption/keyRequests';
 import {
@@ -252,7 +252,7 @@ async function finishOrDiscardSet(
   set: BackupSetWriter,
   { request, api, startedAt, unsure, signal }: BackupRun,
   backups: StreamBackup[],
-  judgement: Judgement | undefined,
+  judgement: RunVerdicts | undefined,
 ): Promise<string | undefined> {
   const hasSavedStream = backups.some(
     ({ result }) => result.outcome === 'backedUp' || result.outcome === 'configurationOnly',

@@ -1,7 +1,7 @@
 import type { ManifestIncrement } from '../../backupSet/manifest/manifest';
 import { buildConsumerPositionsField } from '../../backupSet/manifest/savedConsumers';
 import type { ManifestContent } from '../../backupSet/write/writeSet';
-import type { Judgement } from '../../catalog/judgement/judgeRun';
+import type { RunVerdicts } from '../../catalog/judgement/judgeRun';
 import type { StreamVerdict } from '../../catalog/judgement/records';
 import { encodeLiveSample } from '../../catalog/streamSample';
 import type { PlainError } from '../../errors';
@@ -46,7 +46,7 @@ export function buildBackupManifest(
   backups: StreamBackup[],
   request: StartedBackupRequest,
   startedAt: Date,
-  judgement: Judgement | undefined,
+  judgement: RunVerdicts | undefined,
 ): ManifestContent {
   const { serverName, clusterName } = api.server;
   // If a server other than the connected one handles the API, only its API prefix is known.

@@ -2,8 +2,8 @@ import type { ManifestCache } from '../../backupSet/manifest/manifestCache';
 import { listSavedConsumers } from '../../backupSet/manifest/savedConsumers';
 import type { Catalog } from '../../catalog/catalog';
 import type { Deployment } from '../../catalog/judgement/deployment';
-import { deferJudgement, judgeRun, type Judgement } from '../../catalog/judgement/judgeRun';
-import type { Finding } from '../../catalog/judgement/records';
+import { deferJudgement, judgeRun, type RunVerdicts } from '../../catalog/judgement/judgeRun';
+import type { StreamFinding } from '../../catalog/judgement/records';
 import type { Sighting } from '../../catalog/judgement/streamReplay';
 import { ignoreUnreadable } from '../../catalog/logs/catalogFolder';
 import { appendToHistory } from '../../catalog/logs/historyLog';
@@ -34,7 +34,7 @@ interface ComparedRun extends SelectedStreams {
 }
 
 export interface Comparison {
-  judgement: Judgement;
+  judgement: RunVerdicts;
   findings: CatalogFindings;
 }
 
@@ -61,7 +61,7 @@ export async function compareWithCatalog(
  *
  * @throws BackupError An error of the storage.
  */
-export async function recordFindings(request: StartedBackupRequest, { revealed, verdict }: Judgement): Promise<void> {
+export async function recordFindings(request: StartedBackupRequest, { revealed, verdict }: RunVerdicts): Promise<void> {
   const findings = revealed.map((finding) => ({ ...finding, deployment: verdict.deployment }));
   await appendToHistory(contextFolderOf(request), request.settings.context, { findings });
 }
@@ -132,8 +132,8 @@ function toSighting({ result, info, summary, sample: stored }: StreamBackup, sta
   return { time, sample: decodeSample(storedSampleOf(info, stored), archived) };
 }
 
-function describeJudgement(catalog: Catalog, { revealed, expected, verdict }: Judgement): CatalogFindings {
-  const select = (...kinds: Finding['kind'][]) => revealed.filter(({ kind }) => kinds.includes(kind));
+function describeJudgement(catalog: Catalog, { revealed, expected, verdict }: RunVerdicts): CatalogFindings {
+  const select = (...kinds: StreamFinding['kind'][]) => revealed.filter(({ kind }) => kinds.includes(kind));
   const resets = select('reset', 'lost').flatMap((finding) => toFoundReset(catalog, finding, verdict.deployment) ?? []);
   const partialLosses = select('partialLoss').flatMap((finding) => toFoundReset(catalog, finding) ?? []);
   const missingStreams = select('lost', 'deleted')
@@ -150,7 +150,7 @@ function describeJudgement(catalog: Catalog, { revealed, expected, verdict }: Ju
 
 function toFoundReset(
   catalog: Catalog,
-  { stream, kind, lastSeen, reason, isEstimate }: Finding,
+  { stream, kind, lastSeen, reason, isEstimate }: StreamFinding,
   deployment?: Deployment,
 ): FoundReset | undefined {
   const replay = catalog.replay(stream);

@@ -3,7 +3,7 @@ import { locationOf } from '../../../backupSet/location/locationOf';
 import { recordAcceptances } from '../../../catalog/acceptResets';
 import type { Catalog } from '../../../catalog/catalog';
 import type { CatalogReader } from '../../../catalog/catalogReader';
-import type { Finding } from '../../../catalog/judgement/records';
+import type { StreamFinding } from '../../../catalog/judgement/records';
 import { missingReason } from '../../../catalog/judgement/streamReplay';
 import { removeDrillFailures } from '../../../catalog/logs/drillLog';
 import { appendToHistory, trimHistory } from '../../../catalog/logs/historyLog';
@@ -50,8 +50,8 @@ export async function cleanUpAfterPrune(
  * Returns the deletions that only removed sets had shown. Without a record, each prune would make such a deletion seem
  * more recent, and `keepDeletedDays` would never pass.
  */
-export function listForgottenDeletions(before: Catalog, after: Catalog): Finding[] {
-  return [...after.histories].flatMap(([stream, { missingSince, points }]): Finding[] => {
+export function listForgottenDeletions(before: Catalog, after: Catalog): StreamFinding[] {
+  return [...after.histories].flatMap(([stream, { missingSince, points }]): StreamFinding[] => {
     const seenAt = before.histories.get(stream)?.missingSince;
     if (seenAt === undefined || seenAt === missingSince) return [];
     return [{ stream, kind: 'deleted', lastSeen: points.at(-1)?.time ?? 0, seenAt, reason: missingReason }];
