@@ -33,7 +33,8 @@ for (const version of natsServerVersions) {
       assert.deepEqual(site.listSets(), [set, newest]);
       const status = await site.run(0, 'status');
       assert.match(status, reason);
-      assert.ok(status.includes(`The lost messages are in ${set}`), status);
+      const article = status.includes('may have lost') ? 'Any' : 'The';
+      assert.ok(status.includes(`${article} lost messages are in ${set}`), status);
     }
 
     async function assertQuiet(...args: string[]): Promise<void> {

@@ -35,6 +35,8 @@ export interface SetOptions {
   archive?: Buffer;
   /** Whether to write the manifest in the format of release 0.1.0, without state samples. */
   isOldFormat?: boolean;
+  /** Whether the set leaves the comparison to its readers, as a canceled backup of release 0.3.0 does. */
+  isDeferred?: boolean;
 }
 
 /** Returns the state that a server would report for the stream. */
@@ -117,6 +119,7 @@ export async function writeSet(
     options,
     streams: entries,
     ...(safety && { safety }),
+    ...(setOptions.isDeferred && { verdict: { deployment: liveDeployment, findings: [], acceptances: [] } }),
     ...(recipients && data && { encryption: { format: 'age', recipients } }),
   });
 }

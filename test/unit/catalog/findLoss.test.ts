@@ -184,10 +184,23 @@ describe('a stream with gaps and new messages', () => {
     assert.equal(classify(older, toBackup([range(9001, 9100), range(9401, 12_000)], config)), 'partialLoss');
   });
 
-  it('has no loss if max_age and message TTLs together explain the removals', () => {
+  describe('and with both max_age and message TTLs', () => {
     const config = { max_age: hourNs, allow_msg_ttl: true };
-    const older = toBackup([range(1, 1600)], config, 600);
-    assert.equal(classify(older, toBackup([range(601, 1000), range(1601, 3000)], config)), undefined);
+
+    it('has no loss if they explain the removals', () => {
+      const older = toBackup([range(1, 100), range(1001, 2200)], config, 300);
+      assert.equal(classify(older, toBackup([range(1101, 1900), range(2201, 3000)], config)), undefined);
+    });
+
+    it('is reset if its first gap takes nearly all remaining messages', () => {
+      const older = toBackup([range(1, 1000)], config, 600);
+      assert.equal(classify(older, toBackup([range(501, 501), range(1001, 2000)], config)), 'reset');
+    });
+
+    it('is in doubt if such a gap follows a larger one that has expired', () => {
+      const older = toBackup([range(1, 500), range(5501, 6000)], config, 600);
+      assert.equal(classify(older, toBackup([range(5501, 5501), range(6001, 7000)], config)), 'doubt');
+    });
   });
 
   it('is judged correctly with a gap after every message, as in a filtered mirror', () => {

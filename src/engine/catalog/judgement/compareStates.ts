@@ -8,6 +8,7 @@ import {
   countMessagesBetween,
   countSharedSequences,
   decodeEntries,
+  decodeOutline,
   hasLimitsRetention,
   hasRoutineGaps,
   isKnownTime,
@@ -24,6 +25,8 @@ const minLossShare = { reset: 0.9, resetWithoutTrim: 0.5, warning: 0.1 } as cons
 export interface TimedState {
   sample: StreamSample;
   time: number;
+  /** Whether the state is that of a backup which left the comparison to the readers of its set. */
+  isDeferred?: boolean | undefined;
 }
 
 /** A removal or rewind that nothing explains. It is a reset if there is evidence for an alarm, and otherwise partial. */
@@ -51,9 +54,26 @@ export function findLoss(stream: string, older: StreamSample, state: TimedState)
 /** Assumes the best about gaps whose position is unknown, because an alarm needs evidence. */
 function findRemoval(stream: string, older: StreamSample, state: TimedState): Loss | undefined {
   const { before, after } = countSharedMessages(older, state.sample);
-  const survivors = Math.min(before.max, after.max);
-  const kind = classifyLoss(stream, older, state, survivors, before.min - survivors);
+  const survivors = Math.min(before.max, areGapsPresumedEarlier(older, state) ? Math.max(1, after.min) : after.max);
+  // Message TTLs explain removals from the middle, but not that a stream has more gaps there than it had in all.
+  const addedGaps = countSharedSequences(older, state.sample) - survivors - countGaps(older);
+  const removedInMiddle = Math.max(addedGaps, before.min - survivors - countWithTtl(older, state.sample));
+  const kind = classifyLoss(stream, older, state, survivors, removedInMiddle);
   return kind && { kind, reason: describeSurvivors(older, survivors) };
+}
+
+/**
+ * Applies the rule of release 0.3.0 to its deferred sets, which have no outline, so that an upgrade closes no reset: if
+ * a stream had no gaps, its new messages are presumably complete.
+ */
+function areGapsPresumedEarlier(older: StreamSample, { sample, isDeferred = false }: TimedState): boolean {
+  const hasFirstGaps = countGaps(older) === 0 && countGaps(sample) >= older.messages * minLossShare.warning;
+  return isDeferred && hasFirstGaps && !hasRoutineGaps(sample) && decodeOutline(sample) === undefined;
+}
+
+/** Returns how many messages of `older` can have expired by a time to live of their own. */
+function countWithTtl(older: StreamSample, newer: StreamSample): number {
+  return newer.config['allow_msg_ttl'] === true ? older.messages - older.withoutTtl : 0;
 }
 
 /**
@@ -71,7 +91,9 @@ export function findPossibleRemoval(
   if (countGaps(state.sample) === 0 || hasRoutineGaps(state.sample)) return undefined;
   const { before, after } = countSharedMessages(older, state.sample);
   const survivors = after.min + excused;
-  const kind = classifyLoss(stream, older, state, survivors, before.max - survivors);
+  // The positions of the messages with a TTL are unknown, so they excuse only the share that an even spread gives them.
+  const expired = (countWithTtl(older, state.sample) * before.max) / Math.max(1, older.messages);
+  const kind = classifyLoss(stream, older, state, survivors, before.max - survivors - expired);
   return kind && `its gaps may include some of the ${countOf(older.messages, 'message')} that it had`;
 }
 
@@ -206,9 +228,8 @@ function classifyLoss(
   const newer = state.sample;
   const isTrimExplained = haveOldestExpired(older, state, survivors) || isNearSizeLimit(newer);
   if (overwritesMessages(newer) && (isTrimExplained || wereMessagesOverwritten(stream, older, newer))) return undefined;
-  const total = newer.config['allow_msg_ttl'] === true ? older.withoutTtl : older.messages;
-  const withTtl = older.messages - total;
-  const removed = Math.min(total - survivors, isTrimExplained ? removedInMiddle - withTtl : Infinity);
+  const total = older.messages - countWithTtl(older, newer);
+  const removed = Math.min(total - survivors, isTrimExplained ? removedInMiddle : Infinity);
   if (removed <= 0) return undefined;
   if (removed >= total * minLossShare.reset)
     return isBucket(stream, newer) ? classifyBucketLoss(stream, older, newer) : 'reset';

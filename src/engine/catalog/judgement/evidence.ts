@@ -115,7 +115,15 @@ function isDeferred({ verdict }: CatalogSet): boolean {
 function toSighting(point: RestorePoint): Step {
   const { time, sample, listedState, set } = point;
   const isConfigurationOnly = sample === undefined;
-  return { kind: 'sighting', time, sample: sample ?? listedState, isConfigurationOnly, run: runOf(set), point };
+  return {
+    kind: 'sighting',
+    time,
+    sample: sample ?? listedState,
+    isDeferred: isDeferred(set),
+    isConfigurationOnly,
+    run: runOf(set),
+    point,
+  };
 }
 
 function runOf({ started, verdict }: CatalogSet): Run {

@@ -66,3 +66,8 @@ export function listPartialLosses(
   }
   return losses.sort((a, b) => a.seenAt - b.seenAt);
 }
+
+/** Returns the partial loss that a repair addresses: the latest one, preferably one that is not only estimated. */
+export function selectPartialLoss(losses: readonly PartialLoss[]): PartialLoss | undefined {
+  return losses.findLast(({ isEstimate }) => !isEstimate) ?? losses.at(-1);
+}

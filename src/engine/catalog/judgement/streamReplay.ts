@@ -140,8 +140,15 @@ export class StreamReplay {
     return selectLatestPoint(good.filter(({ isComplete }) => isComplete)) ?? good.at(-1);
   }
 
-  private applySighting({ sample, isConfigurationOnly, time, run, point }: Step & { kind: 'sighting' }): void {
-    const state = sample === undefined || isConfigurationOnly === true ? undefined : { sample, time };
+  private applySighting({
+    sample,
+    isConfigurationOnly,
+    isDeferred,
+    time,
+    run,
+    point,
+  }: Step & { kind: 'sighting' }): void {
+    const state = sample === undefined || isConfigurationOnly === true ? undefined : { sample, time, isDeferred };
     if (sample !== undefined) this.decidePending(run, sample, state);
     if (!this.isJudged(run, this.tip?.time ?? this.lastSeen)) {
       if (state !== undefined) this.compare(state, run);

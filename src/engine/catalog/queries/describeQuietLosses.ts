@@ -37,7 +37,7 @@ function describePartialLosses({ histories }: Catalog, stream: string): string[]
     .slice(-maxNamedLosses)
     .map(
       ({ seenAt, reason, isEstimate, before }) =>
-        `${stream}: It ${isEstimate ? 'may have lost' : 'lost'} messages before ${new Date(seenAt).toISOString()}: ${reason}. The lost messages are in ${before.set.directory}`,
+        `${stream}: It ${isEstimate ? 'may have lost' : 'lost'} messages before ${new Date(seenAt).toISOString()}: ${reason}. ${isEstimate ? 'Any' : 'The'} lost messages are in ${before.set.directory}`,
     );
 }
 

@@ -142,7 +142,7 @@ export function explainChoice(choice: Choice, { notes, omissions, alternatives }
   for (const { reason, isEstimate, before: last, salvaged } of history.partialLosses)
     if (salvaged === undefined && last.time < time) {
       notes.push(
-        `Stream ${stream} ${isEstimate ? 'may have lost' : 'lost'} messages before this backup: ${reason}. The lost messages are in ${last.set.directory}`,
+        `Stream ${stream} ${isEstimate ? 'may have lost' : 'lost'} messages before this backup: ${reason}. ${isEstimate ? 'Any' : 'The'} lost messages are in ${last.set.directory}`,
       );
       alternatives.push(toMergeStep(last));
     }

@@ -59,7 +59,7 @@ function isStillLive(
 function listBeforeOtherLosses({ resets, partialLosses }: StreamHistory, chosen: DataRestorePoint): DataRestorePoint[] {
   const losses = [
     ...resets.filter(({ earlierPoints }) => !earlierPoints.includes(chosen)),
-    ...partialLosses.filter(({ before }) => before.time < chosen.time),
+    ...partialLosses.filter(({ before, isEstimate }) => (isEstimate ? before !== chosen : before.time < chosen.time)),
   ];
   return [...new Set(losses.flatMap(({ before }) => before ?? []))]
     .filter(({ sample }) => sample.messages > 0)

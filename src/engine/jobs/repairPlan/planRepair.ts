@@ -1,4 +1,5 @@
 import type { Catalog } from '../../catalog/catalog';
+import { selectPartialLoss } from '../../catalog/judgement/partialLosses';
 import type { StreamHistory } from '../../catalog/judgement/streamHistory';
 import { addLiveFindings, type LiveAccount } from '../../catalog/liveState';
 import { describeForeignSet } from '../../catalog/queries/describeServerChange';
@@ -158,8 +159,10 @@ function findRestraint(
   if (kind === 'unresponsive' || loss?.isOld === false) return undefined;
   if (loss !== undefined)
     return { reason: 'oldLoss', why: `It has an earlier data loss, from ${loss.seenAt}: ${loss.reason}.` };
-  if (kind !== 'missing')
-    return { reason: 'partialLoss', why: `A check found a partial loss (${partialLosses.at(-1)?.reason}).` };
+  if (kind !== 'missing') {
+    const { isEstimate, reason } = selectPartialLoss(partialLosses) ?? {};
+    return { reason: 'partialLoss', why: `A check found a ${isEstimate ? 'possible ' : ''}partial loss (${reason}).` };
+  }
   if (onlyCopy === undefined)
     return { reason: 'deleted', why: 'It no longer exists, and seems to have been deleted on purpose.' };
   const copy = isSalvaged(onlyCopy) ? 'was salvaged from a store directory' : 'is a safety backup';

@@ -1,6 +1,7 @@
 import { findLoss, hasSurvived } from '../../catalog/judgement/compareStates';
 import { findPointWithNewerMessages } from '../../catalog/judgement/findPointWithNewerMessages';
 import { findSalvageLoss } from '../../catalog/judgement/findSalvageLoss';
+import { selectPartialLoss } from '../../catalog/judgement/partialLosses';
 import type { StreamHistory } from '../../catalog/judgement/streamHistory';
 import type { DataRestorePoint } from '../../catalog/restorePoint';
 
@@ -33,7 +34,7 @@ function selectBeforeLatestLoss(
   { resets, partialLosses, latest, onlyCopy }: StreamHistory,
   isAvailable: boolean,
 ): DataRestorePoint | undefined {
-  if (isAvailable && resets.length === 0) return partialLosses.at(-1)?.before ?? latest;
+  if (isAvailable && resets.length === 0) return selectPartialLoss(partialLosses)?.before ?? latest;
   const candidates = [...resets.map(({ before }) => before), isAvailable ? undefined : latest].filter(
     (point) => point !== undefined,
   );

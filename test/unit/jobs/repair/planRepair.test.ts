@@ -51,6 +51,34 @@ describe('the streams that have lost data', () => {
     assert.deepEqual(await listActions({ F: purged }, [], ['F']), ['F used: merge 500']);
   });
 
+  describe('according to deferred sets without an outline', () => {
+    const backUp = (days: number, A: FakeStream) => writeSet(temp(), daysAgo(days), { A }, { isDeferred: true });
+    const withGap = { first: 1, last: 500, messages: 400 };
+    const withMoreGaps = { first: 1, last: 1500, messages: 1200 };
+
+    it('include one whose first gaps can have taken its earlier messages', async () => {
+      await backUp(3, full);
+      await backUp(2, { first: 1, last: 1000, messages: 501 });
+      assert.equal((await read()).histories.get('A')?.resets[0]?.before?.sample.messages, 500);
+    });
+
+    it('have only a possible loss if they already had gaps', async () => {
+      await backUp(3, withGap);
+      await backUp(2, withMoreGaps);
+      const [repair] = await planRepair(await read(), await toLive({ A: withMoreGaps }));
+      assert.match(repair?.why ?? '', /found a possible partial loss/);
+    });
+
+    it('are repaired from before a proven loss, with an offer for a later possible one', async () => {
+      await backUp(4, full);
+      await backUp(3, withGap);
+      await backUp(2, withMoreGaps);
+      const [repair] = await planRepair(await read(), await toLive({ A: withMoreGaps }));
+      assert.match(repair?.why ?? '', /found a partial loss \(it has at most 400/);
+      assert.deepEqual([repair?.backup?.messages, repair?.offers.map(({ backup }) => backup.messages)], [500, [400]]);
+    });
+  });
+
   it('are repaired after a deletion, an old loss or a partial loss only by their exact name', async () => {
     await writeSet(temp(), daysAgo(30), { A: full, B: full, C: full });
     await writeSet(temp(), daysAgo(2), { A: full, B: inUse, C: full });

@@ -110,7 +110,7 @@ export async function acceptSnapshot(
       snapshot.state,
       {
         ...summary,
-        outline: (tail.rewritten ?? snapshot).summary.outline,
+        outline: snapshot.summary.outline,
         consumers: [...summary.consumers, ...missingConsumers],
       },
       backup.consumers,
