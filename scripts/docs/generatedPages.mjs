@@ -6,7 +6,7 @@ import { formatText } from '../tools/formatText.mjs';
 
 /**
  * @typedef {{ type: string, short?: string, value?: string, multiple?: true, help: string }} Flag
- * @typedef {{ flag: string, description: string, acceptsSource: boolean, ownFlags?: string[], flags: string[] }} Mode
+ * @typedef {{ flag: string, acceptsSource: boolean, ownFlags?: string[], flags: string[] }} Mode
  * @typedef {{ arguments: string[], description: string, connects?: true, isLocal?: true, flags: string[],
  *   flagHelp?: Record<string, string>, modes?: Mode[] }} CommandSpec
  * @typedef {{ commandTable: Record<string, CommandSpec> }
@@ -49,14 +49,11 @@ export async function renderGeneratedPages() {
 function renderCommands() {
   const conditions = new Map(contributes.menus.commandPalette.map(({ command, when }) => [command, when]));
   const commands = contributes.commands
-    // These are copies of other commands for the title bars of views.
-    .filter(({ command }) => !command.endsWith('.inTitle'))
     .map(({ command, title }) => ({ command, title: translate(title), when: conditions.get(command) }))
     .sort((a, b) => a.title.localeCompare(b.title, 'en'));
   const sections = {
     'In the Command Palette': commands.filter(({ when }) => when === undefined),
     'In the Command Palette while they apply': commands.filter(({ when }) => when !== undefined && when !== 'false'),
-    'Only in menus': commands.filter(({ when }) => when === 'false'),
   };
   return Object.entries(sections)
     .flatMap(([heading, members]) => [
@@ -117,7 +114,7 @@ function renderFlags({ commandTable, flags, commonFlags, connectionFlags, storag
       ...(own.length > 0 ? [renderFlagTable(own, spec.flagHelp)] : []),
       `It ${own.length > 0 ? 'also ' : ''}accepts ${new Intl.ListFormat('en-GB').format(accepted)}.`,
       ...(spec.isLocal ? ['It accepts no object storage flags.'] : []),
-      ...(spec.modes ?? []).flatMap((mode) => renderMode(name, mode)),
+      ...(spec.modes === undefined ? [] : [renderModes(spec.modes)]),
     ];
   });
   const groups = {
@@ -130,14 +127,13 @@ function renderFlags({ commandTable, flags, commonFlags, connectionFlags, storag
   return [...commands, ...shared].join('\n\n');
 }
 
-/**
- * @param {string} command
- * @param {Mode} mode
- */
-function renderMode(command, { flag, description, acceptsSource, ownFlags = [], flags }) {
-  const accepted = [...(acceptsSource ? ['a source'] : []), ...[...ownFlags, ...flags].map((name) => `--${name}`)];
-  const text = `${description} Besides the shared flags, it accepts only ${new Intl.ListFormat('en-GB').format(accepted)}.`;
-  return [`### ${command} --${flag}`, toMarkdown(text)];
+/** @param {Mode[]} modes */
+function renderModes(modes) {
+  const rows = modes.map(({ flag, acceptsSource, ownFlags = [], flags }) => {
+    const accepted = [...(acceptsSource ? ['A source'] : []), ...[...ownFlags, ...flags].map((name) => `--${name}`)];
+    return [`--${flag}`, accepted.join(', ')].map(toMarkdown);
+  });
+  return renderTable(['With', 'It accepts only the common, connection and storage flags, and these'], rows);
 }
 
 /** @returns {Promise<CommandLine>} */
