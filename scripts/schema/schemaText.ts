@@ -2,7 +2,7 @@ import type { ConfigurationKind } from '../../src/engine/results/configurationRe
 import { stringifyJson } from '../../src/engine/util/json/losslessJson';
 import type { Field, FieldType } from '../../src/engine/config/fields/fieldTypes';
 import { structFields } from '../../src/engine/config/fields/knownFields';
-import { streamFields } from '../../src/engine/config/fields/streamFields';
+import { streamFields } from '../../src/engine/config/fields/fieldOrder';
 import * as checks from './checks';
 import { describeInSchema, describeMinServerVersion, unknownFieldWarning } from './describeInSchema';
 import { fieldTexts, type EnumDocumentation, type FieldDocumentation } from './fieldTexts';

@@ -1,6 +1,5 @@
 import { asOfTimeOf, parseAddress, parseUserTime, withAsOf } from '../engine/helpers';
-import type { Invocation } from './readArguments';
-import { usageError } from './usageError';
+import { usageError, type Invocation } from './readArguments';
 
 /**
  * Directs the source and `--directory` to the object versions that `--as-of` selects. The target of a copy stays current.

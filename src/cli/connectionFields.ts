@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
 import type { ContextFile } from '../engine';
 import type { FlagValues } from './flags';
-import { usageError } from './usageError';
+import { usageError } from './readArguments';
 
 /** Flag, variable and context field of each setting, in groups that are taken from one source as a whole. */
 const fieldGroups = {

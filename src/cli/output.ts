@@ -125,7 +125,7 @@ export function clearProgress(): void {
   progress.clear();
 }
 
-export function printLines(output: NodeJS.WriteStream, lines: readonly string[]): void {
+function printLines(output: NodeJS.WriteStream, lines: readonly string[]): void {
   progress.clear();
   output.write(lines.map((line) => `${fitLine(output, toTerminalText(line))}\n`).join(''));
 }
@@ -145,4 +145,17 @@ function fitLine({ isTTY, columns }: NodeJS.WriteStream, line: string): string {
  */
 export function toTerminalText(text: string): string {
   return escapeInvisible(redact(text));
+}
+
+/** Returns the lines of a table with aligned columns. The first row is the heading. */
+export function formatTable(rows: readonly (readonly string[])[]): string[] {
+  const cells = rows.map((row) => row.map(toTerminalText));
+  const widths: number[] = [];
+  for (const row of cells) row.forEach((cell, column) => (widths[column] = Math.max(widths[column] ?? 0, cell.length)));
+  return cells.map((row) =>
+    row
+      .map((cell, column) => cell.padEnd(widths[column] ?? 0))
+      .join('  ')
+      .trimEnd(),
+  );
 }

@@ -1,6 +1,6 @@
 import { isAbsolute, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { findContextNameProblem, messageOf } from '../engine';
+import { BackupError, findContextNameProblem, messageOf, parseDuration } from '../engine';
 import {
   checkStreamNames,
   findUnexpandedPath,
@@ -11,7 +11,6 @@ import {
 } from '../engine/helpers';
 import { commandTable, isCommand, listAcceptedFlags, type CommandName, type CommandSpec } from './commandTable';
 import { flags, type Flag, type FlagValues } from './flags';
-import { readInteger, usageError } from './usageError';
 
 export const defaultDirectory = 'jetstream-backups';
 
@@ -158,4 +157,52 @@ function parseCommandLine(args: string[]) {
     // dash.
     throw usageError(`${messageOf(error).split(/\.\s/)[0]}.`);
   }
+}
+
+/** Creates the error for an invalid command line, which exits with code 2. */
+export function usageError(problem: string): BackupError {
+  return new BackupError('invalidOption', `${problem} See --help.`);
+}
+
+/**
+ * Parses the value of a flag as a whole number.
+ *
+ * @throws BackupError `invalidOption`
+ */
+export function readInteger(flag: string, text: string, min: number, max: number): number {
+  const value = /^\d+$/.test(text) ? Number(text) : NaN;
+  if (!(value >= min && value <= max))
+    throw usageError(`--${flag} must be a number from ${min} to ${max}, not "${text}".`);
+  return value;
+}
+
+/**
+ * Parses the value of a flag as a duration, and returns it in milliseconds.
+ *
+ * @throws BackupError `invalidOption`
+ */
+export function readDuration(flag: string, text: string): number {
+  const milliseconds = Number(parseDuration(text)) / 1_000_000;
+  if (milliseconds > 0) return milliseconds;
+  throw usageError(`--${flag} must be a duration with a unit, such as 90m, 26h or 7d, not "${text}".`);
+}
+
+/**
+ * Rejects the arguments that the selected mode of a command would ignore.
+ *
+ * @throws BackupError `invalidOption`
+ */
+export function checkMode({ command, flags, source }: Invocation): void {
+  const { flags: declared, modes = [] }: CommandSpec = commandTable[command];
+  const specified = declared.filter((name) => name in flags);
+  const mode = modes.find(({ flag }) => flag in flags);
+  for (const other of modes.filter((each) => each !== mode && !(each.flag in flags))) {
+    const stray = other.ownFlags?.find((name) => name in flags);
+    if (stray !== undefined) throw usageError(`--${stray} applies only with --${other.flag}.`);
+  }
+  if (mode === undefined) return;
+  const accepted = [mode.flag, ...(mode.ownFlags ?? []), ...mode.flags];
+  const rejected = specified.filter((name) => !accepted.includes(name)).map((name) => `--${name}`);
+  if (source !== undefined && !mode.acceptsSource) rejected.unshift('a source');
+  if (rejected.length > 0) throw usageError(`--${mode.flag} cannot be combined with ${rejected.join(' or ')}.`);
 }

@@ -1,7 +1,6 @@
 import { messageOf, type JsonObject, type RestoreOverrides } from '../engine';
 import { readJsonObject } from '../engine/helpers';
-import { resolveLocalPath, type Invocation } from './readArguments';
-import { readInteger, usageError } from './usageError';
+import { readInteger, resolveLocalPath, usageError, type Invocation } from './readArguments';
 
 const maxConfigBytes = 1024 * 1024;
 

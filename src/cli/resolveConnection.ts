@@ -16,8 +16,7 @@ import { describeFlagProblem, findIgnoredCredentials, mergeConnectionFields } fr
 import { findContext, parseContextReference, readContext, type ContextReference } from './findContext';
 import { quote } from './formatFlags';
 import { printLog, warnOfResult } from './output';
-import type { Invocation } from './readArguments';
-import { usageError } from './usageError';
+import { usageError, type Invocation } from './readArguments';
 
 /** Name of a server that has no context, for a command that stores nothing under the name. */
 export const unnamedServer = 'server';

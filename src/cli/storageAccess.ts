@@ -1,8 +1,7 @@
 import { BackupError, type S3Settings, type StorageAccess } from '../engine';
 import { isServerSideEncryption } from '../engine/helpers';
 import { workerFile } from './installation';
-import type { Invocation } from './readArguments';
-import { usageError } from './usageError';
+import { usageError, type Invocation } from './readArguments';
 
 /**
  * Returns the access to object storage that the flags describe. It applies to every bucket of the command.

@@ -22,10 +22,10 @@ export {
   parseAddress,
   parseS3Address,
   resolvePath,
+  traitsOf,
   withAsOf,
 } from './storage/address';
 export { isServerSideEncryption } from './storage/s3Settings';
-export { traitsOf } from './storage/traits';
 export { onAbort } from './util/async/abort';
 export { CoalescingRunner } from './util/async/coalescingRunner';
 export { EventLoopYielder, mapYielding } from './util/async/eventLoopYielder';
@@ -34,7 +34,7 @@ export { bucketOf, bucketSubjectsOf, entryNounOf, streamNameOf } from './util/bu
 export { dayMs } from './util/dayMs';
 export { areStreamPatterns, checkStreamNames } from './util/existingName';
 export { groupBy } from './util/groupBy';
-export { isInsideFolder } from './util/isInsideFolder';
+export { isInsideFolder } from './util/paths';
 export { isLeaderless } from './util/isLeaderless';
 export { isObject } from './util/isObject';
 export { JsoncSyntaxError, parseJsonc } from './util/json/jsonc';
@@ -46,12 +46,14 @@ export { parseUserTime, toUtcTime } from './util/parseUserTime';
 export { isPlainVersion } from './util/serverVersion';
 export { isStreamPattern, isStreamSelected, onlyNamedStreamOf } from './util/streamSelection';
 export { isSubjectFilter } from './util/subjectFilter';
-export { countOf } from './util/text/countOf';
-export { escapeInvisible } from './util/text/escapeInvisible';
-export { escapeMarkdown } from './util/text/escapeMarkdown';
-export { formatBytes } from './util/text/formatBytes';
-export { formatDuration, spellDuration } from './util/text/formatDuration';
-export { groupDigits } from './util/text/groupDigits';
-export { joinNames } from './util/text/joinNames';
-export { withFinalPeriod } from './util/text/withFinalPeriod';
+export {
+  countOf,
+  formatBytes,
+  formatDuration,
+  groupDigits,
+  joinNames,
+  spellDuration,
+  withFinalPeriod,
+} from './util/text/format';
+export { escapeInvisible, escapeMarkdown } from './util/text/escape';
 export { withOptionNames } from './util/userTerms';

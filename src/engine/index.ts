@@ -11,8 +11,7 @@ export { undoFolderOf } from './backupSet/configuration/saveConfigurations';
 export { isSetFolderName, manifestName, parseSetFolderTime } from './backupSet/layout/layout';
 export { configurationFileName, contextFolderName } from './backupSet/layout/names';
 export { identifySource, type IdentifiedSource } from './backupSet/manifest/identifySource';
-export { isPartial } from './backupSet/manifest/isPartial';
-export type { ManifestStream, SetEncryption } from './backupSet/manifest/manifest';
+export { isPartial, type ManifestStream, type SetEncryption } from './backupSet/manifest/manifest';
 export { listSavedConsumers, type SavedConsumers } from './backupSet/manifest/savedConsumers';
 export type { SetSummary } from './backupSet/manifest/summarizeManifest';
 export { removeAbandonedSet } from './backupSet/read/abandonedSets';
@@ -58,8 +57,7 @@ export { originStreamNamesOf, relatedStreamName, selectNextBatch } from './confi
 export { isServerOwnedConsumer, isUsersDurableConsumer } from './config/names/serverOwned';
 export { formatConfiguration } from './config/text/canonicalJson';
 export { detectConfigurationKind } from './config/text/detectConfigurationKind';
-export { findQuantityAt } from './config/text/findQuantityAt';
-export { listQuantities, type WrittenQuantity } from './config/text/listQuantities';
+export { findQuantityAt, listQuantities, type WrittenQuantity } from './config/text/quantities';
 export { looksLikeConfiguration } from './config/text/looksLikeConfiguration';
 export { withStreamName } from './config/text/streamFieldEdits';
 export {
@@ -76,8 +74,7 @@ export { ContextStore, readContextFile, type ContextEntry } from './contexts/con
 export { listCredentialCommands } from './contexts/listCredentialCommands';
 export { registerContextSecrets } from './contexts/registerContextSecrets';
 export { resolveContext } from './contexts/resolveContext';
-export { formatUrlForDisplay } from './contexts/serverAddresses';
-export { formatProxyForDisplay } from './contexts/socksProxy';
+export { formatProxyForDisplay, formatUrlForDisplay } from './contexts/serverAddresses';
 export type { Keyring } from './encryption/keyring';
 export { parseIdentities, parseRecipients } from './encryption/parseKeys';
 export { readIdentityFile, readRecipientsFile } from './encryption/readKeyFile';
@@ -119,7 +116,7 @@ export { assessRemoval } from './jobs/delete/assessRemoval';
 export { planRemoval, type RemovalPlan } from './jobs/delete/planRemoval';
 export type { Removal, RemoveRequest } from './jobs/delete/removeFromStreams';
 export { assessDrill } from './jobs/drill/assessDrill';
-export type { DrillRequest } from './jobs/drill/drillRequest';
+export type { DrillRequest } from './jobs/drill/drillRun';
 export { formatDrillReport } from './jobs/drill/formatDrillReport';
 export {
   assessEntryRestore,
@@ -135,12 +132,16 @@ export type {
   EntryToRestore,
   LiveBucket,
 } from './jobs/entries/bucketRequests';
-export { findBucketByName } from './jobs/entries/findBucketArchive';
+export { findBucketByName } from './jobs/entries/bucketRun';
 export { mergeRevisions, type KnownRevision } from './jobs/entries/mergeRevisions';
 export { suggestEarlierBackup } from './jobs/entries/suggestEarlierBackup';
-export { findOperations, type UnfinishedOperation } from './jobs/journal/findOperations';
+export {
+  findOperations,
+  resolutionsOf,
+  type Resolution,
+  type UnfinishedOperation,
+} from './jobs/journal/findOperations';
 export { describeOperation } from './jobs/journal/operationWarnings';
-export { resolutionsOf, type Resolution } from './jobs/journal/resolutionsOf';
 export { BackupMessageReader, type BackedUpStream } from './jobs/messages/backupMessageReader';
 export { readLiveMessages } from './jobs/messages/liveMessages';
 export { assessCleanUp, assessReplicas, assessResolution, assessStepDown } from './jobs/recovery/assessChanges';
@@ -215,9 +216,18 @@ export { autoNextSequence, parseNextSequence, parseNextSequenceOption } from './
 export { parseMessageFilter } from './jobs/restore/rewrite/parseMessageFilter';
 export type { RollBackRequest, RollBackResult } from './jobs/restore/rollBackToPoint';
 export { consumeTemporaryBackup, temporaryBackupOptions } from './jobs/restore/temporaryBackup';
-export { needsAttention, sortBySeverity, type Finding, type Judgement } from './jobs/run/assessment';
+export {
+  exitCodes,
+  needsAttention,
+  reportError,
+  reportReadError,
+  sortBySeverity,
+  type Finding,
+  type Judgement,
+  type RunReport,
+  type RunStatus,
+} from './jobs/run/assessment';
 export { runOperation, type OperationContext } from './jobs/run/operationContext';
-export { exitCodes, reportError, reportReadError, type RunReport, type RunStatus } from './jobs/run/report';
 export { createKeyFile, proveKey, recipientsOf } from './jobs/safety/keys';
 export { describeClientRestart } from './jobs/server/clientRestart';
 export { describeSkippedEmptyStream, isUnusedStream } from './jobs/server/emptyStreams';
@@ -230,8 +240,7 @@ export { createPrunePlan, planPruning, type PruneRequest } from './jobs/sets/pru
 export { pruneSets } from './jobs/sets/prune/pruneSets';
 export { removeLeftovers } from './jobs/sets/removeLeftovers';
 export { testLocation, type LocationTestResult } from './jobs/sets/testLocation';
-export { assessVerification } from './jobs/sets/verify/assessVerification';
-export { findDamage } from './jobs/sets/verify/isInconclusive';
+export { assessVerification, findDamage } from './jobs/sets/verify/assessVerification';
 export { openBackup, OpenedBackup } from './jobs/source/openBackup';
 export type {
   BackupHistory,
@@ -242,9 +251,14 @@ export type {
   StreamTimeline,
 } from './jobs/unattended/history/backupHistory';
 export { HistoryReader, type HistoryLocation, type HistoryRequest } from './jobs/unattended/history/historyReader';
-export { computeNextBackup, minRetryDelayMs, type BackupSchedule } from './jobs/unattended/schedule/nextBackup';
+export {
+  canHaveTimeOfDay,
+  computeNextBackup,
+  isTimeOfDay,
+  minRetryDelayMs,
+  type BackupSchedule,
+} from './jobs/unattended/schedule/nextBackup';
 export { ScheduledBackup, type ScheduledReport } from './jobs/unattended/schedule/scheduledBackup';
-export { canHaveTimeOfDay, isTimeOfDay } from './jobs/unattended/schedule/timeOfDay';
 export { checkStatus } from './jobs/unattended/status/checkStatus';
 export {
   listBackups,
@@ -279,7 +293,7 @@ export {
   unavailableStreamProblem,
   type ReplicaProblem,
   type ReplicaProblemKind,
-} from './nats/cluster/replicaProblem';
+} from './nats/cluster/replicaHealth';
 export { connectServer } from './nats/connection/connect';
 export { readOnlyContextError } from './nats/connection/readOnly';
 export { ServerConnection, type ConnectionStatus } from './nats/connection/serverConnection';

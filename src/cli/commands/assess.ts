@@ -16,8 +16,7 @@ import {
 import { findContextArgument } from '../findContext';
 import { hasConnectionFlags } from '../formatFlags';
 import { formatNextSteps, type FormattedStep } from '../formatNextStep';
-import { formatTable } from '../formatTable';
-import { type Outcome } from '../output';
+import { formatTable, type Outcome } from '../output';
 import type { Invocation } from '../readArguments';
 import { resolveOtherContext, resolveReadOnlySettings } from '../resolveConnection';
 

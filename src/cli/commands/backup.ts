@@ -3,9 +3,8 @@ import { findContext } from '../findContext';
 import { hasConnectionFlags } from '../formatFlags';
 import { readVersion } from '../installation';
 import { warnOfResult, type Outcome } from '../output';
-import { resolveLocalPath, type Invocation } from '../readArguments';
+import { resolveLocalPath, usageError, type Invocation } from '../readArguments';
 import { resolveBackupName, resolveReadOnlySettings } from '../resolveConnection';
-import { usageError } from '../usageError';
 
 const maxWindowBytes = 1024 ** 3;
 

@@ -9,9 +9,8 @@ import {
 } from '../../engine';
 import { countOf, formatBytes, joinPath } from '../../engine/helpers';
 import { type Outcome } from '../output';
-import type { Invocation } from '../readArguments';
+import { usageError, type Invocation } from '../readArguments';
 import { resolveBackupName } from '../resolveConnection';
-import { usageError } from '../usageError';
 
 export async function runCopy(invocation: Invocation, ctx: OperationContext): Promise<Outcome> {
   const { source = '', target = '', flags } = invocation;

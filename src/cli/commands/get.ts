@@ -9,10 +9,8 @@ import {
   type OperationContext,
 } from '../../engine';
 import { countOf, escapeInvisible, formatBytes } from '../../engine/helpers';
-import { formatTable } from '../formatTable';
-import { clearProgress, type Outcome } from '../output';
-import { resolveLocalPath, type Invocation } from '../readArguments';
-import { usageError } from '../usageError';
+import { clearProgress, formatTable, type Outcome } from '../output';
+import { resolveLocalPath, usageError, type Invocation } from '../readArguments';
 
 /** A `get` command whose bucket has been found. */
 interface Lookup {

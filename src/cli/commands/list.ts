@@ -11,8 +11,7 @@ import {
   type SafetyReason,
 } from '../../engine';
 import { asOfTimeOf, countOf, formatBytes, groupDigits, joinPath } from '../../engine/helpers';
-import { formatTable } from '../formatTable';
-import type { Outcome } from '../output';
+import { formatTable, type Outcome } from '../output';
 import type { Invocation } from '../readArguments';
 import { describeBackupNames, resolveBackupName } from '../resolveConnection';
 

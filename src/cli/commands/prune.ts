@@ -15,9 +15,8 @@ import { dayMs, joinPath } from '../../engine/helpers';
 import { approvePlan } from '../approvePlan';
 import { findSafetyLocation } from '../locations';
 import { type Outcome } from '../output';
-import type { Invocation } from '../readArguments';
+import { readDuration, readInteger, usageError, type Invocation } from '../readArguments';
 import { resolveBackupName } from '../resolveConnection';
-import { readDuration, readInteger, usageError } from '../usageError';
 import { noBackupsError } from './list';
 
 const ruleFlags = {

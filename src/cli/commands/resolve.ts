@@ -16,9 +16,8 @@ import { approvePlan } from '../approvePlan';
 import { readVersion } from '../installation';
 import { findBackupLocation, findSafetyLocation } from '../locations';
 import { warnOfResult, type Outcome } from '../output';
-import type { Invocation } from '../readArguments';
+import { usageError, type Invocation } from '../readArguments';
 import { resolveWritableSettings } from '../resolveConnection';
-import { usageError } from '../usageError';
 
 /** Finishes or rolls back the operations that a killed run left unfinished. */
 export async function runResolve(invocation: Invocation, ctx: OperationContext): Promise<Outcome> {

@@ -8,13 +8,11 @@ import {
   type RestoreRequest,
 } from '../../engine';
 import { readBeforeTime } from '../applyAsOf';
-import { checkMode } from '../checkMode';
 import { findBackupLocation, findSafetyLocation, readBackups } from '../locations';
 import type { Outcome } from '../output';
-import type { Invocation } from '../readArguments';
+import { checkMode, usageError, type Invocation } from '../readArguments';
 import { readOverrides } from '../readOverrides';
 import { resolveWritableSettings, unnamedServer } from '../resolveConnection';
-import { usageError } from '../usageError';
 import { runResolve } from './resolve';
 import { runConsumerRestore } from './restoreConsumers';
 import { runEntryRestore } from './restoreEntries';

@@ -21,9 +21,8 @@ import { readBeforeTime } from '../applyAsOf';
 import { approvePlan } from '../approvePlan';
 import { assertUsableSafetyLocation, createKnownBackups, findSafetyLocation } from '../locations';
 import type { Outcome } from '../output';
-import type { Invocation } from '../readArguments';
+import { usageError, type Invocation } from '../readArguments';
 import { resolveWritableSettings, unnamedServer } from '../resolveConnection';
-import { usageError } from '../usageError';
 
 /** Runs `restore --consumer`. */
 export async function runConsumerRestore(

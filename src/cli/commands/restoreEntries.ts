@@ -20,9 +20,8 @@ import { readBeforeTime } from '../applyAsOf';
 import { approvePlan } from '../approvePlan';
 import { assertUsableSafetyLocation, findSafetyLocation } from '../locations';
 import type { Outcome } from '../output';
-import type { Invocation } from '../readArguments';
+import { usageError, type Invocation } from '../readArguments';
 import { resolveBackupName, resolveWritableSettings, unnamedServer } from '../resolveConnection';
-import { usageError } from '../usageError';
 import { readRevision } from './get';
 
 /** Runs `restore --key`. */

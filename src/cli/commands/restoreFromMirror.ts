@@ -11,8 +11,7 @@ import {
 import { readVersion } from '../installation';
 import { assertUsableSafetyLocation, findDefaultConfigurationFolder } from '../locations';
 import { type Outcome } from '../output';
-import type { Invocation } from '../readArguments';
-import { usageError } from '../usageError';
+import { usageError, type Invocation } from '../readArguments';
 import { runRestorePlan, type TargetRequest } from './runRestorePlan';
 
 /** Replaces a lost stream with a copy of its mirror. */

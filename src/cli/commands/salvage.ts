@@ -1,9 +1,8 @@
 import { assessSalvage, BackupError, salvageStore, type OperationContext, type SalvagedStream } from '../../engine';
 import { countOf, groupDigits, traitsOf } from '../../engine/helpers';
 import { findContext } from '../findContext';
-import { formatTable } from '../formatTable';
 import { readVersion } from '../installation';
-import type { Outcome } from '../output';
+import { formatTable, type Outcome } from '../output';
 import { resolveLocalPath, type Invocation } from '../readArguments';
 
 /** Name of the backups if neither `--name` nor a context provides one. */

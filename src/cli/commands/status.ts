@@ -1,8 +1,7 @@
 import { checkStatus, type OperationContext } from '../../engine';
 import { printLog, type Outcome } from '../output';
-import { resolveLocalPath, type Invocation } from '../readArguments';
+import { readDuration, resolveLocalPath, type Invocation } from '../readArguments';
 import { describeBackupNames, resolveBackupName } from '../resolveConnection';
-import { readDuration } from '../usageError';
 
 export async function runStatus(invocation: Invocation, ctx: OperationContext): Promise<Outcome> {
   const { directory: location, streams, exclude, flags } = invocation;

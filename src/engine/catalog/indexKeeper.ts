@@ -1,6 +1,5 @@
 import { isSetFolderName } from '../backupSet/layout/layout';
-import { joinPath } from '../storage/address';
-import { traitsOf } from '../storage/traits';
+import { joinPath, traitsOf } from '../storage/address';
 import { EventLoopYielder } from '../util/async/eventLoopYielder';
 import type { CatalogSet } from './restorePoint';
 import { encodeCatalogSet, readSetIndex, writeSetIndex, type IndexEntry } from './setIndex';

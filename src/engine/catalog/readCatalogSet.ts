@@ -1,7 +1,5 @@
 import { dataFolder } from '../backupSet/layout/layout';
-import { isAfterLoss } from '../backupSet/manifest/isAfterLoss';
-import { isPartial } from '../backupSet/manifest/isPartial';
-import type { Manifest, ManifestStream } from '../backupSet/manifest/manifest';
+import { isAfterLoss, isPartial, type Manifest, type ManifestStream } from '../backupSet/manifest/manifest';
 import { listChainPoints } from '../backupSet/read/ancestorFinder';
 import { readBackupJson } from '../backupSet/read/backupJson';
 import type { JsonObject } from '../model';

@@ -6,7 +6,7 @@ import { type SetSummary } from '../backupSet/manifest/summarizeManifest';
 import { AncestorFinder } from '../backupSet/read/ancestorFinder';
 import { type FoundBackup } from '../backupSet/read/findBackups';
 import { toFileProblem } from '../storage/storedFiles';
-import { traitsOf } from '../storage/traits';
+import { traitsOf } from '../storage/address';
 import { inParallel } from '../util/async/inParallel';
 import type { Gap } from './logs/gapLog';
 import { readSetDrills, type SetDrills } from './readSetDrills';

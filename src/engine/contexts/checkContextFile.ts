@@ -1,8 +1,7 @@
 import { ContextError } from '../errors';
 import { findTokenProblem } from '../util/token';
 import type { ContextFile } from './contextFile';
-import { parseServerAddresses } from './serverAddresses';
-import { parseSocksProxy } from './socksProxy';
+import { parseServerAddresses, parseSocksProxy } from './serverAddresses';
 import { containsKey } from '../redact';
 
 /**

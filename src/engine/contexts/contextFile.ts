@@ -1,9 +1,9 @@
 import { BackupError } from '../errors';
 import type { JsonObject, JsonValue } from '../model';
-import { decodeText, decodeTextLeniently, EncodingError } from '../util/text/decodeText';
 import { explainSyntaxError } from '../util/json/explainSyntaxError';
 import { parseJson, stringifyJson } from '../util/json/losslessJson';
 import { foldName, RepeatedNameError } from '../util/json/repeatedName';
+import { decodeText, decodeTextLeniently, EncodingError } from '../util/text/decodeText';
 
 /**
  * A NATS CLI context file, which describes how to connect to one account. Every field is optional, an empty string
@@ -175,4 +175,20 @@ function describeSyntaxError(text: string): string {
 
 function withoutUndefined(fields: ContextFile): ContextFile {
   return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined));
+}
+
+/** Fields that contain a secret or refer to one. */
+export type CredentialField = 'password' | 'token' | 'creds' | 'nkey' | 'user_jwt' | 'user_seed';
+
+/**
+ * Returns the fields used to authenticate: the first kind of credentials that is set, in the NATS CLI's order of
+ * precedence, plus the token if there is one.
+ */
+export function selectCredentialFields(file: ContextFile): CredentialField[] {
+  const token: CredentialField[] = file.token ? ['token'] : [];
+  if (file.user) return [...token, 'password'];
+  if (file.creds) return [...token, 'creds'];
+  if (file.nkey) return [...token, 'nkey'];
+  if (!file.user_jwt) return token;
+  return [...token, 'user_jwt', ...(file.user_seed ? ['user_seed' as const] : [])];
 }

@@ -1,9 +1,8 @@
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { withFileErrors } from '../disk/fileError';
+import { removeWithRetry, renameWithRetry, withFileErrors } from '../disk/fileError';
 import { createPrivateFolder } from '../disk/privateFile';
 import { ifExists } from '../disk/readJson';
-import { removeWithRetry, renameWithRetry } from '../disk/retryWhileFileBusy';
 import { isRenameTargetTaken, replaceFile } from '../disk/replaceFile';
 import { missingHomeFolder } from '../disk/userFolders';
 import { BackupError, isBackupError } from '../errors';

@@ -1,5 +1,4 @@
-import type { ContextFile } from './contextFile';
-import { selectCredentialFields } from './credentialFields';
+import { selectCredentialFields, type ContextFile } from './contextFile';
 import { classifyFieldValue, parseNscUser, type SecretSource, type ExpansionEnvironment } from './fieldValue';
 
 /**

@@ -2,13 +2,11 @@ import { BackupError, ContextError } from '../errors';
 import type { ConnectionSettings, Credentials, TlsSettings } from '../model';
 import { throwIfAborted } from '../util/async/abort';
 import { findMisplacedKeyProblem, findSubjectFieldProblem, findTlsProblem } from './checkContextFile';
-import type { ContextFile } from './contextFile';
-import { selectCredentialFields, type CredentialField } from './credentialFields';
+import { selectCredentialFields, type ContextFile, type CredentialField } from './contextFile';
 import { parseNscUser } from './fieldValue';
 import { runNsc, type NscProfile } from './secretProgram';
 import { readSecret, readTextFile, type SecretOptions } from './secretReference';
-import { parseServerAddresses, type ServerAddress } from './serverAddresses';
-import { parseSocksProxy } from './socksProxy';
+import { parseServerAddresses, parseSocksProxy, type ServerAddress } from './serverAddresses';
 import { parseJwt, parseSeed, parseUserCredentials } from './userCredentials';
 
 interface ResolveOptions {

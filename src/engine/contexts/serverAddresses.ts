@@ -1,4 +1,5 @@
 import { BackupError } from '../errors';
+import type { SocksProxy } from '../model';
 import { containsKey } from '../redact';
 
 /** One address of a context's `url` or `socks_proxy`. */
@@ -103,7 +104,7 @@ function normalizeAddress(text: string): string {
  * @param defaultPorts The allowed schemes and their default ports.
  * @param defaultScheme Scheme of an address that has none. By default, a scheme is required.
  */
-export function parseServerAddress<Scheme extends string>(
+function parseServerAddress<Scheme extends string>(
   text: string,
   defaultPorts: Readonly<Record<Scheme, number>>,
   defaultScheme = '',
@@ -143,4 +144,40 @@ function parseUserInfo(text: string): Pick<ServerAddress, 'user' | 'password' | 
 
 function isWebSocketScheme(scheme: string): boolean {
   return scheme === 'ws' || scheme === 'wss';
+}
+
+/** Schemes and their default ports. The NATS CLI treats both schemes alike. */
+const proxyPorts = { socks5: 1080, socks5h: 1080 };
+/** Maximum size of a user name or password in SOCKS5, in bytes. */
+const maxCredentialBytes = 255;
+
+/**
+ * Parses a context's `socks_proxy`.
+ *
+ * @throws BackupError `invalidContext`. The message does not quote the value, because it may contain a password.
+ */
+export function parseSocksProxy(url: string, context: string): SocksProxy {
+  const proxy = parseProxy(url);
+  if (typeof proxy !== 'string') return proxy;
+  const advice = url.includes('@')
+    ? 'Use the format socks5://user:password@host:port. In the password, encode % as %25 and @ as %40.'
+    : 'Use the format socks5://host:port.';
+  throw new BackupError('invalidContext', `"socks_proxy" in context "${context}" ${proxy}. ${advice}`, { context });
+}
+
+/** Returns a context's `socks_proxy` for display, without the user name and password. */
+export function formatProxyForDisplay(url: string): string {
+  const proxy = parseProxy(url);
+  return typeof proxy === 'string' ? 'invalid address' : `${proxy.host}:${proxy.port}`;
+}
+
+/** Returns the proxy, or a string that describes the error. */
+function parseProxy(url: string): SocksProxy | string {
+  const address = parseServerAddress(url.trim(), proxyPorts);
+  if (typeof address === 'string') return address;
+  const { host, port, token, user = token, password = '' } = address;
+  if (user === undefined) return { host, port };
+  if ([user, password].some((text) => Buffer.byteLength(text) > maxCredentialBytes))
+    return `has a user name or password that is longer than ${maxCredentialBytes} bytes`;
+  return { host, port, user, password };
 }

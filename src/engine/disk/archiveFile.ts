@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import type { BigIntStats } from 'node:fs';
 import { open, stat, type FileHandle } from 'node:fs/promises';
 import { BackupError } from '../errors';
@@ -121,4 +122,19 @@ function fileChangedError(path: string, when: string): BackupError {
   return new BackupError('archiveMismatch', `${path} changed ${when}. Verify it again before you restore it.`, {
     path,
   });
+}
+
+/**
+ * Returns the SHA-256 of a file in lowercase hex, with constant memory.
+ *
+ * @param onRead Called with the size of each chunk.
+ * @throws BackupError as {@link readChunks}
+ */
+export async function hashFile(path: string, signal?: AbortSignal, onRead?: (bytes: number) => void): Promise<string> {
+  const hash = createHash('sha256');
+  for await (const chunk of readChunks(path, { inPlace: true, ...(signal && { signal }) })) {
+    hash.update(chunk);
+    onRead?.(chunk.length);
+  }
+  return hash.digest('hex');
 }

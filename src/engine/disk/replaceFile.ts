@@ -2,10 +2,9 @@ import { randomBytes } from 'node:crypto';
 import { lstat, open, readdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { foldCase } from '../util/text/foldCase';
-import { withFileErrors } from './fileError';
+import { removeWithRetry, renameWithRetry, withFileErrors } from './fileError';
 import { exclusiveCreateFlags, flush, privateFileMode } from './privateFile';
 import { ifExists } from './readJson';
-import { removeWithRetry, renameWithRetry } from './retryWhileFileBusy';
 import { resolveLinks } from './resolveLinks';
 
 /**

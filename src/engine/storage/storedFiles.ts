@@ -1,11 +1,10 @@
 /** Checks of single files that work in local folders and in object storage. */
 import { lstat, readlink, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { assertInsideFolder } from '../disk/assertInsideFolder';
 import { readLeadingBytes } from '../disk/compressionFormat';
 import { withFileErrors } from '../disk/fileError';
 import { ifExists } from '../disk/readJson';
-import { resolveLinks } from '../disk/resolveLinks';
+import { assertInsideFolder, resolveLinks } from '../disk/resolveLinks';
 import { BackupError, toBackupError } from '../errors';
 import { isRemote, parseS3Address } from './address';
 import { isStorageFailure } from './storage';

@@ -4,8 +4,7 @@ import { rewriteArchiveV1, rewriteArchiveV2 } from '../archive/applyStreamChange
 import type { ArchiveBytes } from '../archive/messages/readSections';
 import { gzipToS2 } from '../archive/s2/gzipToS2';
 import { prependConsumers } from '../archive/write/prependConsumers';
-import { adaptConsumer } from '../config/fields/adaptConsumer';
-import { suspendExpiry } from '../config/fields/consumerSettings';
+import { adaptConsumer, suspendExpiry } from '../config/fields/consumerSettings';
 import { readChunks, type FileIdentity, type ReadOptions } from '../disk/archiveFile';
 import { readCompressionFormat, detectCompressionFormat } from '../disk/compressionFormat';
 import { withFileErrors } from '../disk/fileError';

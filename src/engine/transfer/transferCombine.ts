@@ -1,5 +1,4 @@
-import type { MessageBatches, SequenceBounds } from '../archive/messages/messageSource';
-import { selectRanges } from '../archive/messages/selectRanges';
+import { selectRanges, type MessageBatches, type SequenceBounds } from '../archive/messages/messageSource';
 import { lastMessageOf, subjectCountOf, type StreamContent } from '../archive/write/streamContent';
 import { BackupError, isCancelled, toPlainError } from '../errors';
 import { toStreamState } from '../nats/api/replies';

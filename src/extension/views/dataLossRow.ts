@@ -3,8 +3,7 @@ import type { VerifiedBackup } from '../../engine';
 import { commandId } from '../ids';
 import { countOf, describeTimestamp, formatLostCount, joinWithDots } from '../ui/format';
 import { t } from '../ui/l10n';
-import { buildTooltip, type TooltipLine } from './buildTooltip';
-import { Row } from './row';
+import { buildTooltip, Row, type TooltipLine } from './row';
 
 type LostStream = { name: string; backup?: VerifiedBackup | undefined };
 

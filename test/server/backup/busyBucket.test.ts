@@ -13,7 +13,7 @@ import {
   type KvOptions,
   type NatsConnection,
 } from 'nats';
-import { wereExpiredOrConsumed } from '../../../src/engine/jobs/backup/snapshot/omittedSubjects';
+import { wereExpiredOrConsumed } from '../../../src/engine/jobs/backup/snapshot/completeSnapshot';
 import { assessBackup } from '../../../src/engine/jobs/backup/assessBackup';
 import { readRestorePoints } from '../../support/engine/catalogRun';
 import type { ConnectionSettings } from '../../../src/engine/model';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { folderLocation } from '../../../src/engine/backupSet/location/folder/folderLocation';
-import { withReadLock } from '../../../src/engine/backupSet/location/withReadLock';
+import { withReadLock } from '../../../src/engine/backupSet/location/locationOf';
 import { markFailedRun } from '../../../src/engine/catalog/jobs/diskFullMarkers';
 import { recordJobRun } from '../../../src/engine/catalog/jobs/jobLog';
 import { GapLog } from '../../../src/engine/catalog/logs/gapLog';

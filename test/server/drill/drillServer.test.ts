@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { connect } from 'nats';
-import { pidFileOf } from '../../../src/engine/disk/temporary/endOrphanedProcess';
+import { pidFileOf } from '../../../src/engine/disk/temporary/temporaryFolder';
 import { withDrillServer } from '../../../src/engine/jobs/drill/server/drillServer';
 import { useTempDir } from '../../support/disk/tempDir';
 import { eventually } from '../../support/eventually';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { Readable } from 'node:stream';
-import { MessageRecord } from '../../../src/engine/archive/messages/messageRecord';
+import { MessageRecord } from '../../../src/engine/archive/messages/messageSource';
 import { writeArchiveV1 } from '../../../src/engine/archive/write/writeArchiveV1';
 import { writeArchiveV2 } from '../../../src/engine/archive/write/writeArchiveV2';
 import { writeBackupJson } from '../../../src/engine/backupSet/read/backupJson';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { AckPolicy, nanos, type JetStreamManager } from 'nats';
 import type { BackupRequest } from '../../../src/engine';
 import type { ListedStream } from '../../../src/engine/jobs/backup/buildBackupManifest';
-import type { DataBackupRun } from '../../../src/engine/jobs/backup/dataBackupRun';
+import type { DataBackupRun } from '../../../src/engine/jobs/backup/backupRequest';
 import { removeDeadReaders } from '../../../src/engine/jobs/backup/increments/removeDeadReaders';
 import { backupConfiguration } from '../../../src/engine/jobs/configuration/backupConfiguration';
 import { assessBackup } from '../../../src/engine/jobs/backup/assessBackup';

@@ -5,7 +5,7 @@ import { countMessagesAtRisk } from '../../../src/engine/jobs/configuration/plan
 import { removeFromStreams } from '../../../src/engine/jobs/delete/removeFromStreams';
 import { readLiveMessages } from '../../../src/engine/jobs/messages/liveMessages';
 import { inspectMirror } from '../../../src/engine/jobs/recovery/promote/inspectMirror';
-import { findRollup } from '../../../src/engine/jobs/restore/upload/findRollup';
+import { findRollup } from '../../../src/engine/jobs/restore/upload/messageCauses';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import { connectForRun } from '../../../src/engine/jobs/server/connectForRun';
 import { inParallel } from '../../../src/engine/util/async/inParallel';

@@ -5,7 +5,7 @@
 import { readdirSync } from 'node:fs';
 import files from 'node:fs/promises';
 import { basename, dirname, join, parse, relative, sep } from 'node:path';
-import { isInsideFolder } from '../../../src/engine/util/isInsideFolder';
+import { isInsideFolder } from '../../../src/engine/util/paths';
 import { createSystemError } from '../faults/injectFault';
 
 type PathFunction = (path: string, ...rest: unknown[]) => Promise<unknown>;

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import type { Manifest } from '../../../src/engine/backupSet/manifest/manifest';
 import { drill } from '../../../src/engine/jobs/drill/drill';
-import type { DrillRequest } from '../../../src/engine/jobs/drill/drillRequest';
+import type { DrillRequest } from '../../../src/engine/jobs/drill/drillRun';
 import type { DrillResult, StreamDrillResult } from '../../../src/engine/results/drillResults';
 import { joinPath } from '../../../src/engine/storage/address';
 import { storageOf } from '../../../src/engine/storage/storageOf';

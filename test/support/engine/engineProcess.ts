@@ -7,7 +7,7 @@ import type { RestoreRequest } from '../../../src/engine/jobs/restore/plan/resto
 import type { RestoreConsumersResult } from '../../../src/engine/results/consumerResults';
 import type { BackupResult, RestoreResult, VerifyResult } from '../../../src/engine/results/runResults';
 import type { BackupRequest } from '../../../src/engine/jobs/backup/backupRequest';
-import type { VerifyRequest } from '../../../src/engine/jobs/sets/verify/verifyRequest';
+import type { VerifyRequest } from '../../../src/engine/jobs/sets/verify/verifyArchives';
 import type { ConsumerRun } from './consumerRun';
 
 export type EngineCommand =

@@ -13,7 +13,7 @@ import { selectDefaultRestorePoints } from '../../../src/engine/catalog/queries/
 import { decodeSample } from '../../../src/engine/catalog/streamSample';
 import { isBackupError } from '../../../src/engine/errors';
 import { planRepair } from '../../../src/engine/jobs/repairPlan/planRepair';
-import { exitCodes } from '../../../src/engine/jobs/run/report';
+import { exitCodes } from '../../../src/engine/jobs/run/assessment';
 import { listForgottenDeletions } from '../../../src/engine/jobs/sets/prune/cleanUpAfterPrune';
 import { assessLocation } from '../../../src/engine/jobs/unattended/status/readStatus';
 import { reportStatus } from '../../../src/engine/jobs/unattended/status/reportStatus';

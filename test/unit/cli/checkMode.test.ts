@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
-import { checkMode } from '../../../src/cli/checkMode';
-import { readArguments } from '../../../src/cli/readArguments';
+import { checkMode, readArguments } from '../../../src/cli/readArguments';
 
 describe('the modes of restore', () => {
   const check = (line: string) => checkMode(readArguments(['restore', ...line.split(' ')]));

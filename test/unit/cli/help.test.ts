@@ -1,10 +1,9 @@
 import assert from 'node:assert/strict';
-import { checkMode } from '../../../src/cli/checkMode';
+import { checkMode, readArguments } from '../../../src/cli/readArguments';
 import { commandTable, type CommandSpec } from '../../../src/cli/commandTable';
 import { flags } from '../../../src/cli/flags';
 import { findRequestedText } from '../../../src/cli/usage/help';
 import { ProgressDisplay } from '../../../src/cli/progressDisplay';
-import { readArguments } from '../../../src/cli/readArguments';
 
 describe('the help of the command-line tool', () => {
   const pages = Object.entries<CommandSpec>(commandTable).flatMap(([command, spec]) => [

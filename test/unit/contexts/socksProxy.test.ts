@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { checkContextFile } from '../../../src/engine/contexts/checkContextFile';
 import { registerContextSecrets } from '../../../src/engine/contexts/registerContextSecrets';
-import { formatProxyForDisplay, parseSocksProxy } from '../../../src/engine/contexts/socksProxy';
+import { formatProxyForDisplay, parseSocksProxy } from '../../../src/engine/contexts/serverAddresses';
 import { redact } from '../../../src/engine/redact';
 
 describe('"socks_proxy"', () => {

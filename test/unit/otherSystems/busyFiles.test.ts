@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, utimesSync, writeFile
 import { join } from 'node:path';
 import { mock } from 'node:test';
 import timers from 'node:timers/promises';
-import { withReadLock } from '../../../src/engine/backupSet/location/withReadLock';
+import { withReadLock } from '../../../src/engine/backupSet/location/locationOf';
 import { moveIntoPlace } from '../../../src/engine/backupSet/write/moveIntoPlace';
 import { VerificationLog } from '../../../src/engine/catalog/logs/verificationLog';
 import { acquireLock } from '../../../src/engine/disk/lock';

@@ -1,13 +1,12 @@
 import assert from 'node:assert/strict';
 import { lstatSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { Readable } from 'node:stream';
-import { listFolder } from '../../../src/engine/backupSet/layout/listFolder';
-import { resolveFolderLinks } from '../../../src/engine/backupSet/layout/resolveFolderLinks';
+import { listFolder, resolveFolderLinks } from '../../../src/engine/backupSet/layout/listFolder';
 import { assertOutsideSets } from '../../../src/engine/backupSet/check/assertOutsideSets';
-import { assertInsideFolder } from '../../../src/engine/disk/assertInsideFolder';
+import { assertInsideFolder } from '../../../src/engine/disk/resolveLinks';
 import { replaceFile } from '../../../src/engine/disk/replaceFile';
 import { findStore } from '../../../src/engine/serverStore/findStore';
-import { saveToFile } from '../../../src/engine/transfer/entries/saveToFile';
+import { saveToFile } from '../../../src/engine/transfer/entries/readEntry';
 import { imitateFailingRealpath, restoreFileFunctions } from '../../support/disk/imitateVolumes';
 import { useTempDir } from '../../support/disk/tempDir';
 import { skipUnderWine } from '../../support/skipUnderWine';

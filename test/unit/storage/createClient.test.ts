@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { createClient } from '../../../src/engine/storage/s3/createClient';
+import { createClient } from '../../../src/engine/storage/s3/s3Bucket';
 import type { S3Settings } from '../../../src/engine/storage/s3Settings';
 import { useTempDir } from '../../support/disk/tempDir';
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { countOf } from '../../../src/engine/util/text/countOf';
+import { countOf } from '../../../src/engine/util/text/format';
 
 describe('countOf', () => {
   const cases: [count: number | bigint, noun: string, expected: string][] = [

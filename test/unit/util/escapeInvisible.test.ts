@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { escapeInvisible } from '../../../src/engine/util/text/escapeInvisible';
+import { escapeInvisible } from '../../../src/engine/util/text/escape';
 
 describe('escapeInvisible', () => {
   it('escapes line breaks, control characters and bidirectional marks', () => {

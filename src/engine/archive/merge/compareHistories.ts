@@ -1,6 +1,5 @@
 import { SequenceSet } from '../bytes/sequenceSet';
-import { type MessageRecord, sequenceOf, timestampOf } from '../messages/messageRecord';
-import type { MessageBatches } from '../messages/messageSource';
+import { sequenceOf, timestampOf, type MessageBatches, type MessageRecord } from '../messages/messageSource';
 import { MessageSelection, type MergeInput } from './mergeInput';
 import { pairMessages } from './pairMessages';
 

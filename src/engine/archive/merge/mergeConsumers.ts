@@ -4,9 +4,8 @@ import { subjectsOverlap } from '../../config/names/subjects';
 import type { BackupError } from '../../errors';
 import type { SequencePair, StreamConfig } from '../../model';
 import { minBigint } from '../../util/bigintBounds';
-import { countOf } from '../../util/text/countOf';
-import { joinNames } from '../../util/text/joinNames';
-import { type MessageRecord, sequenceOf } from '../messages/messageRecord';
+import { countOf, joinNames } from '../../util/text/format';
+import { type MessageRecord, sequenceOf } from '../messages/messageSource';
 import {
   createAcknowledgmentTest,
   createConsumerFilter,

@@ -2,8 +2,13 @@ import { BackupError } from '../../errors';
 import type { SequenceRange, StreamConfig } from '../../model';
 import { appendRange } from '../../util/sequenceRanges';
 import { SequenceSet } from '../bytes/sequenceSet';
-import { type MessageRecord, sequenceOf } from '../messages/messageRecord';
-import { filterMessages, forEachMessage, type MessageBatches } from '../messages/messageSource';
+import {
+  filterMessages,
+  forEachMessage,
+  sequenceOf,
+  type MessageBatches,
+  type MessageRecord,
+} from '../messages/messageSource';
 
 const maxListedRanges = 10;
 

@@ -1,6 +1,5 @@
 import type { BackupError } from '../../errors';
-import { type MessageRecord, sequenceOf, timestampOf } from '../messages/messageRecord';
-import type { MessageBatches } from '../messages/messageSource';
+import { sequenceOf, timestampOf, type MessageBatches, type MessageRecord } from '../messages/messageSource';
 import { compareHistories, type HistoryComparison } from './compareHistories';
 import { mergeRefusedError, type MessageSelection, type MergeInput } from './mergeInput';
 import { pairMessages } from './pairMessages';

@@ -1,12 +1,10 @@
 import { limitOf, type LimitField } from '../../config/fields/streamLimits';
 import type { BackupError } from '../../errors';
 import type { StreamConfig } from '../../model';
-import { formatDuration } from '../../util/text/formatDuration';
-import { groupDigits } from '../../util/text/groupDigits';
+import { formatDuration, groupDigits } from '../../util/text/format';
 import { lifetimeOf, readTtlHeader } from '../bytes/messageTtl';
 import { splitIntoHalves } from '../bytes/uint64';
-import { countedSizeOf, sequenceOf, timestampOf, type MessageRecord } from '../messages/messageRecord';
-import { forEachMessage } from '../messages/messageSource';
+import { countedSizeOf, forEachMessage, sequenceOf, timestampOf, type MessageRecord } from '../messages/messageSource';
 import { mergeRefusedError, MessageSelection, type MergeInput } from './mergeInput';
 import type { MergeLayout } from './mergeLayout';
 import { mergeMessages } from './mergeMessages';

@@ -1,8 +1,7 @@
 import type { StreamConfig } from '../../model';
 import { readMessageHeaders } from '../../util/messageHeaders';
 import { requireWithinLimit } from '../bytes/limits';
-import type { MessageRecord } from '../messages/messageRecord';
-import { filterMessages, forEachMessage, type MessageSource } from '../messages/messageSource';
+import { filterMessages, forEachMessage, type MessageRecord, type MessageSource } from '../messages/messageSource';
 
 /**
  * Maximum number of distinct subjects among the newer messages of a merge. The merge uses about 150 bytes of memory for

@@ -4,7 +4,7 @@ import type { ConsumerConfig } from '../../model';
 import { maxBigint } from '../../util/bigintBounds';
 import type { ArchivedConsumer, ConsumerState } from '../bytes/consumerState';
 import { createMessageFilter } from '../messages/messageFilter';
-import { type MessageRecord, sequenceOf } from '../messages/messageRecord';
+import { type MessageRecord, sequenceOf } from '../messages/messageSource';
 import type { MergeLayout } from './mergeLayout';
 
 /** Maximum number of owed messages that are written as pending entries, even if `max_ack_pending` allows more. */

@@ -1,5 +1,4 @@
-import { type MessageRecord, sequenceOf } from '../messages/messageRecord';
-import type { MessageBatches } from '../messages/messageSource';
+import { sequenceOf, type MessageBatches, type MessageRecord } from '../messages/messageSource';
 
 /** Reads batches one message at a time, with a promise only for each batch. */
 class MessageCursor {

@@ -1,5 +1,4 @@
-import type { MessageRecord } from '../messages/messageRecord';
-import { filterMessages, forEachMessage, type MessageSource } from '../messages/messageSource';
+import { filterMessages, forEachMessage, type MessageRecord, type MessageSource } from '../messages/messageSource';
 import { parseObjectMetadata } from '../messages/objectMetadata';
 
 /** The chunks that an object's metadata message refers to. */

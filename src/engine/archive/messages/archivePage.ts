@@ -9,7 +9,7 @@ import { readMessageHeaders } from '../../util/messageHeaders';
 import { parseTimeToNanoseconds, formatNanosecondTime } from '../../util/serverTime';
 import { createSubjectMatcher } from '../../util/subjectFilter';
 import type { MessageIndex, Section } from './messageIndex';
-import type { MessageRecord } from './messageRecord';
+import type { MessageRecord } from './messageSource';
 import { readSections, type ArchiveBytes } from './readSections';
 import { hashTokens } from './subjectBloomFilter';
 

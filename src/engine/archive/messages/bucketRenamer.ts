@@ -2,7 +2,7 @@ import type { Bucket, ConsumerConfig, JsonValue } from '../../model';
 import { subjectPrefixOf } from '../../util/bucketNames';
 import { isObject } from '../../util/isObject';
 import { stringifyJson } from '../../util/json/losslessJson';
-import type { MessageRecord } from './messageRecord';
+import type { MessageRecord } from './messageSource';
 import { parseMetadataJson } from './objectMetadata';
 
 /**

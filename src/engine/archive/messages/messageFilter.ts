@@ -2,7 +2,7 @@ import type { MessageFilter } from '../../model';
 import { parseTimeToNanoseconds } from '../../util/serverTime';
 import { isUint64Greater, splitIntoHalves } from '../bytes/uint64';
 import type { Section } from './messageIndex';
-import type { MessageRecord } from './messageRecord';
+import type { MessageRecord } from './messageSource';
 
 type MessageTest = (message: MessageRecord) => boolean;
 

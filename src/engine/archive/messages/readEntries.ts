@@ -1,8 +1,7 @@
 import { archiveDamagedError, archiveTruncatedError } from '../bytes/archiveErrors';
 import { S2Decoder } from '../s2/s2Stream';
 import { natsArchiveMagic } from '../v2/natsArchive';
-import { BatchCollector } from './batchCollector';
-import type { MessageRecord } from './messageRecord';
+import { BatchCollector, type MessageRecord } from './messageSource';
 import { createRecordReader } from './recordReader';
 
 /**

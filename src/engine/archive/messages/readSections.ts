@@ -2,9 +2,8 @@ import type { ItemReader } from '../bytes/itemReader';
 import { isUint64Greater, splitIntoHalves } from '../bytes/uint64';
 import { S2Decoder } from '../s2/s2Stream';
 import { s2Header } from '../s2/writeS2';
-import { BatchCollector } from './batchCollector';
 import type { MessageIndex, Section, SeekPoint } from './messageIndex';
-import type { MessageRecord } from './messageRecord';
+import { BatchCollector, type MessageRecord } from './messageSource';
 import { createRecordReader, type RecordExtent } from './recordReader';
 
 /** Range access to the S2 stream of an archive. */

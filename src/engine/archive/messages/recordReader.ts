@@ -5,7 +5,7 @@ import { ItemReader } from '../bytes/itemReader';
 import { limits } from '../bytes/limits';
 import { readUint32 } from '../bytes/uint64';
 import { VarintReader } from '../bytes/varint';
-import { MessageRecord } from './messageRecord';
+import { MessageRecord } from './messageSource';
 
 /** How much of each record a reader delivers: the subject, headers and start of the body, or everything. */
 export type RecordExtent = 'preview' | 'complete';

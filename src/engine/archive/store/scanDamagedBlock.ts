@@ -1,7 +1,7 @@
 import { limits } from '../bytes/limits';
 import { isUint64Greater } from '../bytes/uint64';
 import { loadWasm } from '../bytes/wasm';
-import { MessageRecord } from '../messages/messageRecord';
+import { MessageRecord } from '../messages/messageSource';
 import { erasedBit, hashSize, hasHeadersBit, minRecordSize, recordHeaderSize, tombstoneBit } from '../v1/messageBlock';
 
 const flagBits = erasedBit | tombstoneBit;

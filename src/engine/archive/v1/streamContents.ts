@@ -10,7 +10,7 @@ import type { LiveRecords } from '../bytes/messageObserver';
 import { OutlineBuilder } from '../bytes/outlineBuilder';
 import { SequenceSet } from '../bytes/sequenceSet';
 import { countBlockMessages, type StreamIndex } from './streamIndex';
-import { countOf } from '../../util/text/countOf';
+import { countOf } from '../../util/text/format';
 import { formatNanosecondTime } from '../../util/serverTime';
 
 /** The fields of an archive summary that describe its messages. */

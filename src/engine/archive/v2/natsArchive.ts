@@ -1,5 +1,5 @@
 import type { ConsumerSnapshot, JsonObject, SequenceOutline, StreamConfig } from '../../model';
-import { hasMessageId } from '../../util/hasMessageId';
+import { hasMessageId } from '../../util/messageHeaders';
 import { describeInvalidName } from '../../util/existingName';
 import { archiveDamagedError, archiveTruncatedError } from '../bytes/archiveErrors';
 import type { EntryTally } from '../bytes/entryTally';
@@ -19,7 +19,7 @@ import { loadWasm, messageFlags } from '../bytes/wasm';
 import { isUint64Greater, uint64FromHalves } from '../bytes/uint64';
 import { decodeConsumerStateJson, parseUint64, readPosition } from './consumerStateJson';
 import { RejectionRiskTracker } from './rejectionRiskTracker';
-import { countOf } from '../../util/text/countOf';
+import { countOf } from '../../util/text/format';
 
 /** Magic string at the start of the uncompressed content of a V2 archive. */
 export const natsArchiveMagic = 'NATSARC1';

@@ -5,8 +5,7 @@ import type { ArchivedConsumer, ConsumerState, PendingMessage } from '../bytes/c
 import { SequenceSet } from '../bytes/sequenceSet';
 import { SubjectCounts } from '../bytes/subjectCounts';
 import { splitIntoHalves } from '../bytes/uint64';
-import { countedSizeOf, type MessageRecord } from '../messages/messageRecord';
-import type { SequenceBounds } from '../messages/messageSource';
+import { countedSizeOf, type MessageRecord, type SequenceBounds } from '../messages/messageSource';
 import type { LastMessage, StreamContent } from './streamContent';
 
 /** Go's zero time, which a server reports for a message that does not exist. */

@@ -1,5 +1,5 @@
 import { maxVarintBytes, writeVarint } from '../bytes/varint';
-import type { MessageRecord } from '../messages/messageRecord';
+import type { MessageRecord } from '../messages/messageSource';
 import type { ReusableBlock } from '../messages/reusableBlocks';
 import type { S2Writer } from '../s2/writeS2';
 import { natsArchiveMagic } from '../v2/natsArchive';

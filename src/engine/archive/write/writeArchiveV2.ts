@@ -1,8 +1,7 @@
 import type { JsonObject } from '../../model';
 import { stringifyJson } from '../../util/json/losslessJson';
 import { highestSequence } from '../bytes/limits';
-import { MessageRecord } from '../messages/messageRecord';
-import { forEachMessage, type SequenceBounds } from '../messages/messageSource';
+import { forEachMessage, MessageRecord, type SequenceBounds } from '../messages/messageSource';
 import type { ReusableBlock } from '../messages/reusableBlocks';
 import { encodeConsumerStateJson } from '../v2/consumerStateJson';
 import { consumerPrefix, stateEntryName } from '../v2/natsArchive';

@@ -2,11 +2,10 @@ import { basename } from 'node:path';
 import { BackupError } from '../../errors';
 import { ifExists } from '../../disk/readJson';
 import { resolveLinks } from '../../disk/resolveLinks';
-import { traitsOf } from '../../storage/traits';
+import { parentOf, resolvePath, traitsOf } from '../../storage/address';
 import { isPartialFolderName, isSetFolderName, listPossibleSets } from '../layout/layout';
 import { hasSetManifest } from '../layout/listFolder';
 import { readManifest } from '../manifest/manifestFile';
-import { parentOf, resolvePath } from '../../storage/address';
 import { toFileProblem } from '../../storage/storedFiles';
 
 /**

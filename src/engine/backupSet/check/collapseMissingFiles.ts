@@ -1,10 +1,9 @@
 import { BackupError } from '../../errors';
 import { EventLoopYielder } from '../../util/async/eventLoopYielder';
-import { groupDigits } from '../../util/text/groupDigits';
+import { groupDigits } from '../../util/text/format';
 import { listFolderIfExists } from '../layout/listFolder';
 import { manifestName } from '../layout/layout';
-import type { Manifest, ManifestFileEntry } from '../manifest/manifest';
-import { createStreamLookup } from '../manifest/streamLookup';
+import { createStreamLookup, type Manifest, type ManifestFileEntry } from '../manifest/manifest';
 import { joinPath } from '../../storage/address';
 
 /** Number of missing files that are reported individually. After that, one is reported for each further stream. */

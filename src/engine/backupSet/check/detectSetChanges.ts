@@ -7,8 +7,7 @@ import type { FileStates } from '../location/location';
 import { locationOf } from '../location/locationOf';
 import { ManifestCache } from '../manifest/manifestCache';
 import { checkFiles, type FileProblem } from './checkFiles';
-import { type Manifest, type ManifestFileEntry } from '../manifest/manifest';
-import { createStreamLookup } from '../manifest/streamLookup';
+import { createStreamLookup, type Manifest, type ManifestFileEntry } from '../manifest/manifest';
 import { groupBy } from '../../util/groupBy';
 import { joinPath } from '../../storage/address';
 

@@ -2,8 +2,7 @@ import { dirname } from 'node:path';
 import { ConfigurationError } from '../../config/text/configurationError';
 import { diffConfigurations } from '../../config/fields/differences';
 import { entityKey } from '../../config/names/entityKey';
-import type { ConfigurationProblem, SourceConfiguration } from './configurationSource';
-import type { FoundConfiguration } from './collectedConfigurations';
+import type { ConfigurationProblem, FoundConfiguration, SourceConfiguration } from './configurationSource';
 import { EventLoopYielder } from '../../util/async/eventLoopYielder';
 
 /**

@@ -1,11 +1,10 @@
 import { stat } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { canWriteToFolder } from '../../disk/canWriteToFolder';
-import { traitsOf } from '../../storage/traits';
+import { isWithin, traitsOf } from '../../storage/address';
 import { configFolder, undoFolderName } from '../layout/layout';
 import { contextFolderName } from '../layout/names';
 import { undoFolderOf } from './saveConfigurations';
-import { isWithin } from '../../storage/address';
 
 /** A workspace folder and its backup folder. Both paths are absolute. */
 interface BackupRoot {

@@ -3,8 +3,7 @@ import type { ConsumerConfig, StreamConfig } from '../../model';
 import { parentOf } from '../../storage/address';
 import { mapYielding } from '../../util/async/eventLoopYielder';
 import { consumerStreamOptionName } from '../../util/userTerms';
-import type { CollectedFiles } from './collectedConfigurations';
-import type { ConfigurationProblem, StreamInference } from './configurationSource';
+import type { CollectedFiles, ConfigurationProblem, StreamInference } from './configurationSource';
 import { KnownStreams } from './knownStreams';
 import { findNamedPrefix, unknownStreamError } from './resolveConsumerStreams';
 

@@ -6,7 +6,7 @@ import { parentOf } from '../../storage/address';
 import { mapYielding } from '../../util/async/eventLoopYielder';
 import { foldCase } from '../../util/text/foldCase';
 import { listStreamFileNameParts } from '../layout/names';
-import type { CollectedFiles } from './collectedConfigurations';
+import type { CollectedFiles } from './configurationSource';
 import { fileStemOf } from './resolveConsumerStreams';
 
 /** Stream names. `undefined` stands for an unusable file that may define any stream. */

@@ -3,7 +3,7 @@ import { canonicalConsumerConfig, canonicalStreamConfig, matchesCanonicalText } 
 import { parseConfiguration } from '../../config/text/parseConfiguration';
 import type { GoneFile } from '../../results/configurationResults';
 import { inParallel } from '../../util/async/inParallel';
-import { withFileErrors } from '../../disk/fileError';
+import { removeWithRetry, withFileErrors } from '../../disk/fileError';
 import { sha256Of } from '../../disk/privateFile';
 import { listConfigurationFileNames } from '../layout/listFolder';
 import {
@@ -14,7 +14,6 @@ import {
 } from '../layout/names';
 import { decodeConfiguration, maxConfigurationBytes } from './readConfigurationFile';
 import { readSmallFile } from '../../disk/readJson';
-import { removeWithRetry } from '../../disk/retryWhileFileBusy';
 
 const maxConcurrentReads = 16;
 

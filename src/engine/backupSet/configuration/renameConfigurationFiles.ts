@@ -9,8 +9,7 @@ import {
   parseConfigurationFileName,
   streamFileName,
 } from '../layout/names';
-import { renameWithRetry } from '../../disk/retryWhileFileBusy';
-import { withFileErrors } from '../../disk/fileError';
+import { renameWithRetry, withFileErrors } from '../../disk/fileError';
 import { readConfigurationFile } from './readConfigurationFile';
 
 /**

@@ -1,7 +1,6 @@
 import { basename, dirname } from 'node:path';
-import type { ConfigurationProblem } from './configurationSource';
+import type { ConfigurationProblem, FoundConfiguration } from './configurationSource';
 import { ConfigurationError } from '../../config/text/configurationError';
-import type { FoundConfiguration } from './collectedConfigurations';
 import { isSetFolderName, undoFolderName } from '../layout/layout';
 import {
   isConsumerPart,

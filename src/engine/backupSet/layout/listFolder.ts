@@ -1,11 +1,11 @@
-import { basename } from 'node:path';
+import { basename, join, sep } from 'node:path';
 import { systemErrorCodeOf } from '../../disk/fileError';
-import type { BackupError } from '../../errors';
-import { toBackupError } from '../../errors';
+import { resolveLinks } from '../../disk/resolveLinks';
+import { toBackupError, type BackupError } from '../../errors';
 import { joinPath } from '../../storage/address';
 import { listFolderEntries, type FolderEntries } from '../../storage/listFolderEntries';
 import { isStorageFailure } from '../../storage/storage';
-import { pathExists, readStoredSize } from '../../storage/storedFiles';
+import { pathExists, readStoredSize, realPathOf } from '../../storage/storedFiles';
 import { inParallel } from '../../util/async/inParallel';
 import { findExistingNameProblem } from '../../util/existingName';
 import {
@@ -181,4 +181,26 @@ export function describeMisnamedFile({ files }: FolderListing, expectedNames: re
 /** Returns whether a folder is empty. The NATS CLI leaves an empty folder for a stream that it could not back up. */
 export function isEmptyFolder({ files, folders, linkedFolders }: FolderListing): boolean {
   return files.length + folders.length + linkedFolders.length === 0;
+}
+
+/** A symbolic link to a folder. Both paths are absolute. */
+export interface FolderLink {
+  path: string;
+  target: string;
+}
+
+/**
+ * Resolves the targets of a folder's symbolic links to folders. Omits dangling links, and links to the folder itself or
+ * to one of its parents.
+ */
+export async function resolveFolderLinks({ path: folder, linkedFolders }: FolderListing): Promise<FolderLink[]> {
+  if (linkedFolders.length === 0) return [];
+  const parent = await realPathOf(folder);
+  const links: FolderLink[] = [];
+  for (const name of linkedFolders) {
+    const path = join(folder, name);
+    const target = await resolveLinks(path).catch(() => undefined);
+    if (target !== undefined && !join(parent, sep).startsWith(join(target, sep))) links.push({ path, target });
+  }
+  return links;
 }

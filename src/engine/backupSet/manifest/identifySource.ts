@@ -2,7 +2,7 @@ import { basename, relative, sep } from 'node:path';
 import { configFolder, dataFolder, manifestName, formatSetFolderName } from '../layout/layout';
 import { joinPath, parentOf, resolvePath } from '../../storage/address';
 import { pathExists, toFileProblem } from '../../storage/storedFiles';
-import { isDriveRoot } from '../../util/isDriveRoot';
+import { isDriveRoot } from '../../util/paths';
 import { ManifestCache } from './manifestCache';
 
 /** Details by which users recognize a backup set. */

@@ -1,9 +1,11 @@
 import type { ErrorCode } from '../../errors';
 import type { ArchiveFormat, ConsumerSnapshot, JsonObject } from '../../model';
-import type { SalvageFindings } from '../../results/salvageResults';
-import { archiveFileNameOf, backupJsonName, dataFolder, incrementJsonName } from '../layout/layout';
 import type { SafetyReason } from '../../results/recoveryResults';
 import type { ComparedArchive } from '../../results/runResults';
+import type { SalvageFindings } from '../../results/salvageResults';
+import { isObject } from '../../util/isObject';
+import { archiveFileNameOf, backupJsonName, configFolder, dataFolder, incrementJsonName } from '../layout/layout';
+import { assignStreamFileNameParts, parseConfigurationFileName } from '../layout/names';
 
 /** Marker that distinguishes our manifest from any other `manifest.json`. */
 export const manifestKind = 'jetstream-backup-set';
@@ -139,4 +141,43 @@ export function dataFilesOf(
   const archive = archiveFileNameOf(increment ? 'increment' : format, encryption !== undefined);
   const json = increment ? incrementJsonName : backupJsonName;
   return { archive: `${dataFolder}/${folder}/${archive}`, json: `${dataFolder}/${folder}/${json}` };
+}
+
+/**
+ * Returns whether a stream's backup was kept although it lacks consumers or subjects, as described in its `error`. A
+ * memory stream that its server cannot snapshot also has an error, but is complete as a configuration backup.
+ */
+export function isPartial({ outcome, error }: Pick<ManifestStream, 'outcome' | 'error'>): boolean {
+  if (error === undefined) return false;
+  return outcome === 'backedUp' || (outcome === 'configurationOnly' && error.code !== 'notSupported');
+}
+
+/** Returns whether a stream that a backup covers had lost data that was neither restored nor accepted at that time. */
+export function isAfterLoss({ verdict, streams, options }: Manifest): boolean {
+  const findings: unknown = verdict?.['findings'];
+  const open = (Array.isArray(findings) ? findings : [])
+    .filter(isObject)
+    .filter(({ kind, restoredAt, isAccepted }) => (kind === 'reset' || kind === 'lost') && !restoredAt && !isAccepted);
+  if (open.length === 0) return false;
+  const names = new Set<unknown>(streams.map(({ name }) => name));
+  return options['streams'] === undefined || open.some(({ stream }) => names.has(stream));
+}
+
+/** Returns a function that maps the path of a file in a set to its stream. It builds its index on first use. */
+export function createStreamLookup(manifest: {
+  streams: readonly { name: string }[];
+}): (path: string) => string | undefined {
+  const names = manifest.streams.map(({ name }) => name);
+  let streams: Map<string, string> | undefined;
+  return (path) => {
+    streams ??= new Map([...assignStreamFileNameParts(names)].map(([name, part]) => [part, name]));
+    return streams.get(streamPartOfPath(path) ?? '');
+  };
+}
+
+/** Extracts the escaped stream name from the path of a file in a set's `config` or `data` folder. */
+function streamPartOfPath(path: string): string | undefined {
+  const [folder, name = ''] = path.split('/');
+  if (folder === configFolder) return parseConfigurationFileName(name)?.stream;
+  return folder === dataFolder ? name : undefined;
 }

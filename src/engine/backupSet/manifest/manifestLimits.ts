@@ -1,5 +1,5 @@
 import { BackupError } from '../../errors';
-import { groupDigits } from '../../util/text/groupDigits';
+import { groupDigits } from '../../util/text/format';
 import type { JsonFileLimits } from '../../disk/readJson';
 
 const MiB = 1024 * 1024;

@@ -3,8 +3,7 @@ import { firstUnacknowledgedSequence, isOnHold } from '../../config/fields/consu
 import { isUsersDurableConsumer } from '../../config/names/serverOwned';
 import type { ConsumerSnapshot } from '../../model';
 import { parseConfigurationFileName, unescapeConsumerName } from '../layout/names';
-import type { Manifest, ManifestStream } from './manifest';
-import { createStreamLookup } from './streamLookup';
+import { createStreamLookup, type Manifest, type ManifestStream } from './manifest';
 
 /** The first unacknowledged sequence of each durable consumer, by name. Undefined if the manifest does not record it. */
 export type SavedConsumers = ReadonlyMap<string, string | undefined>;

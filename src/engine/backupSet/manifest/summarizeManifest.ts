@@ -1,6 +1,4 @@
-import { isAfterLoss } from './isAfterLoss';
-import { isPartial } from './isPartial';
-import type { Manifest, StreamOutcome } from './manifest';
+import { isAfterLoss, isPartial, type Manifest, type StreamOutcome } from './manifest';
 
 /** Brief summary of a set. */
 export interface SetSummary {

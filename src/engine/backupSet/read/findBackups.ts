@@ -1,7 +1,7 @@
 import { access } from 'node:fs/promises';
 import { basename, relative } from 'node:path';
 import { BackupError } from '../../errors';
-import { traitsOf } from '../../storage/traits';
+import { joinPath, resolvePath, traitsOf } from '../../storage/address';
 import { throwIfAborted } from '../../util/async/abort';
 import { inParallel } from '../../util/async/inParallel';
 import { locationOf } from '../location/locationOf';
@@ -23,14 +23,14 @@ import {
   isStreamFolder,
   listFolderIfExists,
   listSubfolders,
+  resolveFolderLinks,
+  type FolderLink,
   type FolderListing,
   type FolderListingResult,
 } from '../layout/listFolder';
-import { resolveFolderLinks, type FolderLink } from '../layout/resolveFolderLinks';
 import { isAbandoned } from '../../disk/owner';
-import { readStreamFolder } from './readStreamFolder';
+import { readStreamFolder } from './readNatsCliFolder';
 import { summarizeManifest, type SetSummary } from '../manifest/summarizeManifest';
-import { joinPath, resolvePath } from '../../storage/address';
 import { realPathOf, toFileProblem } from '../../storage/storedFiles';
 
 /**

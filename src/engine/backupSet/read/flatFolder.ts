@@ -1,18 +1,17 @@
 import { basename, join } from 'node:path';
 import { stat } from 'node:fs/promises';
-import { assertInsideFolder } from '../../disk/assertInsideFolder';
+import { assertInsideFolder } from '../../disk/resolveLinks';
 import { BackupError, toBackupError } from '../../errors';
-import { traitsOf } from '../../storage/traits';
+import { traitsOf } from '../../storage/address';
 import { inParallel } from '../../util/async/inParallel';
-import type { FoundConfiguration } from '../configuration/collectedConfigurations';
+import type { FoundConfiguration } from '../configuration/configurationSource';
 import { isConfigurationFileName, streamNameOfStandaloneArchive, withoutDecryptedCopies } from '../layout/layout';
 import { streamFileName } from '../layout/names';
 import { isStreamFolder, listFolder, type FolderListing } from '../layout/listFolder';
 import { readCompressionFormat } from '../../disk/compressionFormat';
 import { resolveConsumerStreams } from '../configuration/resolveConsumerStreams';
-import { markDuplicateStreams } from './readAccountFolder';
+import { markDuplicateStreams, readStreamFolder } from './readNatsCliFolder';
 import { readConfigurationFile, type ConfigurationReadResult } from '../configuration/readConfigurationFile';
-import { readStreamFolder } from './readStreamFolder';
 import type { BackupSource, SourceStream } from './source';
 import { localOnlyError } from '../../storage/storedFiles';
 

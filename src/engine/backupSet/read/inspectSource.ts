@@ -1,7 +1,7 @@
 import { basename, dirname } from 'node:path';
 import { stat } from 'node:fs/promises';
 import { BackupError } from '../../errors';
-import { traitsOf } from '../../storage/traits';
+import { joinPath, parentOf, traitsOf } from '../../storage/address';
 import { ManifestCache } from '../manifest/manifestCache';
 import { awaitSource, classifySource, type ClassifiedSource } from './classifySource';
 import { countFlatFolderArchives, readFlatFolder, readStandaloneArchive } from './flatFolder';
@@ -20,13 +20,11 @@ import { readCompressionFormat, readLeadingBytes } from '../../disk/compressionF
 import { toPackedFileError, type UnpackedCopy } from '../../disk/packed/unpackedCopy';
 import { holdsStream } from './holdsStream';
 import { findUnpackedBackup } from './packedBackup';
-import { readAccountFolder } from './readAccountFolder';
+import { readAccountFolder, readStreamFolder } from './readNatsCliFolder';
 import { readListedStreams, readSet, type InspectOptions } from './readSet';
-import { readStreamFolder } from './readStreamFolder';
 import { hasStoredStream, StoreDirectoryError } from './storeDirectory';
 import { withUnreadableManifest, type BackupSource, type SourceStream } from './source';
-import { countOf } from '../../util/text/countOf';
-import { joinPath, parentOf } from '../../storage/address';
+import { countOf } from '../../util/text/format';
 import { localOnlyError, pathExists, toFileProblem } from '../../storage/storedFiles';
 
 /** File types by their first bytes in hex. `isPacked` marks formats that can contain a backup but are not read. */

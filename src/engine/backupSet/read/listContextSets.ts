@@ -1,12 +1,10 @@
 import { basename, dirname } from 'node:path';
 import { BackupError } from '../../errors';
-import { traitsOf } from '../../storage/traits';
-import { joinNames } from '../../util/text/joinNames';
+import { asOfTimeOf, joinPath, parentOf, traitsOf } from '../../storage/address';
+import { joinNames } from '../../util/text/format';
 import { compareNewestFirst, formatSetFolderName, isSetFolderName } from '../layout/layout';
-import { listFolderIfExists, listSubfolders, type FolderListing } from '../layout/listFolder';
+import { listFolderIfExists, listSubfolders, resolveFolderLinks, type FolderListing } from '../layout/listFolder';
 import { contextFolderName } from '../layout/names';
-import { resolveFolderLinks } from '../layout/resolveFolderLinks';
-import { asOfTimeOf, joinPath, parentOf } from '../../storage/address';
 import { assertNotBrokenLink, realPathOf, toFileProblem } from '../../storage/storedFiles';
 import { groupBy } from '../../util/groupBy';
 import { inParallel } from '../../util/async/inParallel';

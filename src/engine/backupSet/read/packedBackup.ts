@@ -4,9 +4,9 @@ import { detectCompressionFormat, readLeadingBytes } from '../../disk/compressio
 import { readTarEntries, tarBlockBytes } from '../../disk/packed/readTarEntries';
 import { createUnpackedCopy, type UnpackedCopy } from '../../disk/packed/unpackedCopy';
 import { BackupError, toBackupError } from '../../errors';
+import { traitsOf } from '../../storage/address';
 import { pathExists, readStoredSize } from '../../storage/storedFiles';
-import { traitsOf } from '../../storage/traits';
-import { isInsideFolder } from '../../util/isInsideFolder';
+import { isInsideFolder } from '../../util/paths';
 import {
   archiveFileNames,
   backupJsonName,

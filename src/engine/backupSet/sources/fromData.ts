@@ -1,15 +1,17 @@
 import { basename } from 'node:path';
-import { traitsOf } from '../../storage/traits';
-import type { ConfigurationArchive } from '../configuration/configurationSource';
+import { joinPath, traitsOf } from '../../storage/address';
+import type {
+  CollectedConfigurations,
+  ConfigurationArchive,
+  FoundConfiguration,
+} from '../configuration/configurationSource';
 import { checkConfiguration } from '../../config/text/parseConfiguration';
-import type { FoundConfiguration, CollectedConfigurations } from '../configuration/collectedConfigurations';
 import { readBackupJson } from '../read/backupJson';
 import { backupJsonName, streamNameOfStandaloneArchive } from '../layout/layout';
 import { streamFileName } from '../layout/names';
 import { readListedSize, type FolderListing } from '../layout/listFolder';
 import { readCompressionFormat } from '../../disk/compressionFormat';
 import { toConfigurationProblem } from '../configuration/readConfigurationFile';
-import { joinPath } from '../../storage/address';
 import { listStandaloneArchives } from '../read/flatFolder';
 
 /** Collects the configuration in a folder's `backup.json` and lists the archives that may contain more. */

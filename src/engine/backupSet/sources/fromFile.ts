@@ -1,17 +1,16 @@
 import { stat } from 'node:fs/promises';
 import { basename, dirname } from 'node:path';
-import { traitsOf } from '../../storage/traits';
+import { joinPath, parentOf, traitsOf } from '../../storage/address';
 import { BackupError } from '../../errors';
 import { readFolderConfigurations } from './fromFolder';
 import { addBackupJson } from './fromData';
-import type { CollectedConfigurations, CollectedFiles } from '../configuration/collectedConfigurations';
+import type { CollectedConfigurations, CollectedFiles } from '../configuration/configurationSource';
 import { backupJsonName, configFolder, manifestName, streamNameOfStandaloneArchive } from '../layout/layout';
 import { readCompressionFormat } from '../../disk/compressionFormat';
 import { listPossibleStreamNames, resolveConsumerStreams } from '../configuration/resolveConsumerStreams';
 import { toConfigurationProblem, readConfigurationFile } from '../configuration/readConfigurationFile';
 import { listFolder } from '../layout/listFolder';
 import { readConfigurationFiles, readIfConfiguration } from './readConfigurationFiles';
-import { joinPath, parentOf } from '../../storage/address';
 import { localOnlyError, pathExists } from '../../storage/storedFiles';
 
 /** Limits the search around a single file, whose folder can be a home folder. */

@@ -2,11 +2,11 @@ import { basename, relative, sep } from 'node:path';
 import { ConfigurationError } from '../../config/text/configurationError';
 import { realPathOf } from '../../storage/storedFiles';
 import { inParallel } from '../../util/async/inParallel';
-import { isInsideFolder } from '../../util/isInsideFolder';
+import { isInsideFolder } from '../../util/paths';
 import { locationOf } from '../location/locationOf';
 import { readDataConfigurations } from './fromData';
 import { skippedFolderNames } from '../read/findBackups';
-import { mergeCollectedConfigurations, type CollectedConfigurations } from '../configuration/collectedConfigurations';
+import { mergeCollectedConfigurations, type CollectedConfigurations } from '../configuration/configurationSource';
 import {
   isConfigurationFileName,
   isPartialFolderName,
@@ -14,8 +14,14 @@ import {
   operationsFolderName,
   undoFolderName,
 } from '../layout/layout';
-import { listFolderIfExists, listSubfolders, type FolderListing, type FolderListingResult } from '../layout/listFolder';
-import { resolveFolderLinks, type FolderLink } from '../layout/resolveFolderLinks';
+import {
+  listFolderIfExists,
+  listSubfolders,
+  resolveFolderLinks,
+  type FolderLink,
+  type FolderListing,
+  type FolderListingResult,
+} from '../layout/listFolder';
 import { resolveConsumerStreams } from '../configuration/resolveConsumerStreams';
 import { readSetConfigurations } from './fromSet';
 import { readConfigurationFiles, type CandidateReadResult } from './readConfigurationFiles';

@@ -1,8 +1,12 @@
 import { BackupError } from '../../errors';
-import { traitsOf } from '../../storage/traits';
+import { joinPath, traitsOf } from '../../storage/address';
 import { mapYielding } from '../../util/async/eventLoopYielder';
-import type { ConfigurationArchive, ConfigurationProblem } from '../configuration/configurationSource';
-import type { FoundConfiguration, CollectedConfigurations } from '../configuration/collectedConfigurations';
+import type {
+  CollectedConfigurations,
+  ConfigurationArchive,
+  ConfigurationProblem,
+  FoundConfiguration,
+} from '../configuration/configurationSource';
 import {
   backupJsonName,
   configFolder,
@@ -22,7 +26,6 @@ import { toConfigurationProblem, type ConfigurationReadResult } from '../configu
 import { readListedStreams, readSet } from '../read/readSet';
 import { readConfigurationFiles, readIfConfiguration } from './readConfigurationFiles';
 import type { SourceStream } from '../read/source';
-import { joinPath } from '../../storage/address';
 import { toFileProblem } from '../../storage/storedFiles';
 
 /** The configurations in a backup set and, if its manifest is readable, the context it was created from. */

@@ -1,11 +1,10 @@
 import { lstat, rename, rmdir } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { systemErrorCodeOf, withFileErrors } from '../../disk/fileError';
+import { retryWhileFileBusy, systemErrorCodeOf, withFileErrors } from '../../disk/fileError';
 import { removeHiddenFolder } from '../../disk/gitIgnore';
 import { ifExists } from '../../disk/readJson';
-import { retryWhileFileBusy } from '../../disk/retryWhileFileBusy';
 import { BackupError } from '../../errors';
-import { isInsideFolder } from '../../util/isInsideFolder';
+import { isInsideFolder } from '../../util/paths';
 
 /**
  * Error codes with which a rename fails if its target is a nonempty folder. Windows reports `EPERM`, as for a busy file,

@@ -4,10 +4,9 @@ import { join } from 'node:path';
 import type { FileKey } from '../../archive/age/ageHeader';
 import { AgeEncryptor } from '../../archive/age/agePayload';
 import { BackupError } from '../../errors';
-import { fileError, withFileErrors } from '../../disk/fileError';
+import { fileError, renameWithRetry, withFileErrors } from '../../disk/fileError';
 import { archiveFileNameOf, archiveFileNames, type ArchiveKind } from '../layout/layout';
 import { exclusiveCreateFlags, privateFileMode, writeAllSync, type WrittenFile } from '../../disk/privateFile';
-import { renameWithRetry } from '../../disk/retryWhileFileBusy';
 
 const partialSuffix = '.partial';
 

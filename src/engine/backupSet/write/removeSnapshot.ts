@@ -1,6 +1,5 @@
 import { dirname, join } from 'node:path';
-import { withFileErrors } from '../../disk/fileError';
-import { removeWithRetry } from '../../disk/retryWhileFileBusy';
+import { removeWithRetry, withFileErrors } from '../../disk/fileError';
 import { backupJsonName } from '../layout/layout';
 
 /**

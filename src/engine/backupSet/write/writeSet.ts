@@ -6,7 +6,7 @@ import { BackupError } from '../../errors';
 import type { ConsumerConfig, StreamConfig } from '../../model';
 import { inParallel } from '../../util/async/inParallel';
 import { mapYielding } from '../../util/async/eventLoopYielder';
-import { withFileErrors } from '../../disk/fileError';
+import { removeWithRetry, renameWithRetry, retryWhileFileBusy, withFileErrors } from '../../disk/fileError';
 import {
   configFolder,
   dataFolder,
@@ -27,7 +27,6 @@ import {
   streamFileName,
 } from '../layout/names';
 import { claimFolder, ownerFile, type Heartbeat } from '../../disk/owner';
-import { removeWithRetry, renameWithRetry, retryWhileFileBusy } from '../../disk/retryWhileFileBusy';
 import { flush, createPrivateFolder, writePrivateFile, type WrittenFile } from '../../disk/privateFile';
 import { hideFromGit } from '../../disk/gitIgnore';
 

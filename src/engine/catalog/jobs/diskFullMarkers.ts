@@ -4,10 +4,9 @@
  */
 import { readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { isDiskFull } from '../../disk/fileError';
+import { isDiskFull, renameWithRetry } from '../../disk/fileError';
 import { privateFileMode } from '../../disk/privateFile';
-import { renameWithRetry } from '../../disk/retryWhileFileBusy';
-import { traitsOf } from '../../storage/traits';
+import { traitsOf } from '../../storage/address';
 
 interface DiskFullMarker {
   path: string;

@@ -1,7 +1,6 @@
 import { contextFolderName } from '../../backupSet/layout/names';
-import { joinPath } from '../../storage/address';
+import { joinPath, traitsOf } from '../../storage/address';
 import { storageOf } from '../../storage/storageOf';
-import { traitsOf } from '../../storage/traits';
 import { catalogPath, listCatalogFolder, readCatalogFile, writeCatalogFile } from '../logs/catalogFolder';
 import { diskFullSummary, listDiskFullMarkers, recordRun, scheduleMarkerKey } from './diskFullMarkers';
 

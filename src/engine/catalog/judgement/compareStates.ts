@@ -2,7 +2,7 @@
 import { numberOf } from '../../nats/api/replies';
 import type { MessageRange } from '../../results/recoveryResults';
 import { clockSkewMs } from '../../util/serverTime';
-import { countOf } from '../../util/text/countOf';
+import { countOf } from '../../util/text/format';
 import {
   countGaps,
   countMessagesBetween,

@@ -5,8 +5,7 @@
 import { limitFields, limitOf, type LimitField } from '../../config/fields/streamLimits';
 import { numberOf } from '../../nats/api/replies';
 import { clockSkewMs } from '../../util/serverTime';
-import { countOf } from '../../util/text/countOf';
-import { groupDigits } from '../../util/text/groupDigits';
+import { countOf, groupDigits } from '../../util/text/format';
 import {
   countNewSequences,
   countTrimmedSequences,

@@ -1,4 +1,4 @@
-import { countOf } from '../../util/text/countOf';
+import { countOf } from '../../util/text/format';
 import type { DataRestorePoint, RestorePoint } from '../restorePoint';
 import { countSharedSequences, decodeOutline, type StreamSample } from '../streamSample';
 import { findPossibleRemoval, isRestoreOf, type TimedState } from './compareStates';

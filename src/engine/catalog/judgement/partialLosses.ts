@@ -1,5 +1,5 @@
 import { dayMs } from '../../util/dayMs';
-import { countOf } from '../../util/text/countOf';
+import { countOf } from '../../util/text/format';
 import type { DataRestorePoint } from '../restorePoint';
 import { findSalvageLoss } from './findSalvageLoss';
 import type { StreamFinding } from './records';

@@ -4,10 +4,9 @@ import { locationOf } from '../../backupSet/location/locationOf';
 import { ifExists } from '../../disk/readJson';
 import { toBackupError } from '../../errors';
 import type { JsonObject } from '../../model';
-import { joinPath } from '../../storage/address';
+import { joinPath, traitsOf } from '../../storage/address';
 import { isStorageFailure, type StorageListing } from '../../storage/storage';
 import { readStoredJson, storageOf } from '../../storage/storageOf';
-import { traitsOf } from '../../storage/traits';
 import { stringifyJson } from '../../util/json/losslessJson';
 
 /** Name of the catalog's folder for the markers of runs in progress. */

@@ -2,13 +2,12 @@ import { basename, dirname } from 'node:path';
 import { locationOf } from '../../backupSet/location/locationOf';
 import type { JsonObject } from '../../model';
 import { listOf, numberOf, objectOf, textOf } from '../../nats/api/replies';
-import { joinPath } from '../../storage/address';
+import { joinPath, traitsOf } from '../../storage/address';
 import { storageOf } from '../../storage/storageOf';
-import { traitsOf } from '../../storage/traits';
 import { inParallel } from '../../util/async/inParallel';
 import { catalogPath, listCatalogFolder, readCatalogFile, writeCatalogFile } from './catalogFolder';
 import { GapLog } from './gapLog';
-import { renameWithRetry } from '../../disk/retryWhileFileBusy';
+import { renameWithRetry } from '../../disk/fileError';
 
 /** Result of verifying one file of a backup set. */
 export interface FileVerificationResult {

@@ -1,8 +1,7 @@
 import { basename } from 'node:path';
 import { isSetFolderName } from '../../backupSet/layout/layout';
-import { countOf } from '../../util/text/countOf';
+import { countOf, joinNames } from '../../util/text/format';
 import { dayMs } from '../../util/dayMs';
-import { joinNames } from '../../util/text/joinNames';
 import { mapYielding } from '../../util/async/eventLoopYielder';
 import { Catalog } from '../catalog';
 import { findLegacyLoss } from '../judgement/findLegacyLoss';

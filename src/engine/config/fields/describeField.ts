@@ -1,9 +1,7 @@
 import type { ConfigurationKind, ComparedField, PlainValue } from '../../results/configurationResults';
 import type { Integer } from '../../model';
 import { isSecretFieldName } from '../../redact';
-import { formatBytes } from '../../util/text/formatBytes';
-import { formatDuration } from '../../util/text/formatDuration';
-import { groupDigits } from '../../util/text/groupDigits';
+import { formatBytes, formatDuration, groupDigits } from '../../util/text/format';
 import type { FieldUnit } from './fieldTypes';
 import { fieldAt } from './knownFields';
 

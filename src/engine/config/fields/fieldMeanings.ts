@@ -1,5 +1,4 @@
-import { formatDuration } from '../../util/text/formatDuration';
-import { groupDigits } from '../../util/text/groupDigits';
+import { formatDuration, groupDigits } from '../../util/text/format';
 import type { declaredFields } from './declaredFields';
 import type { FieldMeaning, FieldUnit } from './fieldTypes';
 

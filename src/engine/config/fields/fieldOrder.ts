@@ -1,3 +1,4 @@
+import type { JsonObject } from '../../model';
 import { fieldsOf, structFields, type FieldTable } from './knownFields';
 
 /**
@@ -25,3 +26,10 @@ export const streamConfigOrder: FieldOrder = buildFieldOrder(fieldsOf('stream'))
  * position.
  */
 export const consumerConfigOrder: FieldOrder = buildFieldOrder(fieldsOf('consumer'));
+
+/** Top-level fields with which a consumer file can name its stream. They are never sent to a server. */
+export const streamFields: readonly string[] = ['stream_name', 'stream'];
+
+export function withoutStreamFields(consumer: JsonObject): JsonObject {
+  return Object.fromEntries(Object.entries(consumer).filter(([field]) => !streamFields.includes(field)));
+}

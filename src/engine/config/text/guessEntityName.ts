@@ -1,6 +1,5 @@
 import { createScanner } from 'jsonc-parser';
-import { consumerConfigOrder, streamConfigOrder } from '../fields/fieldOrder';
-import { streamFields } from '../fields/streamFields';
+import { consumerConfigOrder, streamConfigOrder, streamFields } from '../fields/fieldOrder';
 
 /** Returns the name of the stream or consumer that an invalid configuration was meant to define, if it has one. */
 export function guessEntityName(text: string): { stream: string } | { stream?: string; consumer: string } | undefined {

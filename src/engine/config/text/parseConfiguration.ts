@@ -5,13 +5,12 @@ import { ConfigurationError } from './configurationError';
 import { findEntityNameProblem } from '../names/entityName';
 import { isEnvelope, openEnvelope } from './envelope';
 import { findMisspelling } from '../fields/fieldSpelling';
-import { consumerConfigOrder, streamConfigOrder } from '../fields/fieldOrder';
+import { consumerConfigOrder, streamConfigOrder, streamFields, withoutStreamFields } from '../fields/fieldOrder';
 import { parseJsonText, type ParsedJsonText } from './jsonText';
 import { findInvalidValue } from '../fields/findInvalidValue';
 import { commonFields } from './looksLikeConfiguration';
 import { withoutNullFields } from '../fields/withoutNullFields';
 import { isObject } from '../../util/isObject';
-import { streamFields, withoutStreamFields } from '../fields/streamFields';
 
 /** A parsed configuration file. The kind is determined from its contents. */
 export type ParsedConfiguration = {

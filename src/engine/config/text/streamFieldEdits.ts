@@ -1,5 +1,5 @@
 import type { JsonObject } from '../../model';
-import { streamFields } from '../fields/streamFields';
+import { streamFields } from '../fields/fieldOrder';
 import { copyMemberIntoText } from './jsonEdits';
 
 /** Adds `stream_name` to the text of a consumer file, as its first field and in the file's style. */

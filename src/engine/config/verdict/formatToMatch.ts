@@ -4,14 +4,13 @@ import { parseJson } from '../../util/json/losslessJson';
 import { diffConfigurations } from '../fields/differences';
 import { AccountStreams } from './server/accountStreams';
 import { formatConfiguration, withoutServerMetadata } from '../text/canonicalJson';
-import { consumerConfigOrder, streamConfigOrder } from '../fields/fieldOrder';
+import { consumerConfigOrder, streamConfigOrder, withoutStreamFields } from '../fields/fieldOrder';
 import { findMisspelling } from '../fields/fieldSpelling';
 import { newestKnownVersion } from '../fields/serverFields';
 import { valueAt } from '../fields/valueAt';
 import { evaluateConsumerUpdate, evaluateStreamUpdate, type RuleContext } from './evaluateConfiguration';
 import { copyMemberIntoText } from '../text/jsonEdits';
 import { isObject } from '../../util/isObject';
-import { withoutStreamFields } from '../fields/streamFields';
 
 /**
  * Formats a configuration to match an existing text, so that a diff of the two shows only real differences. If the two

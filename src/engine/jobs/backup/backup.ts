@@ -31,6 +31,7 @@ import {
   createFailedStreamResult,
   getDurableConsumerConfigs,
   readSelectedStreams,
+  selectMatchingStreams,
   writeConfigurations,
   type SelectedStreams,
 } from './backupStreams';
@@ -45,7 +46,6 @@ import {
 import { failOrphanedIncrements } from './increments/failOrphanedIncrements';
 import { findPredecessors } from './increments/findPredecessors';
 import { reportPreflight } from './reportPreflight';
-import { selectMatchingStreams } from './selectMatchingStreams';
 
 /**
  * Backs up streams into a new set. A stream that fails is reported in the result and does not stop the others. The set

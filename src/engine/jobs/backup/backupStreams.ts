@@ -5,9 +5,12 @@ import { isBackupError, toBackupError, toPlainError, type BackupError } from '..
 import type { ConsumerConfig, ConsumerListing, ConsumerSnapshot, StreamInfo } from '../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jetstreamApi';
 import { orDenial } from '../../nats/api/orDenial';
+import type { Emit } from '../../progress';
 import type { StreamBackupResult } from '../../results/runResults';
 import { throwIfAborted } from '../../util/async/abort';
 import { inParallel } from '../../util/async/inParallel';
+import { isStreamPattern, isStreamSelected, type StreamSelection } from '../../util/streamSelection';
+import { reportUnmatchedSelection } from '../run/reportUnmatchedSelection';
 import { findConsumersAhead } from '../server/consumersAhead';
 import { hasNoConsumers } from '../server/hasNoConsumers';
 import { unavailableStreamError } from '../server/streamAvailability';
@@ -137,4 +140,27 @@ export function createFailedStreamResult(name: string, error: BackupError): Stre
  */
 export function getDurableConsumerConfigs(consumers: readonly ConsumerSnapshot[]): ConsumerConfig[] {
   return consumers.map((consumer) => consumer.config).filter(isUsersDurableConsumer);
+}
+
+/** Returns the account's streams that match a selection. A named stream that does not exist is reported as failed. */
+export async function selectMatchingStreams(
+  api: JetStreamApi,
+  selection: StreamSelection,
+  emit: Emit,
+): Promise<SelectedStreams> {
+  const account = await readSelectedStreams(api, undefined);
+  const available = [...account.streams.map(({ config }) => config), ...account.unreachable].map(({ name }) => name);
+  reportUnmatchedSelection(selection, available, emit);
+  const streams = account.streams.filter(({ config }) => isStreamSelected(config.name, selection));
+  const unreachable = account.unreachable.filter(({ name }) => isStreamSelected(name, selection));
+  const listed = new Set([...streams.map(({ config }) => config.name), ...unreachable.map(({ name }) => name)]);
+  const isUnlisted = (name: string) => !isStreamPattern(name) && !listed.has(name) && isStreamSelected(name, selection);
+  const named = await readSelectedStreams(api, selection.streams?.filter(isUnlisted) ?? []);
+  const unselected = account.streams.filter(({ config }) => !listed.has(config.name));
+  return {
+    ...account,
+    streams: [...streams, ...named.streams],
+    unreachable: [...unreachable, ...named.unreachable],
+    unselected,
+  };
 }

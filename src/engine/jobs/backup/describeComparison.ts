@@ -1,6 +1,5 @@
 import type { StreamBackupResult } from '../../results/runResults';
-import { countOf } from '../../util/text/countOf';
-import { groupDigits } from '../../util/text/groupDigits';
+import { countOf, groupDigits } from '../../util/text/format';
 
 type ComparedStream = Pick<
   StreamBackupResult,

@@ -1,7 +1,6 @@
 import type { StreamInfo } from '../../model';
 import type { BackupResult, DeletedConsumers, FoundReset } from '../../results/runResults';
-import { countOf } from '../../util/text/countOf';
-import { joinFirstNames } from '../../util/text/joinNames';
+import { countOf, joinFirstNames } from '../../util/text/format';
 import { isStreamSelected } from '../../util/streamSelection';
 
 const maxListedStreams = 5;

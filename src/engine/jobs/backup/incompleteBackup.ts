@@ -1,7 +1,7 @@
 import type { PlainError } from '../../errors';
 import type { ArchiveSummary, ConsumerSnapshot } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
-import { joinNames } from '../../util/text/joinNames';
+import { joinNames } from '../../util/text/format';
 import { describeTruncatedBlocks } from '../source/describeOmittedBlock';
 
 /**

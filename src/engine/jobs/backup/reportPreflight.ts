@@ -4,8 +4,8 @@ import { messageOf } from '../../errors';
 import type { StreamInfo } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import type { Emit } from '../../progress';
-import { traitsOf } from '../../storage/traits';
-import { formatBytes } from '../../util/text/formatBytes';
+import { traitsOf } from '../../storage/address';
+import { formatBytes } from '../../util/text/format';
 import type { BackupRequest } from './backupRequest';
 
 /**

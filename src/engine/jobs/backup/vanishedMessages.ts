@@ -1,7 +1,7 @@
 import type { PlainError } from '../../errors';
 import type { ArchiveSummary, StreamConfig, StreamInfo, StreamState } from '../../model';
 import { isLongRun } from '../../nats/messages/isLongRun';
-import { countOf } from '../../util/text/countOf';
+import { countOf } from '../../util/text/format';
 
 /** Messages that an archive lacks because they left the middle or the end of the stream during the snapshot. */
 export interface VanishedMessages {

@@ -10,7 +10,7 @@ import type { AppliedChange, FailedChange, RestoreConfigurationResult } from '..
 import { throwIfAborted } from '../../util/async/abort';
 import { inParallel } from '../../util/async/inParallel';
 import { reportProgress, type OperationContext } from '../run/operationContext';
-import { StreamCountMeter } from '../run/streamCountMeter';
+import { StreamCountMeter } from '../run/runMeter';
 import { assertSameServer } from '../server/knownServer';
 import { ServerLock } from '../server/serverLock';
 import { ServerWatch } from '../server/serverWatch';

@@ -6,7 +6,7 @@ import type {
   RestoreConfigurationResult,
   StreamChoice,
 } from '../../results/configurationResults';
-import { countOf } from '../../util/text/countOf';
+import { countOf } from '../../util/text/format';
 import { optionName } from '../../util/userTerms';
 import { createAssessment, toFindings, type Assessment } from '../run/assessment';
 

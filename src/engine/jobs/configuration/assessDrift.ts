@@ -1,7 +1,7 @@
 import { formatChangedValues } from '../../config/fields/describeField';
 import { stepsFieldOf } from '../../nextStep';
 import type { ComparedConfiguration, CompareWithLiveResult, LiveState } from '../../results/configurationResults';
-import { countOf } from '../../util/text/countOf';
+import { countOf } from '../../util/text/format';
 import { createAssessment, toFindings, type Assessment } from '../run/assessment';
 
 type LiveComparison = ComparedConfiguration<LiveState>;

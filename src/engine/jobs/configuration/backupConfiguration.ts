@@ -28,7 +28,7 @@ import { inParallel } from '../../util/async/inParallel';
 import { checkStreamNames } from '../../util/existingName';
 import { readSelectedStreams } from '../backup/backupStreams';
 import { reportProgress, type OperationContext } from '../run/operationContext';
-import { StreamCountMeter } from '../run/streamCountMeter';
+import { StreamCountMeter } from '../run/runMeter';
 import { ServerWatch } from '../server/serverWatch';
 import { unavailableConsumerError } from '../server/streamAvailability';
 import { ExistingFiles } from './existingFiles';

@@ -1,11 +1,7 @@
 import type { DrillOutcome, DrillResult, ExpiredMessages, StreamDrillResult } from '../../results/drillResults';
 import type { Difference } from '../../results/runResults';
-import { countOf } from '../../util/text/countOf';
-import { formatAge } from '../../util/text/formatDuration';
-import { joinNames } from '../../util/text/joinNames';
-import { withFinalPeriod } from '../../util/text/withFinalPeriod';
-import { createAssessment, toFindings, type Assessment } from '../run/assessment';
-import type { RunStatus } from '../run/report';
+import { countOf, formatAge, joinNames, withFinalPeriod } from '../../util/text/format';
+import { createAssessment, toFindings, type Assessment, type RunStatus } from '../run/assessment';
 
 export const drillOutcomeLabels: Readonly<Record<DrillOutcome, string>> = {
   failed: 'failed',

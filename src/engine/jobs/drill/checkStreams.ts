@@ -1,16 +1,24 @@
+import { BackupError, toPlainError } from '../../errors';
+import type { ConsumerInfo } from '../../model';
 import { JetStreamApi } from '../../nats/api/jetstreamApi';
+import type { ServerRules } from '../../nats/api/serverRules';
 import { connectServer } from '../../nats/connection/connect';
 import type { RunProgress } from '../../progress';
-import type { StreamRestoreResult } from '../../results/runResults';
+import type { Difference, StreamFigures, StreamRestoreResult } from '../../results/runResults';
+import type { DrillTask, DrillTaskResult, UnmatchedMessages } from '../../transfer/threads/drillTask';
+import type { VerifyTask } from '../../transfer/threads/transferTasks';
 import { withWorkers } from '../../transfer/threads/workerPool';
 import { inParallel } from '../../util/async/inParallel';
-import type { RestorePlan } from '../restore/plan/restorePlan';
+import { countOf, formatBytes } from '../../util/text/format';
+import { predictLimitRemovals } from '../restore/checks/limitRemovals';
+import { addedConsumersOf } from '../restore/plan/addOmittedConsumers';
+import type { PlannedUpload, RestorePlan } from '../restore/plan/restorePlan';
 import { RunMeter } from '../run/runMeter';
+import { buildVerifyTask } from '../sets/verify/archiveStatistics';
 import type { LocalArchives } from '../source/fetchArchives';
-import { checkStream } from './checkStream';
-import type { DrillRun } from './drillRequest';
+import { createStreamResult, type DrillRun, type StreamFindings } from './drillRun';
+import { probeWrite } from './probeWrite';
 import type { DrillServer } from './server/drillServer';
-import type { StreamFindings } from './streamResult';
 
 /** Checks the restored streams concurrently, and reports the progress of their comparison. */
 export async function checkStreams(
@@ -43,4 +51,141 @@ export async function checkStreams(
   } finally {
     await connection.close();
   }
+}
+
+const defaultMaxPayload = 1024 * 1024;
+
+/**
+ * Compares a restored stream with its backup, and then writes to it. Never throws: an error is part of the findings.
+ *
+ * @param compare Runs the comparison in a worker.
+ */
+async function checkStream(
+  api: JetStreamApi,
+  server: DrillServer,
+  upload: PlannedUpload | undefined,
+  restored: StreamRestoreResult,
+  compare: (task: DrillTask<VerifyTask>) => Promise<DrillTaskResult>,
+): Promise<StreamFindings> {
+  const { name, expected, actual, differences, explained, error, notComparedBecause } = restored;
+  const findings: StreamFindings = {
+    ...createStreamResult(name),
+    ...(upload && { expected, notes: describeRequirements(upload) }),
+    ...(actual && { actual }),
+    differences,
+    explained,
+    ...(error && { error }),
+  };
+  if (upload === undefined || actual === undefined || restored.outcome !== 'restored') return findings;
+  try {
+    if (restored.compared === 'notCompared')
+      throw new BackupError('timeout', `Stream ${name} was restored, but not compared. ${notComparedBecause}`);
+    const comparison = await compare(buildDrillTask(server, upload));
+    const consumers = await api.listConsumers(name);
+    const evaluation = evaluateComparison(upload, actual, comparison, consumers, api.rules);
+    const { compared, wouldExpire, bucket } = comparison;
+    findings.comparedMessages = compared;
+    findings.differences = [...differences, ...evaluation.differences];
+    findings.notes.push(...evaluation.notes);
+    if (wouldExpire.byMaxAge + wouldExpire.byTtl > 0) findings.wouldExpire = wouldExpire;
+    if (bucket !== undefined) findings.readEntries = bucket.entries;
+    return { ...findings, write: await probeWrite(api, upload) };
+  } catch (thrown) {
+    return { ...findings, error: toPlainError(thrown) };
+  }
+}
+
+function buildDrillTask(server: DrillServer, upload: PlannedUpload): DrillTask<VerifyTask> {
+  const { source, summary, rewritten } = upload;
+  const { config } = source;
+  return {
+    kind: 'drill',
+    stream: source.name,
+    settings: server.settings,
+    archive: buildVerifyTask(source),
+    lastSeq: summary.lastSeq,
+    hasOddMessages: summary.oddMessages !== undefined,
+    retention: config.retention ?? 'limits',
+    recreatedConsumers: [...source.missingConsumers, ...addedConsumersOf(upload)],
+    expiry: {
+      now: BigInt(Date.now() + 1) * 1_000_000n,
+      maxAge: BigInt(config.max_age ?? 0),
+      // Restoring a V2 archive drops the messages whose TTL has passed, regardless of the configuration.
+      appliesTtl: config['allow_msg_ttl'] === true || (rewritten?.original ?? summary).format === 'v2',
+    },
+  };
+}
+
+/** Describes what a real restore needs although the drill did not. */
+function describeRequirements({ source, summary, config }: PlannedUpload): string[] {
+  const size = summary.largest?.size ?? 0;
+  return [
+    // A stream with file storage would be restored from a V1 copy, whatever the limit.
+    ...(size > defaultMaxPayload && source.config.storage === 'memory'
+      ? [`A real restore needs a max_payload of at least ${size} bytes (${formatBytes(size)}).`]
+      : []),
+    ...(source.config.storage === 'memory' && config.storage !== 'memory'
+      ? ['It was restored with file storage, because this machine has too little memory.']
+      : []),
+  ];
+}
+
+/**
+ * Separates the real differences of a comparison from those that every restore of the backup has. The restore has
+ * already checked that a different message count has a cause, so that many messages may be missing because of limits, or
+ * added, but no more.
+ *
+ * @param actual The stream's statistics right after the restore.
+ * @param consumers The stream's consumers after the comparison.
+ */
+function evaluateComparison(
+  upload: PlannedUpload,
+  actual: StreamFigures,
+  { differences, missing, dropped, unneeded, extra, bucket }: DrillTaskResult,
+  consumers: readonly ConsumerInfo[],
+  rules: ServerRules,
+): { differences: Difference[]; notes: string[] } {
+  const { summary, config } = upload;
+  const newMessages = Math.max(0, Number(BigInt(actual.lastSeq) - summary.lastSeq));
+  const removed = summary.messages + newMessages - actual.messages;
+  // The restore's check allows for every message with a TTL, but `missing` already excludes the expired ones.
+  const removals = predictLimitRemovals({ summary, sent: config, now: Date.now(), rules });
+  const maxRemovedByLimits = removals.reduce((sum, { messages }) => sum + messages, 0);
+  const isMissingExplained = missing.count <= Math.min(Math.max(0, removed - dropped), maxRemovedByLimits);
+  const isExtraExplained = extra.count <= Math.max(0, -removed);
+  const notes = [
+    ...(isMissingExplained && missing.count > 0
+      ? [`The server removed ${countOf(missing.count, 'message')} because of the stream's limits.`]
+      : []),
+    ...(unneeded > 0 ? [`The server removed ${countOf(unneeded, 'message')} that no consumer needs.`] : []),
+    ...(isExtraExplained && extra.count > 0
+      ? [`${countOf(extra.count, 'message')} that the original server had removed reappeared.`]
+      : []),
+    ...(bucket?.damagedObjects ?? []).map((text) => `An object was already damaged in the original bucket. ${text}.`),
+  ];
+  return {
+    differences: [
+      ...differences,
+      ...(isMissingExplained ? [] : [describeUnmatched(missing, 'present', 'missing')]),
+      ...(isExtraExplained ? [] : [describeUnmatched(extra, 'missing', 'present')]),
+      ...(bucket?.differences ?? []),
+      ...findAdvancedConsumers(upload, consumers),
+    ],
+    notes,
+  };
+}
+
+function describeUnmatched({ count, firstSeq }: UnmatchedMessages, expected: string, actual: string): Difference {
+  const others = count > 1 ? ` and ${countOf(count - 1, 'other')}` : '';
+  return { what: `message ${firstSeq}${others}`, expected, actual };
+}
+
+/** Finds the consumers that are ahead of their backup. A restore attributes this to clients, but a drill has none. */
+function findAdvancedConsumers({ summary }: PlannedUpload, consumers: readonly ConsumerInfo[]): Difference[] {
+  const saved = new Map(summary.consumers.map(({ name, position }) => [name, position.delivered.consumer]));
+  return consumers.flatMap(({ name, position: { delivered } }) => {
+    const expected = saved.get(name) ?? delivered.consumer;
+    if (delivered.consumer <= expected) return [];
+    return { what: `consumer ${name}: deliveries`, expected: String(expected), actual: String(delivered.consumer) };
+  });
 }

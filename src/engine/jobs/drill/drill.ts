@@ -2,22 +2,26 @@ import { basename, dirname } from 'node:path';
 import { contextFolderName } from '../../backupSet/layout/names';
 import { serverVersionOf } from '../../backupSet/manifest/serverVersionOf';
 import { appendDrillRecord, updateDrillFailures } from '../../catalog/logs/drillLog';
-import { messageOf, toPlainError, type BackupError } from '../../errors';
+import { readFreeDiskBytes } from '../../disk/freeSpace';
+import { BackupError, messageOf, toPlainError } from '../../errors';
 import { compareNames } from '../../nats/api/jetstreamApi';
 import type { DrilledBackup, DrillResult, StreamDrillResult } from '../../results/drillResults';
+import type { StreamRestoreResult } from '../../results/runResults';
 import { joinPath } from '../../storage/address';
-import { countOf } from '../../util/text/countOf';
-import type { OperationContext } from '../run/operationContext';
-import { exitCodes } from '../run/report';
+import { countOf, formatBytes } from '../../util/text/format';
+import { planRestore } from '../restore/plan/planRestore';
+import { discardRestorePlan, type RestorePlan, type RestoreRequest } from '../restore/plan/restorePlan';
+import { uploadStreams } from '../restore/upload/uploadStreams';
+import { exitCodes } from '../run/assessment';
+import { withoutMessages, type OperationContext } from '../run/operationContext';
 import { openBackup } from '../source/openBackup';
 import { assessDrill, describeDrillProblem } from './assessDrill';
 import { checkStreams } from './checkStreams';
-import type { DrillRequest, DrillRun } from './drillRequest';
-import { planIsolatedRestore, runIsolatedRestore } from './isolatedRestore';
+import { classifyFindings, createStreamResult, type DrillRequest, type DrillRun } from './drillRun';
+import { drillOverrides, isolatePlan } from './isolatePlan';
 import { selectBackups, type BackupSelection, type SelectedBackup } from './selectBackups';
 import { withDrillServer, type DrillServer } from './server/drillServer';
 import { assertServerVersion, findServer, type ServerProgram } from './server/findServer';
-import { classifyFindings, createStreamResult } from './streamResult';
 
 /**
  * Restores backups into throwaway local servers, compares every message, and records the outcome in the catalog. Connects
@@ -166,4 +170,70 @@ async function recordDrill(
   } catch (error) {
     return [`The drill could not be recorded, so status and prune do not know its outcome. ${messageOf(error)}`];
   }
+}
+
+/** Verifies a backup and plans its restore into a drill's server. */
+export async function planIsolatedRestore(
+  backup: SelectedBackup,
+  server: DrillServer,
+  run: DrillRun,
+): Promise<RestorePlan> {
+  return isolatePlan(
+    await planRestore({ ...buildRequest(backup, server, run), source: backup.opened }, withoutMessages(run)),
+  );
+}
+
+/**
+ * Runs a plan on a drill's server, and then discards the plan's temporary files.
+ *
+ * @throws BackupError `diskFull`, or an error that ends the whole restore.
+ */
+export async function runIsolatedRestore(
+  backup: SelectedBackup,
+  plan: RestorePlan,
+  server: DrillServer,
+  run: DrillRun,
+): Promise<StreamRestoreResult[]> {
+  try {
+    await assertEnoughSpace(plan, server.folder);
+    return (await uploadStreams(buildRequest(backup, server, run), plan, withoutMessages(run))).streams;
+  } finally {
+    await discardRestorePlan({ streams: plan.streams });
+  }
+}
+
+function buildRequest(
+  { source, streams }: SelectedBackup,
+  { settings }: DrillServer,
+  { parallel }: DrillRun,
+): RestoreRequest {
+  return {
+    settings,
+    source,
+    streams: streams.map(({ name }) => name),
+    parallel,
+    existing: 'fail',
+    overrides: drillOverrides,
+    inactive: true,
+    confirmedDeletions: [],
+  };
+}
+
+/** @throws BackupError `diskFull` */
+async function assertEnoughSpace({ streams }: RestorePlan, folder: string): Promise<void> {
+  const summaries = streams.flatMap(({ upload }) =>
+    upload?.config.storage === 'memory' ? [] : (upload?.summary ?? []),
+  );
+  const stored = summaries.reduce(
+    (sum, { format, bytes, uncompressedBytes }) => sum + (format === 'v1' ? uncompressedBytes : bytes),
+    0,
+  );
+  // A server may save an archive to disk before it unpacks it.
+  const needed = stored + summaries.reduce((max, { archiveBytes }) => Math.max(max, archiveBytes), 0);
+  const free = await readFreeDiskBytes(folder);
+  if (needed <= free) return;
+  const text =
+    `Not enough disk space: the drill needs ${formatBytes(needed)}, but the temporary folder has only ` +
+    `${formatBytes(free)} free. Drill fewer streams, or set TMPDIR to a folder on a larger disk.`;
+  throw new BackupError('diskFull', text);
 }

@@ -1,7 +1,6 @@
 import type { DrillResult, StreamDrillResult, WriteProbe } from '../../results/drillResults';
-import { escapeMarkdown } from '../../util/text/escapeMarkdown';
-import { formatAge } from '../../util/text/formatDuration';
-import { groupDigits } from '../../util/text/groupDigits';
+import { escapeMarkdown } from '../../util/text/escape';
+import { formatAge, groupDigits } from '../../util/text/format';
 import { describeDifference, describeExpiry, drillOutcomeLabels, assessDrill } from './assessDrill';
 
 const writeLabels: Readonly<Record<WriteProbe, string>> = {

@@ -14,8 +14,7 @@ import type { OperationContext } from '../run/operationContext';
 import { reportUnmatchedSelection } from '../run/reportUnmatchedSelection';
 import type { OpenedBackup } from '../source/openBackup';
 import { openBackup } from '../source/openBackup';
-import type { DrillRequest } from './drillRequest';
-import { createStreamResult } from './streamResult';
+import { createStreamResult, type DrillRequest } from './drillRun';
 
 /** The selected streams of one backup. */
 export interface SelectedBackup {

@@ -2,11 +2,8 @@ import type { Bucket } from '../../model';
 import type { BucketEntry, EntryRestoreResult, PlannedEntry, RestoredEntry } from '../../results/bucketResults';
 import { entryNounOf, streamNameOf } from '../../util/bucketNames';
 import { groupBy } from '../../util/groupBy';
-import { countOf } from '../../util/text/countOf';
-import { formatBytes } from '../../util/text/formatBytes';
-import { joinFirstNames } from '../../util/text/joinNames';
-import { createAssessment, toFindings, type Assessment, type Finding } from '../run/assessment';
-import type { RunStatus } from '../run/report';
+import { countOf, formatBytes, joinFirstNames } from '../../util/text/format';
+import { createAssessment, toFindings, type Assessment, type Finding, type RunStatus } from '../run/assessment';
 
 /** Maximum number of entries that a plan lists for each action. The others are counted. */
 const maxListedEntries = 50;

@@ -29,9 +29,8 @@ import type {
   LiveBucket,
   MatchingEntries,
 } from './bucketRequests';
-import { resolveLocation, serverOf, taskBaseOf, type BucketRun } from './bucketRun';
+import { findBucketArchive, resolveLocation, serverOf, taskBaseOf, type BucketRun } from './bucketRun';
 import { planEntryRestore, runEntryRestore } from './entryRestore';
-import { findBucketArchive } from './findBucketArchive';
 import { findMatchingEntries } from './findMatchingEntries';
 import { readEntryHistory } from './readEntryHistory';
 import { RevisionCache } from './revisionCache';

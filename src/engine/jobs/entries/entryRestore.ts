@@ -8,8 +8,7 @@ import { WorkerAbandonedError } from '../../transfer/threads/workerPool';
 import { identifyServer, type KnownServer } from '../server/knownServer';
 import { withApi } from '../server/withApi';
 import type { EntryRestoreOptions, EntryRestorePlan, EntryRestoreRequest, LiveBucket } from './bucketRequests';
-import { serverOf, taskBaseOf, type BucketRun } from './bucketRun';
-import { findBucketArchive } from './findBucketArchive';
+import { findBucketArchive, serverOf, taskBaseOf, type BucketRun } from './bucketRun';
 import { overwrittenFolderOf } from './readEntryHistory';
 
 /** Plans the restore of keys or objects. See `BucketClient.planRestore`. */

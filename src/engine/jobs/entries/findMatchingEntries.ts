@@ -3,11 +3,9 @@ import type { Bucket } from '../../model';
 import type { BucketEntry } from '../../results/bucketResults';
 import { entryNounOf } from '../../util/bucketNames';
 import { isStreamPattern, matchesPattern } from '../../util/streamSelection';
-import { countOf } from '../../util/text/countOf';
-import { joinFirstNames } from '../../util/text/joinNames';
+import { countOf, joinFirstNames } from '../../util/text/format';
 import type { BackedUpBucket, MatchingEntries } from './bucketRequests';
-import { taskBaseOf, type BucketRun } from './bucketRun';
-import { findBucketArchive } from './findBucketArchive';
+import { findBucketArchive, taskBaseOf, type BucketRun } from './bucketRun';
 
 /** Number of entries that a worker returns at a time. */
 const pageSize = 50_000;

@@ -8,15 +8,14 @@ import { isDataRestorePoint } from '../../catalog/restorePoint';
 import { ifExists } from '../../disk/readJson';
 import { isCancelled, toPlainError } from '../../errors';
 import type { BackedUpRevision, EntryHistory } from '../../results/bucketResults';
+import { traitsOf } from '../../storage/address';
 import { isStorageFailure } from '../../storage/storage';
-import { traitsOf } from '../../storage/traits';
 import { streamNameOf } from '../../util/bucketNames';
 import { buildVerifyTask } from '../sets/verify/archiveStatistics';
 import type { OpenedBackup } from '../source/openBackup';
 import { openBackup } from '../source/openBackup';
 import type { EntryHistoryRequest } from './bucketRequests';
-import { taskBaseOf, type BucketRun } from './bucketRun';
-import { fetchBucketArchive, findBucketStream } from './findBucketArchive';
+import { fetchBucketArchive, findBucketStream, taskBaseOf, type BucketRun } from './bucketRun';
 import { compareRevisions, keyOfRevision } from './mergeRevisions';
 import type { RevisionCache } from './revisionCache';
 

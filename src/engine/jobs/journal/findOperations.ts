@@ -5,8 +5,8 @@ import { systemErrorCodeOf, withFileErrors } from '../../disk/fileError';
 import { isAbandoned } from '../../disk/owner';
 import { ifExists, readJsonObject } from '../../disk/readJson';
 import { BackupError, toBackupError } from '../../errors';
-import { traitsOf } from '../../storage/traits';
-import { isInsideFolder } from '../../util/isInsideFolder';
+import { traitsOf } from '../../storage/address';
+import { isInsideFolder } from '../../util/paths';
 import { parseRecord, type OperationRecord, type OriginalStream } from './operationRecord';
 import { recordFileName, removeRecord } from './recordedOperation';
 
@@ -151,4 +151,13 @@ export function createOperationLookup(): (set: string) => Promise<UnfinishedOper
       locations.set(location, found);
       return found;
     });
+}
+
+export type Resolution = 'finish' | 'rollBack';
+
+/** Returns the choices for an operation. A lost stream, or a deleted empty or damaged one, has no safety backup to roll back to. */
+export function resolutionsOf({ kind, original, replacement, isDeleted }: UnfinishedOperation): Resolution[] {
+  // A rollback to a point in time restores its own safety backup, so it has nothing to finish until that exists.
+  if (kind === 'replace' && replacement === undefined) return ['rollBack'];
+  return original === undefined || (isDeleted && original.savedIn === undefined) ? ['finish'] : ['rollBack', 'finish'];
 }

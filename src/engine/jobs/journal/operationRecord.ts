@@ -4,11 +4,11 @@ import type { RestoreOverrides } from '../../config/fields/overrides';
 import { isTemporaryValue, type TemporaryValue } from '../../config/fields/temporaryValue';
 import { BackupError } from '../../errors';
 import type { JsonObject, StreamConfig } from '../../model';
-import { traitsOf } from '../../storage/traits';
+import { traitsOf } from '../../storage/address';
 import { findExistingNameProblem } from '../../util/existingName';
-import { isInsideFolder } from '../../util/isInsideFolder';
 import { isObject } from '../../util/isObject';
 import { stringifyJson } from '../../util/json/losslessJson';
+import { isInsideFolder } from '../../util/paths';
 import type { KnownServer } from '../server/knownServer';
 
 /** Everything that is needed to finish or roll back an operation on one stream. Contains no secrets. */

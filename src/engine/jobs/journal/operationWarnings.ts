@@ -1,8 +1,7 @@
 import { describeTemporaryValues } from '../../config/fields/temporaryValue';
 import type { StreamInfo } from '../../model';
 import type { Advice } from '../../nextStep';
-import { findInterruptedUploads, findOperations, type UnfinishedOperation } from './findOperations';
-import { resolutionsOf } from './resolutionsOf';
+import { findInterruptedUploads, findOperations, resolutionsOf, type UnfinishedOperation } from './findOperations';
 
 const operationNouns = { replace: 'replacement', merge: 'merge', delete: 'deletion', restore: 'restore' };
 

@@ -3,8 +3,7 @@ import { collectSteps, type NextStep } from '../../nextStep';
 import type { StreamRepair } from '../../results/recoveryResults';
 import type { RepairResult } from '../../results/repairResults';
 import { groupBy } from '../../util/groupBy';
-import { countOf } from '../../util/text/countOf';
-import { joinFirstNames } from '../../util/text/joinNames';
+import { countOf, joinFirstNames } from '../../util/text/format';
 import {
   listAcceptanceSteps,
   listAlternativesToMerge,
@@ -12,8 +11,7 @@ import {
   listRepairSteps,
 } from '../repairPlan/listRepairSteps';
 import { assessRestore } from '../restore/assessRestore';
-import { createAssessment, toFindings, type Assessment, type Finding } from '../run/assessment';
-import type { RunStatus } from '../run/report';
+import { createAssessment, toFindings, type Assessment, type Finding, type RunStatus } from '../run/assessment';
 
 const maxListedStreams = 10;
 

@@ -7,7 +7,7 @@ import { isDataRestorePoint, toVerifiedBackup, type DataRestorePoint } from '../
 import { toLiveSample } from '../../catalog/streamSample';
 import type { StreamInfo } from '../../model';
 import type { RepairOffer } from '../../results/recoveryResults';
-import { countOf } from '../../util/text/countOf';
+import { countOf } from '../../util/text/format';
 import type { RepairChoice } from './selectRepairPoint';
 
 /** Returns the other backups that the user may need if a stream is restored from the set in `directory`. */

@@ -1,12 +1,9 @@
 import { isDamageCode, type ErrorCode, type PlainError } from '../../errors';
 import { collectSteps, stepsFieldOf, type NextStep } from '../../nextStep';
 import type { Difference, ReplacedStream, RestoreResult, StreamRestoreResult } from '../../results/runResults';
-import { countOf } from '../../util/text/countOf';
-import { formatBytes } from '../../util/text/formatBytes';
-import { groupDigits } from '../../util/text/groupDigits';
+import { countOf, formatBytes, groupDigits } from '../../util/text/format';
 import { describePlannedChanges } from '../configuration/assessConfiguration';
-import { createAssessment, toFindings, type Assessment, type Finding } from '../run/assessment';
-import type { RunStatus } from '../run/report';
+import { createAssessment, toFindings, type Assessment, type Finding, type RunStatus } from '../run/assessment';
 import { clientRestartReminder, describeClientRestart } from '../server/clientRestart';
 import { describeKnownServer } from '../server/knownServer';
 import { keepExpiredAdvice } from './checks/limitRemovals';

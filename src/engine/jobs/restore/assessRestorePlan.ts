@@ -1,6 +1,6 @@
 import type { NextStep } from '../../nextStep';
 import { copyStoreAdvice } from '../repairPlan/listCautions';
-import type { RunStatus } from '../run/report';
+import type { RunStatus } from '../run/assessment';
 import { describeRestorePlan, statusOfRestorePlan, stepsOfRestorePlan } from './assessRestore';
 import { needsConfirmation, type RestorePlan } from './plan/restorePlan';
 import type { AnnotatedPlan } from './planSelectedStreams';

@@ -11,7 +11,7 @@ import {
   selectStreams,
   type StreamSelection,
 } from '../../util/streamSelection';
-import { withFinalPeriod } from '../../util/text/withFinalPeriod';
+import { withFinalPeriod } from '../../util/text/format';
 import { optionName } from '../../util/userTerms';
 import { planRepair } from '../repairPlan/planRepair';
 import type { OperationContext } from '../run/operationContext';

@@ -2,7 +2,7 @@ import { contextFolderName } from '../../backupSet/layout/names';
 import { appendRestoreRecord } from '../../catalog/logs/restoreLog';
 import type { RestoreResult, StreamRestoreResult } from '../../results/runResults';
 import { joinPath } from '../../storage/address';
-import { countOf } from '../../util/text/countOf';
+import { countOf } from '../../util/text/format';
 import { assessRestore, findOriginal } from './assessRestore';
 import type { RestorePlan } from './plan/restorePlan';
 import type { ReplaceRequest } from './replace/replaceStream';

@@ -1,7 +1,7 @@
 import type { BackupError } from '../../errors';
 import { assertWritable } from '../../nats/connection/readOnly';
 import type { RestoreResult } from '../../results/runResults';
-import { countOf } from '../../util/text/countOf';
+import { countOf } from '../../util/text/format';
 import type { OperationContext } from '../run/operationContext';
 import { discardRestorePlan } from './plan/restorePlan';
 import {

@@ -1,4 +1,4 @@
-import type { Phase, RunProgress, TransferProgress } from '../../progress';
+import { RateLimiter, type Phase, type RunProgress, type TransferProgress } from '../../progress';
 
 /** Length of the sliding window for the transfer rate, in milliseconds. */
 const rateWindowMs = 5000;
@@ -121,5 +121,38 @@ export class RunMeter {
     const seconds = (at - oldest.at) / 1000;
     if (seconds < 0.2) return { bytes: 0, done: 0 };
     return { bytes: Math.max(0, (bytes - oldest.bytes) / seconds), done: (done - oldest.done) / seconds };
+  }
+}
+
+const progressIntervalMs = 100;
+
+/** Reports the progress of a run that counts streams instead of bytes. */
+export class StreamCountMeter {
+  private done = 0;
+  private readonly limiter: RateLimiter<RunProgress>;
+
+  constructor(
+    private readonly phase: Phase,
+    private readonly total: number,
+    emit: (progress: RunProgress) => void,
+  ) {
+    this.limiter = new RateLimiter(emit, progressIntervalMs);
+  }
+
+  /** Records one finished stream. */
+  recordStreamDone(): void {
+    this.done += 1;
+    const { phase, done, total } = this;
+    this.limiter.push({
+      phase,
+      fraction: done / total,
+      streamsDone: done,
+      streamsTotal: total,
+      bytes: 0,
+      total: 0,
+      bytesPerSecond: 0,
+      active: [],
+    });
+    if (done === total) this.limiter.flush();
   }
 }

@@ -1,4 +1,4 @@
-import { isPartial } from '../../backupSet/manifest/isPartial';
+import { isPartial } from '../../backupSet/manifest/manifest';
 import { removeSet } from '../../backupSet/write/removeSet';
 import type { StreamObservation } from '../../catalog/judgement/records';
 import { recordObservations } from '../../catalog/recordObservations';

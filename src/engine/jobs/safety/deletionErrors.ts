@@ -1,6 +1,6 @@
 import { BackupError, type PlainError } from '../../errors';
 import { serverCodes } from '../../nats/api/apiRequest';
-import { countOf } from '../../util/text/countOf';
+import { countOf } from '../../util/text/format';
 import { optionName } from '../../util/userTerms';
 import type { UnreachableStream } from '../server/awaitStreamLeader';
 

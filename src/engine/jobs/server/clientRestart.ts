@@ -1,6 +1,6 @@
 import { isSourcingConsumer } from '../../config/names/serverOwned';
 import type { ConsumerInfo } from '../../model';
-import { joinFirstNames } from '../../util/text/joinNames';
+import { joinFirstNames } from '../../util/text/format';
 
 const maxListedConsumers = 10;
 

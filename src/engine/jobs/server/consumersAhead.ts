@@ -9,7 +9,7 @@ import type { ConsumerInfo, StreamInfo } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import type { NextStep } from '../../nextStep';
 import type { ConsumerAhead } from '../../results/consumerResults';
-import { countOf } from '../../util/text/countOf';
+import { countOf } from '../../util/text/format';
 import { hasResettablePolicy } from './consumerPositioning';
 
 /** Time for a stream's leader to store the messages that a consumer has already read from another replica. */

@@ -1,5 +1,5 @@
 import type { StreamConfig, StreamState } from '../../model';
-import { countOf } from '../../util/text/countOf';
+import { countOf } from '../../util/text/format';
 
 export const stopCreatorAdvice = 'Stop the application or controller that manages the stream, then restore it again.';
 

@@ -9,8 +9,7 @@ import { inParallel } from '../../util/async/inParallel';
 import { listRoutes } from '../../nats/connection/listRoutes';
 import { accountOfJwt, userOfJwt } from '../../nats/connection/userJwt';
 import { assignedStreamsOf } from './streamAvailability';
-import { countOf } from '../../util/text/countOf';
-import { joinFirstNames } from '../../util/text/joinNames';
+import { countOf, joinFirstNames } from '../../util/text/format';
 
 const accountPrefix = 'account ';
 

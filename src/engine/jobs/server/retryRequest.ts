@@ -1,9 +1,8 @@
 import { BackupError, toBackupError, type ErrorCode } from '../../errors';
 import { isOutOfSpace } from '../../nats/api/apiRequest';
 import type { ServerConnection } from '../../nats/connection/serverConnection';
-import { raceWithAbort } from '../../util/async/abort';
+import { raceWithAbort, withTimeout } from '../../util/async/abort';
 import { retry } from '../../util/async/retry';
-import { withTimeout } from '../../util/async/withTimeout';
 
 /** Maximum time to keep retrying while the server is reachable. */
 const retryTimeoutMs = 60_000;

@@ -13,7 +13,7 @@ import { isPlainName } from '../../backupSet/layout/names';
 import { skippedFolderNames } from '../../backupSet/read/findBackups';
 import { isRenameTargetTaken } from '../../disk/replaceFile';
 import { BackupError } from '../../errors';
-import { traitsOf } from '../../storage/traits';
+import { traitsOf } from '../../storage/address';
 import { assertSetNotInUse } from './prune/assessSetDeletion';
 
 /** Names that are reserved in a backup folder. */

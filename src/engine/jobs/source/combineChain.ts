@@ -14,7 +14,7 @@ import { createTemporaryFile } from '../../disk/temporary/temporaryFolder';
 import { BackupError, fromPlainError, isDamageCode, toBackupError } from '../../errors';
 import type { SequenceRange } from '../../model';
 import type { Phase } from '../../progress';
-import { traitsOf } from '../../storage/traits';
+import { traitsOf } from '../../storage/address';
 import type { CombineTask } from '../../transfer/threads/incrementTasks';
 import type { WorkerPool } from '../../transfer/threads/workerPool';
 import { clipRanges } from '../../util/sequenceRanges';

@@ -1,5 +1,5 @@
 import type { ArchiveSummary, MissingMessages } from '../../model';
-import { countOf } from '../../util/text/countOf';
+import { countOf } from '../../util/text/format';
 
 /** Returns one warning about all messages that the index of a V1 archive lists but its blocks lack, if there are any. */
 export function describeOmittedBlock(summary: ArchiveSummary): string[] {

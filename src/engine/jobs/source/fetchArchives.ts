@@ -4,18 +4,18 @@ import {
   assertDownloadSpace,
   downloadArchive,
   type DownloadedArchive,
+  type RemoteFile,
 } from '../../backupSet/location/s3/downloadArchive';
-import type { RemoteFile } from '../../backupSet/location/s3/downloadFile';
+import type { SourceStream } from '../../backupSet/read/source';
 import { VerificationLog } from '../../catalog/logs/verificationLog';
 import { readFileIdentity } from '../../disk/archiveFile';
-import type { CopyHolder } from '../../disk/temporary/copyHolder';
-import { removeIdleCopies, type CopyRequest } from '../../disk/temporary/copyHolder';
+import { removeIdleCopies, type CopyHolder, type CopyRequest } from '../../disk/temporary/copyHolder';
 import { readKeys } from '../../encryption/keyRequests';
 import type { Keyring } from '../../encryption/keyring';
 import { BackupError, isBackupError, isDamageCode, toBackupError } from '../../errors';
-import type { Phase } from '../../progress';
+import type { Phase, TransferProgress } from '../../progress';
+import { traitsOf } from '../../storage/address';
 import { readStoredFingerprint } from '../../storage/storedFiles';
-import { traitsOf } from '../../storage/traits';
 import { WorkerPool } from '../../transfer/threads/workerPool';
 import { inParallel } from '../../util/async/inParallel';
 import { Semaphore } from '../../util/async/semaphore';
@@ -23,7 +23,40 @@ import { maxSmallStreamBytes } from '../run/inFlightLimiter';
 import { reportProgress, type OperationContext } from '../run/operationContext';
 import { RunMeter } from '../run/runMeter';
 import { combineChain } from './combineChain';
-import { findArchiveToCopy, toDownloadProgress, type NamedArchive, type StreamArchive } from './remoteArchive';
+
+/** The fields of a stream that describe its archive. */
+export type StreamArchive =
+  | SourceStream
+  | (Pick<SourceStream, 'name' | 'archivePath' | 'archiveBytes' | 'problem'> & Pick<RemoteFile, 'sha256'>);
+
+interface NamedArchive extends RemoteFile {
+  stream: string;
+  /** Present if the archive must be combined with its ancestors. `size` then includes those. */
+  increment?: SourceStream;
+}
+
+/** Returns a stream's archive if it must be downloaded or combined to be read. */
+function findArchiveToCopy(stream: StreamArchive): NamedArchive | undefined {
+  if (!('ancestors' in stream) || stream.archivePath === undefined) return toRemoteArchive(stream);
+  return { stream: stream.name, path: stream.archivePath, size: chainBytesOf(stream), increment: stream };
+}
+
+/** Returns the size of a stream's archive and of those that it needs. */
+export function chainBytesOf({ archiveBytes, ancestors = [] }: SourceStream): number {
+  return ancestors.reduce((sum, link) => sum + link.archiveBytes, archiveBytes);
+}
+
+/** Returns a stream's archive if it must be downloaded to be read. A stream with a known problem is not read. */
+export function toRemoteArchive(stream: StreamArchive): NamedArchive | undefined {
+  const { name, archivePath: path, archiveBytes: size, sha256, problem } = stream;
+  return path === undefined || traitsOf(path).isOnDisk || problem !== undefined
+    ? undefined
+    : { stream: name, path, size, sha256 };
+}
+
+export function toDownloadProgress({ stream, size }: NamedArchive, bytes: number): TransferProgress {
+  return { stream, phase: 'download', bytes, total: size, archiveBytes: bytes, chunks: 0 };
+}
 
 const maxConcurrentDownloads = 8;
 const maxConcurrentLargeChains = 2;

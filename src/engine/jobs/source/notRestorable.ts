@@ -1,5 +1,5 @@
 import type { ArchiveSummary, StreamConfig } from '../../model';
-import { formatBytes } from '../../util/text/formatBytes';
+import { formatBytes } from '../../util/text/format';
 
 type CheckedArchive = Pick<ArchiveSummary, 'format' | 'unreadableTtl' | 'largest'>;
 

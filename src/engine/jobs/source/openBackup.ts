@@ -1,7 +1,7 @@
 import type { ConfigurationSource } from '../../backupSet/configuration/configurationSource';
 import type { StreamHints } from '../../backupSet/configuration/inferConsumerStreams';
+import { withReadLock } from '../../backupSet/location/locationOf';
 import { withAddress } from '../../backupSet/location/s3/downloadArchive';
-import { withReadLock } from '../../backupSet/location/withReadLock';
 import { identifySource, type IdentifiedSource } from '../../backupSet/manifest/identifySource';
 import { ManifestCache } from '../../backupSet/manifest/manifestCache';
 import { awaitSource, classifySource, type ClassifiedSource } from '../../backupSet/read/classifySource';
@@ -13,9 +13,7 @@ import { createTemporaryFile, type TemporaryEntry } from '../../disk/temporary/t
 import { isBackupError } from '../../errors';
 import { isWithin } from '../../storage/address';
 import type { OperationContext } from '../run/operationContext';
-import type { LocalArchives } from './fetchArchives';
-import { fetchArchives } from './fetchArchives';
-import { type StreamArchive } from './remoteArchive';
+import { fetchArchives, type LocalArchives, type StreamArchive } from './fetchArchives';
 
 /** Returns the handle of a source. Reads nothing yet. A handle is returned as it is. */
 export function openBackup(source: string | OpenedBackup, manifests = new ManifestCache()): OpenedBackup {

@@ -3,7 +3,7 @@ import { parseReplyInSlices } from '../../util/json/jsonInSlices';
 import { stringifyJson } from '../../util/json/losslessJson';
 import { toNatsError } from '../connection/requestErrors';
 import type { ReceivedMessage, ServerConnection } from '../connection/serverConnection';
-import { isApiReply } from '../connection/serverReplies';
+import { isApiReply } from '../connection/serverRequest';
 import { parseSubject } from '../connection/subject';
 import { objectOf } from './replies';
 

@@ -5,7 +5,7 @@
  */
 import { BackupError } from '../../errors';
 import type { StreamConfig, StreamInfo } from '../../model';
-import { formatBytes } from '../../util/text/formatBytes';
+import { formatBytes } from '../../util/text/format';
 import { isServerVersionAtLeast } from '../../util/serverVersion';
 import type { JetStreamApi } from './jetstreamApi';
 import { mayCrossLeafNode } from './leafNodeRoute';

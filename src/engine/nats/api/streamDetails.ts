@@ -1,6 +1,6 @@
 import { BackupError, isBackupError } from '../../errors';
 import type { JsonObject, StreamInfo } from '../../model';
-import { countOf } from '../../util/text/countOf';
+import { countOf } from '../../util/text/format';
 import type { ServerConnection } from '../connection/serverConnection';
 import { apiRequest } from './apiRequest';
 import type { JetStreamApi } from './jetstreamApi';

@@ -5,7 +5,7 @@ import { isServerVersionAtLeast } from '../../util/serverVersion';
 import type { ServerConnection } from '../connection/serverConnection';
 import { appendSubjectTokens, parseSubject } from '../connection/subject';
 import { collectReplies } from '../api/collectReplies';
-import { isUnresponsiveReplica } from './replicaActivity';
+import { isUnresponsiveReplica } from './replicaHealth';
 import { listOf, objectOf, textOf } from '../api/replies';
 import { toServerReport, type ServerReport } from './serverReports';
 

@@ -1,6 +1,6 @@
 import { ErrorCode as NatsCode, NatsError } from 'nats/lib/nats-base-client/core';
 import { BackupError, isBackupError, messageOf, reasonOf } from '../../errors';
-import { UnansweredRequestError } from './serverReplies';
+import { UnansweredRequestError } from './serverRequest';
 
 /**
  * Converts the failure of a request, publish or subscription into a BackupError.

@@ -7,8 +7,7 @@ import type { ConnectionSettings } from '../../model';
 import { toConnectionLostError } from './connectErrors';
 import { assertReadOnlyRequest } from './readOnly';
 import { toNatsError } from './requestErrors';
-import { isApiReply } from './serverReplies';
-import { ServerRequest } from './serverRequest';
+import { isApiReply, ServerRequest } from './serverRequest';
 import type { ServerTransport } from './serverTransport';
 import { parseSubjectPrefixes, appendSubjectTokens, type Subject } from './subject';
 

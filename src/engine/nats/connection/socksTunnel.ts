@@ -3,7 +3,7 @@ import { isIP, type Socket } from 'node:net';
 import { SocksClient } from 'socks';
 import { messageOf } from '../../errors';
 import type { SocksProxy } from '../../model';
-import { withTimeout } from '../../util/async/withTimeout';
+import { withTimeout } from '../../util/async/abort';
 import { RouteError } from './routeError';
 
 /** Timeout of the local name lookup in milliseconds. It leaves time for the proxy to resolve the name instead. */

@@ -2,7 +2,7 @@ import { BackupError } from '../../errors';
 import { assertWritable } from '../connection/readOnly';
 import { toNatsError } from '../connection/requestErrors';
 import type { ServerConnection } from '../connection/serverConnection';
-import { isPublishReply } from '../connection/serverReplies';
+import { isPublishReply } from '../connection/serverRequest';
 import type { Subject } from '../connection/subject';
 import { readReply } from '../api/apiRequest';
 import { bigintOf } from '../api/replies';

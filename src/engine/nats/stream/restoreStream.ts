@@ -1,13 +1,12 @@
 import { BackupError, isBackupError, toBackupError } from '../../errors';
 import type { JsonObject, StreamState } from '../../model';
-import { onAbort } from '../../util/async/abort';
+import { onAbort, withTimeout } from '../../util/async/abort';
 import { stringifyJson } from '../../util/json/losslessJson';
-import { withTimeout } from '../../util/async/withTimeout';
 import { readReply } from '../api/apiRequest';
 import { isUnknownArchiveFormat } from '../api/serverTexts';
 import { toNatsError } from '../connection/requestErrors';
 import type { ServerConnection } from '../connection/serverConnection';
-import { isApiReply } from '../connection/serverReplies';
+import { isApiReply } from '../connection/serverRequest';
 import { objectOf, textOf, toStreamState } from '../api/replies';
 import type { ServerRules } from '../api/serverRules';
 import { parseSnapshotSubject, type Subject } from '../connection/subject';

@@ -1,5 +1,5 @@
 import { BackupError, isBackupError } from '../../errors';
-import { formatBytes } from '../../util/text/formatBytes';
+import { formatBytes } from '../../util/text/format';
 import { optionName } from '../../util/userTerms';
 import type { SendingWindow } from './snapshotAckPacer';
 

@@ -5,7 +5,7 @@ import { stringifyJson } from '../../util/json/losslessJson';
 import { readReply } from '../api/apiRequest';
 import { toNatsError } from '../connection/requestErrors';
 import type { ReceivedMessage, ServerConnection } from '../connection/serverConnection';
-import { isApiReply } from '../connection/serverReplies';
+import { isApiReply } from '../connection/serverRequest';
 import { objectOf } from '../api/replies';
 import { clampWindowSize, type ServerRules } from '../api/serverRules';
 import { parseSnapshotSubject, type Subject } from '../connection/subject';

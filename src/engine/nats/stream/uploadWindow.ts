@@ -1,10 +1,10 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { BackupError, toBackupError } from '../../errors';
-import { settledWithin, withTimeout } from '../../util/async/withTimeout';
+import { settledWithin, withTimeout } from '../../util/async/abort';
 import { readReply } from '../api/apiRequest';
 import { toNatsError } from '../connection/requestErrors';
 import type { ReceivedMessage, ServerConnection } from '../connection/serverConnection';
-import { isApiReply } from '../connection/serverReplies';
+import { isApiReply } from '../connection/serverRequest';
 import type { RestoreWindow } from '../api/serverRules';
 import { appendSubjectTokens, type Subject } from '../connection/subject';
 

@@ -1,7 +1,6 @@
 import type { ArchivedConsumer } from '../../archive/bytes/consumerState';
 import { SequenceSet } from '../../archive/bytes/sequenceSet';
-import type { MessageRecord } from '../../archive/messages/messageRecord';
-import { forEachMessage, type MessageSource } from '../../archive/messages/messageSource';
+import { forEachMessage, type MessageRecord, type MessageSource } from '../../archive/messages/messageSource';
 import { storedSizeOf } from '../../archive/v1/messageBlock';
 import { filterSubjectsOf } from '../../config/fields/consumerSettings';
 import type { StreamConfig } from '../../model';

@@ -1,7 +1,6 @@
 import type { SequenceBounds } from '../../archive/messages/messageSource';
 import type { LostRange, SalvageFindings } from '../../results/salvageResults';
-import { countOf } from '../../util/text/countOf';
-import { joinNames } from '../../util/text/joinNames';
+import { countOf, joinNames } from '../../util/text/format';
 
 const maxDamagedFiles = 100;
 /** Number of files or ranges that the sentences name. */

@@ -1,8 +1,7 @@
 import { hash64, hashKeys } from '../../archive/bytes/highwayHash';
 import { limits } from '../../archive/bytes/limits';
 import { SequenceSet } from '../../archive/bytes/sequenceSet';
-import type { MessageRecord } from '../../archive/messages/messageRecord';
-import type { SequenceBounds } from '../../archive/messages/messageSource';
+import type { MessageRecord, SequenceBounds } from '../../archive/messages/messageSource';
 import { readBlockIndex } from '../../archive/v1/blockIndex';
 import { hashSize } from '../../archive/v1/messageBlock';
 import { StreamIndexReader, type StreamIndex } from '../../archive/v1/streamIndex';

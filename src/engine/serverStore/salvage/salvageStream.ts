@@ -7,7 +7,7 @@ import type { StreamContent } from '../../archive/write/streamContent';
 import { BackupError } from '../../errors';
 import type { StreamConfig } from '../../model';
 import type { SalvageFindings } from '../../results/salvageResults';
-import { countOf } from '../../util/text/countOf';
+import { countOf } from '../../util/text/format';
 import { optionName } from '../../util/userTerms';
 import { applyLimits, limitsOf, removeAcknowledged, type StreamLimits } from './applyLimits';
 import { describeFindings } from './describeFindings';

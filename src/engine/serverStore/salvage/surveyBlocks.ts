@@ -1,8 +1,7 @@
 import { SequenceSet } from '../../archive/bytes/sequenceSet';
 import type { SequenceBounds } from '../../archive/messages/messageSource';
 import type { LastMessage } from '../../archive/write/streamContent';
-import { countOf } from '../../util/text/countOf';
-import { groupDigits } from '../../util/text/groupDigits';
+import { countOf, groupDigits } from '../../util/text/format';
 import type { StoredBlock } from './storedBlocks';
 import { createRemovalTest, type StoreIndexes } from './readIndexes';
 import type { StreamFiles } from './streamFiles';

@@ -1,5 +1,5 @@
 import { BackupError, isBackupError, messageOf, toPlainError } from '../../errors';
-import { escapeInvisible } from '../../util/text/escapeInvisible';
+import { escapeInvisible } from '../../util/text/escape';
 import { isStorageFailure } from '../storage';
 import { StallError } from './httpTransport';
 

@@ -1,9 +1,8 @@
 import { createHash, randomBytes, type Hash } from 'node:crypto';
 import { open, type FileHandle } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { withFileErrors } from '../../disk/fileError';
+import { removeWithRetry, renameWithRetry, withFileErrors } from '../../disk/fileError';
 import { exclusiveCreateFlags, privateFileMode } from '../../disk/privateFile';
-import { removeWithRetry, renameWithRetry } from '../../disk/retryWhileFileBusy';
 
 const writeBytes = 1024 * 1024;
 

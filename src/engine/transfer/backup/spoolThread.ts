@@ -2,7 +2,7 @@ import { createHash, type Hash } from 'node:crypto';
 import type { Worker } from 'node:worker_threads';
 import { BackupError, fromPlainError } from '../../errors';
 import type { SnapshotAnnouncement } from '../../nats/stream/snapshot';
-import { settledWithin } from '../../util/async/withTimeout';
+import { settledWithin } from '../../util/async/abort';
 import { ByteRing } from '../threads/byteRing';
 import type { FromSpoolMessage, SpooledArchive, SpoolRequest, SpoolProgress, ToSpoolMessage } from './spoolProtocol';
 import { startThread } from '../../util/startThread';

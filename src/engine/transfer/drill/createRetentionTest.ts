@@ -1,5 +1,5 @@
 import type { ArchivedConsumer, ConsumerState } from '../../archive/bytes/consumerState';
-import type { MessageRecord } from '../../archive/messages/messageRecord';
+import type { MessageRecord } from '../../archive/messages/messageSource';
 import { createArchiveVerifier } from '../../archive/open';
 import { filterSubjectsOf } from '../../config/fields/consumerSettings';
 import type { ConsumerConfig } from '../../model';

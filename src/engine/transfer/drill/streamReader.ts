@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import type { MessageFields } from '../../archive/messages/messageRecord';
+import type { MessageFields } from '../../archive/messages/messageSource';
 import { isBackupError } from '../../errors';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { readNextRawMessage } from '../../nats/messages/storedMessages';

@@ -1,12 +1,18 @@
+import { randomBytes } from 'node:crypto';
+import { stat, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { removeWithRetry, renameWithRetry, withFileErrors } from '../../disk/fileError';
+import { flush, privateFileMode } from '../../disk/privateFile';
+import { ifExists } from '../../disk/readJson';
+import { resolveLinks } from '../../disk/resolveLinks';
 import { BackupError } from '../../errors';
 import type { BucketEntry, EntrySelector } from '../../results/bucketResults';
 import { raceWithAbort } from '../../util/async/abort';
 import { streamNameOf } from '../../util/bucketNames';
-import { formatBytes } from '../../util/text/formatBytes';
+import { formatBytes } from '../../util/text/format';
 import { describeEntry, type BucketSource } from './bucketSource';
 import { ObjectDamagedError, readObject } from './readObject';
 import { findIds, toRevision, type Revision } from './revisions';
-import { saveToFile } from './saveToFile';
 import { trackProgress, type TaskContext } from './taskContext';
 
 /**
@@ -90,4 +96,28 @@ async function readPresentRevision(
   const error = await findUnusableRevisionError(source, selector, found?.revision.entry);
   if (error !== undefined) throw error;
   return found!;
+}
+
+/**
+ * Streams content into a temporary file, and renames it once the content is complete. A new file is private, and a
+ * replaced file keeps its permissions as far as the umask allows.
+ *
+ * @throws BackupError `fileAccess`, `diskFull`, or the error of `content`. The file is then unchanged.
+ */
+export async function saveToFile(path: string, content: AsyncIterable<Uint8Array>): Promise<void> {
+  await withFileErrors('write the file', path, async () => {
+    const existing = await ifExists(stat(path));
+    // A rename would replace a device or a pipe instead of writing to it.
+    if (existing?.isFile() === false)
+      throw new BackupError('fileAccess', `Cannot save to ${path}, because it is not a regular file. Choose a file.`);
+    const target = existing === undefined ? path : await resolveLinks(path);
+    const temporaryPath = join(dirname(target), `.${randomBytes(6).toString('hex')}.tmp`);
+    try {
+      await writeFile(temporaryPath, content, { flag: 'wx', mode: (existing?.mode ?? privateFileMode) & 0o777 });
+      await flush(temporaryPath, 'file');
+      await renameWithRetry(temporaryPath, target);
+    } finally {
+      await removeWithRetry(temporaryPath, { force: true });
+    }
+  });
 }

@@ -1,5 +1,5 @@
 import { toCheckpointTime } from '../../archive/bytes/sequenceRecorder';
-import { MessageRecord, type MessageFields } from '../../archive/messages/messageRecord';
+import { MessageRecord, type MessageFields } from '../../archive/messages/messageSource';
 import { EntryWriter } from '../../archive/write/entryWriter';
 import type { ArchiveSink } from '../../backupSet/write/openArchiveFile';
 import type { Checkpoint, SequenceRange } from '../../model';

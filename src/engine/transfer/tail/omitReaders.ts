@@ -2,8 +2,7 @@ import { filterMessages } from '../../archive/messages/messageSource';
 import { readEntries } from '../../archive/messages/readEntries';
 import { readOwnFile } from '../../encryption/encryptedFile';
 import type { OmitReadersTask, SnapshotRewriteResult } from '../threads/transferTasks';
-import { replaceSnapshot } from './replaceSnapshot';
-import { rewriteSnapshot } from './rewriteSnapshot';
+import { replaceSnapshot, rewriteSnapshot } from './rewriteSnapshot';
 
 /**
  * Rewrites a V2 snapshot without the temporary consumers of other backups.

@@ -1,15 +1,18 @@
+import { forEachMessage, type MessageBatches, type MessageRecord } from '../../archive/messages/messageSource';
 import { createArchiveVerifier } from '../../archive/open';
-import type { MessageRecord } from '../../archive/messages/messageRecord';
-import { forEachMessage, type MessageBatches } from '../../archive/messages/messageSource';
 import { consumerPrefix, stateEntryName } from '../../archive/v2/natsArchive';
 import { EntryWriter } from '../../archive/write/entryWriter';
+import { writeBackupJson } from '../../backupSet/read/backupJson';
 import { openArchiveFile, type ArchiveSink } from '../../backupSet/write/openArchiveFile';
+import { removeSnapshot } from '../../backupSet/write/removeSnapshot';
 import { createKeyForFile } from '../../encryption/fileKeys';
+import { toPlainError } from '../../errors';
 import type { ArchiveSummary, JsonObject } from '../../model';
 import { numberOf, objectOf } from '../../nats/api/replies';
 import { isBackupConsumerName } from '../../nats/connection/readOnly';
+import { throwIfAborted } from '../../util/async/abort';
 import { parseJson, stringifyJson } from '../../util/json/losslessJson';
-import type { SnapshotToRewrite } from '../threads/transferTasks';
+import type { SnapshotRewriteResult, SnapshotToRewrite } from '../threads/transferTasks';
 
 /** An archive that is written and verified, but still has its temporary name. */
 export interface RewrittenSnapshot {
@@ -62,4 +65,35 @@ export async function rewriteSnapshot(
 function changeJson(entry: MessageRecord, change: (json: JsonObject) => JsonObject): MessageRecord {
   const json = objectOf(parseJson(new TextDecoder().decode(entry.body)));
   return entry.with({ body: Buffer.from(stringifyJson(change(json))) });
+}
+
+/**
+ * Replaces a snapshot's files with the archive that `build` returns, if any. A failure of `build` leaves the snapshot
+ * unchanged and is returned as `error`.
+ *
+ * @throws BackupError `cancelled`; `diskFull` or `fileAccess` if the snapshot's files could not be replaced, which
+ * leaves the folder unusable
+ */
+export async function replaceSnapshot(
+  task: SnapshotToRewrite,
+  signal: AbortSignal,
+  build: () => Promise<RewrittenSnapshot | undefined>,
+): Promise<SnapshotRewriteResult> {
+  let archive: RewrittenSnapshot | undefined;
+  try {
+    archive = await build();
+  } catch (error) {
+    throwIfAborted(signal, `The backup of stream ${task.stream}`);
+    return { error: toPlainError(error) };
+  }
+  if (archive === undefined) return {};
+  try {
+    await removeSnapshot(task.archivePath);
+    const backupJson = { config: task.config, state: archive.state };
+    const { sequences } = archive.summary;
+    const files = [await archive.file.finish('v2'), writeBackupJson(task.folder, backupJson, { sequences })];
+    return { rewritten: { summary: archive.summary, files } };
+  } finally {
+    archive.file.abort();
+  }
 }

@@ -1,4 +1,4 @@
-import { groupDigits } from '../text/groupDigits';
+import { groupDigits } from '../text/format';
 
 const quote = 0x22;
 const comma = 0x2c;

@@ -15,16 +15,16 @@ import {
   readEntriesOption,
   readEntrySelector,
 } from '../options/bucketOptions';
-import { resolveWorkspacePath } from '../options/pathOptions';
 import {
   asRawOptions,
   readBooleanOption,
   readOptionalInteger,
   readOptionalString,
+  readPermit,
   rejectUnknownOptions,
+  resolveWorkspacePath,
   type RawOptions,
 } from '../options/readOptions';
-import { readPermit } from '../options/readPermit';
 
 export type BucketCommandName = 'listEntries' | 'getEntry' | 'getEntryHistory' | 'compareBucket' | 'restoreEntries';
 

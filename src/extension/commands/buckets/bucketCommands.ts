@@ -10,11 +10,10 @@ import type { WritePrompts } from '../contexts/writePrompts';
 import type { CommandTable, RowCommand } from '../options/command';
 import type { Selection } from '../options/selection';
 import { createBucketApi, type BucketCommandName } from './bucketApi';
-import { BucketPrompts, promptForFilter } from './bucketPrompts';
+import { BucketPrompts, promptForFilter, withLeafNodeConsent } from './bucketPrompts';
 import { EntryActions, type EntryServices } from './entryActions';
 import { EntryRestorePrompts, hasValueToRestore } from './entryRestorePrompts';
 import { LiveRestorePrompts, restoreStreams } from './liveRestorePrompts';
-import { withLeafNodeConsent } from './withLeafNodeConsent';
 
 /**
  * Creates the commands for keys and objects. The commands in `table` prompt for an entry, and those in `rows` act on the

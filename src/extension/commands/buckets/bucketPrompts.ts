@@ -1,16 +1,21 @@
-import { BackupError, identifySource, inspectSource, type Bucket, type BucketEntry } from '../../../engine';
+import {
+  BackupError,
+  identifySource,
+  inspectSource,
+  isBackupError,
+  type Bucket,
+  type BucketEntry,
+} from '../../../engine';
 import { bucketOf, streamNameOf } from '../../../engine/helpers';
 import type { BucketTarget, EntryTarget } from '../../ids';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { Buckets } from '../../services/buckets/buckets';
+import { t } from '../../ui/l10n';
+import { confirm, pickMany, pickOne, runPromptSteps } from '../../ui/questions/ask';
 import { streamKindNames } from '../../ui/texts/describeAccount';
 import { describeEntry } from '../../ui/texts/describeEntry';
-import { t } from '../../ui/l10n';
-import { pickMany, pickOne, runPromptSteps } from '../../ui/questions/ask';
-import { chooseBackup } from '../backup/chooseBackup';
-import { recommendSets } from '../backup/recommendSets';
+import { chooseBackup, recommendSets } from '../backup/chooseBackup';
 import type { ContextPrompts } from '../contexts/contextPrompts';
-import { withLeafNodeConsent } from './withLeafNodeConsent';
 
 /** Maximum number of entries in a quick pick. A larger bucket must be filtered first. */
 export const maxEntryChoices = 1000;
@@ -123,4 +128,23 @@ async function pickBucket(title: string, streams: readonly string[], emptyMessag
     };
   });
   return buckets.length === 1 ? buckets[0] : await pickOne(title, t('Which bucket?'), choices);
+}
+
+/**
+ * Runs a read. If the engine rejects it because a large reply could close a leaf node connection, prompts the user and
+ * repeats it with `force`. Returns undefined if the user declines.
+ */
+export async function withLeafNodeConsent<Target extends BucketTarget, Result>(
+  target: Target,
+  read: (target: Target) => Promise<Result>,
+): Promise<Result | undefined> {
+  try {
+    return await read(target);
+  } catch (error) {
+    if (!isBackupError(error) || error.option !== 'force') throw error;
+    const question = t('Reading this bucket may disconnect a leaf node. Read it anyway?');
+    return (await confirm(question, error.message, t('Read Anyway')))
+      ? await read({ ...target, force: true })
+      : undefined;
+  }
 }

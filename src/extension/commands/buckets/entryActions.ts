@@ -11,9 +11,8 @@ import { quoteEntryName } from '../../ui/texts/describeEntry';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
 import { showSaveDialog } from '../../ui/questions/saveDialog';
-import type { BucketPrompts } from './bucketPrompts';
+import { withLeafNodeConsent, type BucketPrompts } from './bucketPrompts';
 import { fileNameOf } from './fileNameOf';
-import { withLeafNodeConsent } from './withLeafNodeConsent';
 
 export interface EntryServices {
   buckets: Buckets;

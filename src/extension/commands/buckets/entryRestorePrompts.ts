@@ -20,9 +20,8 @@ import { createCommandAction, type NotificationAction, type Notifier } from '../
 import { confirm } from '../../ui/questions/ask';
 import type { WritePrompts } from '../contexts/writePrompts';
 import { readSourceDisplayName } from '../options/sourceNames';
-import type { BucketPrompts } from './bucketPrompts';
+import { withLeafNodeConsent, type BucketPrompts } from './bucketPrompts';
 import { buildEntryRestoreQuestion, summarizeEntryRestore } from './entryRestoreTexts';
-import { withLeafNodeConsent } from './withLeafNodeConsent';
 
 type Outcome = Omit<EntryRestoreResult, 'seconds'>;
 

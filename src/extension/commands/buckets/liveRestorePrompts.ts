@@ -9,10 +9,9 @@ import { t } from '../../ui/l10n';
 import { pickMany, pickOne, type Choice } from '../../ui/questions/ask';
 import { describeKnownRevision, quoteEntryName, shortenEntryName } from '../../ui/texts/describeEntry';
 import type { SelectedContext } from '../options/selection';
-import { maxEntryChoices, type BucketPrompts } from './bucketPrompts';
+import { maxEntryChoices, withLeafNodeConsent, type BucketPrompts } from './bucketPrompts';
 import type { EntryActions } from './entryActions';
 import type { EntryRestorePrompts } from './entryRestorePrompts';
-import { withLeafNodeConsent } from './withLeafNodeConsent';
 
 export type LiveEntry = EntryTarget & { context: string };
 

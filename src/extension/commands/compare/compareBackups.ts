@@ -3,8 +3,13 @@ import type { Comparisons } from '../../services/configuration/comparisons';
 import { readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import type { ComparisonPrompts } from './comparisonPrompts';
-import { readBooleanOption, asRawOptions, rejectUnknownOptions, readRequiredString } from '../options/readOptions';
-import { resolveBackupPath } from '../options/pathOptions';
+import {
+  asRawOptions,
+  readBooleanOption,
+  readRequiredString,
+  rejectUnknownOptions,
+  resolveBackupPath,
+} from '../options/readOptions';
 
 /** Creates the command that opens the configuration differences between two backups as diffs. */
 export function createCompareBackupsCommand(

@@ -4,8 +4,13 @@ import { readStreamsOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import { defaultStreamOf } from '../options/configurationOptions';
 import type { ComparisonPrompts } from './comparisonPrompts';
-import { readBooleanOption, asRawOptions, rejectUnknownOptions, readRequiredString } from '../options/readOptions';
-import { resolveBackupPath } from '../options/pathOptions';
+import {
+  asRawOptions,
+  readBooleanOption,
+  readRequiredString,
+  rejectUnknownOptions,
+  resolveBackupPath,
+} from '../options/readOptions';
 import type { ContextRequest } from '../../services/runs/contextRequest';
 
 /** Creates the command that opens the differences between the server (left) and a backup (right) as diffs. */

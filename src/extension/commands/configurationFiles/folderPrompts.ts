@@ -12,7 +12,7 @@ import { confirm, pickOne, runPromptSteps, type Choice } from '../../ui/question
 import { endBackNavigation } from '../../ui/questions/backNavigation';
 import { chooseFolder, showWorkspaceFolderPick } from '../../ui/questions/dialogs';
 import type { ContextPrompts } from '../contexts/contextPrompts';
-import { resolveWorkspacePath } from '../options/pathOptions';
+import { resolveWorkspacePath } from '../options/readOptions';
 import { getSingleContext, type Selection } from '../options/selection';
 
 export interface FolderServices {

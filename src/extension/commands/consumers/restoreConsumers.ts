@@ -2,18 +2,18 @@ import type { ContextGuard } from '../../services/contexts/contextGuard';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { WritePrompts } from '../contexts/writePrompts';
 import { readStreamNamesOption, readToken } from '../options/backupOptions';
-import { resolveBackupPath } from '../options/pathOptions';
 import {
   asRawOptions,
   invalidOptionError,
   readBooleanOption,
   readOptionalString,
   readOptionalStrings,
+  readPermit,
   readRequiredString,
   rejectUnknownOptions,
+  resolveBackupPath,
   type RawOptions,
 } from '../options/readOptions';
-import { readPermit } from '../options/readPermit';
 import { readFilterOptions } from '../options/restoreOptions';
 import { ConsumerPrompts, type ConsumerServices } from './consumerPrompts';
 import { ConsumerRestores, type ConsumerChoice, type RestoreServices } from './consumerRestores';

@@ -1,7 +1,6 @@
 import type { ContextGuard, WritePermit } from '../../services/contexts/contextGuard';
-import { runPromptSteps } from '../../ui/questions/ask';
+import { createTypedConfirmationStep, runPromptSteps } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
-import { createTypedConfirmationStep } from '../../ui/questions/typedName';
 
 /** Prompts that precede a write to a context. */
 export class WritePrompts {

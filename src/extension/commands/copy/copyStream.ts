@@ -7,16 +7,16 @@ import { t } from '../../ui/l10n';
 import { readStreamsOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import {
-  readBooleanOption,
+  asRawOptions,
   invalidOptionError,
+  readBooleanOption,
   readOptionalString,
   readOptionalStrings,
-  asRawOptions,
-  rejectUnknownOptions,
+  readPermit,
   readRequiredString,
+  rejectUnknownOptions,
   type RawOptions,
 } from '../options/readOptions';
-import { readPermit } from '../options/readPermit';
 import { placementOptions, readRenameTo, readOverrides } from '../options/restoreOptions';
 import type { CopyPrompts } from './copyPrompts';
 

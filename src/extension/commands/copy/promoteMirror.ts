@@ -3,13 +3,13 @@ import type { Promotions } from '../../services/runs/promotions';
 import { readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import {
+  asRawOptions,
   readOptionalString,
   readOptionalStrings,
-  asRawOptions,
-  rejectUnknownOptions,
+  readPermit,
   readRequiredString,
+  rejectUnknownOptions,
 } from '../options/readOptions';
-import { readPermit } from '../options/readPermit';
 import type { PromotionPrompts } from './promotionPrompts';
 
 const knownOptions = ['context', 'stream', 'as', 'subjects', 'confirm', 'assumeLost', 'confirmContext'];

@@ -13,10 +13,9 @@ import {
 } from '../../../engine';
 import type { WritePermit } from '../../services/contexts/contextGuard';
 import type { PastPromotion, Promotions } from '../../services/runs/promotions';
-import { runPromptSteps, pickOne, type Choice, type Step } from '../../ui/questions/ask';
+import { createTypedConfirmationStep, pickOne, runPromptSteps, type Choice, type Step } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
-import { createTypedConfirmationStep } from '../../ui/questions/typedName';
 import type { BackupPrompts } from '../backup/backupPrompts';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { WritePrompts } from '../contexts/writePrompts';

@@ -7,14 +7,14 @@ import { readStreamNamesOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import { readSubject, parseSequenceOption } from '../options/messageOptions';
 import {
+  asRawOptions,
   readBooleanOption,
   readOptionalStrings,
-  asRawOptions,
-  rejectUnknownOptions,
+  readPermit,
   readRequiredString,
+  rejectUnknownOptions,
   type RawOptions,
 } from '../options/readOptions';
-import { readPermit } from '../options/readPermit';
 import { getSingleContext, type Selection } from '../options/selection';
 import { chooseMessage } from './chooseMessage';
 import type { DeletePrompts, RequestedDeletion } from './deletePrompts';

@@ -1,10 +1,9 @@
 import { planRemoval, type Removal, type RemovalPlan } from '../../../engine';
 import type { Connections } from '../../services/contexts/connections';
 import type { BackupDestinations } from '../../services/runs/undoFolders';
-import { runPromptSteps, pickOne, type TextStep } from '../../ui/questions/ask';
+import { createTypedConfirmationSteps, pickOne, runPromptSteps, type TextStep } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
 import { createCommandAction, createStepActions, type Notifier } from '../../ui/notify';
-import { createTypedConfirmationSteps } from '../../ui/questions/typedName';
 import type { WritePrompts } from '../contexts/writePrompts';
 import { listPlanWarnings, titleOfRemoval, describePendingRemoval, summarizeRemoval } from './removalTexts';
 import { runRemoval, type RemovalServices } from './runRemoval';

@@ -1,12 +1,22 @@
-import type { HistoryView } from '../../../webview/protocol/backupHistory';
+import type { BackupHistory, HistoryEvent, StreamTimeline } from '../../../engine';
+import type { FactView, HistoryView, Mark } from '../../../webview/protocol/backupHistory';
+import type { Note } from '../../../webview/protocol/note';
+import {
+  countOf,
+  describeAge,
+  describeTime,
+  formatFirstNames,
+  formatLostCount,
+  formatStreamNameOrCount,
+  joinWithDots,
+} from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { sanitizeLine } from '../../ui/sanitize';
-import { describeTime, formatFirstNames, formatLostCount } from '../../ui/format';
 import { createNote } from '../../ui/texts/displayText';
 import { buildTimelineView } from './buildTimelineView';
 import { describeDetails } from './describeDetails';
+import { labelOf, markOf } from './describeEvent';
 import type { HistoryState } from './historyState';
-import { summarizeHistory } from './summarizeHistory';
 
 const maxLostNames = 10;
 
@@ -46,4 +56,122 @@ function describeLoss(streams: readonly string[]): NonNullable<HistoryView['loss
     streams: sanitizeLine(formatFirstNames(streams, maxLostNames)),
     button: t('Restore Lost Streams…'),
   };
+}
+
+const maxProblems = 4;
+
+/**
+ * Builds the top of the page, which states whether the last backup worked.
+ *
+ * @param locationErrors Errors of locations that were not passed to the engine.
+ */
+function summarizeHistory(
+  history: BackupHistory,
+  { lost }: Pick<HistoryState, 'lost'>,
+  locationErrors: readonly string[],
+  now: number,
+): Pick<HistoryView, 'headline' | 'facts' | 'notes'> {
+  const errors = [
+    ...locationErrors,
+    ...history.unreadLocations.map(({ path, problem }) => t('Could not read {0}. {1}', path, problem)),
+  ];
+  const [mark, text] = describeOutcome(history, errors.length > 0, now);
+  const { lastRun, lastGoodBackup, lastBackupBeforeLoss, lastDrill, events, notes } = history;
+  const none = errors.length > 0 ? t('Unknown') : t('None');
+  const toFact = (label: string, event: HistoryEvent | undefined): FactView => {
+    if (event === undefined) return { label, text: none, detail: '' };
+    const state = joinWithDots(labelOf(markOf(event)), describeAge(event.time, now));
+    return { label, text: state, detail: describeTime(event.time), event: { id: event.id, mark: markOf(event) } };
+  };
+  const facts = [
+    toFact(t('Last run'), lastRun),
+    lastBackupBeforeLoss === undefined
+      ? toFact(t('Last good backup'), lastGoodBackup)
+      : toFact(t('Last good backup before the loss'), lastBackupBeforeLoss),
+    toFact(t('Last drill'), lastDrill),
+  ];
+  return {
+    headline: { mark, text: sanitizeLine(text) },
+    facts: events.length === 0 ? [] : facts,
+    notes: [
+      ...errors.map((error) => createNote('error', error)),
+      ...listProblems(history, new Set(lost.map(({ name }) => name))),
+      ...notes.slice(0, maxProblems).map((note) => createNote('info', note)),
+    ],
+  };
+}
+
+function describeOutcome(history: BackupHistory, hasUnreadLocation: boolean, now: number): [Mark, string] {
+  const { lastRun, status, context, streams } = history;
+  const unknown: [Mark, string] = [
+    'unverified',
+    t('The result of the last backup is unknown, because a backup location has not been read.'),
+  ];
+  if (lastRun === undefined) {
+    if (hasUnreadLocation) return unknown;
+    const isEmpty = history.events.length === 0;
+    return ['incomplete', isEmpty ? t('{0} has no backups yet.', context) : t('{0} has no regular backup.', context)];
+  }
+  const mark = markOf(lastRun);
+  const age = describeAge(lastRun.time, now);
+  if (mark === 'failed') return [mark, t('The last backup failed {0}.', age)];
+  if (mark === 'damaged') return [mark, t('The last backup ran {0} and is damaged.', age)];
+  if (mark === 'incomplete') return [mark, t('The last backup ran {0} and is incomplete.', age)];
+  if (lastRun.kind === 'set' && lastRun.condition === 'archived')
+    return [mark, t('The last backup ran {0} and must be thawed before a restore.', age)];
+  if (mark === 'unverified') return [mark, t('The last backup ran {0} and was not verified.', age)];
+  const namesIn = (state: StreamTimeline['state']) =>
+    streams.flatMap((each) => (each.state === state ? each.name : []));
+  if (status === 'damaged') return [status, t('The last backup succeeded {0}, but another backup is damaged.', age)];
+  if (status === 'reset' && mark === 'afterLoss')
+    return [mark, t('The last backup ran {0}, after the data loss.', age)];
+  if (status === 'reset') {
+    const names = formatStreamNameOrCount(namesIn('reset'));
+    return [status, t('The last backup succeeded {0}, but {1} lost data.', age, names)];
+  }
+  if (status === 'overdue') {
+    const overdue = namesIn('overdue');
+    if (overdue.length === 0) return ['incomplete', t('The last backup succeeded {0}, but it has no streams.', age)];
+    const names = formatStreamNameOrCount(overdue);
+    return ['incomplete', t('The last backup succeeded {0}, but a backup of {1} is overdue.', age, names)];
+  }
+  if (status !== 'ok') return ['incomplete', t('The last backup succeeded {0}, but another backup did not.', age)];
+  if (mark === 'afterLoss' && history.lastBackupBeforeLoss !== undefined)
+    return [mark, t('The last backup ran {0}, before the lost data was restored.', age)];
+  return hasUnreadLocation ? unknown : ['good', describeSuccess(lastRun, age)];
+}
+
+/** Describes a successful run, without implying that a limited run saved the messages of the whole account. */
+function describeSuccess(run: HistoryEvent, age: string): string {
+  if (run.kind === 'set' && run.contents?.hasMessages === false)
+    return t('The last backup succeeded {0} and saved only the configuration.', age);
+  if (run.kind === 'set' && run.hasSelection)
+    return t('The last backup succeeded {0} and saved only selected streams.', age);
+  return t('The last backup succeeded {0}.', age);
+}
+
+/**
+ * Lists the first problems, starting with damage and resets.
+ *
+ * @param lost The streams whose reset the banner reports.
+ */
+function listProblems({ streams, problems }: BackupHistory, lost: ReadonlySet<string>): Note[] {
+  const isSevere = ({ state }: StreamTimeline) => state === 'damaged' || state === 'reset';
+  const affected = streams.filter(
+    ({ name, state, problems: texts }) => texts.length > 0 && !(state === 'reset' && lost.has(name)),
+  );
+  const toEntries = (severity: Note['severity'], group: StreamTimeline[]) =>
+    group.flatMap(({ name, problems: texts }) => texts.map((text) => [severity, `${name}: ${text}`] as const));
+  const entries = [
+    ...toEntries('error', affected.filter(isSevere)),
+    ...problems.map((text) => ['error', text] as const),
+    ...toEntries(
+      'warning',
+      affected.filter((stream) => !isSevere(stream)),
+    ),
+  ];
+  const notes = entries.slice(0, maxProblems).map(([severity, text]) => createNote(severity, text));
+  const omittedCount = entries.length - notes.length;
+  if (omittedCount > 0) notes.push(createNote('warning', t('Not shown: {0}.', countOf(omittedCount, 'more problem'))));
+  return notes;
 }

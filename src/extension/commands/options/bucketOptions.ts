@@ -3,13 +3,13 @@ import { bucketOf, isObject } from '../../../engine/helpers';
 import type { BucketTarget } from '../../ids';
 import { t } from '../../ui/l10n';
 import { parseSequenceOption } from './messageOptions';
-import { resolveBackupPath } from './pathOptions';
 import {
   invalidOptionError,
   readBooleanOption,
   readOptionalString,
   readRequiredString,
   rejectUnknownOptions,
+  resolveBackupPath,
   type RawOptions,
 } from './readOptions';
 

@@ -4,16 +4,17 @@ import type { Configurations } from '../../services/configuration/configurations
 import { t } from '../../ui/l10n';
 import { readStreamsOption } from './backupOptions';
 import {
-  readBooleanOption,
+  asRawOptions,
   invalidOptionError,
+  readBooleanOption,
   readOptionalString,
   readOptionalStrings,
-  asRawOptions,
-  rejectUnknownOptions,
   readRequiredString,
+  rejectUnknownOptions,
+  resolveBackupPath,
+  resolveWorkspacePath,
   type RawOptions,
 } from './readOptions';
-import { resolveBackupPath, resolveWorkspacePath } from './pathOptions';
 import type { ContextRequest } from '../../services/runs/contextRequest';
 
 /** Reads the options of `jetstream.backupConfiguration`. */

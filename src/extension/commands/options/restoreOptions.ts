@@ -10,18 +10,18 @@ import { isObject } from '../../../engine/helpers';
 import { t } from '../../ui/l10n';
 import { readStreamsOption } from './backupOptions';
 import {
-  readBooleanOption,
+  asRawOptions,
   invalidOptionError,
+  readBooleanOption,
   readOptionalInteger,
   readOptionalString,
   readOptionalStrings,
-  asRawOptions,
-  rejectUnknownOptions,
   readRequiredString,
+  rejectUnknownOptions,
+  resolveBackupPath,
   type RawOptions,
 } from './readOptions';
 import type { ContextRequest } from '../../services/runs/contextRequest';
-import { resolveBackupPath } from './pathOptions';
 
 export const placementOptions = ['replicas', 'cluster', 'tags'];
 const knownOptions = [

@@ -8,14 +8,14 @@ import { readStreamsOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import {
-  readBooleanOption,
-  invalidOptionError,
-  readOptionalStrings,
   asRawOptions,
-  rejectUnknownOptions,
+  invalidOptionError,
+  readBooleanOption,
+  readOptionalStrings,
+  readPermit,
   readRequiredString,
+  rejectUnknownOptions,
 } from '../options/readOptions';
-import { readPermit } from '../options/readPermit';
 import { getSingleContext } from '../options/selection';
 import { buildChangeTemplate } from './changeTemplate';
 import type { DraftPlanner } from './planChange';

@@ -1,11 +1,10 @@
 import type { ConfigurationPlan } from '../../../engine';
 import { escapeInvisible } from '../../../engine/helpers';
-import { runPromptSteps, type Step } from '../../ui/questions/ask';
+import { createTypedConfirmationSteps, runPromptSteps, type Step } from '../../ui/questions/ask';
 import { showModal } from '../../ui/questions/dialogs';
 import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { sumLossesByStream, type StreamLoss } from '../../ui/texts/sumLossesByStream';
-import { createTypedConfirmationSteps } from '../../ui/questions/typedName';
 import type { BackupPrompts } from '../backup/backupPrompts';
 
 /** Maximum number of streams listed in the dialog. The plan document shows all of them. */

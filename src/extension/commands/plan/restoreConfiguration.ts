@@ -3,7 +3,7 @@ import type { ContextGuard } from '../../services/contexts/contextGuard';
 import { readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import { readConfigurationRequest } from '../options/configurationOptions';
-import { readPermit } from '../options/readPermit';
+import { readPermit } from '../options/readOptions';
 import type { ConfigurationPrompts } from './configurationPrompts';
 
 /**

@@ -5,18 +5,22 @@ import type { ContextGuard } from '../../services/contexts/contextGuard';
 import type { Recoveries } from '../../services/recovery/recoveries';
 import type { RestoreCleanUps } from '../../services/recovery/restoreCleanUps';
 import { summarizeJudgement } from '../../ui/describeFindings';
-import { runPromptSteps, pickMany } from '../../ui/questions/ask';
+import { createTypedConfirmationSteps, pickMany, runPromptSteps } from '../../ui/questions/ask';
 import { countOf, joinNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { createCommandAction, type Notifier } from '../../ui/notify';
 import { withViewProgress } from '../../ui/progress';
-import { createTypedConfirmationSteps } from '../../ui/questions/typedName';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { WritePrompts } from '../contexts/writePrompts';
 import { readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
-import { readOptionalStrings, asRawOptions, rejectUnknownOptions, readRequiredString } from '../options/readOptions';
-import { readPermit } from '../options/readPermit';
+import {
+  asRawOptions,
+  readOptionalStrings,
+  readPermit,
+  readRequiredString,
+  rejectUnknownOptions,
+} from '../options/readOptions';
 import { getSingleContext, type Selection } from '../options/selection';
 
 /** Maximum number of streams that a prompt names. */

@@ -11,13 +11,19 @@ import { viewIds } from '../../ids';
 import type { WritePermit } from '../../services/contexts/contextGuard';
 import type { Peers } from '../../services/recovery/peers';
 import type { Recoveries } from '../../services/recovery/recoveries';
-import { runPromptSteps, confirm, pickOne, type Choice, type TextStep } from '../../ui/questions/ask';
+import {
+  confirm,
+  createTypedConfirmationStep,
+  pickOne,
+  runPromptSteps,
+  type Choice,
+  type TextStep,
+} from '../../ui/questions/ask';
 import { showModal } from '../../ui/questions/dialogs';
 import { formatStreamNameOrCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
 import { withViewProgress } from '../../ui/progress';
-import { createTypedConfirmationStep } from '../../ui/questions/typedName';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { WritePrompts } from '../contexts/writePrompts';
 import { getSingleContext, type Selection } from '../options/selection';

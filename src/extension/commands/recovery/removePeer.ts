@@ -5,15 +5,16 @@ import { t } from '../../ui/l10n';
 import { readStreamNamesOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import {
+  asRawOptions,
   readBooleanOption,
   readOptionalInteger,
   readOptionalString,
   readOptionalStrings,
-  asRawOptions,
-  rejectUnknownOptions,
+  readPermit,
+  readPermitForContext,
   readRequiredString,
+  rejectUnknownOptions,
 } from '../options/readOptions';
-import { readPermitForContext, readPermit } from '../options/readPermit';
 import { describeStreamsAtRisk } from './describeRemoval';
 import type { PeerRemovalPrompts } from './peerRemovalPrompts';
 

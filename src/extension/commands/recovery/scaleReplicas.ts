@@ -2,21 +2,20 @@ import { BackupError, type RestoreConfigurationResult } from '../../../engine';
 import type { Configurations } from '../../services/configuration/configurations';
 import type { ContextGuard } from '../../services/contexts/contextGuard';
 import type { Peers } from '../../services/recovery/peers';
-import { runPromptSteps, pickOne } from '../../ui/questions/ask';
+import { createTypedConfirmationStep, pickOne, runPromptSteps } from '../../ui/questions/ask';
 import { formatStreamNameOrCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
-import { createTypedConfirmationStep } from '../../ui/questions/typedName';
 import { readStreamNamesOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import {
+  asRawOptions,
   invalidOptionError,
   readOptionalInteger,
   readOptionalStrings,
-  asRawOptions,
+  readPermit,
   rejectUnknownOptions,
 } from '../options/readOptions';
-import { readPermit } from '../options/readPermit';
 import { getSingleContext } from '../options/selection';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { ConfigurationPrompts } from '../plan/configurationPrompts';

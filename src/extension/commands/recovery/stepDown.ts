@@ -8,13 +8,14 @@ import { confirm } from '../../ui/questions/ask';
 import { readStreamNamesOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import {
+  asRawOptions,
   invalidOptionError,
   readOptionalString,
-  asRawOptions,
-  rejectUnknownOptions,
+  readPermit,
+  readPermitForContext,
   readRequiredString,
+  rejectUnknownOptions,
 } from '../options/readOptions';
-import { readPermitForContext, readPermit } from '../options/readPermit';
 import { getSingleContext } from '../options/selection';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { WritePrompts } from '../contexts/writePrompts';

@@ -5,8 +5,13 @@ import { t } from '../../ui/l10n';
 import { showOpenDialog } from '../../ui/questions/dialogs';
 import { readStreamsOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
-import { asRawOptions, rejectUnknownOptions, readRequiredString } from '../options/readOptions';
-import { resolveBackupPath, resolveWorkspacePath } from '../options/pathOptions';
+import {
+  asRawOptions,
+  readRequiredString,
+  rejectUnknownOptions,
+  resolveBackupPath,
+  resolveWorkspacePath,
+} from '../options/readOptions';
 import { chooseRestoreSources } from './chooseSources';
 import type { RestoreSource } from './restoreSource';
 import { extractSequentially, type ExtractionServices } from './extractSequentially';

@@ -8,14 +8,19 @@ import {
   type ExtractToStoreResult,
   type ServerStore,
 } from '../../../engine';
-import { runPromptSteps, pickOne } from '../../ui/questions/ask';
+import { createTypedConfirmationStep, pickOne, runPromptSteps } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
 import { chooseFolder } from '../../ui/questions/dialogs';
-import { createTypedConfirmationStep } from '../../ui/questions/typedName';
 import { readStreamsOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
-import { readOptionalString, asRawOptions, rejectUnknownOptions, readRequiredString } from '../options/readOptions';
-import { resolveBackupPath, resolveWorkspacePath } from '../options/pathOptions';
+import {
+  asRawOptions,
+  readOptionalString,
+  readRequiredString,
+  rejectUnknownOptions,
+  resolveBackupPath,
+  resolveWorkspacePath,
+} from '../options/readOptions';
 import { readConfigOption } from '../options/restoreOptions';
 import type { Selection } from '../options/selection';
 import { chooseRestoreSources } from './chooseSources';

@@ -13,10 +13,10 @@ import {
   readBooleanOption,
   readOptionalString,
   readOptionalStrings,
+  readPermit,
   readRequiredString,
   rejectUnknownOptions,
 } from '../options/readOptions';
-import { readPermit } from '../options/readPermit';
 import { readOverrides } from '../options/restoreOptions';
 
 const knownOptions = ['context', 'streams', 'exclude', 'dryRun', 'nextSequence', 'config', 'confirm', 'confirmContext'];

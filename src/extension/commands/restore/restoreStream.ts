@@ -2,7 +2,7 @@ import type { ContextGuard } from '../../services/contexts/contextGuard';
 import type { Transfers } from '../../services/runs/transfers';
 import { readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
-import { readPermit } from '../options/readPermit';
+import { readPermit } from '../options/readOptions';
 import { readRestoreOptions } from '../options/restoreOptions';
 import type { RestorePrompts } from './restorePrompts';
 

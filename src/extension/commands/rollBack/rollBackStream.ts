@@ -8,10 +8,10 @@ import {
   invalidOptionError,
   readOptionalInteger,
   readOptionalStrings,
+  readPermit,
   readRequiredString,
   rejectUnknownOptions,
 } from '../options/readOptions';
-import { readPermit } from '../options/readPermit';
 import { readFilterOptions } from '../options/restoreOptions';
 import type { RollbackPrompts } from './rollbackPrompts';
 import { runRollback } from './runRollback';

@@ -14,7 +14,7 @@ import { createStepActions, type NotificationAction, type Notifier } from '../..
 import { pickOne, runPromptSteps, type TextStep } from '../../ui/questions/ask';
 import { chooseFolder, showOpenDialog } from '../../ui/questions/dialogs';
 import type { BackupPrompts } from '../backup/backupPrompts';
-import { resolveWorkspacePath } from '../options/pathOptions';
+import { resolveWorkspacePath } from '../options/readOptions';
 import { formatSalvageReport, summarizeSalvage } from './summarizeSalvage';
 
 export interface SalvageServices {

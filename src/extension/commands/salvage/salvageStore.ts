@@ -4,7 +4,6 @@ import { t } from '../../ui/l10n';
 import type { BackupPrompts } from '../backup/backupPrompts';
 import { readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
-import { resolveWorkspacePath } from '../options/pathOptions';
 import {
   asRawOptions,
   invalidOptionError,
@@ -13,6 +12,7 @@ import {
   readOptionalStrings,
   readRequiredString,
   rejectUnknownOptions,
+  resolveWorkspacePath,
   type RawOptions,
 } from '../options/readOptions';
 import { SalvagePrompts, type SalvageServices } from './salvagePrompts';

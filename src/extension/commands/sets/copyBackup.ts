@@ -10,8 +10,13 @@ import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
 import { readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
-import { asRawOptions, readBooleanOption, rejectUnknownOptions, readRequiredString } from '../options/readOptions';
-import { resolveBackupPath } from '../options/pathOptions';
+import {
+  asRawOptions,
+  readBooleanOption,
+  readRequiredString,
+  rejectUnknownOptions,
+  resolveBackupPath,
+} from '../options/readOptions';
 import { readSourceDisplayName } from '../options/sourceNames';
 import { chooseLocation } from '../storage/chooseLocation';
 import { listFolderLocations } from '../storage/folderLocations';

@@ -3,22 +3,21 @@ import { BackupError, fromPlainError, type RemovedSet, type SetDeletionImpact } 
 import { escapeInvisible, resolvePath, traitsOf } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { BackupSetManager } from '../../services/backups/backupSetManager';
-import { runPromptSteps, confirm } from '../../ui/questions/ask';
+import { confirm, createTypedConfirmationStep, runPromptSteps } from '../../ui/questions/ask';
 import { describeStoredSize } from '../../ui/texts/describeSource';
 import { countOf, describeAge, describeTime, joinNames, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { withWaitingIndicator } from '../../ui/progress';
-import { createTypedConfirmationStep } from '../../ui/questions/typedName';
 import { removePartialBackups } from '../backup/rowCommands';
 import type { Command } from '../options/command';
 import {
-  readBooleanOption,
-  invalidOptionError,
-  readOptionalStrings,
   asRawOptions,
+  invalidOptionError,
+  readBooleanOption,
+  readOptionalStrings,
   rejectUnknownOptions,
+  resolveBackupPath,
 } from '../options/readOptions';
-import { resolveBackupPath } from '../options/pathOptions';
 import type { Selection } from '../options/selection';
 import { readSourceDisplayName } from '../options/sourceNames';
 import { chooseSets, isSetConfirmed } from './chooseSets';

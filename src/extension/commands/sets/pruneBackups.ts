@@ -14,16 +14,16 @@ import { describeReleasedStreams } from '../../ui/texts/releasedStreams';
 import { readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import {
-  readBooleanOption,
+  asRawOptions,
   invalidOptionError,
+  readBooleanOption,
   readOptionalInteger,
   readOptionalString,
   readOptionalStrings,
-  asRawOptions,
   rejectUnknownOptions,
+  resolveBackupPath,
   type RawOptions,
 } from '../options/readOptions';
-import { resolveBackupPath } from '../options/pathOptions';
 import type { Selection } from '../options/selection';
 import { chooseLocation } from '../storage/chooseLocation';
 import { isSetConfirmed } from './chooseSets';

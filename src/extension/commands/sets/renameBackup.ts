@@ -6,8 +6,7 @@ import type { BackupSetManager } from '../../services/backups/backupSetManager';
 import { runPromptSteps } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
 import type { Command } from '../options/command';
-import { asRawOptions, rejectUnknownOptions, readRequiredString } from '../options/readOptions';
-import { resolveBackupPath } from '../options/pathOptions';
+import { asRawOptions, readRequiredString, rejectUnknownOptions, resolveBackupPath } from '../options/readOptions';
 import { readSourceDisplayName } from '../options/sourceNames';
 import { chooseSets } from './chooseSets';
 

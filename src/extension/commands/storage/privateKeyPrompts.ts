@@ -5,7 +5,7 @@ import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
 import { confirm, pickMany, runPromptSteps, type Step } from '../../ui/questions/ask';
 import { endBackNavigation } from '../../ui/questions/backNavigation';
-import { resolveWorkspacePath } from '../options/pathOptions';
+import { resolveWorkspacePath } from '../options/readOptions';
 
 /** Prompts for the private key of an encrypted set, unless it is available. Returns false if the user cancels. */
 export async function ensurePrivateKey(keys: EncryptionKeys, { recipients }: SetEncryption): Promise<boolean> {

@@ -12,7 +12,6 @@ import { withWaitingIndicator } from '../../ui/progress';
 import { runPromptSteps, type Step } from '../../ui/questions/ask';
 import { readStreamsOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
-import { resolveBackupPath } from '../options/pathOptions';
 import {
   asRawOptions,
   invalidOptionError,
@@ -20,11 +19,11 @@ import {
   readOptionalString,
   readRequiredString,
   rejectUnknownOptions,
+  resolveBackupPath,
   type RawOptions,
 } from '../options/readOptions';
 import { promptForPrivateKey } from '../storage/privateKeyPrompts';
-import { chooseBackup } from '../backup/chooseBackup';
-import { recommendSets } from '../backup/recommendSets';
+import { chooseBackup, recommendSets } from '../backup/chooseBackup';
 
 interface DrillServices {
   drills: Drills;

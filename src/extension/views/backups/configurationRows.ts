@@ -6,9 +6,8 @@ import { parseFolderTimestamp } from '../../services/configuration/comparisons';
 import { nameOfConfigurationFolder } from '../../ui/texts/describeAccount';
 import { countOf, describeTime } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import { buildTooltip } from '../buildTooltip';
+import { buildTooltip, Row } from '../row';
 import { ErrorRow, InfoRow } from '../noteRows';
-import { Row } from '../row';
 import { icons, createTreeItem } from './createTreeItem';
 import { FileRow } from './fileRows';
 

@@ -1,7 +1,6 @@
 import { ThemeIcon, TreeItem, type MarkdownString } from 'vscode';
 import { t } from '../../ui/l10n';
-import { buildTooltip } from '../buildTooltip';
-import { Row } from '../row';
+import { buildTooltip, Row } from '../row';
 
 /** A durable consumer of a stream whose data is in the backup. */
 export class SavedConsumerRow extends Row {

@@ -5,9 +5,8 @@ import { formatBytes, joinPath } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
 import { fileUriOf } from '../../services/documents/remoteFiles';
 import { t } from '../../ui/l10n';
-import { buildTooltip } from '../buildTooltip';
 import { InfoRow } from '../noteRows';
-import { Row } from '../row';
+import { buildTooltip, Row } from '../row';
 import { createTreeItem, icons } from './createTreeItem';
 
 /**

@@ -3,9 +3,8 @@ import type { MarkdownString, TreeItem } from 'vscode';
 import type { BackupError } from '../../../engine';
 import type { BackupFolder } from '../../services/backups/listedBackup';
 import { t } from '../../ui/l10n';
-import { buildTooltip } from '../buildTooltip';
 import { ErrorRow, InfoRow } from '../noteRows';
-import { Row } from '../row';
+import { buildTooltip, Row } from '../row';
 import { buildLocationRows, type LocationInputs } from './contextGroupRow';
 import { icons, createTreeItem } from './createTreeItem';
 

@@ -4,9 +4,8 @@ import { commandId } from '../../ids';
 import type { RemoteLocation } from '../../services/storage/locationSetting';
 import { describeAge, describeTime } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import { buildTooltip } from '../buildTooltip';
 import { ErrorRow, InfoRow } from '../noteRows';
-import { Row } from '../row';
+import { buildTooltip, Row } from '../row';
 import { buildLocationRows, type LocationInputs } from './contextGroupRow';
 import { createTreeItem, icons } from './createTreeItem';
 

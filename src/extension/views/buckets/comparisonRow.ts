@@ -7,9 +7,8 @@ import { differencePageSize, type BucketViewState, type ShownComparison } from '
 import { countEntries, describeEntryContent, describeRevision } from '../../ui/texts/describeEntry';
 import { hasContent } from '../../services/buckets/revisionTargets';
 import { t } from '../../ui/l10n';
-import { buildTooltip } from '../buildTooltip';
+import { buildTooltip, Row } from '../row';
 import { InfoRow } from '../noteRows';
-import { Row } from '../row';
 import { EntryRow, type EntryAction } from './entryRow';
 import { ShowMoreRow } from './showMoreRow';
 

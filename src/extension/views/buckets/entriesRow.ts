@@ -6,9 +6,8 @@ import type { EntryList } from '../../services/buckets/entryList';
 import { hasContent } from '../../services/buckets/revisionTargets';
 import { joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import { buildTooltip } from '../buildTooltip';
 import { ErrorRow, InfoRow } from '../noteRows';
-import { Row } from '../row';
+import { buildTooltip, Row } from '../row';
 import { EntryRow, type EntryAction } from './entryRow';
 import { ShowMoreRow } from './showMoreRow';
 

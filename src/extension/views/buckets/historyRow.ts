@@ -7,9 +7,8 @@ import { describeEntryContent } from '../../ui/texts/describeEntry';
 import { describeAge, countOf, formatFirstNames, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { hasContent, targetOfRevision } from '../../services/buckets/revisionTargets';
-import { buildTooltip } from '../buildTooltip';
+import { buildTooltip, Row } from '../row';
 import { ErrorRow, InfoRow } from '../noteRows';
-import { Row } from '../row';
 import { buildRevisionLines, EntryRow, type EntryAction } from './entryRow';
 
 /** Maximum number of backups that a tooltip names. */

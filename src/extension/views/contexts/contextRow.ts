@@ -20,10 +20,9 @@ import {
   buildScheduleTooltipLines,
   buildScheduleWarning,
 } from '../../ui/texts/scheduleText';
-import { buildTooltip, type TooltipLine } from '../buildTooltip';
+import { buildTooltip, Row, type TooltipLine } from '../row';
 import { dataLossIcon, DataLossRow } from '../dataLossRow';
 import { ErrorRow } from '../noteRows';
-import { Row } from '../row';
 import { AccountRows } from './accountRows';
 import { damagedFileAppearance, connectionAppearanceOf } from './connectionAppearance';
 import { ConfigurationFilesRow } from './filesRow';

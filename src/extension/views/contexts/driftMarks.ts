@@ -4,7 +4,7 @@ import type { DriftState } from '../../services/configuration/contextDrift';
 import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { formatFieldValue } from '../../ui/texts/formatFieldValue';
-import type { TooltipLine, TooltipNote } from '../buildTooltip';
+import type { TooltipLine, TooltipNote } from '../row';
 
 /** How a row differs from the files in the workspace. */
 export type DriftMarkKind = 'differs' | 'withoutFile' | 'onlyInFiles' | 'unreadable';

@@ -7,9 +7,8 @@ import type { DriftName, DriftReport, DriftState } from '../../services/configur
 import { parseDriftKey } from '../../services/configuration/contextDrift';
 import { countOf, formatFirstNames, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import { buildTooltip } from '../buildTooltip';
 import { InfoRow } from '../noteRows';
-import { Row } from '../row';
+import { buildTooltip, Row } from '../row';
 import { labelOfMark, createMarkUri } from './decorations';
 import { formatDriftLines, onlyInFilesMark, driftMarkOf, nextStepOf, driftNoteOf } from './driftMarks';
 import type { ContextsViewServices } from './rowServices';

@@ -2,8 +2,7 @@ import { ThemeColor, ThemeIcon, TreeItem, type Command, type MarkdownString } fr
 import type { RecoveryCondition } from '../../../engine';
 import { commandId, type CommandTarget } from '../../ids';
 import { t } from '../../ui/l10n';
-import { buildTooltip } from '../buildTooltip';
-import { Row } from '../row';
+import { buildTooltip, Row } from '../row';
 
 interface Detail {
   label: string;

@@ -2,6 +2,7 @@ import { ThemeColor, ThemeIcon, TreeItem, TreeItemCollapsibleState, type Markdow
 import {
   findDataLosses,
   fromPlainError,
+  restorableBackupOf,
   riskOf,
   type RecoveryReport,
   type RecoveryServer,
@@ -12,14 +13,15 @@ import type { ShownRecovery } from '../../services/recovery/contextRecovery';
 import { createCommandTarget } from '../../ui/commandTarget';
 import { countOf, joinNames, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
+import { formatBackupAge } from '../../ui/texts/formatBackupAge';
 import { formatRecoveryStatusCounts, streamComparators, type StreamOrder } from '../../ui/texts/recoveryStatusLabels';
-import { describeMetaGroup, describeOffline } from '../../ui/texts/recoveryTexts';
-import { buildTooltip } from '../buildTooltip';
+import { describeBackupOnlyStream, describeMetaGroup, describeOffline } from '../../ui/texts/recoveryTexts';
+import { safetyLabel } from '../../ui/texts/safetyLabel';
 import { DataLossRow } from '../dataLossRow';
 import { ErrorRow, InfoRow } from '../noteRows';
-import { Row } from '../row';
+import { buildTooltip, Row } from '../row';
 import { createShowMapCommand, createStateIcon, DetailRow } from './detailRow';
-import { BackupOnlyStreamRow, BackupOnlyStreamsRow } from './savedRows';
+import { recoveryStatusIcons } from './recoveryStatusIcons';
 import { StreamRow } from './streamRow';
 
 /** Returns the account row and the row of a data loss, followed by a row for each stream. */
@@ -171,5 +173,77 @@ class ServerRow extends Row {
       ['nats-server', version],
       [t('Cluster'), cluster],
     ]);
+  }
+}
+
+/**
+ * Maximum number of streams for which the "Only in backups" row starts expanded. More would push the existing streams
+ * out of view.
+ */
+const maxExpandedStreams = 5;
+
+/** Groups the streams that exist only in backups because they were deleted. */
+class BackupOnlyStreamsRow extends Row {
+  constructor(
+    parent: Row,
+    private readonly contextName: string,
+    private readonly streams: readonly SavedStream[],
+  ) {
+    super(parent);
+  }
+
+  override item(): TreeItem {
+    const { Collapsed, Expanded } = TreeItemCollapsibleState;
+    const item = new TreeItem(t('Only in backups'), this.streams.length > maxExpandedStreams ? Collapsed : Expanded);
+    item.description = countOf(this.streams.length, 'stream');
+    item.iconPath = new ThemeIcon('archive');
+    item.contextValue = 'savedStreams';
+    return item;
+  }
+
+  protected override load(): Promise<readonly Row[]> {
+    return Promise.resolve(this.streams.map((stream) => new BackupOnlyStreamRow(this, this.contextName, stream)));
+  }
+}
+
+/** A stream that was deleted or lost. */
+class BackupOnlyStreamRow extends Row {
+  override readonly stream: string;
+  /** Path of the backup to restore the stream from. Absent if no backup is good. */
+  declare readonly source?: string;
+
+  constructor(
+    parent: Row | undefined,
+    override readonly context: string,
+    private readonly saved: SavedStream,
+  ) {
+    super(parent);
+    this.stream = saved.name;
+    const backup = saved.repair?.backup ?? restorableBackupOf(saved.lastVerifiedBackup);
+    if (backup !== undefined) Object.assign(this, { source: backup.directory });
+  }
+
+  override item(): TreeItem {
+    const item = new TreeItem(this.stream);
+    const { takenAt, reset, isDamaged } = this.saved.lastVerifiedBackup;
+    item.description = isDamaged
+      ? t('backup damaged')
+      : reset === undefined
+        ? formatBackupAge(takenAt)
+        : t('data loss');
+    item.iconPath = reset === undefined ? new ThemeIcon('archive') : recoveryStatusIcons.behindBackup;
+    item.contextValue = reset === undefined ? 'savedStream' : 'savedStream reset';
+    return item;
+  }
+
+  override tooltip(): MarkdownString {
+    const { messages, directory, reset, safety } = this.saved.lastVerifiedBackup;
+    const lines = [
+      [t('Contents'), countOf(messages, 'message')],
+      [t('Folder'), directory],
+      [t('Only copy'), safetyLabel(safety)],
+    ] as const;
+    const text = describeBackupOnlyStream(this.saved, this.context);
+    return buildTooltip(this.stream, lines, { text, icon: reset === undefined ? 'info' : 'warning' });
   }
 }

@@ -20,8 +20,7 @@ import {
   newestBackupOf,
 } from '../../ui/texts/recoveryTexts';
 import { safetyLabel } from '../../ui/texts/safetyLabel';
-import { buildTooltip } from '../buildTooltip';
-import { Row } from '../row';
+import { buildTooltip, Row } from '../row';
 import { createStateIcon, DetailRow } from './detailRow';
 import { recoveryStatusIconOf, recoveryStatusIcons } from './recoveryStatusIcons';
 

@@ -8,7 +8,7 @@ import {
   type NatsConnection,
 } from 'nats';
 import { verifyBackup } from '../../../../src/engine/jobs/sets/verify/verify';
-import { countOf } from '../../../../src/engine/util/text/countOf';
+import { countOf } from '../../../../src/engine/util/text/format';
 import { useTempDir } from '../../../support/disk/tempDir';
 import {
   backupRequest,

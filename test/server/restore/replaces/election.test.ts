@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { deleteLostStream } from '../../../../src/engine/jobs/safety/deleteLostStream';
-import { promoteInPlace } from '../../../../src/engine/jobs/recovery/promote/promoteInPlace';
+import { promoteInPlace } from '../../../../src/engine/jobs/recovery/promote/promoteMirror';
 import { connectForRun } from '../../../../src/engine/jobs/server/connectForRun';
 import { verifyBackup } from '../../../../src/engine/jobs/sets/verify/verify';
 import { JetStreamApi } from '../../../../src/engine/nats/api/jetstreamApi';

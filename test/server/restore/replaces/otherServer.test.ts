@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { inspectMirror } from '../../../../src/engine/jobs/recovery/promote/inspectMirror';
 import { planRemoval } from '../../../../src/engine/jobs/delete/planRemoval';
-import { promoteInPlace } from '../../../../src/engine/jobs/recovery/promote/promoteInPlace';
+import { promoteInPlace } from '../../../../src/engine/jobs/recovery/promote/promoteMirror';
 import { removeFromStreams, type Removal } from '../../../../src/engine/jobs/delete/removeFromStreams';
 import { withApi } from '../../../../src/engine/jobs/server/withApi';
 import type { OperationContext } from '../../../../src/engine/jobs/run/operationContext';

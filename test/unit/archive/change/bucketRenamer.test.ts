@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { BucketRenamer } from '../../../../src/engine/archive/messages/bucketRenamer';
-import { MessageRecord } from '../../../../src/engine/archive/messages/messageRecord';
+import { MessageRecord } from '../../../../src/engine/archive/messages/messageSource';
 
 describe('BucketRenamer', () => {
   const renamer = new BucketRenamer({ kind: 'object', name: 'old' }, { kind: 'object', name: 'newer' });

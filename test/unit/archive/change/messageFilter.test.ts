@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { createMessageFilter } from '../../../../src/engine/archive/messages/messageFilter';
-import { MessageRecord, type MessageFields } from '../../../../src/engine/archive/messages/messageRecord';
+import { MessageRecord, type MessageFields } from '../../../../src/engine/archive/messages/messageSource';
 import { createSubjectMatcher } from '../../../../src/engine/util/subjectFilter';
 
 function createMessage(fields: Partial<MessageFields>): MessageRecord {

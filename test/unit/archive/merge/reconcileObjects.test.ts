@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
-import { MessageRecord } from '../../../../src/engine/archive/messages/messageRecord';
-import { forEachMessage } from '../../../../src/engine/archive/messages/messageSource';
+import { forEachMessage, MessageRecord } from '../../../../src/engine/archive/messages/messageSource';
 import { reconcileObjects } from '../../../../src/engine/archive/merge/reconcileObjects';
 
 const createChunkMessage = (nuid: string) => ({ name: `$O.B.C.${nuid}`, body: 'data' });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { createHash, randomBytes } from 'node:crypto';
 import { Readable } from 'node:stream';
-import { MessageRecord } from '../../../../src/engine/archive/messages/messageRecord';
+import { MessageRecord } from '../../../../src/engine/archive/messages/messageSource';
 import { readEntries } from '../../../../src/engine/archive/messages/readEntries';
 import { S2Decoder } from '../../../../src/engine/archive/s2/s2Stream';
 import { EntryWriter } from '../../../../src/engine/archive/write/entryWriter';

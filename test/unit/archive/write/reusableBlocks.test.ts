@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
-import type { MessageRecord } from '../../../../src/engine/archive/messages/messageRecord';
+import type { MessageRecord } from '../../../../src/engine/archive/messages/messageSource';
 import type { MessageFilter } from '../../../../src/engine/model';
 import { openOriginal } from '../../../../src/engine/transfer/openOriginal';
 import type { RewriteTask } from '../../../../src/engine/transfer/threads/rewriteTask';

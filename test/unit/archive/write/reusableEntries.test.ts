@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { statSync, writeFileSync } from 'node:fs';
-import type { MessageRecord } from '../../../../src/engine/archive/messages/messageRecord';
+import type { MessageRecord } from '../../../../src/engine/archive/messages/messageSource';
 import type { TransferProgress } from '../../../../src/engine/progress';
 import { openOriginal } from '../../../../src/engine/transfer/openOriginal';
 import type { CombineTask } from '../../../../src/engine/transfer/threads/incrementTasks';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { Readable } from 'node:stream';
 import { gzipSync } from 'node:zlib';
-import { MessageRecord } from '../../../../src/engine/archive/messages/messageRecord';
+import { MessageRecord } from '../../../../src/engine/archive/messages/messageSource';
 import type { StreamContent } from '../../../../src/engine/archive/write/streamContent';
 import { writeArchiveV2 } from '../../../../src/engine/archive/write/writeArchiveV2';
 import type { TransferProgress } from '../../../../src/engine/progress';

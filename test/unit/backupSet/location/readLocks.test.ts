@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, readdirSync, readFileSync, utimesSync, writeFileSync } from 'node:fs';
-import { withReadLock } from '../../../../src/engine/backupSet/location/withReadLock';
+import { withReadLock } from '../../../../src/engine/backupSet/location/locationOf';
 import { writeManifest } from '../../../../src/engine/backupSet/manifest/manifestFile';
 import { assertNotReadLocked } from '../../../../src/engine/backupSet/location/folder/readLocks';
 import { useTempDir } from '../../../support/disk/tempDir';

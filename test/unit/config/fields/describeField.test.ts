@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describeChange, describeField } from '../../../../src/engine/config/fields/describeField';
 import type { PlainValue } from '../../../../src/engine/results/configurationResults';
-import { formatDuration } from '../../../../src/engine/util/text/formatDuration';
+import { formatDuration } from '../../../../src/engine/util/text/format';
 
 const durations: [nanoseconds: bigint, text: string][] = [
   [0n, '0 s'],

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { listQuantities } from '../../../../src/engine/config/text/listQuantities';
+import { listQuantities } from '../../../../src/engine/config/text/quantities';
 
 /** Formats each quantity as its text, its label and its replacement. */
 function describeQuantities(text: string, isConfiguration = true): string[] {

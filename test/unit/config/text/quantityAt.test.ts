@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { findQuantityAt } from '../../../../src/engine/config/text/findQuantityAt';
+import { findQuantityAt } from '../../../../src/engine/config/text/quantities';
 
 /** Returns the quantity's meaning at the position marked with `|`, and the text range that it applies to. */
 function findQuantityAtMarker(markedText: string): [meaning: string, of: string] | undefined {

@@ -27,7 +27,7 @@ import { presentRecovery, presentVerification } from '../../../../src/extension/
 import { summarizeBackup } from '../../../../src/extension/commands/backup/summarizeBackup';
 import { summarizeVerification } from '../../../../src/extension/commands/verify/summarizeVerification';
 import { summarizeResolution } from '../../../../src/extension/commands/interrupted/summarizeResolution';
-import { summarizeMap } from '../../../../src/extension/commands/recovery/map/summarizeMap';
+import { summarizeMap } from '../../../../src/extension/commands/recovery/map/buildMapView';
 import { summarizeRestore } from '../../../../src/extension/commands/restore/summarizeRestore';
 import { summarizePrune } from '../../../../src/extension/commands/sets/summarizePrune';
 import { createRecoveryBadge } from '../../../../src/extension/views/recovery/recoveryBadge';

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import type { PlainValue, PlannedChange, RestoreConfigurationResult } from '../../../../src/engine';
 import { ConfigurationError } from '../../../../src/engine/config/text/configurationError';
 import { layOutLine } from '../../../../src/extension/editors/page/pageLine';
+import { formatValueChange } from '../../../../src/extension/editors/planEntries';
 import { renderPlan } from '../../../../src/extension/editors/planText';
-import { formatValueChange } from '../../../../src/extension/editors/planValues';
 import type { PlanPage } from '../../../../src/extension/services/documents/planPages';
 
 const maxAgeChange = { field: 'max_age', from: 0, to: 86_400_000_000_000, verdict: 'applies' } as const;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { toStreamState } from '../../../../src/engine/nats/api/replies';
 import type { Moment } from '../../../../src/engine/transfer/increment/spoolNewMessages';
-import { writeStreamArchive } from '../../../../src/engine/transfer/increment/writeStreamArchive';
+import { writeStreamArchive } from '../../../../src/engine/transfer/increment/transferReadStream';
 import type { ReadStreamTask } from '../../../../src/engine/transfer/threads/incrementTasks';
 
 describe('writeStreamArchive', () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { BackupResult } from '../../../../src/engine';
-import { buildNotCopiedResults } from '../../../../src/engine/jobs/restore/notCopiedResults';
+import { buildNotCopiedResults } from '../../../../src/engine/jobs/restore/copyStreams';
 
 describe('the streams that a copy skips after its backup', () => {
   const counts = { messages: 1, bytes: 1, archiveBytes: 1, uncompressedBytes: 1, chunks: 1, verified: true };

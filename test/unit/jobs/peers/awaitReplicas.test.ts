@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { awaitReplicas } from '../../../../src/engine/jobs/recovery/peers/awaitReplicas';
+import { awaitReplicas } from '../../../../src/engine/jobs/recovery/peers/scaleReplicas';
 import { finishRun, plainSettings } from '../../../support/engine/engineRun';
 
 describe('awaitReplicas', () => {

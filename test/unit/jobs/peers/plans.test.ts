@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { isBackupError } from '../../../../src/engine/errors';
-import { buildRemovalPlan } from '../../../../src/engine/jobs/recovery/peers/buildRemovalPlan';
+import { buildRemovalPlan } from '../../../../src/engine/jobs/recovery/peers/planServerRemoval';
 import { planStreamRemoval } from '../../../../src/engine/jobs/recovery/peers/planStreamRemoval';
 import { assessStreams } from '../../../../src/engine/jobs/recovery/risks/assessStreams';
 import type { RecoveryPicture, RecoveryReport, SeenStream } from '../../../../src/engine/results/recoveryResults';

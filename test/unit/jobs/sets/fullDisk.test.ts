@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, readdirSync, rmSync, utimesSync } from 'node:fs';
 import { join } from 'node:path';
 import { folderLocation } from '../../../../src/engine/backupSet/location/folder/folderLocation';
-import { withReadLock } from '../../../../src/engine/backupSet/location/withReadLock';
+import { withReadLock } from '../../../../src/engine/backupSet/location/locationOf';
 import { catalogPath } from '../../../../src/engine/catalog/logs/catalogFolder';
 import { fileError } from '../../../../src/engine/disk/fileError';
 import { acquireLock } from '../../../../src/engine/disk/lock';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync, rmSync } from 'node:fs';
-import { withReadLock } from '../../../../src/engine/backupSet/location/withReadLock';
+import { withReadLock } from '../../../../src/engine/backupSet/location/locationOf';
 import { acceptResets } from '../../../../src/engine/catalog/acceptResets';
 import { readCatalog } from '../../../../src/engine/catalog/catalogReader';
 import { deleteSet } from '../../../../src/engine/jobs/sets/prune/assessSetDeletion';

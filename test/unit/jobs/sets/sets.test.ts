@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { appendFileSync, cpSync, existsSync, readFileSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { detectSetChanges } from '../../../../src/engine/backupSet/check/detectSetChanges';
-import { withReadLock } from '../../../../src/engine/backupSet/location/withReadLock';
+import { withReadLock } from '../../../../src/engine/backupSet/location/locationOf';
 import { findBackups } from '../../../../src/engine/backupSet/read/findBackups';
 import { createSet } from '../../../../src/engine/backupSet/write/writeSet';
 import { copySet } from '../../../../src/engine/jobs/sets/copySet/copySet';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { ClusterInfo, ReplicaInfo } from '../../../../src/engine/model';
-import { findGroupReplicaProblem } from '../../../../src/engine/nats/cluster/replicaProblem';
+import { findGroupReplicaProblem } from '../../../../src/engine/nats/cluster/replicaHealth';
 
 const current: ReplicaInfo = { name: 'n2', current: true, offline: false, active: 0, lag: 0 };
 const lagging = { ...current, name: 'n3', current: false, lag: 7 };

@@ -1,13 +1,12 @@
 import { randomBytes } from 'node:crypto';
 import { dirname, join } from 'node:path';
-import { withFileErrors } from '../../../disk/fileError';
+import { removeWithRetry, withFileErrors } from '../../../disk/fileError';
 import { readFreeDiskBytes } from '../../../disk/freeSpace';
 import { gitIgnoreName, hideFromGit } from '../../../disk/gitIgnore';
 import { claimFolder, ownerFile } from '../../../disk/owner';
 import { createPrivateFolder, flush } from '../../../disk/privateFile';
-import { removeWithRetry } from '../../../disk/retryWhileFileBusy';
 import { BackupError } from '../../../errors';
-import { formatBytes } from '../../../util/text/formatBytes';
+import { formatBytes } from '../../../util/text/format';
 import { formatSetFolderName, partialFolderName } from '../../layout/layout';
 import { alreadyExistsError, moveUnlessExists, removeWithEmptyParents } from '../../write/moveIntoPlace';
 import type { SetCopy } from '../location';

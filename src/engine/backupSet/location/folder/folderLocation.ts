@@ -1,21 +1,26 @@
 import { randomBytes } from 'node:crypto';
 import { lstat, readdir, rmdir } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { assertInsideFolder } from '../../../disk/assertInsideFolder';
-import { ignoreDiskFull, systemErrorCodeOf, withFileErrors } from '../../../disk/fileError';
+import { hashFile } from '../../../disk/archiveFile';
+import {
+  ignoreDiskFull,
+  removeWithRetry,
+  renameWithRetry,
+  systemErrorCodeOf,
+  withFileErrors,
+} from '../../../disk/fileError';
 import { gitIgnoreName, ignoreAllText, removeHiddenFolder } from '../../../disk/gitIgnore';
-import { hashFile } from '../../../disk/hashFile';
 import { acquireLock, tryAcquireLock } from '../../../disk/lock';
 import { isAbandoned, mayOwnerBeSuspended } from '../../../disk/owner';
 import { createPrivateFolder } from '../../../disk/privateFile';
 import { ifExists, statRegularFile } from '../../../disk/readJson';
 import { replaceFile } from '../../../disk/replaceFile';
-import { removeWithRetry, renameWithRetry } from '../../../disk/retryWhileFileBusy';
+import { assertInsideFolder } from '../../../disk/resolveLinks';
 import { isConvertedText } from '../../../disk/sha256OfText';
 import { BackupError, messageOf } from '../../../errors';
 import { joinPath } from '../../../storage/address';
 import { pathExists } from '../../../storage/storedFiles';
-import { isDriveRoot } from '../../../util/isDriveRoot';
+import { isDriveRoot } from '../../../util/paths';
 import {
   catalogFolderName,
   formatSetFolderName,

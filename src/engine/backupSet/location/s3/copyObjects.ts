@@ -1,8 +1,8 @@
 /** Copies of sets into and out of object storage. */
 import { randomBytes, randomUUID } from 'node:crypto';
 import { dirname, extname, join } from 'node:path';
+import { removeWithRetry } from '../../../disk/fileError';
 import { createPrivateFolder, flush, sha256Of } from '../../../disk/privateFile';
-import { removeWithRetry } from '../../../disk/retryWhileFileBusy';
 import { createTemporaryFolder } from '../../../disk/temporary/temporaryFolder';
 import { BackupError } from '../../../errors';
 import { joinPath } from '../../../storage/address';
@@ -13,8 +13,7 @@ import { Semaphore } from '../../../util/async/semaphore';
 import { claimNamePrefix, manifestName } from '../../layout/layout';
 import { assertCopyMatches } from '../../layout/mismatchErrors';
 import type { CopiedFile, LocalFiles, SetCopy } from '../location';
-import { assertDownloadSpace } from './downloadArchive';
-import { downloadFile } from './downloadFile';
+import { assertDownloadSpace, downloadFile } from './downloadArchive';
 import { maxConcurrentUploads, SetUpload } from './setUpload';
 import { readUploadMarker } from './uploadMarker';
 

@@ -1,7 +1,9 @@
 import { existsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { readFileIdentity, type FileIdentity } from '../../../disk/archiveFile';
+import { removeWithRetry } from '../../../disk/fileError';
 import { readFreeDiskBytes } from '../../../disk/freeSpace';
+import { isConvertedText } from '../../../disk/sha256OfText';
 import { createTemporaryFile, type TemporaryEntry } from '../../../disk/temporary/temporaryFolder';
 import { temporaryFolderVariable } from '../../../disk/temporaryPath';
 import { BackupError, toBackupError, toPlainError } from '../../../errors';
@@ -10,10 +12,11 @@ import { parentOf } from '../../../storage/address';
 import type { FileTransferOptions, TransferredFile } from '../../../storage/storage';
 import { storageOf } from '../../../storage/storageOf';
 import { throwIfAborted } from '../../../util/async/abort';
-import { formatBytes } from '../../../util/text/formatBytes';
+import { formatBytes } from '../../../util/text/format';
 import { listPossibleSets } from '../../layout/layout';
-import { downloadFile, type RemoteFile } from './downloadFile';
-import { assertHasManifestObject } from './readUploadState';
+import { hashMismatchError, sizeMismatchError } from '../../layout/mismatchErrors';
+import { fetchConfirmed } from './fetchConfirmed';
+import { assertHasManifestObject } from './uploadMarker';
 
 /** A local copy of a remote archive, in a private temporary folder. */
 export interface DownloadedArchive extends Omit<TransferredFile, 'sha256'>, TemporaryEntry {
@@ -89,4 +92,36 @@ export function withAddress(error: BackupError, copyPath: string, address: strin
     cause: error.cause,
     path: error.path?.replace(copyPath, () => address) ?? address,
   });
+}
+
+/** A file of a backup in object storage. */
+export interface RemoteFile {
+  /** Address of the object. */
+  path: string;
+  size: number;
+  /** SHA-256 from the manifest. Undefined if no manifest lists the file. */
+  sha256?: string | undefined;
+}
+
+/**
+ * Downloads a file and checks it against the manifest. A file without a hash is downloaded twice, to detect corruption
+ * in transit.
+ *
+ * @param localFile Path of the copy. If it ends in `.json`, a converted encoding or line ending is accepted.
+ * @throws BackupError `archiveMismatch` or `archiveTruncated` if two downloads agree on other content; an error of the
+ * storage.
+ */
+export async function downloadFile(
+  { path, size, sha256 }: RemoteFile,
+  localFile: string,
+  options: FileTransferOptions,
+): Promise<TransferredFile> {
+  const download = async () => {
+    await removeWithRetry(localFile, { force: true });
+    return await storageOf(path).download(path, localFile, options);
+  };
+  const copy = await fetchConfirmed(path, download, (fetched) => fetched.sha256 === sha256);
+  if (sha256 === undefined || copy.sha256 === sha256 || (await isConvertedText(localFile, { size, sha256 })))
+    return copy;
+  throw copy.size === size ? hashMismatchError(path) : sizeMismatchError(path, copy.size, size);
 }

@@ -2,7 +2,7 @@ import { joinPath } from '../../../storage/address';
 import { type RequestOptions, type StoredFile } from '../../../storage/storage';
 import { storageOf } from '../../../storage/storageOf';
 import type { FileStates } from '../location';
-import { hasManifestObject } from './readUploadState';
+import { hasManifestObject } from './uploadMarker';
 
 /** Number of objects in a full page of a listing. */
 const pageSize = 1000;

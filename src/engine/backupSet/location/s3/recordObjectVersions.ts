@@ -1,6 +1,5 @@
 import type { FileStates } from '../location';
-import { hasManifestObject, isSameObject, readUploadState } from './readUploadState';
-import { writeUploadMarker } from './uploadMarker';
+import { hasManifestObject, isSameObject, readUploadState, writeUploadMarker } from './uploadMarker';
 import type { Manifest } from '../../manifest/manifest';
 
 /**

@@ -2,8 +2,7 @@ import { BackupError, toBackupError } from '../../../errors';
 import { joinPath } from '../../../storage/address';
 import { storageOf } from '../../../storage/storageOf';
 import { claimNamePrefix, manifestName, uploadMarkerName } from '../../layout/layout';
-import { hasManifestObject } from './readUploadState';
-import { maxMarkerBytes, parseUploadMarker, writeUploadMarker } from './uploadMarker';
+import { hasManifestObject, maxMarkerBytes, parseUploadMarker, writeUploadMarker } from './uploadMarker';
 
 /**
  * Deletes a set from object storage. The marker first announces the deletion, and the manifest is the first object to

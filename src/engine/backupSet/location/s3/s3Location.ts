@@ -15,16 +15,16 @@ import { downloadFiles, openDownloads, uploadCopy } from './copyObjects';
 import { assertDownloadSpace, downloadArchive } from './downloadArchive';
 import { fetchConfirmed } from './fetchConfirmed';
 import { listPrefixes } from './listPrefixes';
+import { recordObjectVersions } from './recordObjectVersions';
+import { removeRemoteSet } from './removeRemoteSet';
 import {
   assertHasManifestObject,
   hasManifestObject,
   isBeingUploaded,
   isSameObject,
+  readUploadMarker,
   readUploadState,
-} from './readUploadState';
-import { recordObjectVersions } from './recordObjectVersions';
-import { removeRemoteSet } from './removeRemoteSet';
-import { readUploadMarker } from './uploadMarker';
+} from './uploadMarker';
 import { createRemoteSet } from './writeRemoteSet';
 
 /** Size above which files are downloaded one at a time, so that the temporary folder holds only one large archive. */

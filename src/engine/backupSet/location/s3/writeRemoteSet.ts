@@ -1,9 +1,8 @@
 import { randomInt } from 'node:crypto';
 import { join } from 'node:path';
-import { withFileErrors } from '../../../disk/fileError';
+import { removeWithRetry, withFileErrors } from '../../../disk/fileError';
 import type { WrittenFile } from '../../../disk/privateFile';
 import { createTemporaryFolder, type TemporaryFolder } from '../../../disk/temporary/temporaryFolder';
-import { removeWithRetry } from '../../../disk/retryWhileFileBusy';
 import { BackupError, toBackupError } from '../../../errors';
 import type { ConsumerConfig, StreamConfig } from '../../../model';
 import { joinPath } from '../../../storage/address';

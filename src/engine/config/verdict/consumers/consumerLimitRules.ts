@@ -4,7 +4,7 @@ import { countConsumersInTier, limitsOfConsumer } from '../server/accountRules';
 import { createViolation, type RuleInput, type RuleContext, type RuleViolation } from '../server/ruleContext';
 import { integerField, objectField } from '../server/normalForm';
 import { isExemptFromStreamRules } from './consumerWorkQueue';
-import { countOf } from '../../../util/text/countOf';
+import { countOf } from '../../../util/text/format';
 
 /** Checks the consumer's replica count against the server and the stream. */
 export function checkConsumerReplicas({ desired, server }: RuleInput): RuleViolation | undefined {

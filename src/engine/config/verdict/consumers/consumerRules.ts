@@ -1,18 +1,19 @@
+import { isServerVersionAtLeast } from '../../../util/serverVersion';
+import { filterSubjectsOf } from '../../fields/consumerSettings';
+import { mirrorAndSourcesOf } from '../../names/origins';
 import { effectiveSubjects } from '../../names/subjects';
+import { checkConsumerTier } from '../server/accountRules';
+import { integerField, objectField, stringField } from '../server/normalForm';
 import {
   collectViolations,
   createViolation,
-  type RuleInput,
   type ConfigurationRule,
+  type RuleInput,
   type RuleViolation,
 } from '../server/ruleContext';
-import { checkConsumerTier } from '../server/accountRules';
-import { checkMaxWaitingCrash } from '../server/serverCrashRules';
-import { integerField, stringField } from '../server/normalForm';
-import { isLiteralSubject, isSubjectSubset, isValidSubject } from '../server/subjectChecks';
 import { rulesFromUpdateTable } from '../server/rulesFromUpdateTable';
-import { checkLegacyBackoff, checkLegacyFilter } from './legacyConsumerRules';
-import { newerConsumerRules } from './newerConsumerRules';
+import { checkMaxWaitingCrash } from '../server/serverCrashRules';
+import { isLiteralSubject, isSubjectSubset, isValidSubject } from '../server/subjectChecks';
 import {
   checkAccountMaxAckPending,
   checkConsumerCount,
@@ -20,8 +21,8 @@ import {
   checkConsumerReplicas,
   checkReplicasMatchStream,
 } from './consumerLimitRules';
-import { filterSubjectsOf } from '../../fields/consumerSettings';
 import { checkWorkQueueConsumerUpdate, checkWorkQueueConsumer } from './consumerWorkQueue';
+import { newerConsumerRules } from './newerConsumerRules';
 
 /**
  * Rules for creating or updating any consumer, applied if the server did not validate the configuration itself, as in
@@ -174,5 +175,40 @@ function checkDeliverPolicy({ desired }: RuleInput): RuleViolation[] {
       `deliver_policy "${policy}" ${isRequired ? 'requires' : 'does not allow'} ${field} (10094). ` +
         `${isRequired ? 'Set' : 'Remove'} ${field}.`,
     ]),
+  );
+}
+
+/** Checks that `max_deliver` exceeds the number of backoff delays, as servers before 2.10 require. */
+function checkLegacyBackoff({ desired, server }: RuleInput): RuleViolation | undefined {
+  const backoffCount = Array.isArray(desired['backoff']) ? desired['backoff'].length : 0;
+  if (
+    isServerVersionAtLeast(server.version, 10) ||
+    backoffCount === 0 ||
+    integerField(desired, 'max_deliver') > BigInt(backoffCount)
+  )
+    return undefined;
+  return createViolation(
+    'backoff max_deliver',
+    `Servers before 2.10 require max_deliver to exceed the number of backoff delays, which is ${backoffCount} (10116). ` +
+      `Increase max_deliver.`,
+  );
+}
+
+/** Checks that the filter matches a subject of the stream or of its origins, as servers before 2.10 require. */
+function checkLegacyFilter({ desired, server: { version, stream, streams } }: RuleInput): RuleViolation | undefined {
+  const filter = stringField(desired, 'filter_subject');
+  if (isServerVersionAtLeast(version, 10) || filter === '' || stream === undefined) return undefined;
+  const mirrorAndSources = mirrorAndSourcesOf(stream);
+  if (mirrorAndSources.some((mirrorOrSource) => objectField(mirrorOrSource, 'external') !== undefined))
+    return undefined;
+  const origins = mirrorAndSources.map((mirrorOrSource) => streams.find(stringField(mirrorOrSource, 'name')));
+  const subjects = [stream, ...origins.filter((each) => each !== undefined)].flatMap(effectiveSubjects);
+  const matches = (subject: string) =>
+    isSubjectSubset(filter, subject) || (!isLiteralSubject(filter) && isSubjectSubset(subject, filter));
+  if (isValidSubject(filter) && subjects.some(matches)) return undefined;
+  return createViolation(
+    'filter_subject',
+    `Filter ${filter} does not match any of the stream's subjects, so servers before 2.10 reject it (10093). ` +
+      `Correct the filter.`,
   );
 }

@@ -1,5 +1,5 @@
 import type { AccountLimits, JsonObject } from '../../../model';
-import { formatBytes } from '../../../util/text/formatBytes';
+import { countOf, formatBytes } from '../../../util/text/format';
 import { isServerVersionAtLeast } from '../../../util/serverVersion';
 import { reservationOf, type CombinedReservation } from './accountStreams';
 import {
@@ -10,7 +10,6 @@ import {
   type RuleViolation,
 } from './ruleContext';
 import { integerField, stringField } from './normalForm';
-import { countOf } from '../../../util/text/countOf';
 
 /** Account limit rules for creating or updating any stream. */
 export const accountRules: readonly ConfigurationRule[] = [checkMaxStreamBytes, checkMaxConsumers, checkReservedBytes];

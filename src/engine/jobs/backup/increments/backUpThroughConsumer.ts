@@ -10,15 +10,14 @@ import { estimateBytesAfter, estimateScanBytes } from '../../../nats/messages/re
 import type { TransferProgress } from '../../../progress';
 import type { StreamBackupResult } from '../../../results/runResults';
 import type { IncrementParent, ReadStreamTask, StreamArchiveWritten } from '../../../transfer/threads/incrementTasks';
-import { countOf } from '../../../util/text/countOf';
-import { formatBytes } from '../../../util/text/formatBytes';
+import { countOf, formatBytes } from '../../../util/text/format';
 import { maxSmallStreamBytes } from '../../run/inFlightLimiter';
 import { hasNoConsumers } from '../../server/hasNoConsumers';
 import { describeRolledBackConsumers } from '../../source/describeRolledBackConsumers';
 import { buildNotRestorableField } from '../../source/notRestorable';
+import type { DataBackupRun } from '../backupRequest';
 import { createArchiveResult, getDurableConsumerConfigs } from '../backupStreams';
 import type { ListedStream, StreamBackup } from '../buildBackupManifest';
-import type { DataBackupRun } from '../dataBackupRun';
 import { findConsumersPastPending, invalidAckFloorError, mergeIntoErrorField } from '../incompleteBackup';
 import { mayHaveLostMessages } from '../vanishedMessages';
 import { unlistedConsumersReason } from './planIncrement';

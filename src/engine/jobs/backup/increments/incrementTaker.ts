@@ -1,7 +1,7 @@
 import { maxSmallTransfersPerWorker } from '../../../transfer/threads/workerPool';
 import { InFlightLimiter, maxSmallStreamBytes } from '../../run/inFlightLimiter';
+import type { DataBackupRun } from '../backupRequest';
 import type { ListedStream, StreamBackup } from '../buildBackupManifest';
-import type { DataBackupRun } from '../dataBackupRun';
 import { backUpThroughConsumer, estimateNewBytes, type StreamRead } from './backUpThroughConsumer';
 import type { FindPredecessor, Predecessor } from './findPredecessors';
 import { findReaderObstacle, fullFormatOf, planIncrement } from './planIncrement';

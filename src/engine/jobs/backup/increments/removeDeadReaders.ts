@@ -3,8 +3,8 @@ import { serverCodes } from '../../../nats/api/apiRequest';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { deleteTemporaryConsumer } from '../../../nats/stream/temporaryConsumer';
 import { inParallel } from '../../../util/async/inParallel';
+import type { DataBackupRun } from '../backupRequest';
 import type { ListedStream } from '../buildBackupManifest';
-import type { DataBackupRun } from '../dataBackupRun';
 import { findAccessObstacle } from './planIncrement';
 
 /** Maximum number of streams handled concurrently. Most of the time is spent waiting for replies that do not come. */

@@ -4,8 +4,7 @@ import { hasPlaceholderSubject, createPlaceholderSubjectError } from '../../../c
 import { canonicalStreamConfig } from '../../../config/text/canonicalJson';
 import type { ArchiveSummary, StreamInfo } from '../../../model';
 import type { ComparedArchive, StreamBackupResult } from '../../../results/runResults';
-import { countOf } from '../../../util/text/countOf';
-import { formatBytes } from '../../../util/text/formatBytes';
+import { countOf, formatBytes } from '../../../util/text/format';
 import type { ServerWatch } from '../../server/serverWatch';
 import { buildNotRestorableField } from '../../source/notRestorable';
 import { getDurableConsumerConfigs, createArchiveResult } from '../backupStreams';

@@ -13,7 +13,7 @@ import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { toStreamState } from '../../../nats/api/replies';
 import type { ComparedArchive } from '../../../results/runResults';
 import type { BackupTaskResult } from '../../../transfer/threads/transferTasks';
-import { countOf } from '../../../util/text/countOf';
+import { countOf } from '../../../util/text/format';
 import type { ServerWatch } from '../../server/serverWatch';
 import { countRemovedMessages, hasLostLastSequence } from '../../source/announcedState';
 import type { ListedStream } from '../buildBackupManifest';

@@ -2,8 +2,7 @@ import { damagedSnapshotError } from '../../../archive/bytes/archiveErrors';
 import { limitFields, limitOf } from '../../../config/fields/streamLimits';
 import type { BackupError } from '../../../errors';
 import type { ArchiveFormat, ArchiveSummary, ConsumerSnapshot, StreamConfig, StreamState } from '../../../model';
-import { countOf } from '../../../util/text/countOf';
-import { groupDigits } from '../../../util/text/groupDigits';
+import { countOf, groupDigits } from '../../../util/text/format';
 
 /**
  * Checks that a well-formed archive contains the messages that the server announced. For an idle stream the count must

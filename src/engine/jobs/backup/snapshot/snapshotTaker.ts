@@ -7,8 +7,8 @@ import { maxSmallTransfersPerWorker } from '../../../transfer/threads/workerPool
 import { retry } from '../../../util/async/retry';
 import { Semaphore } from '../../../util/async/semaphore';
 import { InFlightLimiter, maxSmallStreamBytes } from '../../run/inFlightLimiter';
+import type { DataBackupRun } from '../backupRequest';
 import type { ListedStream, StreamBackup } from '../buildBackupManifest';
-import type { DataBackupRun } from '../dataBackupRun';
 import { acceptSnapshot, type AcceptSnapshotContext, type EarlierAttempts } from './acceptSnapshot';
 import type { Snapshot } from './completeSnapshot';
 import { retakeUntilNoBlockIsSkipped } from './skippedBlock';

@@ -5,7 +5,7 @@ import { mayCrossLeafNode } from '../../../nats/api/leafNodeRoute';
 import { isSlowNetworkError } from '../../../nats/stream/slowNetwork';
 import type { SnapshotRequest } from '../../../nats/stream/snapshot';
 import type { TransferProgress } from '../../../progress';
-import { formatBytes } from '../../../util/text/formatBytes';
+import { formatBytes } from '../../../util/text/format';
 import type { BackupRequest } from '../backupRequest';
 
 /** The parameters of one attempt to transfer a snapshot. */

@@ -9,7 +9,7 @@ import type { ComparisonProblem, LiveState } from '../../../results/configuratio
 import { throwIfAborted } from '../../../util/async/abort';
 import { inParallel } from '../../../util/async/inParallel';
 import { reportProgress, type OperationContext } from '../../run/operationContext';
-import { StreamCountMeter } from '../../run/streamCountMeter';
+import { StreamCountMeter } from '../../run/runMeter';
 import { ServerWatch } from '../../server/serverWatch';
 import { unavailableStreamError, unavailableConsumerError } from '../../server/streamAvailability';
 import { readConsumers } from '../read/readConsumers';

@@ -4,7 +4,7 @@ import { diffConfigurations } from '../../../config/fields/differences';
 import { BackupError } from '../../../errors';
 import type { JsonObject } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
-import { traitsOf } from '../../../storage/traits';
+import { traitsOf } from '../../../storage/address';
 import type { ApplyRequest, PlannedConfiguration } from './plan';
 import { countConsumerMessagesAtRisk, countMessagesAtRisk } from './messagesAtRisk';
 

@@ -6,7 +6,7 @@ import type { BackupError } from '../../../errors';
 import type { ConsumerConfig, StreamInfo, StreamListing } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import type { RunProgress } from '../../../progress';
-import { StreamCountMeter } from '../../run/streamCountMeter';
+import { StreamCountMeter } from '../../run/runMeter';
 import {
   leaderlessStreamError,
   unavailableStreamError,

@@ -7,15 +7,12 @@ import type { JsonObject, StreamConfig, StreamInfo } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { listDeletedSequences, findFirstMessageFrom, countMessagesBySubject } from '../../../nats/api/streamDetails';
 import { throwIfAborted } from '../../../util/async/abort';
-import { formatBytes } from '../../../util/text/formatBytes';
-import { formatDuration } from '../../../util/text/formatDuration';
+import { countOf, formatBytes, formatDuration, groupDigits } from '../../../util/text/format';
 import { inParallel } from '../../../util/async/inParallel';
 import { isServerVersionAtLeast } from '../../../util/serverVersion';
 import { EventLoopYielder } from '../../../util/async/eventLoopYielder';
 import { StreamInterest, findInterestLoss } from './streamInterest';
 import type { PlannedConfiguration } from './plan';
-import { countOf } from '../../../util/text/countOf';
-import { groupDigits } from '../../../util/text/groupDigits';
 
 /** Maximum number of streams queried for details concurrently. */
 const maxConcurrentStreams = 4;

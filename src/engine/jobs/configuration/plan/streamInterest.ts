@@ -7,7 +7,7 @@ import type { MessagesAtStake } from '../../../results/configurationResults';
 import type { ConsumerConfig, ConsumerInfo, JsonObject, StreamConfig, StreamInfo } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { countMessagesBySubject } from '../../../nats/api/streamDetails';
-import { formatDuration } from '../../../util/text/formatDuration';
+import { formatDuration } from '../../../util/text/format';
 import { isServerVersionAtLeast } from '../../../util/serverVersion';
 import { EventLoopYielder } from '../../../util/async/eventLoopYielder';
 

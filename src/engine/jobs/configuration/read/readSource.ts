@@ -1,8 +1,8 @@
-import type { FoundConfiguration } from '../../../backupSet/configuration/collectedConfigurations';
 import type {
   ConfigurationArchive,
   ConfigurationProblem,
   ConfigurationSource,
+  FoundConfiguration,
   SourceConfiguration,
 } from '../../../backupSet/configuration/configurationSource';
 import { deduplicateConfigurations } from '../../../backupSet/configuration/deduplicateConfigurations';

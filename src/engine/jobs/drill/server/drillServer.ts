@@ -1,15 +1,18 @@
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { endOrphanedProcess, pidFileOf } from '../../../disk/temporary/endOrphanedProcess';
+import {
+  createTemporaryFolder,
+  endOrphanedProcess,
+  pidFileOf,
+  type TemporaryFolder,
+} from '../../../disk/temporary/temporaryFolder';
 import { writePrivateFile } from '../../../disk/privateFile';
-import { createTemporaryFolder, type TemporaryFolder } from '../../../disk/temporary/temporaryFolder';
 import { temporaryFolderVariable, temporaryRoot } from '../../../disk/temporaryPath';
 import { BackupError } from '../../../errors';
 import type { ConnectionSettings } from '../../../model';
 import { isMachineFailure } from '../../../nats/api/serverTexts';
-import { raceWithAbort } from '../../../util/async/abort';
-import { settledWithin, withTimeout } from '../../../util/async/withTimeout';
+import { raceWithAbort, settledWithin, withTimeout } from '../../../util/async/abort';
 import { startSupervised, type Supervisor } from './supervisor';
 
 const startTimeoutMs = 60_000;

@@ -1,7 +1,7 @@
 import { BackupError } from '../../../errors';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import type { RestoreResult, StreamRestoreResult } from '../../../results/runResults';
-import { joinNames } from '../../../util/text/joinNames';
+import { joinNames } from '../../../util/text/format';
 import { findInterruptedUploads, type UnfinishedOperation } from '../../journal/findOperations';
 import { removeRecord } from '../../journal/recordedOperation';
 import { planRestore } from '../../restore/plan/planRestore';

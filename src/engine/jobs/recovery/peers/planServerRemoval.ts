@@ -1,11 +1,14 @@
+import { restorableBackupOf } from '../../../catalog/queries/recoveryBackups';
 import { BackupError, isBackupError } from '../../../errors';
 import type { ConnectionSettings } from '../../../model';
-import type { ServerRemovalPlan } from '../../../results/peerResults';
-import type { RecoveryReport } from '../../../results/recoveryResults';
+import { serverRules } from '../../../nats/api/serverRules';
+import type { ServerRemovalPlan, StreamAtStake } from '../../../results/peerResults';
+import type { RecoveryReport, StreamRecovery } from '../../../results/recoveryResults';
+import { optionName } from '../../../util/userTerms';
 import { withoutEvents, type OperationContext } from '../../run/operationContext';
 import { assessRecovery } from '../risks/assessRecovery';
+import { isOffline, quorumOf } from '../risks/peerStates';
 import type { RecoveryRequest } from '../risks/recoveryRequest';
-import { buildRemovalPlan } from './buildRemovalPlan';
 import { readServerAccounts, type ServerAccounts } from './readServerAccounts';
 
 type AccountRequest = Omit<RecoveryRequest, 'systemSettings'>;
@@ -79,4 +82,150 @@ function assertMatchesConfirmedPlan(confirmed: ServerRemovalPlan, current: Serve
   const change = isSameCluster ? 'the streams or accounts at risk have changed' : 'the server IDs have changed';
   const text = `${current.peer} was not removed because ${change} since you confirmed. Start the removal again to review the new plan.`;
   throw new BackupError('changedMeanwhile', text);
+}
+
+interface ServerRemoval {
+  /** Name of the server, or its ID if no server knows its name anymore. */
+  peer: string;
+  /** Whether the server may be removed even if it is online. Default: false. */
+  force?: boolean;
+  /**
+   * All accounts that have JetStream on the cluster, in the same format as the `account` field of a recovery report.
+   */
+  accounts: readonly string[];
+  /** Whether `accounts` may be incomplete. Default: false. */
+  mayOmitAccounts?: boolean;
+  serverIds: readonly string[];
+}
+
+const omittedAccountsWarning =
+  'In operator mode, the other servers may not know about an account that used only this server. Its streams would lose all their messages.';
+
+/**
+ * Determines which streams lose data and which recover if a server is removed from the meta group. Sends no requests.
+ *
+ * @param report Recovery assessment of the main context, created with a system context.
+ * @param others Assessments of other contexts on the same servers.
+ * @throws BackupError `invalidOption` if the server is not in the group; `notSupported` if it must not be removed.
+ */
+export function buildRemovalPlan(
+  report: RecoveryReport,
+  others: readonly RecoveryReport[],
+  { peer, force = false, accounts, mayOmitAccounts = false, serverIds }: ServerRemoval,
+): ServerRemovalPlan {
+  const { size, peers } = requireMetaGroup(report);
+  const removed = peers.find(({ server }) => server === peer);
+  if (removed === undefined) {
+    const names = peers.map(({ server }) => server).join(', ');
+    throw new BackupError('invalidOption', `The cluster has no server named ${peer}. Its servers are: ${names}.`, {
+      option: 'peer',
+    });
+  }
+  const online = !isOffline(removed);
+  if (online && !force) {
+    const text = `${peer} is online, and would lose all its data if it were removed. Stop it first, or use the option ${optionName('force')}.`;
+    throw new BackupError('notSupported', text, { option: 'force' });
+  }
+  const onlineCount = peers.filter((each) => !isOffline(each)).length;
+  const remainingOnlineCount = onlineCount - (online ? 1 : 0);
+  const needed = quorumOf(size - 1);
+  // Removing an offline server does not reduce the number of online servers, so it needs no quorum check, even in a
+  // rescued group.
+  if (online && remainingOnlineCount < needed) {
+    const text = `Cannot remove ${peer}: only ${remainingOnlineCount} of the remaining ${size - 1} servers would be online, but a quorum requires ${needed}.`;
+    throw new BackupError('notSupported', `${text} Start the other servers first, or remove an offline server.`);
+  }
+  const affectedStreams = report.streams.filter(
+    (stream) => stream.peers.length > 1 && stream.peers.some(({ server }) => server === peer),
+  );
+  const lacksReplacementServer = ({ conditions }: StreamRecovery) => conditions.freeServer.state === 'notMet';
+  return {
+    peer,
+    serverIds: [...serverIds],
+    online,
+    before: { size, online: onlineCount, needed: quorumOf(size) },
+    after: { size: size - 1, online: remainingOnlineCount, needed },
+    atStake: findStreamsAtRisk([report, ...others], peer),
+    moved: affectedStreams.filter((stream) => !lacksReplacementServer(stream)).map(({ name }) => name),
+    shrunk: affectedStreams.filter(lacksReplacementServer).map(({ name }) => name),
+    notSeen: describeUncheckedAccounts([report, ...others], accounts),
+    ...(mayOmitAccounts && { caveat: omittedAccountsWarning }),
+  };
+}
+
+/**
+ * Returns the size and peers of the meta group.
+ *
+ * @throws BackupError `notSupported` if no server can be removed; `invalidOption` without a system account.
+ */
+function requireMetaGroup({ quorumOfMeta: meta, clustered, notKnown, serverVersion }: RecoveryReport) {
+  const createRejection = (text: string) => new BackupError('notSupported', `Cannot remove a server: ${text}`);
+  if (!clustered || meta === undefined) throw createRejection('the context is connected to a standalone server.');
+  const { size, peers, others = [], held } = meta;
+  if (size === undefined || peers === undefined) {
+    const text = `Only a user of the system account can remove a server from a cluster. ${notKnown[0] ?? ''}`;
+    throw new BackupError('invalidOption', text.trim(), { option: 'systemContext' });
+  }
+  if (others.length > 0) {
+    throw createRejection(
+      `the system account also reaches ${others.join(', ')}, which could handle the request instead of this cluster. ` +
+        'Use a system account that only this cluster has, or stop the other servers.',
+    );
+  }
+  if (!held) {
+    const rescueAdvice = serverRules(serverVersion).supportsMetaRescue
+      ? ' Alternatively, rescue the meta group first, as described in the runbook.'
+      : '';
+    throw createRejection(
+      `the meta group has lost its quorum. Restart enough of its servers to regain it.${rescueAdvice}`,
+    );
+  }
+  return { size, peers };
+}
+
+/**
+ * Returns the streams that may lose messages if `peer` is removed. Lists each stream once, with its newest backup, even
+ * if several contexts belong to its account.
+ */
+function findStreamsAtRisk(reports: readonly RecoveryReport[], peer: string): StreamAtStake[] {
+  const found = new Map<string, StreamAtStake>();
+  const backupTime = (stream?: StreamAtStake) => Date.parse(stream?.lastVerifiedBackup?.takenAt ?? '') || 0;
+  for (const { context, account, streams } of reports) {
+    for (const stream of streams.flatMap((each) => assessStreamRisk(context, each, peer) ?? [])) {
+      const key = JSON.stringify([account ?? { context }, stream.name]);
+      const first = found.get(key);
+      if (first === undefined) found.set(key, stream);
+      else if (backupTime(stream) > backupTime(first)) found.set(key, { ...stream, context: first.context });
+    }
+  }
+  return [...found.values()];
+}
+
+function assessStreamRisk(context: string, stream: StreamRecovery, peer: string): StreamAtStake | undefined {
+  const { name, peers, needsNewerServer } = stream;
+  const backup = restorableBackupOf(stream.lastVerifiedBackup);
+  const buildRisk = (loses: StreamAtStake['loses']) => ({
+    context,
+    name,
+    loses,
+    ...(backup === undefined ? {} : { lastVerifiedBackup: backup }),
+  });
+  if (peers.length === 0) return needsNewerServer === undefined ? buildRisk('notKnown') : undefined;
+  if (peers.every(({ server }) => server !== peer)) return undefined;
+  if (peers.length === 1) return buildRisk('everything');
+  const remainingOnlineCount = peers.filter((each) => each.server !== peer && !isOffline(each)).length;
+  if (remainingOnlineCount === 0) return buildRisk('notKnown');
+  return remainingOnlineCount < quorumOf(peers.length) ? buildRisk('newest') : undefined;
+}
+
+/** Returns warnings about the accounts that none of the contexts is known to belong to. */
+function describeUncheckedAccounts(reports: readonly RecoveryReport[], accounts: readonly string[]): string[] {
+  const unchecked = accounts.filter((name) => reports.every(({ account }) => account !== name));
+  if (unchecked.length === 0) return [];
+  const accountList = `${unchecked.length === 1 ? 'account' : 'accounts'} ${unchecked.join(', ')}`;
+  const unidentified = new Set(reports.flatMap(({ context, account }) => (account === undefined ? [context] : [])));
+  return [
+    `The streams of ${accountList} cannot be seen from the chosen contexts. Any that exist only on this server will lose all their messages.`,
+    ...[...unidentified].map((context) => `The account of context "${context}" could not be determined.`),
+  ];
 }

@@ -7,7 +7,7 @@ import type { RecoveryPeer } from '../../../results/recoveryResults';
 import { mapYielding } from '../../../util/async/eventLoopYielder';
 import { inParallel } from '../../../util/async/inParallel';
 import { poll } from '../../../util/async/retry';
-import { countOf } from '../../../util/text/countOf';
+import { countOf } from '../../../util/text/format';
 import { reportProgress, type OperationContext } from '../../run/operationContext';
 import type { ServerWatch } from '../../server/serverWatch';
 import { formatServerNames } from '../risks/peerStates';

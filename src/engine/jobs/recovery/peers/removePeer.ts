@@ -3,7 +3,7 @@ import type { ConnectionSettings } from '../../../model';
 import { serverCodes } from '../../../nats/api/apiRequest';
 import { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { removeStreamPeer } from '../../../nats/cluster/clusterRequests';
-import { isRecentlyActiveReplica } from '../../../nats/cluster/replicaActivity';
+import { isRecentlyActiveReplica } from '../../../nats/cluster/replicaHealth';
 import { assertWritable } from '../../../nats/connection/readOnly';
 import type { RemovePeerResult, ReplicaOutcome } from '../../../results/peerResults';
 import type { OperationContext } from '../../run/operationContext';

@@ -2,7 +2,7 @@ import { BackupError, isBackupError } from '../../../errors';
 import { JetStreamApi, maxConcurrentApiRequests } from '../../../nats/api/jetstreamApi';
 import { removeServer as askToRemove } from '../../../nats/cluster/clusterRequests';
 import { readServers } from '../../../nats/cluster/readServerReports';
-import { isRecentlyActiveReplica } from '../../../nats/cluster/replicaActivity';
+import { isRecentlyActiveReplica } from '../../../nats/cluster/replicaHealth';
 import type { ServerReport } from '../../../nats/cluster/serverReports';
 import { assertWritable } from '../../../nats/connection/readOnly';
 import type { ServerConnection } from '../../../nats/connection/serverConnection';

@@ -1,4 +1,6 @@
-import { BackupError } from '../../../errors';
+import { BackupError, toBackupError } from '../../../errors';
+import type { ConnectionSettings } from '../../../model';
+import { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import type { PlannedChange } from '../../../results/configurationResults';
 import type { ReplicaOutcome, ScaleReplicasResult } from '../../../results/peerResults';
 import { optionName } from '../../../util/userTerms';
@@ -6,7 +8,8 @@ import { applyConfiguration } from '../../configuration/apply';
 import type { ApplyRequest } from '../../configuration/plan/plan';
 import { planStreamChange, type StreamChangeRequest } from '../../configuration/plan/planStreamChange';
 import type { OperationContext } from '../../run/operationContext';
-import { awaitReplicas } from './awaitReplicas';
+import { ServerWatch } from '../../server/serverWatch';
+import { pollReplicas, createUncheckedReplicaOutcome } from './pollReplicas';
 
 /** A change of the replica count. `confirmed` must name each stream that loses replicas. */
 interface ScaleReplicasRequest extends ApplyRequest, Omit<StreamChangeRequest, 'change'> {
@@ -44,4 +47,30 @@ export async function scaleReplicas(
 
 function reducesReplicas({ changes }: PlannedChange): boolean {
   return changes.some(({ field, from, to }) => field === 'num_replicas' && Number(from ?? 1) > Number(to ?? 1));
+}
+
+/**
+ * Waits until the streams have all their configured replicas and each replica is current. The streams have already been
+ * changed, so a failure to check them, including a cancellation, is reported in the result instead of thrown.
+ */
+export async function awaitReplicas(
+  { settings, streams }: { settings: ConnectionSettings; streams: readonly string[] },
+  ctx: OperationContext,
+): Promise<ScaleReplicasResult> {
+  const startTime = performance.now();
+  const elapsedSeconds = () => (performance.now() - startTime) / 1000;
+  let watch: ServerWatch | undefined;
+  try {
+    watch = await ServerWatch.connect({ settings }, ctx.signal);
+    const api = await JetStreamApi.open(watch.connection);
+    const outcomes = await pollReplicas(api, watch, { names: streams }, ctx);
+    return { streams: outcomes, seconds: elapsedSeconds() };
+  } catch (error) {
+    return {
+      streams: streams.map((name) => createUncheckedReplicaOutcome(name, toBackupError(error))),
+      seconds: elapsedSeconds(),
+    };
+  } finally {
+    await watch?.close();
+  }
 }

@@ -3,7 +3,7 @@ import type { JsonObject } from '../../../model';
 import { serverRules } from '../../../nats/api/serverRules';
 import type { SeenMirror } from '../../../results/recoveryResults';
 import type { RestoreResult } from '../../../results/runResults';
-import { groupDigits } from '../../../util/text/groupDigits';
+import { groupDigits } from '../../../util/text/format';
 import { optionName } from '../../../util/userTerms';
 import type { PlannedStream, RestorePlan, RestoreRequest } from '../../restore/plan/restorePlan';
 import { assertSameServerIdentity } from '../../server/knownServer';

@@ -14,8 +14,7 @@ import type {
 } from '../../../results/recoveryResults';
 import { throwIfAborted } from '../../../util/async/abort';
 import { mapYielding } from '../../../util/async/eventLoopYielder';
-import { countOf } from '../../../util/text/countOf';
-import { joinNames } from '../../../util/text/joinNames';
+import { countOf, joinNames } from '../../../util/text/format';
 import { planRepair } from '../../repairPlan/planRepair';
 import type { OperationContext } from '../../run/operationContext';
 import { identifyDeployment } from '../../server/knownServer';

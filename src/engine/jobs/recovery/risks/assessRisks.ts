@@ -1,7 +1,7 @@
 import { createPlaceholderSubjectError } from '../../../config/names/pausedSubject';
 import { stepsFieldOf } from '../../../nextStep';
 import type { RecoveryReport, RecoveryVerdict, SavedStream, StreamRecovery } from '../../../results/recoveryResults';
-import { countOf } from '../../../util/text/countOf';
+import { countOf } from '../../../util/text/format';
 import { listPartialLossSteps } from '../../repairPlan/listRepairSteps';
 import { createAssessment, type Assessment, type Finding, type Severity } from '../../run/assessment';
 import { describeReset } from './describeResetBackups';

@@ -11,7 +11,7 @@ import type {
   StreamRecovery,
 } from '../../../results/recoveryResults';
 import { mapYielding } from '../../../util/async/eventLoopYielder';
-import { countOf } from '../../../util/text/countOf';
+import { countOf } from '../../../util/text/format';
 import { describeConsumersAhead } from '../../server/consumersAhead';
 import { assessRestartedOrigin, assessUnreachable, describeMirrorAhead } from './assessUnreachable';
 import { describeDamage, describeReset } from './describeResetBackups';

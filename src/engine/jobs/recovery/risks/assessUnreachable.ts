@@ -1,6 +1,6 @@
 import { replacementBackupOf, restorableBackupOf } from '../../../catalog/queries/recoveryBackups';
 import type { SeenStream, VerifiedBackup } from '../../../results/recoveryResults';
-import { countOf } from '../../../util/text/countOf';
+import { countOf } from '../../../util/text/format';
 import { describeDamage, describeOpenLosses } from './describeResetBackups';
 import { describeSalvage } from './describeSalvage';
 import { hasRestartedBehindMirror } from './hasRestartedBehindMirror';

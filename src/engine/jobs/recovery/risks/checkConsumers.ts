@@ -5,7 +5,7 @@ import type { ConsumerAhead } from '../../../results/consumerResults';
 import type { SeenStream } from '../../../results/recoveryResults';
 import { throwIfAborted } from '../../../util/async/abort';
 import { inParallel } from '../../../util/async/inParallel';
-import { countOf } from '../../../util/text/countOf';
+import { countOf } from '../../../util/text/format';
 import { findConsumersAhead } from '../../server/consumersAhead';
 import { isOffline } from './peerStates';
 

@@ -1,7 +1,6 @@
 import { listBackupsBeforeResets } from '../../../catalog/queries/recoveryBackups';
 import type { StreamRepair, VerifiedBackup } from '../../../results/recoveryResults';
-import { countOf } from '../../../util/text/countOf';
-import { joinFirstNames } from '../../../util/text/joinNames';
+import { countOf, joinFirstNames } from '../../../util/text/format';
 
 const maxListedBackups = 3;
 

@@ -1,5 +1,5 @@
 import type { SeenStream } from '../../../results/recoveryResults';
-import { countOf } from '../../../util/text/countOf';
+import { countOf } from '../../../util/text/format';
 
 /** Returns the sentences about a stream's salvaged set, with a leading space, or an empty string if none is of use. */
 export function describeSalvage({

@@ -1,5 +1,5 @@
 import type { RecoveryPeer, StreamRecovery } from '../../../results/recoveryResults';
-import { joinNames } from '../../../util/text/joinNames';
+import { joinNames } from '../../../util/text/format';
 
 /** The status of a stream, with its reason and the recommended command. */
 export type StreamVerdict = Pick<StreamRecovery, 'verdict' | 'why' | 'command' | 'hasSingleCopy'>;

@@ -1,6 +1,6 @@
 import { serverRules } from '../../../nats/api/serverRules';
 import type { GuidedStep, SeenMirror } from '../../../results/recoveryResults';
-import { countOf } from '../../../util/text/countOf';
+import { countOf } from '../../../util/text/format';
 import { isFullMirror } from './buildObservedStreams';
 
 /**

@@ -1,14 +1,13 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { StreamInfo, StreamListing } from '../../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
-import { isUnresponsiveReplica } from '../../../nats/cluster/replicaActivity';
-import { mayBeRestoreLeftover } from '../../../nats/cluster/replicaProblem';
+import { isUnresponsiveReplica, mayBeRestoreLeftover } from '../../../nats/cluster/replicaHealth';
 import type { ServerReport } from '../../../nats/cluster/serverReports';
 import { listenForRestores } from '../../../nats/stream/restoreMonitor';
 import type { FailedRestore, LeftByRestore } from '../../../results/recoveryResults';
 import { raceWithAbort } from '../../../util/async/abort';
 import { inParallel } from '../../../util/async/inParallel';
-import { countOf } from '../../../util/text/countOf';
+import { countOf } from '../../../util/text/format';
 import { queryReplica } from './discoverStreams';
 import { ServerStatusTracker, serverNameOf } from './serverStatusTracker';
 

@@ -1,5 +1,5 @@
 import type { ClusterInfo, ReplicaInfo, StreamInfo } from '../../../model';
-import { isRecentlyActiveReplica, isUnresponsiveReplica } from '../../../nats/cluster/replicaActivity';
+import { isRecentlyActiveReplica, isUnresponsiveReplica } from '../../../nats/cluster/replicaHealth';
 import type { ServerReport } from '../../../nats/cluster/serverReports';
 import type { RecoveryPeer, RecoveryServer } from '../../../results/recoveryResults';
 

@@ -6,7 +6,7 @@ import type { ServerReport } from '../../../nats/cluster/serverReports';
 import { connectServer } from '../../../nats/connection/connect';
 import type { ServerConnection } from '../../../nats/connection/serverConnection';
 import { throwIfAborted } from '../../../util/async/abort';
-import { joinNames } from '../../../util/text/joinNames';
+import { joinNames } from '../../../util/text/format';
 import { verifyPairing, type SystemPairing } from './systemPairing';
 
 /** Server reports received through a system context. The report lists are empty if that context cannot be used. */

@@ -1,22 +1,26 @@
 import { replacementBackupOf } from '../../../catalog/queries/recoveryBackups';
 import type { StreamRecovery } from '../../../results/recoveryResults';
-import { countOf } from '../../../util/text/countOf';
+import { countOf } from '../../../util/text/format';
 import { describeMirrorAhead, findMirrorAhead } from '../risks/assessUnreachable';
 import { hasQuorum } from '../risks/peerStates';
-import { buildShellCommand } from './buildShellCommand';
-import { formatNamesOrCount, singularOrPlural, type RunbookCommand, type RunbookState, type StepRule } from './step';
 import {
   buildRepairCommands,
-  namesOf,
-  selectNamesByStatus,
-  settleWhenHealthy,
+  buildShellCommand,
   describeAvailable,
   describeBackupTimes,
   describeResetCaveats,
   describeSalvagedSets,
+  formatNamesOrCount,
   hasRestorableBackup,
   lookUpStreams,
-} from './streamStepParts';
+  namesOf,
+  selectNamesByStatus,
+  settleWhenHealthy,
+  singularOrPlural,
+  type RunbookCommand,
+  type RunbookState,
+  type StepRule,
+} from './step';
 
 /**
  * Maximum number of per-stream commands or command lines shown in a step. Further commands appear as the user completes

@@ -1,14 +1,17 @@
 import type { SavedStream, StreamRepair } from '../../../results/recoveryResults';
-import { withFinalPeriod } from '../../../util/text/withFinalPeriod';
-import { formatNamesOrCount, singularOrPlural, type RunbookState, type StepRule } from './step';
+import { withFinalPeriod } from '../../../util/text/format';
 import {
   buildRepairCommands,
   describeAvailable,
   describeBackupTimes,
   describeResetCaveats,
   describeSalvagedSets,
+  formatNamesOrCount,
   settleWhenHealthy,
-} from './streamStepParts';
+  singularOrPlural,
+  type RunbookState,
+  type StepRule,
+} from './step';
 
 const isLost = ({ loss }: StreamRepair) => loss !== undefined;
 const isOnlySalvaged = ({ reason, backup }: StreamRepair) => reason === 'onlyCopy' && backup?.safety === 'salvage';

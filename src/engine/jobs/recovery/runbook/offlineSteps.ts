@@ -1,16 +1,18 @@
 import { replacementBackupOf } from '../../../catalog/queries/recoveryBackups';
 import type { RecoveryReport, VerifiedBackup } from '../../../results/recoveryResults';
 import { clientRestartAdvice } from '../../server/clientRestart';
-import { buildShellCommand } from './buildShellCommand';
 import {
-  singularOrPlural,
+  buildShellCommand,
+  describeBackupTimes,
+  describeResetCaveats,
+  describeSalvagedSets,
   formatNamesOrCount,
+  singularOrPlural,
   type RunbookPhase,
   type RunbookStep,
   type RunbookStepKind,
   type RunbookText,
 } from './step';
-import { describeBackupTimes, describeResetCaveats, describeSalvagedSets } from './streamStepParts';
 
 /** Information available while no server responds. */
 interface OfflineState {

@@ -1,15 +1,19 @@
 import type { StreamRecovery } from '../../../results/recoveryResults';
 import { isOffline } from '../risks/peerStates';
-import { formatNamesOrCount, singularOrPlural, type RunbookCommand, type RunbookState, type StepRule } from './step';
 import {
-  namesOf,
-  settleWhenHealthy,
   describeAvailable,
-  describeReplicated,
   describeBackedUp,
+  describeReplicated,
+  formatNamesOrCount,
   hasRestorableBackup,
   lookUpStreams,
-} from './streamStepParts';
+  namesOf,
+  settleWhenHealthy,
+  singularOrPlural,
+  type RunbookCommand,
+  type RunbookState,
+  type StepRule,
+} from './step';
 
 const settleWhenBackedUp: StepRule['getSettledState'] = (name, { streams }) =>
   hasRestorableBackup(streams.get(name)) ? 'done' : undefined;

@@ -30,8 +30,15 @@ import {
   unknownServersPlaceholder,
   updateServerRule,
 } from './serverSteps';
-import { formatNamesOrCount, type RunbookState, type RunbookStep, type RunbookStepKind, type StepRule } from './step';
-import { lookUpStreams, selectNamesByStatus } from './streamStepParts';
+import {
+  formatNamesOrCount,
+  lookUpStreams,
+  selectNamesByStatus,
+  type RunbookState,
+  type RunbookStep,
+  type RunbookStepKind,
+  type StepRule,
+} from './step';
 
 /** Maximum number of consumers that the step handles. The next assessment shows more. */
 const maxConsumers = 5;

@@ -1,5 +1,5 @@
 import type { SalvagedStream, SalvageResult } from '../../../results/salvageResults';
-import { countOf } from '../../../util/text/countOf';
+import { countOf } from '../../../util/text/format';
 import { createAssessment, toFindings, type Assessment, type Finding } from '../../run/assessment';
 
 const clusterNote =

@@ -11,7 +11,7 @@ import { throwIfAborted } from '../../../util/async/abort';
 import { groupBy } from '../../../util/groupBy';
 import { isStreamSelected } from '../../../util/streamSelection';
 import { decodeTextLeniently } from '../../../util/text/decodeText';
-import { joinNames } from '../../../util/text/joinNames';
+import { joinNames } from '../../../util/text/format';
 import { optionName } from '../../../util/userTerms';
 import type { OperationContext } from '../../run/operationContext';
 import { reportUnmatchedSelection } from '../../run/reportUnmatchedSelection';

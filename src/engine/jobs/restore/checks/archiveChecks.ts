@@ -1,7 +1,7 @@
 import { BackupError } from '../../../errors';
 import type { ArchiveSummary, StreamConfig } from '../../../model';
 import type { ServerRules } from '../../../nats/api/serverRules';
-import { countOf } from '../../../util/text/countOf';
+import { countOf } from '../../../util/text/format';
 
 /**
  * Maximum number of deleted sequences that a server may have to track in memory. For this many, 2.15.2 needs 10 minutes

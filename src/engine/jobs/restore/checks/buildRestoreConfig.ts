@@ -3,7 +3,7 @@ import { dropUnsupportedFields } from '../../../config/fields/serverFields';
 import { withoutServerMetadata } from '../../../config/text/canonicalJson';
 import { defaultConsumerLimitWarning } from '../../../config/verdict/consumers/consumerLimitRules';
 import type { ArchiveSummary, StreamConfig } from '../../../model';
-import { groupDigits } from '../../../util/text/groupDigits';
+import { groupDigits } from '../../../util/text/format';
 import { removeUnsafeRepublish } from '../../configuration/plan/commandChecks';
 import type { TargetServer } from './targetServer';
 

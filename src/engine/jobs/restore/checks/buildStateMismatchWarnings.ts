@@ -1,5 +1,5 @@
 import type { ArchiveSummary, StreamState } from '../../../model';
-import { countOf } from '../../../util/text/countOf';
+import { countOf } from '../../../util/text/format';
 import { hasLostLastSequence, countRemovedMessages } from '../../source/announcedState';
 import type { LimitRemoval } from './limitRemovals';
 

@@ -1,10 +1,13 @@
 import { configuredStartSequence } from '../../../config/fields/consumerSettings';
+import { fieldsOf } from '../../../config/fields/knownFields';
+import { isFieldSupported } from '../../../config/fields/serverFields';
+import { isUsersDurableConsumer } from '../../../config/names/serverOwned';
+import { integerField, objectField, stringField } from '../../../config/verdict/server/normalForm';
 import { findReplicaCountProblem } from '../../../config/verdict/streams/streamRules';
 import { BackupError } from '../../../errors';
-import type { ArchiveSummary, StreamConfig } from '../../../model';
+import type { ArchiveSummary, ConsumerSnapshot, StreamConfig } from '../../../model';
 import type { ServerRules } from '../../../nats/api/serverRules';
-import { countOf } from '../../../util/text/countOf';
-import { formatDuration } from '../../../util/text/formatDuration';
+import { countOf, formatDuration } from '../../../util/text/format';
 import {
   assertNoPublishedCommands,
   assertNoRollupRisk,
@@ -16,14 +19,11 @@ import { findNotRestorableReason } from '../../source/notRestorable';
 import { buildReappearingMessageWarnings, checkArchive } from './archiveChecks';
 import { buildStateMismatchWarnings } from './buildStateMismatchWarnings';
 import { checkConfiguration } from './checkConfiguration';
-import { checkPlacement } from './checkPlacement';
 import { checkQuota } from './checkQuota';
 import { checkSubjects } from './checkSubjects';
-import { describeRelaxedLimit, findRelaxedLimits } from './findRelaxedLimits';
-import { describeLaterEffects } from './laterEffects';
 import { describeLimitRemovals, predictLimitRemovals } from './limitRemovals';
-import type { UploadVariant } from './listUploadVariants';
-import type { StreamToRestore, TargetServer } from './targetServer';
+import { describeRelaxedLimit, findRelaxedLimits, type UploadVariant } from './listUploadVariants';
+import { checkPlacement, type StreamToRestore, type TargetServer } from './targetServer';
 
 /**
  * Checks a stream for anything that the server would reject, possibly only after the entire upload, or would accept and
@@ -127,4 +127,53 @@ function checkMessageIds(
 function checkMessages({ config, summary }: StreamToRestore, { maxPayload }: TargetServer): void {
   const reason = findNotRestorableReason(summary, { config, maxPayload });
   if (reason !== undefined) throw new BackupError('notSupported', `Stream ${config.name}: ${reason}`);
+}
+
+/** Returns warnings about messages and durable consumers that expire or stay paused after the restore. */
+function describeLaterEffects(stream: StreamToRestore, server: Pick<TargetServer, 'now' | 'rules'>): string[] {
+  const { config, summary, missingConsumers } = stream;
+  const consumers = [...summary.consumers, ...missingConsumers].filter((each) => isUsersDurableConsumer(each.config));
+  const canPause = isFieldSupported(fieldsOf('consumer')['pause_until'], server.rules.version);
+  return [
+    ...describeExpiringMessages(stream),
+    ...describeExpiringConsumers(
+      consumers,
+      integerField(objectField(config, 'consumer_limits') ?? {}, 'inactive_threshold'),
+    ),
+    ...(canPause ? describePausedConsumers(consumers, server.now) : []),
+  ];
+}
+
+function describeExpiringMessages({ config, summary: { expiring } }: StreamToRestore): string[] {
+  if (expiring === undefined || config['allow_msg_ttl'] !== true) return [];
+  return [
+    `A message's own TTL (Nats-TTL) counts from when it was first stored, so up to ${countOf(expiring, 'message')} ` +
+      `may expire during or after the restore.`,
+  ];
+}
+
+/** @param inherited The threshold of the stream's `consumer_limits`, which applies to consumers without their own. */
+function describeExpiringConsumers(consumers: readonly ConsumerSnapshot[], inherited: bigint): string[] {
+  const [first, ...others] = consumers
+    .map(({ name, config }) => ({ name, threshold: integerField(config, 'inactive_threshold') || inherited }))
+    .filter(({ threshold }) => threshold > 0n)
+    .sort((a, b) => Number(a.threshold - b.threshold));
+  if (first === undefined) return [];
+  return [
+    `The server deletes consumer ${first.name} and its position if no client uses it within ` +
+      `${formatDuration(first.threshold)} of the restore (inactive_threshold).${describeOthers(others, 'can also expire')}`,
+  ];
+}
+
+function describePausedConsumers(consumers: readonly ConsumerSnapshot[], now: Date): string[] {
+  const [first, ...others] = consumers.filter(({ config }) => new Date(stringField(config, 'pause_until')) > now);
+  if (first === undefined) return [];
+  return [
+    `Consumer ${first.name} is paused until ${stringField(first.config, 'pause_until')}, and delivers nothing before ` +
+      `then.${describeOthers(others, 'will also be paused')}`,
+  ];
+}
+
+function describeOthers({ length }: readonly unknown[], predicate: string): string {
+  return length === 0 ? '' : ` ${countOf(length, 'other consumer')} ${predicate}.`;
 }

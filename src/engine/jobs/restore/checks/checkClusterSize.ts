@@ -2,7 +2,7 @@ import { BackupError } from '../../../errors';
 import type { StreamConfig, StreamInfo } from '../../../model';
 import { serverCodes } from '../../../nats/api/apiRequest';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
-import { countOf } from '../../../util/text/countOf';
+import { countOf } from '../../../util/text/format';
 
 /**
  * Returns an error if a stream needs more replicas than the connected cluster has servers. An account can infer the

@@ -1,4 +1,4 @@
-import { adaptConsumer } from '../../../config/fields/adaptConsumer';
+import { adaptConsumer } from '../../../config/fields/consumerSettings';
 import { splitUnknownFields } from '../../../config/fields/serverFields';
 import { originStreamNamesOf } from '../../../config/names/origins';
 import { configurationToSend, evaluateRestore } from '../../../config/verdict/evaluateConfiguration';
@@ -6,10 +6,10 @@ import { checkMaxWaitingCrash } from '../../../config/verdict/server/serverCrash
 import type { FieldChange } from '../../../results/configurationResults';
 import { BackupError } from '../../../errors';
 import type { ConsumerConfig, StreamConfig } from '../../../model';
-import { countOf } from '../../../util/text/countOf';
+import { countOf } from '../../../util/text/format';
 import { EventLoopYielder } from '../../../util/async/eventLoopYielder';
 import { optionName } from '../../../util/userTerms';
-import { findRelaxedLimits, withRelaxedLimits } from './findRelaxedLimits';
+import { findRelaxedLimits, withRelaxedLimits } from './listUploadVariants';
 import type { StreamToRestore, TargetServer } from './targetServer';
 
 /**

@@ -1,7 +1,7 @@
 import { tierNameOf } from '../../../config/verdict/server/accountRules';
 import { BackupError } from '../../../errors';
 import type { StreamConfig } from '../../../model';
-import { formatBytes } from '../../../util/text/formatBytes';
+import { formatBytes } from '../../../util/text/format';
 import { serverCodes } from '../../../nats/api/apiRequest';
 import { listUploadVariants, reservedBytesOf, type UploadVariant } from './listUploadVariants';
 import { computeStoredBytes, type SizedStream } from './storedBytes';

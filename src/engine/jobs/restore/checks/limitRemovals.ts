@@ -1,10 +1,9 @@
 import { limitOf, type LimitField } from '../../../config/fields/streamLimits';
+import { BackupError } from '../../../errors';
 import type { ArchiveSummary, MessagePart, StreamConfig } from '../../../model';
 import { textOf } from '../../../nats/api/replies';
 import type { ServerRules } from '../../../nats/api/serverRules';
-import { countOf } from '../../../util/text/countOf';
-import { formatDuration } from '../../../util/text/formatDuration';
-import { groupDigits } from '../../../util/text/groupDigits';
+import { countOf, formatDuration, groupDigits } from '../../../util/text/format';
 
 export const keepExpiredAdvice = 'To keep them, restore the stream with a longer max_age, or with max_age 0.';
 
@@ -146,7 +145,7 @@ export function describeIgnoredTtls(
 }
 
 /** Returns whether an archive has messages, and even the newest is older than the configuration's `max_age`. */
-export function haveAllExpired(
+function haveAllExpired(
   summary: Pick<ArchiveSummary, 'messages' | 'lastTime' | 'declared'>,
   config: StreamConfig,
   now: number,
@@ -157,7 +156,7 @@ export function haveAllExpired(
 }
 
 /** Returns the time of an archive's last message, or an empty string if it is unknown. */
-export function lastTimeOf({ lastTime, declared }: Pick<ArchiveSummary, 'lastTime' | 'declared'>): string {
+function lastTimeOf({ lastTime, declared }: Pick<ArchiveSummary, 'lastTime' | 'declared'>): string {
   return lastTime ?? textOf(declared?.['last_ts']);
 }
 
@@ -183,4 +182,20 @@ function countNewestThatFit(maxBytes: number, parts: readonly MessagePart[]): nu
 function countOlderThan(time: number, parts: readonly MessagePart[]): number {
   const last = parts.findLastIndex(({ oldest }) => oldest <= time);
   return parts.slice(0, last + 1).reduce((sum, { messages }) => sum + messages, 0);
+}
+
+/**
+ * Rejects an override of `max_age` that would delete every message of a backup whose own `max_age` keeps some. The
+ * likely cause is a wrong unit.
+ *
+ * @param saved The configuration in the backup.
+ * @param now Current time in milliseconds since the Unix epoch.
+ * @throws BackupError `invalidOption`
+ */
+export function checkMaxAge(sent: StreamConfig, saved: StreamConfig, summary: ArchiveSummary, now: number): void {
+  if (!haveAllExpired(summary, sent, now) || haveAllExpired(summary, saved, now)) return;
+  const text =
+    `Stream ${sent.name}: the server would delete all messages immediately, because max_age is ${formatDuration(sent.max_age ?? 0)} ` +
+    `and the newest message is from ${lastTimeOf(summary)}. Restore it with a longer max_age, or with max_age 0.`;
+  throw new BackupError('invalidOption', text, { option: 'config' });
 }

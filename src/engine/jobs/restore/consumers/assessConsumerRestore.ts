@@ -1,7 +1,6 @@
 import type { ConsumerMove, OtherPosition, RestoreConsumersResult } from '../../../results/consumerResults';
-import { countOf } from '../../../util/text/countOf';
-import { createAssessment, toFindings, type Assessment, type Finding } from '../../run/assessment';
-import type { RunStatus } from '../../run/report';
+import { countOf } from '../../../util/text/format';
+import { createAssessment, toFindings, type Assessment, type Finding, type RunStatus } from '../../run/assessment';
 
 /** Assesses a restore of consumers, or its plan. The status is `ok` only if every selected consumer gets to its position. */
 export function assessConsumerRestore({

@@ -9,7 +9,7 @@ import type { ConsumerConfig, ConsumerInfo } from '../../../model';
 import { textOf } from '../../../nats/api/replies';
 import type { ConsumerMove, PositionEffect } from '../../../results/consumerResults';
 import { maxBigint, minBigint } from '../../../util/bigintBounds';
-import { countOf } from '../../../util/text/countOf';
+import { countOf } from '../../../util/text/format';
 import { optionName } from '../../../util/userTerms';
 import { hasResettablePolicy } from '../../server/consumerPositioning';
 import { findConsumersAhead } from '../../server/consumersAhead';

@@ -9,7 +9,7 @@ import type { ConsumerSnapshot, StreamInfo } from '../../../model';
 import type { MessageRange } from '../../../results/recoveryResults';
 import { withWorkers } from '../../../transfer/threads/workerPool';
 import { isStreamSelected } from '../../../util/streamSelection';
-import { joinNames } from '../../../util/text/joinNames';
+import { joinNames } from '../../../util/text/format';
 import type { OperationContext } from '../../run/operationContext';
 import { openBackup } from '../../source/openBackup';
 import { verifySources } from '../plan/verifySources';

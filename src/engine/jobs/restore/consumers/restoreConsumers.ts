@@ -1,7 +1,6 @@
 import { join } from 'node:path';
 import { saveConfigurations } from '../../../backupSet/configuration/saveConfigurations';
-import { adaptConsumer } from '../../../config/fields/adaptConsumer';
-import { isOnHold } from '../../../config/fields/consumerSettings';
+import { adaptConsumer, isOnHold } from '../../../config/fields/consumerSettings';
 import { withoutServerMetadata } from '../../../config/text/canonicalJson';
 import { flush, writePrivateFile } from '../../../disk/privateFile';
 import { BackupError, toBackupError, toPlainError, type PlainError } from '../../../errors';

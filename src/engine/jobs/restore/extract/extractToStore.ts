@@ -8,7 +8,7 @@ import type { ExtractToStoreResult } from '../../../results/runResults';
 import { assertServerStopped } from '../../../serverStore/assertServerStopped';
 import { findStore, type StoreOwner } from '../../../serverStore/findStore';
 import { readAccount } from '../../../serverStore/readAccount';
-import { formatBytes } from '../../../util/text/formatBytes';
+import { formatBytes } from '../../../util/text/format';
 import { optionName } from '../../../util/userTerms';
 import type { OperationContext } from '../../run/operationContext';
 import { checkSubjects } from '../checks/checkSubjects';

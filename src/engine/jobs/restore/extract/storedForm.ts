@@ -7,11 +7,10 @@ import { newestServerDefaults } from '../../../config/verdict/formatToMatch';
 import { BackupError } from '../../../errors';
 import type { ArchiveSummary, ConsumerConfig, ConsumerSnapshot, StreamConfig } from '../../../model';
 import { minServerVersionForIndex, serverRules } from '../../../nats/api/serverRules';
-import { countOf } from '../../../util/text/countOf';
+import { countOf } from '../../../util/text/format';
 import { describeMalformedMessages } from '../../sets/verify/compareArchive';
 import { checkArchive, buildReappearingMessageWarnings } from '../checks/archiveChecks';
-import { checkMaxAge } from '../checks/checkMaxAge';
-import { describeIgnoredTtls, describeLimitRemovals } from '../checks/limitRemovals';
+import { checkMaxAge, describeIgnoredTtls, describeLimitRemovals } from '../checks/limitRemovals';
 import type { VerifiedSource } from '../plan/verifySources';
 import type { ExtractRequest } from './extractRequest';
 

@@ -1,12 +1,11 @@
 import type { ArchivedConsumer } from '../../../archive/bytes/consumerState';
-import { adaptConsumer } from '../../../config/fields/adaptConsumer';
-import { findProcessedSequences, startsAfterPosition } from '../../../config/fields/consumerSettings';
+import { adaptConsumer, findProcessedSequences, startsAfterPosition } from '../../../config/fields/consumerSettings';
 import { withoutServerMetadata } from '../../../config/text/canonicalJson';
 import { evaluateRestore } from '../../../config/verdict/evaluateConfiguration';
 import type { ConsumerSnapshot } from '../../../model';
 import { EventLoopYielder } from '../../../util/async/eventLoopYielder';
 import { stringifyJson } from '../../../util/json/losslessJson';
-import { findRelaxedLimits, withRelaxedLimits } from '../checks/findRelaxedLimits';
+import { findRelaxedLimits, withRelaxedLimits } from '../checks/listUploadVariants';
 import type { TargetServer } from '../checks/targetServer';
 import { maySkipOnReplica } from './effects/consumerRecreation';
 import type { PlannedUpload } from './restorePlan';

@@ -5,7 +5,7 @@ import { BackupError } from '../../../errors';
 import type { ConsumerListing, JsonObject, StreamInfo } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import type { ConfigurationKind } from '../../../results/configurationResults';
-import { countOf } from '../../../util/text/countOf';
+import { countOf } from '../../../util/text/format';
 import { canStopIntake } from '../../safety/intakeWarnings';
 import { toFingerprint } from '../../safety/streamFingerprint';
 import type { PlannedStream, PlannedUpload, PlanWarning } from './restorePlan';

@@ -1,8 +1,7 @@
 import { BackupError } from '../../../errors';
 import { serverCodes } from '../../../nats/api/apiRequest';
 import { describeLossEvidence, keptOfflineError, notKnownLostError } from '../../safety/deletionErrors';
-import { checkPlacement } from '../checks/checkPlacement';
-import type { TargetServer } from '../checks/targetServer';
+import { checkPlacement, type TargetServer } from '../checks/targetServer';
 import type { ListedAccount } from './listAfterElections';
 import { rejectPlannedStream, type PlannedStream, type RestoreRequest } from './restorePlan';
 

@@ -4,7 +4,7 @@ import { serverCodes } from '../../../nats/api/apiRequest';
 import { assertMayDelete } from '../../../nats/api/dryRun';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { isExcludedByTags } from '../../../nats/api/serverTexts';
-import { countOf } from '../../../util/text/countOf';
+import { countOf } from '../../../util/text/format';
 import type { PlannedStream } from './restorePlan';
 import { buildProbeStream } from './space/spaceProbe';
 

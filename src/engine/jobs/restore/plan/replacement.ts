@@ -6,7 +6,7 @@ import { optionName } from '../../../util/userTerms';
 import { planIntakeWarnings } from '../../safety/intakeWarnings';
 import { listConsumersInUse } from '../../server/clientRestart';
 import { checkClusterSize } from '../checks/checkClusterSize';
-import { describeStreamPlacement } from '../checks/checkPlacement';
+import { describeStreamPlacement } from '../checks/targetServer';
 import { describeReusedSequences, findReusedSequences } from '../rewrite/nextSequence';
 import { describeConsumerChanges } from './effects/consumerChanges';
 import { describeMessagesLost, findNewerMessages } from './effects/messagesLost';

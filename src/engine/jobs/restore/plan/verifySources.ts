@@ -15,8 +15,8 @@ import { buildVerifyTask } from '../../sets/verify/archiveStatistics';
 import { checkAgainstDeclaredState, checkAgainstFileName } from '../../sets/verify/compareArchive';
 import { recordDamage, recordDecryptedStreams, recordGap } from '../../sets/verify/recordVerification';
 import { scheduleVerification } from '../../sets/verify/scheduleVerification';
+import { chainBytesOf } from '../../source/fetchArchives';
 import type { OpenedBackup } from '../../source/openBackup';
-import { chainBytesOf } from '../../source/remoteArchive';
 import { rewriteArchive, type RewrittenArchive } from '../rewrite/rewriteArchive';
 import {
   toReadableSource,

@@ -1,9 +1,12 @@
 import type { StreamInfo } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
-import { isRecentlyActiveReplica, offlineDetectionTimeoutMs } from '../../../nats/cluster/replicaActivity';
-import { mayBeRestoreLeftover } from '../../../nats/cluster/replicaProblem';
+import {
+  isRecentlyActiveReplica,
+  mayBeRestoreLeftover,
+  offlineDetectionTimeoutMs,
+} from '../../../nats/cluster/replicaHealth';
 import { poll } from '../../../util/async/retry';
-import { joinNames } from '../../../util/text/joinNames';
+import { joinNames } from '../../../util/text/format';
 import type { OperationContext } from '../../run/operationContext';
 import { MustNotWaitError } from '../../safety/deletionErrors';
 import { awaitStreamLeader } from '../../server/awaitStreamLeader';

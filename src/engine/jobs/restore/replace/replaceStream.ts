@@ -2,7 +2,7 @@ import { createChangeObservations } from '../../../catalog/recordObservations';
 import { BackupError, toBackupError, toPlainError, type PlainError } from '../../../errors';
 import type { Emit } from '../../../progress';
 import type { ReplacedStream, StreamRestoreResult } from '../../../results/runResults';
-import { isInsideFolder } from '../../../util/isInsideFolder';
+import { isInsideFolder } from '../../../util/paths';
 import { optionName } from '../../../util/userTerms';
 import type { Replacement } from '../../journal/operationRecord';
 import type { OperationContext } from '../../run/operationContext';

@@ -6,8 +6,12 @@ import { withApi, type ServerTarget } from '../../server/withApi';
 import { listUploadVariants, minPeakBytesOf, reservedBytesOf } from '../checks/listUploadVariants';
 import { probeServerTags } from '../plan/probePlacement';
 import type { PlannedStream } from '../plan/restorePlan';
-import { estimateSafetyBackup } from '../plan/space/planSpace';
-import { describeUncheckedSpace, noRollbackSpaceError, serverFullError } from '../plan/space/spaceErrors';
+import {
+  describeUncheckedSpace,
+  estimateSafetyBackup,
+  noRollbackSpaceError,
+  serverFullError,
+} from '../plan/space/planSpace';
 import { listServers, probeKeyOf, SpaceProbe, storageTypeOf, type ProbeResult } from '../plan/space/spaceProbe';
 
 /** Allowance for the removed messages in the first and last block of a V1 archive. A block holds up to 8 MiB. */

@@ -1,6 +1,6 @@
 import { withoutServerMetadata } from '../../../config/text/canonicalJson';
 import { BackupError, toBackupError } from '../../../errors';
-import { offlineDetectionTimeoutMs } from '../../../nats/cluster/replicaActivity';
+import { offlineDetectionTimeoutMs } from '../../../nats/cluster/replicaHealth';
 import { retry } from '../../../util/async/retry';
 import { withoutCancellation, type OperationContext } from '../../run/operationContext';
 import { undecryptableSafetyBackupError } from '../../safety/assertKeyAvailable';

@@ -2,7 +2,7 @@ import { BackupError } from '../../../errors';
 import type { StreamConfig } from '../../../model';
 import type { ReplacedStream } from '../../../results/runResults';
 import { maxBigint } from '../../../util/bigintBounds';
-import { groupDigits } from '../../../util/text/groupDigits';
+import { groupDigits } from '../../../util/text/format';
 import { optionName } from '../../../util/userTerms';
 
 /** The sequence that the first new message of a restored stream gets. */

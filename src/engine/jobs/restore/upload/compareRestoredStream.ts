@@ -5,20 +5,18 @@ import { orDenial } from '../../../nats/api/orDenial';
 import { toStreamState } from '../../../nats/api/replies';
 import type { Difference, Explained, StreamFigures } from '../../../results/runResults';
 import { poll } from '../../../util/async/retry';
-import { countOf } from '../../../util/text/countOf';
-import { groupDigits } from '../../../util/text/groupDigits';
+import { countOf, groupDigits } from '../../../util/text/format';
 import { hasNoConsumers } from '../../server/hasNoConsumers';
 import { statisticsOfState } from '../../sets/verify/archiveStatistics';
 import { countRemovedMessages, hasLostLastSequence } from '../../source/announcedState';
-import type { RelaxedLimit } from '../checks/findRelaxedLimits';
 import { predictLimitRemovals } from '../checks/limitRemovals';
+import type { RelaxedLimit } from '../checks/listUploadVariants';
 import type { ChangedConsumer } from '../plan/effects/consumerRecreation';
 import type { PlannedUpload } from '../plan/restorePlan';
 import { compareConsumers, findChangedConsumers } from './compareConsumers';
 import { createRestoredInfoReader } from './createRestoredInfoReader';
 import { diffValues } from './diffValues';
-import { findRollup } from './findRollup';
-import { explainMessageDifference, type RestoredStream } from './messageCauses';
+import { explainMessageDifference, findRollup, type RestoredStream } from './messageCauses';
 
 /**
  * Time without progress after which consumer differences are final. A cluster proposes restored consumers one by one

@@ -1,8 +1,12 @@
 import { filterSubjectsOf } from '../../../config/fields/consumerSettings';
-import type { ArchiveSummary, ConsumerInfo, StreamState } from '../../../model';
+import { isBackupError } from '../../../errors';
+import type { ArchiveSummary, ConsumerInfo, StreamInfo, StreamState } from '../../../model';
+import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { canReadMessages } from '../../../nats/api/leafNodeLimits';
+import { orDenial } from '../../../nats/api/orDenial';
+import { readNextMessage } from '../../../nats/messages/storedMessages';
 import type { StreamFigures } from '../../../results/runResults';
 import { predictLimitRemovals, type ArchiveWithLimits, type LimitRemoval } from '../checks/limitRemovals';
-import type { Rollups } from './findRollup';
 
 /** The details of a restored stream that can explain why it has fewer messages than its archive. */
 export interface RestoredStream extends ArchiveWithLimits {
@@ -16,7 +20,7 @@ export interface RestoredStream extends ArchiveWithLimits {
  * Result of comparing a stream with its archive. `why` is undefined if the difference is unexplained, which means that
  * messages were lost or deleted messages reappeared. `isUnverified` is set if `why` is only a possible cause.
  */
-export type MessageComparison = { same: true } | { same: false; why?: string; isUnverified?: true };
+type MessageComparison = { same: true } | { same: false; why?: string; isUnverified?: true };
 
 /** A reason why messages are removed, and the maximum number that it can account for. */
 interface RemovalCause {
@@ -193,4 +197,33 @@ function countPassedByAll({ summary, sent, consumers = [] }: RestoredStream): nu
     const passed = [position, current].map(({ delivered }) => Number(delivered.stream - summary.firstSeq) + 1);
     return Math.min(min, Math.max(0, ...passed));
   }, Infinity);
+}
+
+const maxInspectedMessages = 100;
+
+/** Sequences of the first new messages that roll up the whole stream, and one subject. */
+interface Rollups {
+  all?: bigint;
+  subject?: bigint;
+}
+
+/**
+ * Finds the messages after `lastSeq` that roll up older messages, such as the message of a schedule with
+ * `Nats-Schedule-Rollup`. Returns undefined if there is none, or if messages cannot be read.
+ */
+export async function findRollup(api: JetStreamApi, info: StreamInfo, lastSeq: bigint): Promise<Rollups | undefined> {
+  const { config } = info;
+  if (config['allow_rollup_hdrs'] !== true || !(await canReadMessages(api, info))) return undefined;
+  let seq = lastSeq;
+  let found: Rollups | undefined;
+  for (let count = 0; count < maxInspectedMessages; count++) {
+    const message = await orDenial(readNextMessage(api, config.name, seq + 1n, '>', 0));
+    if (message === undefined || isBackupError(message)) break;
+    seq = message.seq;
+    // The server ignores the letter case of the value.
+    const scope = message.headers.find(([name]) => name === 'Nats-Rollup')?.[1].toLowerCase();
+    if (scope === 'all') return { ...found, all: seq };
+    if (scope === 'sub') found ??= { subject: seq };
+  }
+  return found;
 }

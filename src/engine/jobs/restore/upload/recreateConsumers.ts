@@ -1,5 +1,8 @@
-import { adaptConsumer } from '../../../config/fields/adaptConsumer';
-import { firstUnacknowledgedSequence, resumeAfterSequence } from '../../../config/fields/consumerSettings';
+import {
+  adaptConsumer,
+  firstUnacknowledgedSequence,
+  resumeAfterSequence,
+} from '../../../config/fields/consumerSettings';
 import { withoutServerMetadata } from '../../../config/text/canonicalJson';
 import { messageOf, toBackupError } from '../../../errors';
 import type { ConsumerConfig, ConsumerSnapshot, StreamConfig } from '../../../model';

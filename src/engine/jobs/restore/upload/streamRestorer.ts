@@ -1,5 +1,5 @@
 import { withAddress } from '../../../backupSet/location/s3/downloadArchive';
-import { adaptConsumer } from '../../../config/fields/adaptConsumer';
+import { adaptConsumer } from '../../../config/fields/consumerSettings';
 import { BackupError, fromPlainError, toPlainError, type PlainError } from '../../../errors';
 import type { StreamInfo, StreamState } from '../../../model';
 import { isOutOfSpace } from '../../../nats/api/apiRequest';
@@ -14,23 +14,21 @@ import type {
 import type { WorkerPool } from '../../../transfer/threads/workerPool';
 import { onAbort, throwIfAborted } from '../../../util/async/abort';
 import { poll } from '../../../util/async/retry';
-import { countOf } from '../../../util/text/countOf';
-import { formatBytes } from '../../../util/text/formatBytes';
-import { withFinalPeriod } from '../../../util/text/withFinalPeriod';
+import { countOf, formatBytes, withFinalPeriod } from '../../../util/text/format';
 import { reportProgress, type OperationContext } from '../../run/operationContext';
 import type { RunMeter } from '../../run/runMeter';
 import { stopCreatorAdvice } from '../../server/emptyStreams';
-import { findLiveStream } from '../../server/findAssignedStream';
 import type { KnownServer } from '../../server/knownServer';
 import { retryRequest } from '../../server/retryRequest';
 import type { ServerLockHandle } from '../../server/serverLock';
+import { findLiveStream } from '../../server/streamAvailability';
 import {
   describeLimitToReset,
   findRelaxedLimits,
   withRelaxedLimits,
   type RelaxedLimit,
-} from '../checks/findRelaxedLimits';
-import type { UploadVariant } from '../checks/listUploadVariants';
+  type UploadVariant,
+} from '../checks/listUploadVariants';
 import { buildAddedConsumers } from '../plan/addOmittedConsumers';
 import {
   createNotRestoredResult,

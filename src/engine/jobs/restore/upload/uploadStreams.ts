@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { withReadLock } from '../../../backupSet/location/withReadLock';
+import { withReadLock } from '../../../backupSet/location/locationOf';
 import { BackupError, isBackupError, messageOf, toPlainError } from '../../../errors';
 import { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { orDenial } from '../../../nats/api/orDenial';

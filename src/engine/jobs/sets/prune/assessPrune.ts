@@ -1,10 +1,8 @@
 import { basename } from 'node:path';
 import type { PruneBackupsResult, PrunedSet } from '../../../results/runResults';
-import { traitsOf } from '../../../storage/traits';
-import { countOf } from '../../../util/text/countOf';
-import { formatBytes } from '../../../util/text/formatBytes';
-import { createAssessment, type Assessment, type Finding } from '../../run/assessment';
-import type { RunReport } from '../../run/report';
+import { traitsOf } from '../../../storage/address';
+import { countOf, formatBytes } from '../../../util/text/format';
+import { createAssessment, type Assessment, type Finding, type RunReport } from '../../run/assessment';
 
 /**
  * Assesses a prune, with one finding for each set that it deleted, failed to delete or held back.

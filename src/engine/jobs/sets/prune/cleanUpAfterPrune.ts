@@ -8,7 +8,7 @@ import { missingReason } from '../../../catalog/judgement/streamReplay';
 import { removeDrillFailures } from '../../../catalog/logs/drillLog';
 import { appendToHistory, trimHistory } from '../../../catalog/logs/historyLog';
 import { isLogNeeded } from '../../../catalog/retention/isLogNeeded';
-import { traitsOf } from '../../../storage/traits';
+import { traitsOf } from '../../../storage/address';
 import { inParallel } from '../../../util/async/inParallel';
 import { groupBy } from '../../../util/groupBy';
 

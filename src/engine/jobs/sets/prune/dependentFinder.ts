@@ -17,7 +17,7 @@ import { joinPath } from '../../../storage/address';
 import { pathExists, toFileProblem } from '../../../storage/storedFiles';
 import { inParallel } from '../../../util/async/inParallel';
 import { groupBy } from '../../../util/groupBy';
-import { joinNames } from '../../../util/text/joinNames';
+import { joinNames } from '../../../util/text/format';
 
 const maxConcurrentSets = 8;
 

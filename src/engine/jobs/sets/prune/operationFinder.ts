@@ -1,5 +1,5 @@
-import { traitsOf } from '../../../storage/traits';
-import { isInsideFolder } from '../../../util/isInsideFolder';
+import { traitsOf } from '../../../storage/address';
+import { isInsideFolder } from '../../../util/paths';
 import {
   createOperationLookup,
   findOperations,

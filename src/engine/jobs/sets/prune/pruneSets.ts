@@ -3,7 +3,7 @@ import { Catalog } from '../../../catalog/catalog';
 import { CatalogReader } from '../../../catalog/catalogReader';
 import { type CatalogSet, type RestorePoint } from '../../../catalog/restorePoint';
 import type { PruneBackupsResult, PrunedSet } from '../../../results/runResults';
-import { traitsOf } from '../../../storage/traits';
+import { traitsOf } from '../../../storage/address';
 import { throwIfAborted } from '../../../util/async/abort';
 import { inParallel } from '../../../util/async/inParallel';
 import { groupBy } from '../../../util/groupBy';

@@ -1,14 +1,13 @@
 import { basename } from 'node:path';
 import { uploadMarkerName } from '../../../backupSet/layout/layout';
-import { isSameObject, readUploadState } from '../../../backupSet/location/s3/readUploadState';
-import type { RecordedObject } from '../../../backupSet/location/s3/uploadMarker';
+import { isSameObject, readUploadState, type RecordedObject } from '../../../backupSet/location/s3/uploadMarker';
+import { createStreamLookup } from '../../../backupSet/manifest/manifest';
 import { readManifest } from '../../../backupSet/manifest/manifestFile';
-import { createStreamLookup } from '../../../backupSet/manifest/streamLookup';
 import type { Catalog } from '../../../catalog/catalog';
 import { ignoreUnreadable } from '../../../catalog/logs/catalogFolder';
 import type { CatalogSet, RestorePoint } from '../../../catalog/restorePoint';
 import type { SetReader } from '../../../catalog/setReader';
-import { traitsOf } from '../../../storage/traits';
+import { traitsOf } from '../../../storage/address';
 import { mapYielding } from '../../../util/async/eventLoopYielder';
 import { inParallel } from '../../../util/async/inParallel';
 import { groupBy } from '../../../util/groupBy';

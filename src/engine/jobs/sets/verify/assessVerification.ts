@@ -1,8 +1,9 @@
+import { posix } from 'node:path';
+import { manifestName } from '../../../backupSet/layout/layout';
+import { isProcessFailure, type ErrorCode } from '../../../errors';
 import type { VerifyProblem, VerifyResult } from '../../../results/runResults';
-import { countOf } from '../../../util/text/countOf';
-import { createAssessment, toFindings, type Assessment, type Finding } from '../../run/assessment';
-import type { RunStatus } from '../../run/report';
-import { findDamage, isInconclusive } from './isInconclusive';
+import { countOf } from '../../../util/text/format';
+import { createAssessment, toFindings, type Assessment, type Finding, type RunStatus } from '../../run/assessment';
 
 interface VerificationAssessment extends Assessment {
   /** The problem that decides a status of `damaged` or `failed`. */
@@ -57,4 +58,26 @@ function toFinding(problem: VerifyProblem): Finding {
   // The message about another set of a chain names that set itself.
   const text = file === '.' || file.startsWith('..') ? message : `${file}: ${message}`;
   return { severity: 'error', text, ...(!isInconclusive(problem) && { kind: 'damage' }) };
+}
+
+const accessFailureCodes: readonly ErrorCode[] = [
+  'storageUnavailable',
+  'storageDenied',
+  'keyRequired',
+  'diskFull',
+  'archived',
+];
+
+/**
+ * Returns whether a problem prevented a check without showing damage: this process or the store failed, a key or
+ * disk space is lacking, or the manifest exceeds a limit that earlier releases did not enforce when they wrote it.
+ */
+function isInconclusive({ code, file }: VerifyProblem): boolean {
+  if (isProcessFailure(code) || accessFailureCodes.includes(code)) return true;
+  return code === 'limitExceeded' && posix.basename(file) === manifestName;
+}
+
+/** Returns the problems of the backup itself, without the files that were skipped or that this process failed to check. */
+export function findDamage(problems: readonly VerifyProblem[]): VerifyProblem[] {
+  return problems.filter((problem) => problem.code !== 'cancelled' && !isInconclusive(problem));
 }

@@ -8,7 +8,7 @@ import { BackupError } from '../../../errors';
 import type { ArchiveSummary, JsonObject } from '../../../model';
 import { toStreamState } from '../../../nats/api/replies';
 import { clipRanges, countSequences } from '../../../util/sequenceRanges';
-import { countOf } from '../../../util/text/countOf';
+import { countOf } from '../../../util/text/format';
 import { hasLostLastSequence } from '../../source/announcedState';
 
 /**

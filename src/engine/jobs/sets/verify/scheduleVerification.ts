@@ -1,7 +1,7 @@
 import type { SourceStream } from '../../../backupSet/read/source';
 import { maxVerificationsPerWorker } from '../../../transfer/threads/workerPool';
 import { inParallel } from '../../../util/async/inParallel';
-import { chainBytesOf } from '../../source/remoteArchive';
+import { chainBytesOf } from '../../source/fetchArchives';
 
 /** Maximum size of a small archive, in bytes. Many small archives are verified concurrently. */
 const maxSmallArchiveBytes = 256 * 1024;

@@ -3,8 +3,7 @@ import type { SourceStream } from '../../../backupSet/read/source';
 import { toBackupError, type BackupError } from '../../../errors';
 import type { TransferProgress } from '../../../progress';
 import { storageOf } from '../../../storage/storageOf';
-import { makeDownloadSpace } from '../../source/fetchArchives';
-import { toDownloadProgress, toRemoteArchive } from '../../source/remoteArchive';
+import { makeDownloadSpace, toDownloadProgress, toRemoteArchive } from '../../source/fetchArchives';
 
 type OnProgress = (progress: TransferProgress) => void;
 

@@ -3,12 +3,11 @@ import { checkFiles, type FileProblem } from '../../../backupSet/check/checkFile
 import { findStrayEntries, findUnlistedFiles } from '../../../backupSet/check/checkListing';
 import { archiveFileNames, dataFolder, manifestName } from '../../../backupSet/layout/layout';
 import { listFolder, resemblesSet } from '../../../backupSet/layout/listFolder';
-import { locationOf } from '../../../backupSet/location/locationOf';
-import { withReadLock } from '../../../backupSet/location/withReadLock';
-import { isPartial } from '../../../backupSet/manifest/isPartial';
+import { locationOf, withReadLock } from '../../../backupSet/location/locationOf';
+import { isPartial } from '../../../backupSet/manifest/manifest';
 import { inspectSource } from '../../../backupSet/read/inspectSource';
 import { findUnpackedBackup, isPackedBackup, unpackBackup } from '../../../backupSet/read/packedBackup';
-import { readAccountFolder } from '../../../backupSet/read/readAccountFolder';
+import { readAccountFolder } from '../../../backupSet/read/readNatsCliFolder';
 import { backupSetFolderOf, type BackupSource } from '../../../backupSet/read/source';
 import { StoreDirectoryError } from '../../../backupSet/read/storeDirectory';
 import { VerificationLog } from '../../../catalog/logs/verificationLog';
@@ -19,13 +18,11 @@ import type { VerifiedArchive, VerifyProblem, VerifyResult } from '../../../resu
 import { joinPath, resolvePath } from '../../../storage/address';
 import { isStorageFailure } from '../../../storage/storage';
 import { toFileProblem } from '../../../storage/storedFiles';
-import { countOf } from '../../../util/text/countOf';
+import { countOf } from '../../../util/text/format';
 import type { OperationContext } from '../../run/operationContext';
-import { findDamage } from './isInconclusive';
+import { findDamage } from './assessVerification';
 import { recordDecryptedStreams, recordVerification, warnIfUploadNotRecorded } from './recordVerification';
-import { toVerifyProblem } from './toVerifyProblem';
-import { verifyArchives } from './verifyArchives';
-import type { VerifyRequest } from './verifyRequest';
+import { toVerifyProblem, verifyArchives, type VerifyRequest } from './verifyArchives';
 
 /**
  * Verifies a backup without a server. Checks every archive to its last record, as during a backup; every file against

@@ -1,20 +1,20 @@
+import { relative, sep } from 'node:path';
 import { backupJsonName, encryptedSuffix, manifestName } from '../../../backupSet/layout/layout';
 import { backupSetFolderOf, type BackupSource, type SourceStream } from '../../../backupSet/read/source';
 import { VerificationLog } from '../../../catalog/logs/verificationLog';
 import { readKeys } from '../../../encryption/keyRequests';
-import { BackupError, isCancelled, toBackupError } from '../../../errors';
+import { BackupError, isCancelled, toBackupError, toPlainError } from '../../../errors';
 import type { ArchiveSummary } from '../../../model';
 import type { TransferProgress } from '../../../progress';
 import type { VerifiedArchive, VerifyProblem } from '../../../results/runResults';
 import { joinPath } from '../../../storage/address';
 import { WorkerPool } from '../../../transfer/threads/workerPool';
-import { countOf } from '../../../util/text/countOf';
-import { formatBytes } from '../../../util/text/formatBytes';
+import { countOf, formatBytes } from '../../../util/text/format';
 import type { OperationContext } from '../../run/operationContext';
 import { RunMeter } from '../../run/runMeter';
 import { describeOmittedBlock } from '../../source/describeOmittedBlock';
+import { chainBytesOf } from '../../source/fetchArchives';
 import { buildNotRestorableField } from '../../source/notRestorable';
-import { chainBytesOf } from '../../source/remoteArchive';
 import { AncestorVerifier } from './ancestorVerifier';
 import { buildVerifyTask, emptyStatistics, statisticsOfArchive, statisticsOfManifestEntry } from './archiveStatistics';
 import {
@@ -27,9 +27,19 @@ import {
 } from './compareArchive';
 import { recordGap, warnIfDiskFull } from './recordVerification';
 import { scheduleVerification } from './scheduleVerification';
-import { toVerifyProblem } from './toVerifyProblem';
 import { fitToFreeSpace, VerificationDownloads } from './verificationDownloads';
-import type { VerifyRequest } from './verifyRequest';
+
+export interface VerifyRequest {
+  /** Absolute path of a set, a stream's folder, an account backup from the NATS CLI, or a standalone archive. */
+  source: string;
+  /** Maximum number of archives read concurrently, at least 1. */
+  parallel: number;
+  /**
+   * Log that records the verification outcome of a set. Pass a log to keep results in memory if a read-only location
+   * cannot store them.
+   */
+  verifications?: VerificationLog;
+}
 
 /**
  * Verifies every archive of a source and returns the results in source order. A problem in one archive does not stop
@@ -177,4 +187,15 @@ function verificationCanceledError(stream: string): BackupError {
     'cancelled',
     `The archive of stream ${stream} was not verified because the verification was canceled.`,
   );
+}
+
+/**
+ * Converts an error into a verification problem with a path relative to the backup.
+ *
+ * @param source Absolute path of the backup folder.
+ * @param path Absolute path of the affected file or folder inside it.
+ */
+export function toVerifyProblem(source: string, path: string, error: BackupError): VerifyProblem {
+  const { code, message } = toPlainError(error);
+  return { file: relative(source, path).replaceAll(sep, '/') || '.', code, message };
 }

@@ -9,7 +9,7 @@ import type { DrillRecord } from '../../../results/drillResults';
 import { joinPath } from '../../../storage/address';
 import { mapYielding } from '../../../util/async/eventLoopYielder';
 import { groupBy } from '../../../util/groupBy';
-import { exitCodes } from '../../run/report';
+import { exitCodes } from '../../run/assessment';
 import { toListedSet } from '../status/listBackups';
 import type { LocationRecords } from '../status/readStatus';
 import type { DrillEvent, HistoryRun, RestoreEvent, SetEvent } from './backupHistory';

@@ -2,9 +2,8 @@ import { contextFolderName } from '../../../backupSet/layout/names';
 import { CatalogReader } from '../../../catalog/catalogReader';
 import { readLastFailedRun } from '../../../catalog/jobs/failedRuns';
 import { readJsonObject } from '../../../disk/readJson';
-import { joinPath } from '../../../storage/address';
+import { joinPath, traitsOf } from '../../../storage/address';
 import { localStorage } from '../../../storage/localStorage';
-import { traitsOf } from '../../../storage/traits';
 import type { BackupSchedule } from './nextBackup';
 
 /** The state of a schedule's backup location. */

@@ -7,14 +7,13 @@ import { messageOf, toPlainError, type PlainError } from '../../../errors';
 import type { ConnectionSettings } from '../../../model';
 import type { BackupResult, StreamBackupResult } from '../../../results/runResults';
 import { assertNotAsOf, joinPath } from '../../../storage/address';
-import { raceWithAbort } from '../../../util/async/abort';
-import { settledWithin } from '../../../util/async/withTimeout';
+import { raceWithAbort, settledWithin } from '../../../util/async/abort';
 import { hasPatternsOrExclusions } from '../../../util/streamSelection';
 import { isCompleteBackup, assessBackup } from '../../backup/assessBackup';
 import { backup } from '../../backup/backup';
 import type { BackupRequest } from '../../backup/backupRequest';
+import { exitCodes, reportError, toStoredSummary, type RunReport } from '../../run/assessment';
 import type { OperationContext } from '../../run/operationContext';
-import { exitCodes, reportError, toStoredSummary, type RunReport } from '../../run/report';
 import { removeLeftovers } from '../../sets/removeLeftovers';
 import { addMetricsFailure, writeJobMetrics } from '../status/metrics';
 

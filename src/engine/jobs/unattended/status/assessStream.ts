@@ -7,8 +7,7 @@ import { findPointWithNewerMessages } from '../../../catalog/judgement/findPoint
 import type { Reset } from '../../../catalog/judgement/streamHistory';
 import { describeServerChange } from '../../../catalog/queries/describeServerChange';
 import type { RestorePoint } from '../../../catalog/restorePoint';
-import { countOf } from '../../../util/text/countOf';
-import { formatAge } from '../../../util/text/formatDuration';
+import { countOf, formatAge } from '../../../util/text/format';
 import type { StreamBackupState, StreamStatus } from './backupStatus';
 
 /**

@@ -1,9 +1,9 @@
 import { isOnFullDisk } from '../../../disk/freeSpace';
 import { toPlainError, type PlainError } from '../../../errors';
 import { stepsFieldOf } from '../../../nextStep';
-import { traitsOf } from '../../../storage/traits';
+import { traitsOf } from '../../../storage/address';
 import { findOperationWarnings } from '../../journal/operationWarnings';
-import { reportError, type RunReport } from '../../run/report';
+import { reportError, type RunReport } from '../../run/assessment';
 import type { BackupStatus } from './backupStatus';
 import { addMetricsFailure, writeStatusMetrics } from './metrics';
 import { readStatus, type StatusRequest } from './readStatus';

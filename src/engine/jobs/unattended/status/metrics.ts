@@ -5,7 +5,7 @@ import { readSmallFile } from '../../../disk/readJson';
 import { replaceFile } from '../../../disk/replaceFile';
 import { messageOf } from '../../../errors';
 import { redactName } from '../../../redact';
-import { exitCodes, type RunReport, type RunStatus } from '../../run/report';
+import { exitCodes, type RunReport, type RunStatus } from '../../run/assessment';
 import type { BackupStatus } from './backupStatus';
 
 const prefix = 'jetstream_backup_';

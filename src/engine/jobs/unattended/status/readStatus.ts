@@ -23,8 +23,7 @@ import {
   selectStreams,
   type StreamSelection,
 } from '../../../util/streamSelection';
-import { countOf } from '../../../util/text/countOf';
-import { joinNames } from '../../../util/text/joinNames';
+import { countOf, joinNames } from '../../../util/text/format';
 import { copyStoreAdvice } from '../../repairPlan/listCautions';
 import { assessStream } from './assessStream';
 import type { BackupStatus, StreamStatus, HeldSet } from './backupStatus';

@@ -3,11 +3,9 @@ import { describeThawing } from '../../../catalog/setHealth';
 import { createRepairStep, type NextStep } from '../../../nextStep';
 import { groupBy } from '../../../util/groupBy';
 import { restrictNames, type StreamSelection } from '../../../util/streamSelection';
-import { countOf } from '../../../util/text/countOf';
-import { formatBytes } from '../../../util/text/formatBytes';
-import { formatAge } from '../../../util/text/formatDuration';
+import { countOf, formatAge, formatBytes } from '../../../util/text/format';
 import { listPartialLossSteps } from '../../repairPlan/listRepairSteps';
-import type { RunReport } from '../../run/report';
+import type { RunReport } from '../../run/assessment';
 import type { BackupStatus, HeldSet, OpenFailure, StreamBackupState } from './backupStatus';
 
 /** Maximum number of held sets that are named for each action. The result has all of them. */

@@ -5,8 +5,7 @@ import { measureMessage } from '../../../nats/messages/publishToStream';
 import { stringifyJson } from '../../../util/json/losslessJson';
 import { describeEntry } from '../bucketSource';
 import type { Revision } from '../revisions';
-import { buildEntryHeaders } from './entryHeaders';
-import type { WritableBucket } from './writableBucket';
+import { buildEntryHeaders, type WritableBucket } from './writableBucket';
 
 /** Upper bound in bytes for the fields that a restore adds to an object's metadata, apart from the names. */
 const addedMetadataBytes = 256;

@@ -1,6 +1,6 @@
 import { lifetimeOf } from '../../../archive/bytes/messageTtl';
 import { createMessageFilter } from '../../../archive/messages/messageFilter';
-import { MessageRecord } from '../../../archive/messages/messageRecord';
+import { MessageRecord } from '../../../archive/messages/messageSource';
 import type { MessageFilter, StreamConfig } from '../../../model';
 import type { MergeReport } from '../../../results/runResults';
 import { parseTimeToNanoseconds } from '../../../util/serverTime';
@@ -8,9 +8,8 @@ import type { BucketResultsByKind } from '../../threads/bucketTasks';
 import type { ArchivedBucket } from '../archivedBucket';
 import { haveSameContent, readRevisions, toRevision, type Revision } from '../revisions';
 import type { TaskContext } from '../taskContext';
-import { ttlHeader } from './entryHeaders';
 import { planEntries } from './planEntries';
-import type { WritableBucket } from './writableBucket';
+import { ttlHeader, type WritableBucket } from './writableBucket';
 
 /** Number of entries that are requested from the server together. */
 const batchSize = 2048;

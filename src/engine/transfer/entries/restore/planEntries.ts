@@ -1,8 +1,7 @@
 import { BackupError, toPlainError } from '../../../errors';
 import { measureMessage } from '../../../nats/messages/publishToStream';
 import type { EntrySelector, PlannedEntry } from '../../../results/bucketResults';
-import { countOf } from '../../../util/text/countOf';
-import { joinNames } from '../../../util/text/joinNames';
+import { countOf, joinNames } from '../../../util/text/format';
 import type { BucketResultsByKind } from '../../threads/bucketTasks';
 import { describeEntry, type BucketSource } from '../bucketSource';
 import { findUnusableRevisionError } from '../readEntry';
@@ -11,8 +10,7 @@ import { findIds, haveSameContent, readRevisions, type Revision } from '../revis
 import type { ServerBucket } from '../serverBucket';
 import { trackProgress, type TaskContext } from '../taskContext';
 import { canEvict, reserveCapacity, type Usage } from './bucketCapacity';
-import { buildEntryHeaders, ttlHeader } from './entryHeaders';
-import { entryChangedError, type WritableBucket } from './writableBucket';
+import { buildEntryHeaders, entryChangedError, ttlHeader, type WritableBucket } from './writableBucket';
 
 type RequestedEntry = EntrySelector & { expectedRevision?: bigint };
 

@@ -1,7 +1,6 @@
 import { createHash, type Hash } from 'node:crypto';
 import { dirname, join } from 'node:path';
-import { MessageRecord } from '../../../archive/messages/messageRecord';
-import { forEachMessage } from '../../../archive/messages/messageSource';
+import { forEachMessage, MessageRecord } from '../../../archive/messages/messageSource';
 import { readEntries } from '../../../archive/messages/readEntries';
 import { readMessages } from '../../../archive/messages/readSections';
 import { EntryWriter } from '../../../archive/write/entryWriter';

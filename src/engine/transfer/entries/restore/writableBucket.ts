@@ -1,15 +1,16 @@
+import type { ObjectMetadata } from '../../../archive/messages/objectMetadata';
 import { BackupError, toBackupError } from '../../../errors';
 import type { StreamConfig } from '../../../model';
 import { readReply, serverCodes } from '../../../nats/api/apiRequest';
 import { leafNodeChunkBytes, maxMessageBytesOf, safeMessageBytes } from '../../../nats/api/leafNodeLimits';
 import { mayCrossLeafNode } from '../../../nats/api/leafNodeRoute';
-import { measureMessage, publishToStream, type Headers } from '../../../nats/messages/publishToStream';
 import { objectOf } from '../../../nats/api/replies';
 import { parseSubject, type Subject } from '../../../nats/connection/subject';
+import { measureMessage, publishToStream, type Headers } from '../../../nats/messages/publishToStream';
 import { bucketSubjectsOf } from '../../../util/bucketNames';
 import { createSubjectMatcher } from '../../../util/subjectFilter';
 import { describeEntry } from '../bucketSource';
-import type { ObjectMetadata } from '../../../archive/messages/objectMetadata';
+import type { Revision } from '../revisions';
 import type { ServerBucket } from '../serverBucket';
 
 const defaultApiPrefix = '$JS.API';
@@ -157,4 +158,19 @@ async function findRoutingProblem({ api: { connection }, bucket, info }: ServerB
     'the connected server has another object store with this name, which would also receive the object. ' +
     "Use a context that connects directly to the bucket's servers and account."
   );
+}
+
+export const ttlHeader = 'Nats-TTL';
+
+/**
+ * Returns the headers with which a backed-up revision is written. An application's own headers are kept. The server's
+ * headers are dropped, because they describe the original write. Only a key's TTL is kept, if the bucket allows one.
+ *
+ * @param expected The entry's latest revision on the server, or 0 for none. The server rejects the write if it differs.
+ */
+export function buildEntryHeaders({ headers, object }: Revision, config: StreamConfig, expected: bigint): Headers {
+  const condition = ['Nats-Expected-Last-Subject-Sequence', String(expected)] as const;
+  if (object !== undefined) return [['Nats-Rollup', 'sub'], condition];
+  const isKept = (name: string) => (name === ttlHeader ? config['allow_msg_ttl'] === true : !/^Nats-/i.test(name));
+  return [...headers.filter(([name]) => isKept(name)), condition];
 }

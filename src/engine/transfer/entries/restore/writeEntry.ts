@@ -9,8 +9,7 @@ import type { ObjectMetadata } from '../../../archive/messages/objectMetadata';
 import { findObjectProblem, readObject } from '../readObject';
 import { toRevision, type Revision } from '../revisions';
 import { canEvict, reserveCapacity } from './bucketCapacity';
-import { buildEntryHeaders } from './entryHeaders';
-import type { WritableBucket } from './writableBucket';
+import { buildEntryHeaders, type WritableBucket } from './writableBucket';
 
 /** Maximum number of unacknowledged chunks. */
 const maxChunksInFlight = 64;

@@ -1,5 +1,5 @@
 import type { ConsumerInfo, ConsumerListing, ConsumerPosition, ConsumerSnapshot } from '../../../../model';
-import { countOf } from '../../../../util/text/countOf';
+import { countOf } from '../../../../util/text/format';
 import type { PlannedUpload, PlanWarning } from '../restorePlan';
 
 /** Maximum number of consumers that one warning names. */

@@ -10,7 +10,7 @@ import type { ConsumerSnapshot, StreamConfig, StreamState } from '../../../../mo
 import { textOf } from '../../../../nats/api/replies';
 import type { ServerRules } from '../../../../nats/api/serverRules';
 import type { StreamRestoreResult } from '../../../../results/runResults';
-import { joinFirstNames } from '../../../../util/text/joinNames';
+import { joinFirstNames } from '../../../../util/text/format';
 import { hasResettablePolicy } from '../../../server/consumerPositioning';
 import type { PlannedUpload } from '../restorePlan';
 

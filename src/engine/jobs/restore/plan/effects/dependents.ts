@@ -23,8 +23,7 @@ import {
   readsFromOrigin,
   findSourcesReadingOrigin,
 } from './restoredReaders';
-import { joinNames } from '../../../../util/text/joinNames';
-import { countOf } from '../../../../util/text/countOf';
+import { countOf, joinNames } from '../../../../util/text/format';
 import { EventLoopYielder } from '../../../../util/async/eventLoopYielder';
 
 /** Maximum number of mirrors and sourcing streams that are reported individually. The rest are only counted. */

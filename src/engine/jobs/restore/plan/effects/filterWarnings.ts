@@ -1,5 +1,5 @@
 import type { ConsumerSnapshot, MessageFilter, StreamConfig } from '../../../../model';
-import { countOf } from '../../../../util/text/countOf';
+import { countOf } from '../../../../util/text/format';
 import { findStoredBucket } from '../../rewrite/renameBucket';
 import type { RewrittenArchive } from '../../rewrite/rewriteArchive';
 import type { PlannedUpload } from '../restorePlan';

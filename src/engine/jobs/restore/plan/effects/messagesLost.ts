@@ -5,7 +5,7 @@ import { canReadMessages } from '../../../../nats/api/leafNodeLimits';
 import { toStreamState } from '../../../../nats/api/replies';
 import { readNextMessage } from '../../../../nats/messages/storedMessages';
 import { minBigint } from '../../../../util/bigintBounds';
-import { countOf } from '../../../../util/text/countOf';
+import { countOf } from '../../../../util/text/format';
 import { isServerTime, parseTimeToNanoseconds } from '../../../../util/serverTime';
 import type { PlannedUpload, PlanWarning } from '../restorePlan';
 

@@ -6,9 +6,7 @@ import type { ArchiveSummary } from '../../../../model';
 import type { MergeReport } from '../../../../results/runResults';
 import type { MergeTaskResult } from '../../../../transfer/threads/mergeTask';
 import { countSequences } from '../../../../util/sequenceRanges';
-import { countOf } from '../../../../util/text/countOf';
-import { groupDigits } from '../../../../util/text/groupDigits';
-import { joinFirstNames, joinNames } from '../../../../util/text/joinNames';
+import { countOf, groupDigits, joinFirstNames, joinNames } from '../../../../util/text/format';
 import { describeOmittedBlock } from '../../../source/describeOmittedBlock';
 import type { PlannedMerge, PlanWarning } from '../restorePlan';
 

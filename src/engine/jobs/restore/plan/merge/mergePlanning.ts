@@ -4,11 +4,11 @@ import type { JetStreamApi } from '../../../../nats/api/jetstreamApi';
 import type { BucketResultsByKind } from '../../../../transfer/threads/bucketTasks';
 import type { TransferResult, TransferTask } from '../../../../transfer/threads/transferTasks';
 import type { WorkerPool } from '../../../../transfer/threads/workerPool';
-import { fetchBucketArchive } from '../../../entries/findBucketArchive';
+import { fetchBucketArchive } from '../../../entries/bucketRun';
 import { reportProgress, type OperationContext } from '../../../run/operationContext';
 import { RunMeter } from '../../../run/runMeter';
+import { chainBytesOf } from '../../../source/fetchArchives';
 import type { OpenedBackup } from '../../../source/openBackup';
-import { chainBytesOf } from '../../../source/remoteArchive';
 import type { ReadableSource, RestoreRequest } from '../restorePlan';
 
 /** The plan that a merge is a part of. */

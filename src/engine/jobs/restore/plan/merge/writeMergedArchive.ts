@@ -1,5 +1,5 @@
 import { mergeRefusedError } from '../../../../archive/merge/mergeInput';
-import { isPartial } from '../../../../backupSet/manifest/isPartial';
+import { isPartial } from '../../../../backupSet/manifest/manifest';
 import { inspectSource } from '../../../../backupSet/read/inspectSource';
 import type { SourceStream } from '../../../../backupSet/read/source';
 import { withOverrides } from '../../../../config/fields/overrides';

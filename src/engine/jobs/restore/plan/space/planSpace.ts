@@ -1,17 +1,21 @@
-import { toBackupError, toPlainError, type BackupError } from '../../../../errors';
+import { BackupError, toBackupError, toPlainError } from '../../../../errors';
 import type { StreamConfig, StreamInfo } from '../../../../model';
 import type { JetStreamApi } from '../../../../nats/api/jetstreamApi';
 import type { ServerRules } from '../../../../nats/api/serverRules';
 import { throwIfAborted } from '../../../../util/async/abort';
 import { mapYielding, EventLoopYielder } from '../../../../util/async/eventLoopYielder';
+import { formatBytes } from '../../../../util/text/format';
 import { isUnusedStream } from '../../../server/emptyStreams';
-import { checkQuota } from '../../checks/checkQuota';
-import { describeRelaxedLimit } from '../../checks/findRelaxedLimits';
-import { minPeakBytesOf, reservedBytesOf, type UploadVariant } from '../../checks/listUploadVariants';
+import { checkQuota, storageTermsOf } from '../../checks/checkQuota';
+import {
+  describeRelaxedLimit,
+  minPeakBytesOf,
+  reservedBytesOf,
+  type UploadVariant,
+} from '../../checks/listUploadVariants';
 import { computeReplicaBytes, type SizedStream } from '../../checks/storedBytes';
 import type { TargetServer } from '../../checks/targetServer';
 import { rejectPlannedStream, toSizedStream, uploadsOf, type PlannedStream, type RestoreRequest } from '../restorePlan';
-import { describeUncheckedSpace, noRollbackSpaceError, serverFullError } from './spaceErrors';
 import { SpaceProbe, storageTypeOf } from './spaceProbe';
 
 /**
@@ -189,4 +193,23 @@ class StorageForecast {
   private totalsOf(config: StreamConfig): StorageTotals {
     return this.totals[storageTypeOf(config)];
   }
+}
+
+/** @param bytes The storage that the restore needs on each server. */
+export function serverFullError(config: StreamConfig, bytes: number): BackupError {
+  const { storageType, setting, code } = storageTermsOf(config);
+  const text =
+    `Stream ${config.name} needs ${formatBytes(bytes)} of ${storageType} for its restore, but the server has less left after ` +
+    `what other streams store or reserve (${code}). Raise the server's ${setting}, or lower max_bytes of a stream.`;
+  return new BackupError('serverError', text, { serverCode: code });
+}
+
+/** Explains that `cause` concerns the existing stream instead of its replacement. */
+export function noRollbackSpaceError(stream: string, cause: BackupError): BackupError {
+  const text = `Stream ${stream} cannot be replaced safely, because a rollback to its current contents would not fit.`;
+  return new BackupError(cause.code, `${text} ${cause.message}`, cause);
+}
+
+export function describeUncheckedSpace(stream: string, reason: string): string {
+  return `The server's free storage was not checked. If it is too small, stream ${stream} is deleted and neither restored nor rolled back. ${reason}`;
 }

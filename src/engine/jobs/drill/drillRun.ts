@@ -1,6 +1,22 @@
 import { isDamageCode, toPlainError, type BackupError, type ErrorCode } from '../../errors';
 import { isMachineFailure } from '../../nats/api/serverTexts';
 import type { StreamDrillResult } from '../../results/drillResults';
+import type { StreamSelection } from '../../util/streamSelection';
+import type { OperationContext } from '../run/operationContext';
+import type { ServerChoice } from './server/findServer';
+
+export interface DrillRequest extends StreamSelection, ServerChoice {
+  /**
+   * The backup to drill: the absolute path or address of any source of a restore, or a location and a context, which
+   * selects each stream's latest good restore point.
+   */
+  source: string | { location: string; context: string };
+  /** Number of streams that are restored or compared concurrently. At least 1. */
+  parallel: number;
+}
+
+/** The values that all steps of a running drill share. */
+export interface DrillRun extends OperationContext, Pick<DrillRequest, 'parallel'> {}
 
 /** Codes with which a server, or the prediction of its behavior, rejects a backup or restores it wrongly. */
 const rejectionCodes: readonly ErrorCode[] = ['serverError', 'notSupported', 'restoredDiffers'];

@@ -1,3 +1,5 @@
+import { redact } from '../../redact';
+
 /**
  * Characters that break a line, move the cursor, reorder text or are invisible at the end of a name: control
  * characters, separators, spaces other than U+0020, bidirectional marks, `U+200B` and similar. Joiners and variation
@@ -14,5 +16,13 @@ export function escapeInvisible(text: string): string {
   return text.replace(
     invisibleCharacters,
     (character) => `\\u${(character.codePointAt(0) ?? 0).toString(16).padStart(4, '0')}`,
+  );
+}
+
+/** Redacts secrets, and escapes the characters that could start formatting, a link, HTML or a table cell. */
+export function escapeMarkdown(text: string): string {
+  return escapeInvisible(redact(text)).replace(
+    /[\\`*[\]<>|&~$#@]|(?<![a-z\d])_|_(?![a-z\d])|:(?=\/\/)|(?<=www)\./gi,
+    '\\$&',
   );
 }

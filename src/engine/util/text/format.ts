@@ -1,5 +1,33 @@
 import type { Integer } from '../../model';
 
+/**
+ * Formats a number as `12,345` or `1,234.5`. Avoids `toLocaleString`, whose first call blocks the thread for 20 to 70
+ * ms.
+ */
+export function groupDigits(value: number | bigint): string {
+  return String(value).replace(/\d+/, (digits) => digits.replace(/\B(?=(\d{3})+$)/g, ','));
+}
+
+/** Formats a count with its singular or plural noun: `1 message`, `12,345 messages`, `2 entries`. */
+export function countOf(count: number | bigint, noun: string): string {
+  const plural = /[^aeiou]y$/.test(noun) ? `${noun.slice(0, -1)}ies` : `${noun}s`;
+  return `${groupDigits(count)} ${Number(count) === 1 ? noun : plural}`;
+}
+
+const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'];
+
+/** Formats a size in binary units, with one decimal for values below ten: `13 MiB`, `1.5 GiB`. */
+export function formatBytes(bytes: number): string {
+  let value = bytes;
+  let unit = 0;
+  while (value >= 1024 && unit < units.length - 1) {
+    value /= 1024;
+    unit += 1;
+  }
+  const digits = unit > 0 && value < 10 ? 1 : 0;
+  return `${value.toFixed(digits)} ${units[unit]}`;
+}
+
 const nanosecondsPerSecond = 1_000_000_000n;
 
 /** Units of a minute or more, each with the minimum duration at which it is used. Days are used from 48 hours. */
@@ -58,4 +86,19 @@ function formatDecimal(nanoseconds: bigint, length: bigint, unit: string): strin
 export function formatAge(milliseconds: number): string {
   const unitMs = milliseconds < 60_000 ? 1000 : 60_000;
   return formatDuration(BigInt(Math.max(0, Math.floor(milliseconds / unitMs)) * unitMs) * 1_000_000n);
+}
+
+/** Joins names into a list: `A`, `A and B`, `A, B and C`. */
+export function joinNames(names: readonly string[]): string {
+  return names.length < 2 ? names.join('') : `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`;
+}
+
+/** Joins at most `max` names into a list, and counts the others: `A, B and 7 more`. */
+export function joinFirstNames(names: readonly string[], max: number): string {
+  return joinNames(names.length > max ? [...names.slice(0, max), `${names.length - max} more`] : names);
+}
+
+/** Ends a text with a period if it has no final punctuation, like a server's error or a sentence that ends in a path. */
+export function withFinalPeriod(text: string): string {
+  return text.trimEnd().replace(/[^.!?]$/, '$&.');
 }

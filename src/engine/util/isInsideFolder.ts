@@ -1,7 +1,0 @@
-import { isAbsolute, relative, sep } from 'node:path';
-
-/** Returns whether `path` is `folder` or lies inside it. */
-export function isInsideFolder(folder: string, path: string): boolean {
-  const relativePath = relative(folder, path);
-  return relativePath.split(sep)[0] !== '..' && !isAbsolute(relativePath);
-}
