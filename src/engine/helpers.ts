@@ -38,7 +38,7 @@ export { isInsideFolder } from './util/paths';
 export { isLeaderless } from './util/isLeaderless';
 export { isObject } from './util/isObject';
 export { JsoncSyntaxError, parseJsonc } from './util/json/jsonc';
-export { parseJson, stringifyJson } from './util/json/losslessJson';
+export { parseJson, stringifyJson, tryParseJson } from './util/json/losslessJson';
 export { RepeatedNameError } from './util/json/repeatedName';
 export { stringifyRedacted } from './util/json/stringifyRedacted';
 export { isRfc3339Timestamp, isSequence, parseMessagePosition } from './util/parseMessagePosition';

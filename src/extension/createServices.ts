@@ -1,7 +1,6 @@
 import { join } from 'node:path';
 import { workspace, type ExtensionContext } from 'vscode';
 import { ContextStore, WorkerThreads } from '../engine';
-import type { CommandServices } from './commands';
 import { BackupSets } from './services/backups/backupSets';
 import { DataLosses } from './services/backups/dataLosses';
 import { Drills } from './services/backups/drills';
@@ -56,8 +55,46 @@ import { Log } from './ui/log';
 import { MarkdownReports } from './ui/markdownReports';
 import { Notifier } from './ui/notify';
 
-/** All services that live as long as the window: those that commands use, and those that only views and editors use. */
-export interface Services extends CommandServices {
+/** All services that live as long as the window. Each command, view and editor picks those that it needs. */
+export interface Services {
+  backupSets: BackupSets;
+  buckets: Buckets;
+  bucketView: BucketViewState;
+  entryDocuments: EntryDocuments;
+  verifier: BackupVerifier;
+  drills: Drills;
+  setManager: BackupSetManager;
+  log: Log;
+  notifier: Notifier;
+  requests: RefreshRequests;
+  runner: Runner;
+  transfers: Transfers;
+  undoFolders: BackupDestinations;
+  promotions: Promotions;
+  recoveries: Recoveries;
+  followedRecovery: RecoveryRefresher;
+  reports: MarkdownReports;
+  runbooks: Runbooks;
+  resets: Resets;
+  losses: DataLosses;
+  schedules: Schedules;
+  restoreCleanUps: RestoreCleanUps;
+  peers: Peers;
+  settings: Settings;
+  pages: ResultPages;
+  messages: MessagePages;
+  access: ContextAccess;
+  guard: ContextGuard;
+  contexts: Contexts;
+  connections: Connections;
+  comparisons: Comparisons;
+  configurationFolders: ConfigurationFolders;
+  fileContexts: FileContexts;
+  configurations: Configurations;
+  plans: PlanPages;
+  drafts: Drafts;
+  locations: RemoteLocations;
+  keys: EncryptionKeys;
   backupDocuments: BackupDocuments;
   drift: DriftTracker;
   entryLists: EntryLists;

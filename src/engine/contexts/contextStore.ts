@@ -132,11 +132,6 @@ export class ContextStore {
     return this.readSelection('context.txt');
   }
 
-  /** Returns the name of the previously selected context. */
-  readPreviousName(): Promise<string | undefined> {
-    return this.readSelection('previous-context.txt');
-  }
-
   /**
    * Selects a context, or clears the selection if `name` is undefined.
    *

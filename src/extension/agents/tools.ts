@@ -16,11 +16,9 @@ import {
   rejectUnknownOptions,
   type RawOptions,
 } from '../commands/options/readOptions';
+import type { Services } from '../createServices';
 import type { BackupSets } from '../services/backups/backupSets';
 import type { ListedBackup } from '../services/backups/listedBackup';
-import type { Connections } from '../services/contexts/connections';
-import type { Contexts } from '../services/contexts/contexts';
-import type { ContextAccess } from '../services/runs/contextAccess';
 import type { Settings } from '../services/settings';
 import { t } from '../ui/l10n';
 import { AgentAccessGuard } from './agentAccessGuard';
@@ -40,13 +38,7 @@ interface Tool {
 }
 
 /** Services that the tools need in addition to the extension's API. */
-export interface ToolServices {
-  access: ContextAccess;
-  backupSets: BackupSets;
-  connections: Connections;
-  contexts: Contexts;
-  settings: Settings;
-}
+export type ToolServices = Pick<Services, 'access' | 'backupSets' | 'connections' | 'contexts' | 'settings'>;
 
 /** Creates all tools, keyed by their names in `package.json`. */
 export function createTools(api: JetStreamVerbs, services: ToolServices): Readonly<Record<string, Tool>> {

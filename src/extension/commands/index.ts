@@ -1,43 +1,6 @@
+import type { Services } from '../createServices';
 import type { RowCommandName } from '../ids';
-import type { BackupSets } from '../services/backups/backupSets';
-import type { BackupSetManager } from '../services/backups/backupSetManager';
-import type { DataLosses } from '../services/backups/dataLosses';
-import type { Drills } from '../services/backups/drills';
-import type { BackupVerifier } from '../services/backups/verifier';
-import type { Buckets } from '../services/buckets/buckets';
-import type { BucketViewState } from '../services/buckets/bucketViewState';
-import type { EntryDocuments } from '../services/buckets/entryDocuments';
-import type { Comparisons } from '../services/configuration/comparisons';
-import type { Connections } from '../services/contexts/connections';
-import type { Configurations } from '../services/configuration/configurations';
-import type { ConfigurationFolders } from '../services/configuration/configurationFolders';
-import type { FileContexts } from '../services/configuration/fileContexts';
 import { ContextEditor } from '../services/contexts/contextEditor';
-import type { ContextGuard } from '../services/contexts/contextGuard';
-import type { Contexts } from '../services/contexts/contexts';
-import type { Drafts } from '../services/documents/drafts';
-import type { PlanPages } from '../services/documents/planPages';
-import type { RefreshRequests } from '../services/refreshRequests';
-import type { MessagePages } from '../services/documents/messagePages';
-import type { ResultPages } from '../services/documents/resultPages';
-import type { Promotions } from '../services/runs/promotions';
-import type { ContextAccess } from '../services/runs/contextAccess';
-import type { RestoreCleanUps } from '../services/recovery/restoreCleanUps';
-import type { Peers } from '../services/recovery/peers';
-import type { Recoveries } from '../services/recovery/recoveries';
-import type { RecoveryRefresher } from '../services/recovery/recoveryRefresher';
-import type { Resets } from '../services/recovery/resets';
-import type { Runbooks } from '../services/recovery/runbooks';
-import type { BackupDestinations } from '../services/runs/undoFolders';
-import type { Schedules } from '../services/schedules/schedules';
-import type { Settings } from '../services/settings';
-import type { EncryptionKeys } from '../services/storage/encryptionKeys';
-import type { RemoteLocations } from '../services/storage/remoteLocations';
-import type { Runner } from '../services/runs/runner';
-import type { Transfers } from '../services/runs/transfers';
-import type { Log } from '../ui/log';
-import type { MarkdownReports } from '../ui/markdownReports';
-import type { Notifier } from '../ui/notify';
 import { createRestoreConsumersCommand } from './consumers/restoreConsumers';
 import { createAllowProgramCommand } from './contexts/allowProgram';
 import { createBackupAccountCommand, createBackupAccountConfigurationCommand } from './backup/backupAccount';
@@ -111,53 +74,11 @@ import { createVerifyBackupCommand } from './verify/verifyBackup';
 import { WritePrompts } from './contexts/writePrompts';
 import { createConnectContextCommand } from './contexts/connectContext';
 
-/** The services that commands depend on. Each command receives only those that it needs. */
-export interface CommandServices {
-  backupSets: BackupSets;
-  buckets: Buckets;
-  bucketView: BucketViewState;
-  entryDocuments: EntryDocuments;
-  verifier: BackupVerifier;
-  drills: Drills;
-  setManager: BackupSetManager;
-  log: Log;
-  notifier: Notifier;
-  requests: RefreshRequests;
-  runner: Runner;
-  transfers: Transfers;
-  undoFolders: BackupDestinations;
-  promotions: Promotions;
-  recoveries: Recoveries;
-  followedRecovery: RecoveryRefresher;
-  reports: MarkdownReports;
-  runbooks: Runbooks;
-  resets: Resets;
-  losses: DataLosses;
-  schedules: Schedules;
-  restoreCleanUps: RestoreCleanUps;
-  peers: Peers;
-  settings: Settings;
-  pages: ResultPages;
-  messages: MessagePages;
-  access: ContextAccess;
-  guard: ContextGuard;
-  contexts: Contexts;
-  connections: Connections;
-  comparisons: Comparisons;
-  configurationFolders: ConfigurationFolders;
-  fileContexts: FileContexts;
-  configurations: Configurations;
-  plans: PlanPages;
-  drafts: Drafts;
-  locations: RemoteLocations;
-  keys: EncryptionKeys;
-}
-
 /**
  * Creates all commands: those that accept an options object, and those that are available only on rows and documents.
  */
 export function createCommands(
-  services: CommandServices,
+  services: Services,
   resolveOperation: RowCommand,
 ): {
   table: CommandTable;
@@ -315,6 +236,6 @@ export function createCommands(
   return { table, rows };
 }
 
-function createContextConnection({ contexts, connections, notifier }: CommandServices): ContextConnectionPrompts {
+function createContextConnection({ contexts, connections, notifier }: Services): ContextConnectionPrompts {
   return new ContextConnectionPrompts(contexts, connections, notifier);
 }

@@ -3,6 +3,7 @@ import { commands } from 'vscode';
 import { toBackupError } from '../../engine';
 import type { JetStreamVerbs } from '../api';
 import { commandNames, commandSpecs, type CommandName, type CommandNameIn } from '../commandSpecs';
+import type { Services } from '../createServices';
 import { commandId, type ApiCommandName, type RowCommandName } from '../ids';
 import { Disposables } from '../services/disposables';
 import type { Log } from '../ui/log';
@@ -27,7 +28,7 @@ export type LoadCommands = () => Promise<{
  * throws its error. When called in any other way (Command Palette, row, key binding without arguments), it shows the
  * error. Each button in a view's title bar has a separate command that ignores the selection.
  */
-export function registerCommands(load: LoadCommands, ui: { log: Log; notifier: Notifier }): Disposable {
+export function registerCommands(load: LoadCommands, ui: Pick<Services, 'log' | 'notifier'>): Disposable {
   const registrations = new Disposables();
   for (const name of commandNames) {
     const spec = commandSpecs[name];

@@ -1,15 +1,11 @@
 import { commands, Disposable } from 'vscode';
+import type { Services } from '../createServices';
 import { contextKeys } from '../ids';
-import type { Connections } from '../services/contexts/connections';
-import type { Recoveries } from '../services/recovery/recoveries';
-import type { Operations } from '../services/runs/operations';
 
 /** Sets the context keys that add the commands for clusters and for unfinished operations to the Command Palette. */
-export function trackPaletteConditions(services: {
-  connections: Connections;
-  recoveries: Recoveries;
-  operations: Operations;
-}): Disposable {
+export function trackPaletteConditions(
+  services: Pick<Services, 'connections' | 'recoveries' | 'operations'>,
+): Disposable {
   const { connections, recoveries, operations } = services;
   const values = new Map<string, boolean>();
   const setKey = (key: string, value: boolean) => {

@@ -1,6 +1,6 @@
 import { languages, workspace, type Disposable, type TextDocument, type Uri } from 'vscode';
 import { messageOf } from '../../engine';
-import { formatBytes, parseJson } from '../../engine/helpers';
+import { formatBytes, tryParseJson } from '../../engine/helpers';
 import { uriSchemes } from '../ids';
 import type { EntryDocuments } from '../services/buckets/entryDocuments';
 import type { EntryContent } from '../services/buckets/readEntryContent';
@@ -37,12 +37,7 @@ export function registerEntryPages(documents: EntryDocuments): Disposable {
 
 function isJson(text: string): boolean {
   if (text.length > maxJsonLength || !/^\s*[[{]/.test(text)) return false;
-  try {
-    parseJson(text);
-    return true;
-  } catch {
-    return false;
-  }
+  return tryParseJson(text) !== undefined;
 }
 
 /**

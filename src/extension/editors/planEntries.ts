@@ -9,7 +9,7 @@ import {
   type PlannedChange,
   type StreamChoice,
 } from '../../engine';
-import { groupDigits } from '../../engine/helpers';
+import { groupBy, groupDigits } from '../../engine/helpers';
 import { countOf, withLocalTimes } from '../ui/format';
 import { t } from '../ui/l10n';
 import { styled, type PageLine } from './page/pageLine';
@@ -48,11 +48,7 @@ const maxNameLineWidth = 44;
  * them.
  */
 export function renderPlanEntries(entries: readonly PlanEntry[]): PageLine[] {
-  const entriesByDetails = new Map<string, PlanEntry[]>();
-  for (const entry of entries) {
-    const key = JSON.stringify([entry.change.kind, renderEntryDetails(entry)]);
-    entriesByDetails.set(key, [...(entriesByDetails.get(key) ?? []), entry]);
-  }
+  const entriesByDetails = groupBy(entries, (entry) => JSON.stringify([entry.change.kind, renderEntryDetails(entry)]));
   return [...entriesByDetails.values()].flatMap((group) => {
     const [first] = group;
     const details = first === undefined ? [] : renderEntryDetails(first);

@@ -1,9 +1,6 @@
 import { Disposable } from 'vscode';
+import type { Services } from '../createServices';
 import { uriSchemes } from '../ids';
-import type { MessagePages } from '../services/documents/messagePages';
-import type { PlanPages } from '../services/documents/planPages';
-import type { ResultPages } from '../services/documents/resultPages';
-import type { Runbooks } from '../services/recovery/runbooks';
 import { createMessagesProvider } from './messagesPage';
 import { registerPageButtons } from './page/pageButtons';
 import { registerPageDecorations } from './page/pageDecorations';
@@ -12,12 +9,7 @@ import { createPlanProvider } from './planPage';
 import { createResultProvider } from './resultPage';
 import { createRunbookProvider } from './runbookPage';
 
-interface PageServices {
-  plans: PlanPages;
-  pages: ResultPages;
-  messages: MessagePages;
-  runbooks: Runbooks;
-}
+type PageServices = Pick<Services, 'plans' | 'pages' | 'messages' | 'runbooks'>;
 
 /** Registers the documents that show plans, restore results, messages and runbooks, with their styles and buttons. */
 export function registerPages({ plans, pages, messages, runbooks }: PageServices): Disposable {

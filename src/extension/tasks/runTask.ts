@@ -28,22 +28,14 @@ import {
   type RawOptions,
 } from '../commands/options/readOptions';
 import { readRetentionRule } from '../commands/sets/pruneBackups';
-import type { Drills } from '../services/backups/drills';
-import type { ConfigurationFolders } from '../services/configuration/configurationFolders';
-import type { Contexts } from '../services/contexts/contexts';
+import type { Services } from '../createServices';
 import { signalOf } from '../services/runs/cancellation';
-import type { Transfers } from '../services/runs/transfers';
 import { t } from '../ui/l10n';
 import { confirm } from '../ui/questions/ask';
 import { describeReleasedStreams } from '../ui/texts/releasedStreams';
 
 /** Services that tasks need in addition to the API commands. */
-export interface TaskServices {
-  configurationFolders: ConfigurationFolders;
-  contexts: Contexts;
-  transfers: Transfers;
-  drills: Drills;
-}
+export type TaskServices = Pick<Services, 'configurationFolders' | 'contexts' | 'transfers' | 'drills'>;
 
 interface TaskRun extends TaskServices {
   verbs: JetStreamVerbs;

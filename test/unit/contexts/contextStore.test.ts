@@ -133,11 +133,11 @@ describe('ContextStore', () => {
     await createStore().select('a');
     await createStore().select('b');
     assert.equal(await createStore().readSelectedName(), 'b');
-    assert.equal(await createStore().readPreviousName(), 'a');
+    assert.equal(readFileSync(temp('nats', 'previous-context.txt'), 'utf8'), 'a');
     assert.equal(readFileSync(temp('nats', 'context.txt'), 'utf8'), 'b');
     await createStore().select(undefined);
     assert.equal(await createStore().readSelectedName(), undefined);
-    assert.equal(await createStore().readPreviousName(), 'b');
+    assert.equal(readFileSync(temp('nats', 'previous-context.txt'), 'utf8'), 'b');
   });
 
   it('trims whitespace around the selected name', async () => {

@@ -6,7 +6,7 @@ import { safeReplyBytes } from '../../nats/api/leafNodeLimits';
 import { orDenial } from '../../nats/api/orDenial';
 import { objectOf, textOf } from '../../nats/api/replies';
 import { readNextRawMessage } from '../../nats/messages/storedMessages';
-import { parseJson } from '../../util/json/losslessJson';
+import { tryParseJson } from '../../util/json/losslessJson';
 
 /** Maximum number of new messages that are inspected. A safety backup causes about twenty advisories. */
 const maxAdvisories = 500n;
@@ -65,11 +65,7 @@ function isOwnAdvisory(advisory: JsonObject, stream: string): boolean {
 }
 
 function parseAdvisory(body: Uint8Array): JsonObject {
-  try {
-    return objectOf(parseJson(new TextDecoder().decode(body)));
-  } catch {
-    return {};
-  }
+  return objectOf(tryParseJson(new TextDecoder().decode(body)));
 }
 
 function listensOn(config: StreamConfig, subject: string): boolean {

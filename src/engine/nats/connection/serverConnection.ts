@@ -29,7 +29,6 @@ export interface ServerFacts {
   clusterName?: string;
   /** The JetStream domain of the server. */
   domain?: string;
-  clientIp?: string;
   /** ID of this connection on the server. */
   clientId?: number;
   /**
@@ -132,7 +131,6 @@ export class ServerConnection {
       ...(info.domain ? { domain: info.domain } : {}),
       ...(info.client_id ? { clientId: info.client_id } : {}),
       ...(info.connect_urls && !this.settings.webSocketPaths ? { advertisedUrls: info.connect_urls.length } : {}),
-      ...(info.client_ip ? { clientIp: info.client_ip } : {}),
     };
   }
 

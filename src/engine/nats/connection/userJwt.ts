@@ -1,6 +1,6 @@
 import type { JsonObject } from '../../model';
 import { isObject } from '../../util/isObject';
-import { parseJson } from '../../util/json/losslessJson';
+import { tryParseJson } from '../../util/json/losslessJson';
 
 /**
  * Returns the expiration time of a user JWT, or undefined if it has none or cannot be parsed. The signature is not
@@ -26,10 +26,6 @@ export function userOfJwt(jwt: string): string | undefined {
 }
 
 function parseClaims(jwt: string): JsonObject {
-  try {
-    const claims = parseJson(Buffer.from(jwt.split('.')[1] ?? '', 'base64url').toString('utf8'));
-    return isObject(claims) ? claims : {};
-  } catch {
-    return {};
-  }
+  const claims = tryParseJson(Buffer.from(jwt.split('.')[1] ?? '', 'base64url').toString('utf8'));
+  return isObject(claims) ? claims : {};
 }

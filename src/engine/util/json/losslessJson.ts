@@ -24,6 +24,15 @@ export function parseJson(text: string, caseSensitiveKeys?: readonly string[]): 
   return value;
 }
 
+/** Works like {@link parseJson}, but returns undefined for a text that it rejects. */
+export function tryParseJson(text: string): JsonValue | undefined {
+  try {
+    return parseJson(text);
+  } catch {
+    return undefined;
+  }
+}
+
 /**
  * Parses JSON from a server without losing integer precision, so that sequences, durations and limits round-trip
  * exactly. Integers below 2^53 become numbers, and larger ones become bigints. Non-integers always become numbers.

@@ -11,7 +11,7 @@ import type { BucketTarget, EntryTarget } from '../../ids';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { Buckets } from '../../services/buckets/buckets';
 import { t } from '../../ui/l10n';
-import { confirm, pickMany, pickOne, runPromptSteps } from '../../ui/questions/ask';
+import { confirm, pickMany, pickOne, promptForText } from '../../ui/questions/ask';
 import { streamKindNames } from '../../ui/texts/describeAccount';
 import { describeEntry } from '../../ui/texts/describeEntry';
 import { chooseBackup, recommendSets } from '../backup/chooseBackup';
@@ -106,9 +106,7 @@ export async function promptForFilter(title: string, { kind }: Bucket, value: st
     kind === 'kv'
       ? t('Enter part of a key, or a pattern such as users.*.email. Leave empty to show all keys.')
       : t('Enter part of a name. Leave empty to show all objects.');
-  let filter: string | undefined;
-  await runPromptSteps(title, () => [{ kind: 'text', prompt, value, apply: (text: string) => (filter = text) }]);
-  return filter;
+  return await promptForText(title, { prompt, value });
 }
 
 function buildEntryChoice(origin: BucketTarget, entry: BucketEntry) {

@@ -1,26 +1,18 @@
 import { commands, Uri } from 'vscode';
 import { identifySource } from '../../../engine';
 import { formatBytes, streamNameOf } from '../../../engine/helpers';
+import type { Services } from '../../createServices';
 import type { BucketTarget, EntryTarget } from '../../ids';
-import type { BucketPair, Buckets } from '../../services/buckets/buckets';
-import { differencePageSize, type BucketViewState } from '../../services/buckets/bucketViewState';
-import type { EntryDocuments } from '../../services/buckets/entryDocuments';
+import type { BucketPair } from '../../services/buckets/buckets';
+import { differencePageSize } from '../../services/buckets/bucketViewState';
 import type { EntryContent } from '../../services/buckets/readEntryContent';
-import type { FileContexts } from '../../services/configuration/fileContexts';
 import { quoteEntryName } from '../../ui/texts/describeEntry';
 import { t } from '../../ui/l10n';
-import type { Notifier } from '../../ui/notify';
 import { showSaveDialog } from '../../ui/questions/saveDialog';
 import { withLeafNodeConsent, type BucketPrompts } from './bucketPrompts';
 import { fileNameOf } from './fileNameOf';
 
-export interface EntryServices {
-  buckets: Buckets;
-  bucketView: BucketViewState;
-  entryDocuments: EntryDocuments;
-  fileContexts: FileContexts;
-  notifier: Notifier;
-}
+export type EntryServices = Pick<Services, 'buckets' | 'bucketView' | 'entryDocuments' | 'fileContexts' | 'notifier'>;
 
 /** The interactive actions on buckets and entries that change nothing on a server. */
 export class EntryActions {

@@ -3,23 +3,18 @@ import { resolve } from 'node:path';
 import { workspace, type WorkspaceFolder } from 'vscode';
 import { BackupError, contextFolderName, messageOf } from '../../../engine';
 import { escapeInvisible, isInsideFolder } from '../../../engine/helpers';
-import type { ConfigurationFolders, MappedFolder } from '../../services/configuration/configurationFolders';
-import type { FileContexts } from '../../services/configuration/fileContexts';
+import type { Services } from '../../createServices';
+import type { MappedFolder } from '../../services/configuration/configurationFolders';
 import { joinNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import type { Notifier } from '../../ui/notify';
-import { confirm, pickOne, runPromptSteps, type Choice } from '../../ui/questions/ask';
+import { confirm, pickOne, promptForText, type Choice } from '../../ui/questions/ask';
 import { endBackNavigation } from '../../ui/questions/backNavigation';
 import { chooseFolder, showWorkspaceFolderPick } from '../../ui/questions/dialogs';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import { resolveWorkspacePath } from '../options/readOptions';
 import { getSingleContext, type Selection } from '../options/selection';
 
-export interface FolderServices {
-  configurationFolders: ConfigurationFolders;
-  fileContexts: FileContexts;
-  notifier: Notifier;
-}
+export type FolderServices = Pick<Services, 'configurationFolders' | 'fileContexts' | 'notifier'>;
 
 /** Prompts for the configuration folder of a context, and stores the answer in the workspace's settings. */
 export class FolderPrompts {
@@ -118,23 +113,18 @@ export class FolderPrompts {
     const root = roots.length > 1 ? await showWorkspaceFolderPick(t('In which workspace folder?')) : roots[0];
     if (root === undefined) return undefined;
     const toFolder = (text: string) => resolve(resolveWorkspacePath(text.trim(), 'directory', root));
-    let folder: string | undefined;
-    await runPromptSteps(title, () => [
-      {
-        kind: 'text',
-        prompt: t('Path of the folder, relative to {0}. It does not have to exist yet.', root.name),
-        value: this.suggestPath(context, root),
-        validate: async (text) => {
-          try {
-            return text.trim() === '' ? t('Enter a path.') : await this.findObstacle(context, toFolder(text));
-          } catch (error) {
-            return messageOf(error);
-          }
-        },
-        apply: (text) => (folder = toFolder(text)),
+    const entered = await promptForText(title, {
+      prompt: t('Path of the folder, relative to {0}. It does not have to exist yet.', root.name),
+      value: this.suggestPath(context, root),
+      validate: async (text) => {
+        try {
+          return text.trim() === '' ? t('Enter a path.') : await this.findObstacle(context, toFolder(text));
+        } catch (error) {
+          return messageOf(error);
+        }
       },
-    ]);
-    return folder;
+    });
+    return entered === undefined ? undefined : toFolder(entered);
   }
 
   /** Suggests a folder that is named after the context, next to one that is already mapped. */

@@ -18,12 +18,11 @@ import {
   type RestoreConsumersResult,
 } from '../../../engine';
 import { escapeInvisible, withOptionNames } from '../../../engine/helpers';
-import type { BackupSets } from '../../services/backups/backupSets';
-import type { ContextAccess } from '../../services/runs/contextAccess';
+import type { Services } from '../../createServices';
 import { summarizeJudgement } from '../../ui/describeFindings';
 import { countOf, describeAge, describeTime, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import { createStepActions, type Notifier } from '../../ui/notify';
+import { createStepActions } from '../../ui/notify';
 import { confirm, createTypedConfirmationStep, pickOne, runPromptSteps, type Choice } from '../../ui/questions/ask';
 import { withBackNavigation } from '../../ui/questions/backNavigation';
 import type { ContextPrompts } from '../contexts/contextPrompts';
@@ -32,11 +31,7 @@ import { getSingleContext, type Selection } from '../options/selection';
 import { promptForPoint } from '../rollBack/choosePoint';
 import type { ConsumerChoice, ConsumerRestores } from './consumerRestores';
 
-export interface ConsumerServices {
-  access: ContextAccess;
-  backupSets: BackupSets;
-  notifier: Notifier;
-}
+export type ConsumerServices = Pick<Services, 'access' | 'backupSets' | 'notifier'>;
 
 /** Number of consumers that the confirmation describes. */
 const maxDescribedConsumers = 8;

@@ -6,21 +6,13 @@ import {
   type ConsumerRestoreRequest,
   type RestoreConsumersResult,
 } from '../../../engine';
-import type { BackupSets } from '../../services/backups/backupSets';
+import type { Services } from '../../createServices';
 import type { WritePermit } from '../../services/contexts/contextGuard';
-import type { RefreshRequests } from '../../services/refreshRequests';
-import type { Transfers } from '../../services/runs/transfers';
-import type { BackupDestinations } from '../../services/runs/undoFolders';
 import { t } from '../../ui/l10n';
 
 export type ConsumerChoice = Omit<ConsumerRestoreRequest, 'settings' | 'backups'> & { context: string };
 
-export interface RestoreServices {
-  transfers: Transfers;
-  backupSets: BackupSets;
-  undoFolders: BackupDestinations;
-  requests: RefreshRequests;
-}
+export type RestoreServices = Pick<Services, 'transfers' | 'backupSets' | 'undoFolders' | 'requests'>;
 
 /** Plans and runs restores of consumers, and shows their progress. */
 export class ConsumerRestores {

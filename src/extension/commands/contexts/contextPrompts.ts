@@ -2,7 +2,7 @@ import { ThemeIcon } from 'vscode';
 import { BackupError, isBackupError, type StreamInfo, type StreamListing } from '../../../engine';
 import { formatBytes, escapeInvisible } from '../../../engine/helpers';
 import type { ContextAccess, KnownContext } from '../../services/runs/contextAccess';
-import { pickMany, pickOne, runPromptSteps, type Choice } from '../../ui/questions/ask';
+import { pickMany, pickOne, promptForText, type Choice } from '../../ui/questions/ask';
 import { countOf, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { withWaitingIndicator } from '../../ui/progress';
@@ -110,16 +110,11 @@ export class ContextPrompts {
 }
 
 async function promptForStreamName(title: string): Promise<string[] | undefined> {
-  let names: string[] | undefined;
-  await runPromptSteps(title, () => [
-    {
-      kind: 'text',
-      prompt: t('This user may not list streams. Enter the name of the stream.'),
-      validate: (text) => (text.trim() === '' ? t('Enter a stream name.') : undefined),
-      apply: (text) => (names = [text.trim()]),
-    },
-  ]);
-  return names;
+  const entered = await promptForText(title, {
+    prompt: t('This user may not list streams. Enter the name of the stream.'),
+    validate: (text) => (text.trim() === '' ? t('Enter a stream name.') : undefined),
+  });
+  return entered === undefined ? undefined : [entered.trim()];
 }
 
 function buildStreamChoice({ config, state }: StreamInfo): Choice<string> {

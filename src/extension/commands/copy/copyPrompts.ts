@@ -1,6 +1,5 @@
 import { BackupError, consumeTemporaryBackup, temporaryBackupOptions, type RestoreResult } from '../../../engine';
-import type { Transfers } from '../../services/runs/transfers';
-import type { BackupDestinations } from '../../services/runs/undoFolders';
+import type { Services } from '../../createServices';
 import { t } from '../../ui/l10n';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { WritePrompts } from '../contexts/writePrompts';
@@ -12,7 +11,7 @@ import { formatStreamNameOrCount } from '../../ui/format';
 /** Prompts that precede copying streams. The plan, its confirmations and the result are the same as for a restore. */
 export class CopyPrompts {
   constructor(
-    private readonly services: { transfers: Transfers; undoFolders: BackupDestinations },
+    private readonly services: Pick<Services, 'transfers' | 'undoFolders'>,
     private readonly contexts: ContextPrompts,
     private readonly writes: WritePrompts,
     private readonly restores: RestorePrompts,

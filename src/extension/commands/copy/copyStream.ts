@@ -1,7 +1,5 @@
 import { copyStreams, type CopyStreamsRequest, parseNextSequenceOption } from '../../../engine';
-import type { ContextGuard } from '../../services/contexts/contextGuard';
-import type { Contexts } from '../../services/contexts/contexts';
-import type { Transfers } from '../../services/runs/transfers';
+import type { Services } from '../../createServices';
 import { formatStreamNameOrCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { readStreamsOption, readToken } from '../options/backupOptions';
@@ -39,7 +37,7 @@ const knownOptions = [
 
 /** Creates the command that copies streams and their consumers from one context to another without keeping a backup. */
 export function createCopyStreamCommand(
-  { transfers, contexts, guard }: { transfers: Transfers; contexts: Contexts; guard: ContextGuard },
+  { transfers, contexts, guard }: Pick<Services, 'transfers' | 'contexts' | 'guard'>,
   prompts: CopyPrompts,
 ): Command<'copyStream'> {
   return {

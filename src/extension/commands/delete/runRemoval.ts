@@ -1,15 +1,11 @@
 import type { CancellationToken } from 'vscode';
 import { removeFromStreams, type RemoveRequest, type RemoveResult } from '../../../engine';
+import type { Services } from '../../createServices';
 import type { WritePermit } from '../../services/contexts/contextGuard';
-import type { RefreshRequests } from '../../services/refreshRequests';
-import type { Transfers } from '../../services/runs/transfers';
 import { formatStreamNameOrCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
 
-export interface RemovalServices {
-  transfers: Transfers;
-  requests: RefreshRequests;
-}
+export type RemovalServices = Pick<Services, 'transfers' | 'requests'>;
 
 type RemovalOptions = Pick<RemoveRequest, 'streams' | 'removal' | 'backUpFirst' | 'server'>;
 

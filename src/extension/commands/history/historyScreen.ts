@@ -10,13 +10,11 @@ import {
   type HistoryRequest,
 } from '../../../engine';
 import { CoalescingRunner, dayMs, isWithin, parentOf, traitsOf } from '../../../engine/helpers';
+import type { Services } from '../../createServices';
 import { commandId } from '../../ids';
 import type { BackupSets } from '../../services/backups/backupSets';
-import type { DataLosses } from '../../services/backups/dataLosses';
 import type { ListedBackup } from '../../services/backups/listedBackup';
 import { Disposables } from '../../services/disposables';
-import type { Schedules } from '../../services/schedules/schedules';
-import type { Settings } from '../../services/settings';
 import { createCommandTarget } from '../../ui/commandTarget';
 import { t } from '../../ui/l10n';
 import { openWebviewPanel, type WebviewHandle } from '../../ui/webviewPanel';
@@ -28,12 +26,7 @@ import { withNextBackup } from './withNextBackup';
 
 type FoundLocations = Required<Pick<HistoryRequest, 'locations' | 'otherSets'>> & { errors: string[] };
 
-export interface HistoryScreenServices {
-  backupSets: BackupSets;
-  settings: Settings;
-  losses: DataLosses;
-  schedules: Schedules;
-}
+export type HistoryScreenServices = Pick<Services, 'backupSets' | 'settings' | 'losses' | 'schedules'>;
 
 /** Interval between renderings that keep the displayed ages current. */
 const ageIntervalMs = 60_000;

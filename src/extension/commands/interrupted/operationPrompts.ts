@@ -9,7 +9,7 @@ import {
   type UnfinishedOperation,
 } from '../../../engine';
 import { escapeInvisible } from '../../../engine/helpers';
-import type { ContextGuard } from '../../services/contexts/contextGuard';
+import type { Services } from '../../createServices';
 import type { Operations } from '../../services/runs/operations';
 import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
@@ -26,7 +26,7 @@ export class OperationPrompts {
   private readonly writes: WritePrompts;
   private readonly notifier: Notifier;
 
-  constructor(services: { operations: Operations; guard: ContextGuard; notifier: Notifier }) {
+  constructor(services: Pick<Services, 'operations' | 'guard' | 'notifier'>) {
     this.operations = services.operations;
     this.writes = new WritePrompts(services.guard);
     this.notifier = services.notifier;

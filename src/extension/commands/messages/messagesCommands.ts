@@ -2,7 +2,7 @@ import type { MessageQuery } from '../../../engine';
 import { isSubjectFilter, parseMessagePosition } from '../../../engine/helpers';
 import type { CommandNameIn } from '../../commandSpecs';
 import type { MessagePages, ShownMessages } from '../../services/documents/messagePages';
-import { runPromptSteps } from '../../ui/questions/ask';
+import { promptForText } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
 import type { RowCommand } from '../options/command';
 
@@ -58,13 +58,4 @@ export function createMessagesCommands(pages: MessagePages): Readonly<Record<Com
       return Promise.resolve();
     }),
   };
-}
-
-async function promptForText(
-  title: string,
-  step: { prompt: string; value: string; validate: (text: string) => string | undefined },
-): Promise<string | undefined> {
-  let enteredText: string | undefined;
-  await runPromptSteps(title, () => [{ kind: 'text', ...step, apply: (text) => (enteredText = text) }]);
-  return enteredText;
 }

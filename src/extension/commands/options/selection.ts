@@ -1,4 +1,5 @@
 import { BackupError, type NextStep } from '../../../engine';
+import { groupBy } from '../../../engine/helpers';
 import { uriSchemes, type CommandTarget, type EntryListTarget, type EntryTarget } from '../../ids';
 import { t } from '../../ui/l10n';
 
@@ -134,8 +135,9 @@ export function getSingleContext({ contexts }: Selection): string | undefined {
 
 /** Groups the targets by backup. Selecting a backup's own item selects all of its streams. */
 function groupTargetsBySource(targets: readonly CommandTarget[]): SelectedSource[] {
-  const groups = groupTargets(targets, ({ source }) => source);
-  return [...groups].map(([source, rows]) => {
+  const groups = groupBy(targets, ({ source }) => source);
+  return [...groups].flatMap(([source, rows]) => {
+    if (source === undefined) return [];
     if (rows.some(({ stream }) => stream === undefined)) return { source };
     const streams = new Map<string, SelectedStream>();
     for (const { stream: name = '', path } of rows) {
@@ -146,26 +148,12 @@ function groupTargetsBySource(targets: readonly CommandTarget[]): SelectedSource
 }
 
 function groupTargetsByContext(targets: readonly CommandTarget[]): SelectedContext[] {
-  const groups = groupTargets(targets, ({ context }) => context);
-  return [...groups].map(([context, rows]) => {
+  const groups = groupBy(targets, ({ context }) => context);
+  return [...groups].flatMap(([context, rows]) => {
+    if (context === undefined) return [];
     const streams = rows.flatMap(({ stream }) => stream ?? []);
     return streams.length < rows.length ? { context } : { context, streams: [...new Set(streams)] };
   });
-}
-
-function groupTargets(
-  targets: readonly CommandTarget[],
-  keyOf: (target: CommandTarget) => string | undefined,
-): Map<string, CommandTarget[]> {
-  const groups = new Map<string, CommandTarget[]>();
-  for (const target of targets) {
-    const key = keyOf(target);
-    if (key === undefined) continue;
-    const group = groups.get(key);
-    if (group === undefined) groups.set(key, [target]);
-    else group.push(target);
-  }
-  return groups;
 }
 
 /** A VS Code `Uri`, detected by its shape because this file also runs in tests without VS Code. */

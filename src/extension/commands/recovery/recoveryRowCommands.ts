@@ -2,11 +2,11 @@ import { window, workspace } from 'vscode';
 import { BackupError, type RecoveryReport } from '../../../engine';
 import { stringifyJson } from '../../../engine/helpers';
 import type { CommandNameIn } from '../../commandSpecs';
+import type { Services } from '../../createServices';
 import type { ContextRecovery } from '../../services/recovery/contextRecovery';
 import type { Recoveries } from '../../services/recovery/recoveries';
 import { pickMany, pickOne } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
-import type { MarkdownReports } from '../../ui/markdownReports';
 import type { RowCommand } from '../options/command';
 import { getSingleContext } from '../options/selection';
 import { formatRecoveryMarkdown } from './formatRecoveryMarkdown';
@@ -14,7 +14,7 @@ import type { SystemContexts } from './systemContexts';
 
 /** Creates the commands that act on the account shown in the Recovery view. */
 export function createRecoveryRowCommands(
-  { recoveries, reports }: { recoveries: Recoveries; reports: MarkdownReports },
+  { recoveries, reports }: Pick<Services, 'recoveries' | 'reports'>,
   systemContexts: SystemContexts,
 ): Readonly<Record<CommandNameIn<'recovery'>, RowCommand>> {
   return {

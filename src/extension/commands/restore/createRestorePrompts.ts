@@ -1,21 +1,11 @@
-import type { BackupSets } from '../../services/backups/backupSets';
-import type { ResultPages } from '../../services/documents/resultPages';
-import type { Transfers } from '../../services/runs/transfers';
-import type { EncryptionKeys } from '../../services/storage/encryptionKeys';
-import type { Notifier } from '../../ui/notify';
+import type { Services } from '../../createServices';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { WritePrompts } from '../contexts/writePrompts';
 import type { ConfigurationPrompts } from '../plan/configurationPrompts';
 import { RestorePrompts } from './restorePrompts';
 import { ReviewScreen } from './review/reviewScreen';
 
-interface RestoreServices {
-  transfers: Transfers;
-  backupSets: BackupSets;
-  pages: ResultPages;
-  notifier: Notifier;
-  keys: EncryptionKeys;
-}
+type RestoreServices = Pick<Services, 'transfers' | 'backupSets' | 'pages' | 'notifier' | 'keys'>;
 
 export function createRestorePrompts(
   { transfers, backupSets, pages, notifier, keys }: RestoreServices,

@@ -1,21 +1,14 @@
 import type { CancellationToken } from 'vscode';
 import { assessExtraction, BackupError, type ExtractedStream } from '../../../engine';
+import type { Services } from '../../createServices';
 import type { ApiCommandName } from '../../ids';
-import type { BackupSets } from '../../services/backups/backupSets';
 import { runSequentially } from '../../services/runs/cancellation';
-import type { Runner } from '../../services/runs/runner';
-import type { Settings } from '../../services/settings';
 import { summarizeJudgement } from '../../ui/describeFindings';
 import { countOf } from '../../ui/format';
 import { createStepActions, type Notifier } from '../../ui/notify';
 import type { RestoreSource } from './restoreSource';
 
-export interface ExtractionServices {
-  runner: Runner;
-  settings: Settings;
-  backupSets: BackupSets;
-  notifier: Notifier;
-}
+export type ExtractionServices = Pick<Services, 'runner' | 'settings' | 'backupSets' | 'notifier'>;
 
 /** Success messages for one stream (`ORDERS`) and for several (`3 streams`). */
 interface SuccessMessages {

@@ -8,7 +8,7 @@ import {
   type ExtractToStoreResult,
   type ServerStore,
 } from '../../../engine';
-import { createTypedConfirmationStep, pickOne, runPromptSteps } from '../../ui/questions/ask';
+import { createTypedConfirmationStep, pickOne, promptForText, runPromptSteps } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
 import { chooseFolder } from '../../ui/questions/dialogs';
 import { readStreamsOption, readToken } from '../options/backupOptions';
@@ -98,15 +98,11 @@ async function chooseAccount({ accounts }: ServerStore): Promise<string | undefi
     const choices = accounts.map((name) => ({ label: name, value: name }));
     return await pickOne(title, t('Into which account?'), choices);
   }
-  let account: string | undefined;
   const prompt = t(
     'Enter the account name from the server configuration, its public key (A…) in operator mode, or $G if the server has no accounts',
   );
   const validate = (text: string) => (text === '' ? t('Enter an account.') : undefined);
-  await runPromptSteps(title, () => [
-    { kind: 'text', prompt, value: '$G', validate, apply: (text: string) => (account = text) },
-  ]);
-  return account;
+  return await promptForText(title, { prompt, value: '$G', validate });
 }
 
 /**

@@ -1,8 +1,8 @@
 import { BackupError, parseNextSequenceOption, repair, type RepairRequest } from '../../../engine';
+import type { Services } from '../../createServices';
 import type { BackupSets } from '../../services/backups/backupSets';
 import { describeUnreadLocation } from '../../services/backups/listedBackup';
-import type { ContextGuard } from '../../services/contexts/contextGuard';
-import type { StartInContext, Transfers } from '../../services/runs/transfers';
+import type { StartInContext } from '../../services/runs/transfers';
 import type { RepairResult } from '../../api';
 import { joinNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
@@ -23,7 +23,7 @@ const knownOptions = ['context', 'streams', 'exclude', 'dryRun', 'nextSequence',
 
 /** Creates the API's repair. Without options, it is the same as _Restore Lost Streams…_. */
 export function createRepairCommand(
-  { transfers, guard, backupSets }: { transfers: Transfers; guard: ContextGuard; backupSets: BackupSets },
+  { transfers, guard, backupSets }: Pick<Services, 'transfers' | 'guard' | 'backupSets'>,
   restoreLostStreams: RowCommand,
 ): Command<'repair'> {
   return {

@@ -1,7 +1,7 @@
 import { assessRepair, BackupError, isOvertaken, type RepairResult, type StreamRepair } from '../../../engine';
 import { isStreamSelected } from '../../../engine/helpers';
-import type { BackupSets } from '../../services/backups/backupSets';
-import type { DataLossCheck, DataLosses } from '../../services/backups/dataLosses';
+import type { Services } from '../../createServices';
+import type { DataLossCheck } from '../../services/backups/dataLosses';
 import { summarizeJudgement } from '../../ui/describeFindings';
 import { formatFirstNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
@@ -15,11 +15,7 @@ import type { RestorePrompts } from './restorePrompts';
 
 const maxNames = 10;
 
-interface RepairServices {
-  losses: DataLosses;
-  backupSets: BackupSets;
-  notifier: Notifier;
-}
+type RepairServices = Pick<Services, 'losses' | 'backupSets' | 'notifier'>;
 
 /** Creates the command that opens the review with the repair plan of a context, or of the selected streams. */
 export function createRestoreLostStreamsCommand(

@@ -1,7 +1,7 @@
 import { escapeInvisible, parseMessagePosition } from '../../../engine/helpers';
 import type { ShownMessages } from '../../services/documents/messagePages';
 import { t } from '../../ui/l10n';
-import { runPromptSteps } from '../../ui/questions/ask';
+import { promptForText } from '../../ui/questions/ask';
 import { chooseMessage } from '../delete/chooseMessage';
 import type { RollbackPoint } from './runRollback';
 
@@ -9,20 +9,15 @@ type Until = RollbackPoint['until'];
 
 /** Prompts for a sequence or time. */
 export async function promptForPoint(title: string, prompt: string): Promise<Until | undefined> {
-  let until: Until | undefined;
-  await runPromptSteps(title, () => [
-    {
-      kind: 'text',
-      prompt,
-      placeholder: t('A local time such as 10:00 or 2026-12-23 10:00:30, or a sequence such as 1200'),
-      validate: (text) =>
-        parseMessagePosition(text.trim()) === undefined
-          ? t('Enter a time such as 10:00 or 2026-12-23 10:00:30, or a sequence such as 1200.')
-          : undefined,
-      apply: (text) => (until = parseMessagePosition(text.trim())),
-    },
-  ]);
-  return until;
+  const entered = await promptForText(title, {
+    prompt,
+    placeholder: t('A local time such as 10:00 or 2026-12-23 10:00:30, or a sequence such as 1200'),
+    validate: (text) =>
+      parseMessagePosition(text.trim()) === undefined
+        ? t('Enter a time such as 10:00 or 2026-12-23 10:00:30, or a sequence such as 1200.')
+        : undefined,
+  });
+  return entered === undefined ? undefined : parseMessagePosition(entered.trim());
 }
 
 /** Prompts for the first message to drop, from the messages in a document. */

@@ -10,13 +10,12 @@ import {
   type StreamInfo,
 } from '../../../engine';
 import { bucketOf, escapeInvisible } from '../../../engine/helpers';
-import type { MessagePages, ShownMessages } from '../../services/documents/messagePages';
-import type { ContextAccess } from '../../services/runs/contextAccess';
-import type { Transfers } from '../../services/runs/transfers';
+import type { Services } from '../../createServices';
+import type { ShownMessages } from '../../services/documents/messagePages';
 import { buildHeadline } from '../../ui/describeFindings';
 import { countOf, describeTimestamp } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import { createCommandAction, createStepActions, type Notifier } from '../../ui/notify';
+import { createCommandAction, createStepActions } from '../../ui/notify';
 import { confirm, createTypedConfirmationStep, pickOne, runPromptSteps } from '../../ui/questions/ask';
 import { withBackNavigation } from '../../ui/questions/backNavigation';
 import type { ContextPrompts } from '../contexts/contextPrompts';
@@ -26,12 +25,7 @@ import { summarizeRestore } from '../restore/summarizeRestore';
 import { choosePointFromMessages, promptForPoint, titleOf } from './choosePoint';
 import { runRollback, type RollbackPoint } from './runRollback';
 
-interface RollbackServices {
-  transfers: Transfers;
-  access: ContextAccess;
-  messages: MessagePages;
-  notifier: Notifier;
-}
+type RollbackServices = Pick<Services, 'transfers' | 'access' | 'messages' | 'notifier'>;
 
 /** A live stream, and the document that shows its messages if the command was started from one. */
 interface ChosenStream {

@@ -2,28 +2,20 @@ import { existsSync } from 'node:fs';
 import { commands } from 'vscode';
 import { assessSalvage, findContextNameProblem, isBackupError, messageOf, type SalvageResult } from '../../../engine';
 import { groupBy } from '../../../engine/helpers';
+import type { Services } from '../../createServices';
 import { commandId } from '../../ids';
-import type { BackupSets } from '../../services/backups/backupSets';
-import type { Contexts } from '../../services/contexts/contexts';
-import type { SalvageOptions, Transfers } from '../../services/runs/transfers';
+import type { SalvageOptions } from '../../services/runs/transfers';
 import { createCommandTarget } from '../../ui/commandTarget';
 import { formatFirstNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import type { MarkdownReports } from '../../ui/markdownReports';
-import { createStepActions, type NotificationAction, type Notifier } from '../../ui/notify';
-import { pickOne, runPromptSteps, type TextStep } from '../../ui/questions/ask';
+import { createStepActions, type NotificationAction } from '../../ui/notify';
+import { pickOne, promptForText } from '../../ui/questions/ask';
 import { chooseFolder, showOpenDialog } from '../../ui/questions/dialogs';
 import type { BackupPrompts } from '../backup/backupPrompts';
 import { resolveWorkspacePath } from '../options/readOptions';
 import { formatSalvageReport, summarizeSalvage } from './summarizeSalvage';
 
-export interface SalvageServices {
-  transfers: Transfers;
-  contexts: Contexts;
-  backupSets: BackupSets;
-  notifier: Notifier;
-  reports: MarkdownReports;
-}
+export type SalvageServices = Pick<Services, 'transfers' | 'contexts' | 'backupSets' | 'notifier' | 'reports'>;
 
 const title = t('Salvage Store Directory');
 
@@ -43,7 +35,7 @@ export class SalvagePrompts {
   async salvage(selected: readonly string[]): Promise<void> {
     const source = await chooseSource(selected);
     if (source === undefined) return;
-    const context = await promptForText({
+    const context = await promptForText(title, {
       prompt: t("Name of the backups to add the salvaged set to, normally the server's context"),
       value: await this.findDefaultName(),
       validate: (text) => {
@@ -80,7 +72,7 @@ export class SalvagePrompts {
   }
 
   private async retryWithKey(options: SalvageOptions, { accounts }: SalvageResult): Promise<void> {
-    const path = await promptForText({
+    const path = await promptForText(title, {
       prompt:
         options.storeKeyFile === undefined
           ? t("The store is encrypted. Choose a file with the JetStream key from the server's configuration.")
@@ -95,7 +87,7 @@ export class SalvagePrompts {
     const keyed = { ...options, storeKeyFile: resolveWorkspacePath(path, 'storeKeyFile') };
     if (accounts.length > 0) return await this.runAndReport(keyed);
     // The encryption depends on the account, which a stream's folder outside a store does not show.
-    const account = await promptForText({
+    const account = await promptForText(title, {
       prompt: t("Enter the name of the stream's account, or $G if the server had no accounts"),
       value: options.account ?? '$G',
       validate: (text) => (text === '' ? t('Enter an account.') : undefined),
@@ -135,12 +127,6 @@ async function chooseSource(selected: readonly string[]): Promise<string | undef
   return kind === 'folder'
     ? await chooseFolder(t('Select the store directory of the stopped server'), t('Salvage'))
     : await showOpenDialog({ title: t('Select a tar file of the store directory'), openLabel: t('Salvage') });
-}
-
-async function promptForText(step: Omit<TextStep, 'kind' | 'apply'>): Promise<string | undefined> {
-  let answer: string | undefined;
-  await runPromptSteps(title, () => [{ ...step, kind: 'text', apply: (text: string) => (answer = text) }]);
-  return answer;
 }
 
 function findKeyFileProblem(path: string): string | undefined {

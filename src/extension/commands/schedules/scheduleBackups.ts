@@ -1,6 +1,5 @@
 import { canHaveTimeOfDay, computeNextBackup, isTimeOfDay, type BackupSchedule } from '../../../engine';
-import type { Contexts } from '../../services/contexts/contexts';
-import type { Transfers } from '../../services/runs/transfers';
+import type { Services } from '../../createServices';
 import {
   isRetentionRule,
   maxRetentionCount,
@@ -8,7 +7,6 @@ import {
   readSchedules,
   writeSchedule,
 } from '../../services/schedules/scheduleSetting';
-import type { Schedules } from '../../services/schedules/schedules';
 import { joinSentences } from '../../ui/describeFindings';
 import { t } from '../../ui/l10n';
 import { createCommandAction, type Notifier } from '../../ui/notify';
@@ -40,12 +38,7 @@ import {
   promptForTimeOfDay,
 } from './schedulePrompts';
 
-interface ScheduleCommandServices {
-  contexts: Contexts;
-  transfers: Transfers;
-  notifier: Notifier;
-  schedules: Schedules;
-}
+type ScheduleCommandServices = Pick<Services, 'contexts' | 'transfers' | 'notifier' | 'schedules'>;
 
 /** Creates the command that sets, changes or removes the backup schedule of a context. */
 export function createScheduleBackupsCommand(

@@ -1,7 +1,7 @@
 import { isTimeOfDay, type BackupSchedule, type RetentionRule } from '../../../engine';
 import { isValidIntervalHours, maxIntervalHours } from '../../services/schedules/scheduleSetting';
 import { t } from '../../ui/l10n';
-import { runPromptSteps, pickOne } from '../../ui/questions/ask';
+import { pickOne, promptForText, runPromptSteps } from '../../ui/questions/ask';
 import { describeIntervalHours, describeRetention } from '../../ui/texts/scheduleText';
 import { promptForRetentionRule } from '../sets/retentionRule';
 
@@ -32,17 +32,12 @@ export async function promptForIntervalHours(
 }
 
 async function promptForCustomHours(title: string): Promise<number | undefined> {
-  let hours: number | undefined;
-  await runPromptSteps(title, () => [
-    {
-      kind: 'text',
-      prompt: t('Hours between backups'),
-      validate: (text) =>
-        isValidIntervalHours(Number(text)) ? undefined : t('Type a whole number from 1 to {0}.', maxIntervalHours),
-      apply: (text) => (hours = Number(text)),
-    },
-  ]);
-  return hours;
+  const entered = await promptForText(title, {
+    prompt: t('Hours between backups'),
+    validate: (text) =>
+      isValidIntervalHours(Number(text)) ? undefined : t('Type a whole number from 1 to {0}.', maxIntervalHours),
+  });
+  return entered === undefined ? undefined : Number(entered);
 }
 
 /** Prompts for the optional time of day. Returns undefined if the user cancels. */

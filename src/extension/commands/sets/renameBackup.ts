@@ -3,7 +3,7 @@ import { BackupError, identifySource, findSetNameProblem } from '../../../engine
 import { resolvePath, traitsOf } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { BackupSetManager } from '../../services/backups/backupSetManager';
-import { runPromptSteps } from '../../ui/questions/ask';
+import { promptForText } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
 import type { Command } from '../options/command';
 import { asRawOptions, readRequiredString, rejectUnknownOptions, resolveBackupPath } from '../options/readOptions';
@@ -38,19 +38,13 @@ export function createRenameBackupCommand(setManager: BackupSetManager, sets: Ba
 async function promptForSetName(path: string): Promise<string | undefined> {
   const { set } = await identifySource(path);
   const started = set && new Date(set.started);
-  let name: string | undefined;
   const validate = (text: string) => {
     const problem = text === basename(path) ? undefined : findSetNameProblem(text, started);
     return problem === undefined ? undefined : t('The name {0}.', problem);
   };
-  await runPromptSteps(t('Rename {0}', await readSourceDisplayName(path)), () => [
-    {
-      kind: 'text',
-      prompt: t('Enter a new name. The date and contents of the backup are not changed.'),
-      value: basename(path),
-      validate,
-      apply: (text) => (name = text),
-    },
-  ]);
-  return name;
+  return await promptForText(t('Rename {0}', await readSourceDisplayName(path)), {
+    prompt: t('Enter a new name. The date and contents of the backup are not changed.'),
+    value: basename(path),
+    validate,
+  });
 }

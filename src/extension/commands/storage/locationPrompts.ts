@@ -1,15 +1,13 @@
 import { basename } from 'node:path';
 import { isBackupError, isCancelled, toBackupError, type LocationTestResult } from '../../../engine';
 import { escapeInvisible, parseMessagePosition, withAsOf } from '../../../engine/helpers';
-import type { BackupSets } from '../../services/backups/backupSets';
+import type { Services } from '../../createServices';
 import { signalOf } from '../../services/runs/cancellation';
 import { readSchedules } from '../../services/schedules/scheduleSetting';
 import { findLocation, readLocations, type RemoteLocation } from '../../services/storage/locationSetting';
-import type { RemoteLocations } from '../../services/storage/remoteLocations';
 import { joinNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import type { Log } from '../../ui/log';
-import { createCommandAction, type NotificationAction, type Notifier } from '../../ui/notify';
+import { createCommandAction, type NotificationAction } from '../../ui/notify';
 import { withCancelableIndicator } from '../../ui/progress';
 import { confirm, pickOne, runPromptSteps } from '../../ui/questions/ask';
 import { endBackNavigation } from '../../ui/questions/backNavigation';
@@ -18,12 +16,7 @@ import type { Selection } from '../options/selection';
 import { canReceiveBackups } from './folderLocations';
 import { LocationForm } from './locationForm';
 
-export interface LocationServices {
-  locations: RemoteLocations;
-  backupSets: BackupSets;
-  notifier: Notifier;
-  log: Log;
-}
+export type LocationServices = Pick<Services, 'locations' | 'backupSets' | 'notifier' | 'log'>;
 
 /** Prompts that add backup locations, and that change and remove remote ones. */
 export class LocationPrompts {

@@ -8,7 +8,7 @@ import type { EncryptionKeys } from '../../services/storage/encryptionKeys';
 import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { createCommandAction, type Notifier } from '../../ui/notify';
-import { confirm, pickOne, runPromptSteps, type TextStep } from '../../ui/questions/ask';
+import { confirm, pickOne, promptForText, type TextStep } from '../../ui/questions/ask';
 import { endBackNavigation } from '../../ui/questions/backNavigation';
 import { showModal } from '../../ui/questions/dialogs';
 import { showSaveDialog } from '../../ui/questions/saveDialog';
@@ -75,14 +75,14 @@ async function chooseNewKeyPath(sets: BackupSets): Promise<string | undefined> {
 
 async function addKeyFile(keys: EncryptionKeys): Promise<boolean> {
   const prompt = t("Path of the key file. The key is copied to VS Code's secret storage.");
-  const text = await promptForText({ prompt, file: true }, (path) => readIdentityFile(resolveKeyPath(path)));
+  const text = await promptForCheckedText({ prompt, file: true }, (path) => readIdentityFile(resolveKeyPath(path)));
   if (text !== undefined) await keys.useKeyFile(resolveKeyPath(text));
   return text !== undefined;
 }
 
 async function addPublicKey(keys: EncryptionKeys): Promise<boolean> {
   const parse = (text: string) => parseRecipients(text, t('The text'));
-  const text = await promptForText({ prompt: t('Public key, which starts with age1') }, parse);
+  const text = await promptForCheckedText({ prompt: t('Public key, which starts with age1') }, parse);
   if (text === undefined) return false;
   const question = t('Encrypt backups without a private key in VS Code?');
   const detail = t(
@@ -95,14 +95,10 @@ async function addPublicKey(keys: EncryptionKeys): Promise<boolean> {
 }
 
 /** Prompts for a text until `check` accepts it without throwing. */
-async function promptForText(
+async function promptForCheckedText(
   step: Pick<TextStep, 'prompt' | 'file'>,
   check: (text: string) => unknown,
 ): Promise<string | undefined> {
-  let entered: string | undefined;
   const validate = (text: string) => new Promise((resolve) => resolve(check(text))).then(() => undefined, messageOf);
-  await runPromptSteps(t('Set Up Encryption'), () => [
-    { kind: 'text', ...step, validate, apply: (text) => (entered = text) },
-  ]);
-  return entered;
+  return await promptForText(t('Set Up Encryption'), { ...step, validate });
 }

@@ -1,13 +1,11 @@
 import { BackupError, formatDrillReport, assessDrill, type DrillResult } from '../../../engine';
 import { isPlainVersion } from '../../../engine/helpers';
+import type { Services } from '../../createServices';
 import type { BackupSets } from '../../services/backups/backupSets';
-import type { DrillOptions, Drills } from '../../services/backups/drills';
+import type { DrillOptions } from '../../services/backups/drills';
 import { runSequentially } from '../../services/runs/cancellation';
 import type { Transfers } from '../../services/runs/transfers';
-import type { EncryptionKeys } from '../../services/storage/encryptionKeys';
 import { t } from '../../ui/l10n';
-import type { MarkdownReports } from '../../ui/markdownReports';
-import type { Notifier } from '../../ui/notify';
 import { withWaitingIndicator } from '../../ui/progress';
 import { runPromptSteps, type Step } from '../../ui/questions/ask';
 import { readStreamsOption, readToken } from '../options/backupOptions';
@@ -25,14 +23,7 @@ import {
 import { promptForPrivateKey } from '../storage/privateKeyPrompts';
 import { chooseBackup, recommendSets } from '../backup/chooseBackup';
 
-interface DrillServices {
-  drills: Drills;
-  transfers: Transfers;
-  backupSets: BackupSets;
-  keys: EncryptionKeys;
-  notifier: Notifier;
-  reports: MarkdownReports;
-}
+type DrillServices = Pick<Services, 'drills' | 'transfers' | 'backupSets' | 'keys' | 'notifier' | 'reports'>;
 
 /** Creates the command that restores a backup into a throwaway local server and compares it. */
 export function createRunDrillCommand(services: DrillServices): Command<'runDrill'> {

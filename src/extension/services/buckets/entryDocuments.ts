@@ -1,11 +1,12 @@
 import { commands, EventEmitter, TabInputTextDiff, Uri, window, workspace, type Disposable, type Event } from 'vscode';
 import { BackupError } from '../../../engine';
-import { bucketOf, escapeInvisible, isObject, parseJson, streamNameOf } from '../../../engine/helpers';
+import { bucketOf, escapeInvisible, streamNameOf } from '../../../engine/helpers';
 import { uriSchemes, type EntryTarget } from '../../ids';
 import { shortenEntryName } from '../../ui/texts/describeEntry';
 import { t } from '../../ui/l10n';
 import { sanitizeLine } from '../../ui/sanitize';
 import { Disposables } from '../disposables';
+import { parseQuery } from '../documents/uris';
 import type { RefreshRequest, RefreshRequests } from '../refreshRequests';
 import { affectsBucket } from './affectsBucket';
 import type { BucketPair, Buckets } from './buckets';
@@ -133,13 +134,4 @@ function parseEntryUri({ scheme, query }: Uri): EntryTarget | undefined {
   };
   if (typeof source === 'string') return { ...entry, source, ...(typeof context === 'string' && { context }) };
   return typeof context === 'string' ? { ...entry, context } : undefined;
-}
-
-function parseQuery(query: string): Record<string, unknown> {
-  try {
-    const value = parseJson(query);
-    return isObject(value) ? value : {};
-  } catch {
-    return {};
-  }
 }

@@ -10,7 +10,7 @@ import {
   type ServerDefaults,
   type StreamConfig,
 } from '../../../engine';
-import { inParallel, parseJson } from '../../../engine/helpers';
+import { inParallel, tryParseJson } from '../../../engine/helpers';
 import { uriSchemes } from '../../ids';
 import { t } from '../../ui/l10n';
 import type { ConnectionChange, Connections } from '../contexts/connections';
@@ -183,7 +183,7 @@ export class LiveDocuments implements Disposable {
     if (answer.config === undefined) return '';
     const form = of.form === undefined ? '' : await readDocumentText(of.form);
     // While the user types, the file is sometimes invalid JSON. Use the last valid text for the layout.
-    if (isJson(form)) document.form = form;
+    if (tryParseJson(form) !== undefined) document.form = form;
     return formatToMatch(of.consumer === undefined ? 'stream' : 'consumer', answer.config, document.form, answer);
   }
 
@@ -292,14 +292,5 @@ async function readDocumentText(uri: Uri): Promise<string> {
     return (await workspace.openTextDocument(uri)).getText();
   } catch {
     return '';
-  }
-}
-
-function isJson(text: string): boolean {
-  try {
-    parseJson(text);
-    return true;
-  } catch {
-    return false;
   }
 }

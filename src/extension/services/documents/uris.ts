@@ -1,7 +1,7 @@
 import { posix } from 'node:path';
 import { Uri } from 'vscode';
 import { configurationFileName } from '../../../engine';
-import { parseJson } from '../../../engine/helpers';
+import { tryParseJson } from '../../../engine/helpers';
 import { uriSchemes } from '../../ids';
 import { t } from '../../ui/l10n';
 
@@ -99,13 +99,9 @@ function toUri(
   return Uri.from({ scheme, path, query: JSON.stringify({ ...target, form: target.form?.toString() }) });
 }
 
-function parseQuery(query: string): Record<string, unknown> {
-  try {
-    const value = parseJson(query);
-    return typeof value === 'object' && value !== null ? { ...value } : {};
-  } catch {
-    return {};
-  }
+export function parseQuery(query: string): Record<string, unknown> {
+  const value = tryParseJson(query);
+  return typeof value === 'object' && value !== null ? { ...value } : {};
 }
 
 function isUriTarget(value: object): value is UriTarget {

@@ -52,6 +52,16 @@ export async function runPromptSteps(
   }
 }
 
+/** Prompts the user to type a text. Returns undefined if the user cancels. */
+export async function promptForText(
+  title: string,
+  step: Omit<TextStep, 'kind' | 'apply'>,
+): Promise<string | undefined> {
+  let entered: string | undefined;
+  await runPromptSteps(title, () => [{ ...step, kind: 'text', apply: (text: string) => (entered = text) }]);
+  return entered;
+}
+
 /**
  * Prompts the user to pick one item. Returns undefined if the user cancels.
  *

@@ -1,4 +1,5 @@
 import { riskOf, type RecoveryVerdict, type StreamRecovery } from '../../../engine';
+import { groupBy } from '../../../engine/helpers';
 import { t } from '../l10n';
 import { newestBackupOf } from './recoveryTexts';
 
@@ -30,13 +31,7 @@ export function formatRecoveryStatus({ verdict, hasSingleCopy }: LabeledStream):
 
 /** Groups streams by the display text of their status, most severe first. */
 export function groupByRecoveryStatus<T extends LabeledStream>(streams: readonly T[]): Map<string, T[]> {
-  const groups = new Map<string, T[]>();
-  for (const stream of streams) {
-    const label = formatRecoveryStatus(stream);
-    const group = groups.get(label);
-    if (group === undefined) groups.set(label, [stream]);
-    else group.push(stream);
-  }
+  const groups = groupBy(streams, formatRecoveryStatus);
   return new Map([...groups].sort(([, [a]], [, [b]]) => (a && b ? compareBySeverity(a, b) : 0)));
 }
 

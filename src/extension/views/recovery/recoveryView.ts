@@ -1,14 +1,9 @@
 import { commands, ThemeColor, ThemeIcon, TreeItem, type Disposable, type MarkdownString } from 'vscode';
 import { describeOperation, findDataLosses, type UnfinishedOperation } from '../../../engine';
+import type { Services } from '../../createServices';
 import { contextKeys, viewIds } from '../../ids';
-import type { DataLosses } from '../../services/backups/dataLosses';
 import { Disposables } from '../../services/disposables';
-import type { LastBackups } from '../../services/backups/lastBackups';
-import type { ContextGuard } from '../../services/contexts/contextGuard';
-import type { RecoveryRefresher } from '../../services/recovery/recoveryRefresher';
 import type { ShownRecovery } from '../../services/recovery/contextRecovery';
-import type { Recoveries } from '../../services/recovery/recoveries';
-import type { RefreshRequests } from '../../services/refreshRequests';
 import type { Operations } from '../../services/runs/operations';
 import { t } from '../../ui/l10n';
 import { operationLabel } from '../../ui/texts/operationLabel';
@@ -20,15 +15,10 @@ import { createRecoveryBadge } from './recoveryBadge';
 import { buildRecoveryRows } from './recoveryRows';
 
 /** The services that provide the view's data and trigger its refreshes. */
-interface RecoveryServices {
-  recoveries: Recoveries;
-  followedRecovery: RecoveryRefresher;
-  lastBackups: LastBackups;
-  losses: DataLosses;
-  operations: Operations;
-  requests: RefreshRequests;
-  guard: ContextGuard;
-}
+type RecoveryServices = Pick<
+  Services,
+  'recoveries' | 'followedRecovery' | 'lastBackups' | 'losses' | 'operations' | 'requests' | 'guard'
+>;
 
 /**
  * Creates the Recovery view, which shows whether each stream of one context would survive a server loss. Its badge

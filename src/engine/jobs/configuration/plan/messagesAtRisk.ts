@@ -19,13 +19,6 @@ const maxConcurrentStreams = 4;
 /** Maximum number of deleted sequences to fetch for an exact count. */
 const maxDeletedSequences = 100_000;
 
-/** The number of messages that one limit removes. */
-interface RemovalEstimate {
-  messages: number;
-  exact: boolean;
-  reason: string;
-}
-
 /**
  * Annotates each update with the messages that the server would remove immediately or later. A stream is queried only
  * if its entry in the stream listing is not enough to count them.
@@ -184,11 +177,11 @@ interface StreamUpdateContext {
 }
 
 function combineCounts(
-  oldest: RemovalEstimate[],
-  perSubject: RemovalEstimate | undefined,
+  oldest: MessagesAtStake[],
+  perSubject: MessagesAtStake | undefined,
   all: number,
 ): MessagesAtStake | undefined {
-  const largest = oldest.reduce<RemovalEstimate | undefined>(
+  const largest = oldest.reduce<MessagesAtStake | undefined>(
     (a, b) => (a === undefined || b.messages > a.messages ? b : a),
     undefined,
   );
@@ -206,7 +199,7 @@ function enforcesImmediately({ api, after }: StreamUpdateContext): boolean {
   return after['discard'] === 'old' || !api.rules.discardNewKeepsAll;
 }
 
-function countRemovedByMaxMsgs(change: StreamUpdateContext): RemovalEstimate | undefined {
+function countRemovedByMaxMsgs(change: StreamUpdateContext): MessagesAtStake | undefined {
   const limit = integerField(change.after, 'max_msgs');
   const { messages } = change.info.state;
   if (limit <= 0n || BigInt(messages) <= limit || !enforcesImmediately(change)) return undefined;
@@ -218,7 +211,7 @@ function countRemovedByMaxMsgs(change: StreamUpdateContext): RemovalEstimate | u
  * Estimates the messages that `max_bytes` removes from their average size, because only the server knows the individual
  * sizes.
  */
-function countRemovedByMaxBytes(change: StreamUpdateContext): RemovalEstimate | undefined {
+function countRemovedByMaxBytes(change: StreamUpdateContext): MessagesAtStake | undefined {
   const limit = integerField(change.after, 'max_bytes');
   const { messages, bytes } = change.info.state;
   if (limit <= 0n || BigInt(bytes) <= limit || !enforcesImmediately(change)) return undefined;
@@ -236,7 +229,7 @@ async function countRemovedByMaxAge({
   before,
   after,
   throwIfCanceled,
-}: StreamUpdateContext): Promise<RemovalEstimate | undefined> {
+}: StreamUpdateContext): Promise<MessagesAtStake | undefined> {
   const previousLimit = integerField(before, 'max_age');
   const age = integerField(after, 'max_age');
   if (age <= 0n || (previousLimit > 0n && age >= previousLimit)) return undefined;
@@ -268,7 +261,7 @@ async function countRemovedByInterest({
   info,
   before,
   after,
-}: StreamUpdateContext): Promise<RemovalEstimate | undefined> {
+}: StreamUpdateContext): Promise<MessagesAtStake | undefined> {
   if (stringField(after, 'retention') !== 'interest' || stringField(before, 'retention') === 'interest')
     return undefined;
   const { messages, consumerCount } = info.state;
@@ -295,7 +288,7 @@ async function countRemovedBySubjectLimit({
   before,
   after,
   throwIfCanceled,
-}: StreamUpdateContext): Promise<RemovalEstimate | undefined> {
+}: StreamUpdateContext): Promise<MessagesAtStake | undefined> {
   const previousLimit = integerField(before, 'max_msgs_per_subject');
   const limit = integerField(after, 'max_msgs_per_subject');
   if (limit <= 0n || (previousLimit > 0n && limit >= previousLimit) || BigInt(info.state.messages) <= limit)
@@ -315,7 +308,7 @@ async function countMessagesBelow(
   api: JetStreamApi,
   info: StreamInfo,
   sequence: bigint,
-): Promise<Omit<RemovalEstimate, 'reason'>> {
+): Promise<Omit<MessagesAtStake, 'reason'>> {
   const { state } = info;
   if (sequence <= state.firstSeq) return { messages: 0, exact: true };
   const span = Number(sequence - state.firstSeq);

@@ -1,4 +1,5 @@
 import type { StreamRecovery } from '../../../results/recoveryResults';
+import { groupBy } from '../../../util/groupBy';
 import { isOffline } from '../risks/peerStates';
 import {
   describeAvailable,
@@ -128,14 +129,9 @@ function describeUncheckedPlacement(names: readonly string[], { streams, rules }
 
 /** Returns one command for each peer to remove. */
 function buildPeerRemovalCommands(names: readonly string[], { streams }: RunbookState): RunbookCommand[] {
-  const found = lookUpStreams(names, streams);
-  const byServer = new Map<string, { stream: string; server: string }[]>();
-  for (const { name: stream, command } of found) {
-    if (command?.id !== 'removePeer') continue;
-    const { peer: server } = command.options;
-    const targets = byServer.get(server) ?? [];
-    targets.push({ stream, server });
-    byServer.set(server, targets);
-  }
+  const removals = lookUpStreams(names, streams).flatMap(({ name, command }) =>
+    command?.id === 'removePeer' ? { stream: name, server: command.options.peer } : [],
+  );
+  const byServer = groupBy(removals, ({ server }) => server);
   return [...byServer.values()].map((targets) => ({ id: 'removePeer', targets }));
 }

@@ -2,6 +2,7 @@ import { findOpenResets } from '../../../catalog/queries/recoveryBackups';
 import { serverRules } from '../../../nats/api/serverRules';
 import type { RecoveryReport, RecoveryServer, StreamRecovery } from '../../../results/recoveryResults';
 import { EventLoopYielder } from '../../../util/async/eventLoopYielder';
+import { groupBy } from '../../../util/groupBy';
 import { clientRestartAdvice } from '../../server/clientRestart';
 import { describeConsumersAhead } from '../../server/consumersAhead';
 import { isOffline } from '../risks/peerStates';
@@ -174,12 +175,7 @@ function buildRunbookState(report: RecoveryReport, memory: RunbookMemory): Runbo
     if ((!hasMetaQuorum || recoverableStatuses.includes(stream.verdict)) && !streams.has(stream.name))
       streams.set(stream.name, stream);
   }
-  const streamsByStatus = new Map<StreamRecovery['verdict'], StreamRecovery[]>();
-  for (const stream of streams.values()) {
-    const streamsWithSameStatus = streamsByStatus.get(stream.verdict);
-    if (streamsWithSameStatus === undefined) streamsByStatus.set(stream.verdict, [stream]);
-    else streamsWithSameStatus.push(stream);
-  }
+  const streamsByStatus = groupBy(streams.values(), ({ verdict }) => verdict);
   const streamsWithVerdict: RunbookState['streamsWithVerdict'] = (...verdicts) =>
     verdicts.flatMap((verdict) => streamsByStatus.get(verdict) ?? []);
   const members = hasMetaQuorum ? meta?.peers : undefined;

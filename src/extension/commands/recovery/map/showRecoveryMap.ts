@@ -1,12 +1,10 @@
 import { commands } from 'vscode';
+import type { Services } from '../../../createServices';
 import { commandId } from '../../../ids';
 import { Disposables } from '../../../services/disposables';
 import type { ContextRecovery } from '../../../services/recovery/contextRecovery';
-import type { Recoveries } from '../../../services/recovery/recoveries';
-import type { RecoveryRefresher } from '../../../services/recovery/recoveryRefresher';
 import { createCommandTarget } from '../../../ui/commandTarget';
 import { t } from '../../../ui/l10n';
-import type { Notifier } from '../../../ui/notify';
 import { openWebviewPanel } from '../../../ui/webviewPanel';
 import type { ContextPrompts } from '../../contexts/contextPrompts';
 import type { RowCommand } from '../../options/command';
@@ -14,11 +12,7 @@ import { getSingleContext } from '../../options/selection';
 import type { MapAction } from './mapActions';
 import { RecoveryMap } from './recoveryMap';
 
-interface MapServices {
-  recoveries: Recoveries;
-  followedRecovery: RecoveryRefresher;
-  notifier: Notifier;
-}
+type MapServices = Pick<Services, 'recoveries' | 'followedRecovery' | 'notifier'>;
 
 /** Brings an open map to the front, and selects a stream if one is given. */
 type Reveal = (stream: string | undefined) => void;
