@@ -290,7 +290,6 @@ export {
   findGroupReplicaProblem,
   findStreamReplicaProblem,
   mayBeRestoreLeftover,
-  unavailableStreamProblem,
   type ReplicaProblem,
   type ReplicaProblemKind,
 } from './nats/cluster/replicaHealth';

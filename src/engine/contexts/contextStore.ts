@@ -1,9 +1,9 @@
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { removeWithRetry, renameWithRetry, withFileErrors } from '../disk/fileError';
+import { removeWithRetry, withFileErrors } from '../disk/fileError';
 import { createPrivateFolder } from '../disk/privateFile';
 import { ifExists } from '../disk/readJson';
-import { isRenameTargetTaken, replaceFile } from '../disk/replaceFile';
+import { replaceFile } from '../disk/replaceFile';
 import { missingHomeFolder } from '../disk/userFolders';
 import { BackupError, isBackupError } from '../errors';
 import { decodeTextLeniently } from '../util/text/decodeText';
@@ -109,27 +109,12 @@ export class ContextStore {
     if ((await this.readSelectedName()) === name) await this.select(undefined);
   }
 
-  /**
-   * Renames a context. If the context is selected, it stays selected under the new name.
-   *
-   * @throws BackupError `contextNotFound`; `invalidOption` if the new name is already in use; `fileAccess`
-   */
-  async rename(name: string, newName: string): Promise<void> {
-    checkContextName(name);
-    checkContextName(newName);
-    if (name === newName) return;
-    if (!(await this.exists(name))) throw this.notFoundError(name);
-    const path = this.path(name);
-    await withFileErrors(`rename context "${name}"`, path, async () => {
-      if (await isRenameTargetTaken(this.folder, `${name}.json`, `${newName}.json`)) throw nameTakenError(newName);
-      await renameWithRetry(path, this.path(newName));
-    });
-    if ((await this.readSelectedName()) === name) await this.select(newName);
-  }
-
   /** Returns the name of the selected context, which may no longer exist. */
-  readSelectedName(): Promise<string | undefined> {
-    return this.readSelection('context.txt');
+  async readSelectedName(): Promise<string | undefined> {
+    const path = join(this.root, 'context.txt');
+    const readText = () => ifExists(readFile(path).then(decodeTextLeniently));
+    const text = await withFileErrors('read the selected context', path, readText);
+    return text?.trim() || undefined;
   }
 
   /**
@@ -169,13 +154,6 @@ export class ContextStore {
     // Report a file in place of the folder as an error, because it also prevents saving contexts.
     const names = () => ifExists(readdir(this.folder), ['ENOENT']);
     return (await withFileErrors('list the contexts', this.folder, names)) ?? [];
-  }
-
-  private async readSelection(file: string): Promise<string | undefined> {
-    const path = join(this.root, file);
-    const readText = () => ifExists(readFile(path).then(decodeTextLeniently));
-    const text = await withFileErrors('read the selected context', path, readText);
-    return text?.trim() || undefined;
   }
 
   private async removeFile(name: string): Promise<void> {

@@ -78,6 +78,15 @@ export function temporaryFolderError(error: unknown, action: string): BackupErro
   return new BackupError(reason?.code ?? 'fileAccess', text, { cause: error });
 }
 
+/** Runs a synchronous `body` and converts any error with {@link fileError}. */
+export function withFileErrorsSync<T>(action: string, path: string, body: () => T): T {
+  try {
+    return body();
+  } catch (error) {
+    throw fileError(error, action, path);
+  }
+}
+
 /** Runs `body` and converts any error with {@link fileError}. */
 export async function withFileErrors<T>(action: string, path: string, body: () => Promise<T>): Promise<T> {
   try {

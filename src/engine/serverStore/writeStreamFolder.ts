@@ -2,7 +2,7 @@ import { chownSync, closeSync, existsSync, fchownSync, fsyncSync, mkdirSync, ope
 import { dirname, join } from 'node:path';
 import { archiveDamagedError } from '../archive/bytes/archiveErrors';
 import { TarReader, type FileSink } from '../archive/v1/tarReader';
-import { fileError } from '../disk/fileError';
+import { withFileErrorsSync } from '../disk/fileError';
 import { exclusiveCreateFlags, flush, privateFileMode, privateFolderMode, writeAllSync } from '../disk/privateFile';
 import type { StoreOwner } from './findStore';
 
@@ -50,12 +50,14 @@ class StreamFolderWriter {
       throw archiveDamagedError(`${JSON.stringify(path)} is not a valid file in a stream folder`);
     const target = join(this.path, path);
     this.createFolder(dirname(target));
-    const file = this.withWriteErrors(target, () => openSync(target, exclusiveCreateFlags, privateFileMode));
+    const file = withFileErrorsSync('write the stream', target, () =>
+      openSync(target, exclusiveCreateFlags, privateFileMode),
+    );
     this.currentFile = { path: target, file };
     return {
-      write: (bytes) => this.withWriteErrors(target, () => writeAllSync(file, bytes)),
+      write: (bytes) => withFileErrorsSync('write the stream', target, () => writeAllSync(file, bytes)),
       end: () => {
-        this.withWriteErrors(target, () => {
+        withFileErrorsSync('write the stream', target, () => {
           if (this.owner !== undefined) fchownSync(file, this.owner.uid, this.owner.gid);
           fsyncSync(file);
         });
@@ -68,7 +70,7 @@ class StreamFolderWriter {
     if (this.currentFile === undefined) return;
     const { path, file } = this.currentFile;
     this.currentFile = undefined;
-    this.withWriteErrors(path, () => closeSync(file));
+    withFileErrorsSync('write the stream', path, () => closeSync(file));
   }
 
   /**
@@ -87,18 +89,10 @@ class StreamFolderWriter {
 
   private createFolder(path: string): void {
     if (this.createdFolders.has(path)) return;
-    this.withWriteErrors(path, () => {
+    withFileErrorsSync('write the stream', path, () => {
       mkdirSync(path, { mode: privateFolderMode });
       if (this.owner !== undefined) chownSync(path, this.owner.uid, this.owner.gid);
     });
     this.createdFolders.add(path);
-  }
-
-  private withWriteErrors<T>(path: string, work: () => T): T {
-    try {
-      return work();
-    } catch (error) {
-      throw fileError(error, 'write the stream', path);
-    }
   }
 }

@@ -10,10 +10,10 @@ import { groupBy } from '../../engine/helpers';
 import type { ComparedConfiguration, JetStreamVerbs } from '../api';
 import { readStreamsOption } from '../commands/options/backupOptions';
 import {
+  checkOptionNames,
   readBooleanOption,
   readOptionalString,
   readOptionalStrings,
-  rejectUnknownOptions,
   type RawOptions,
 } from '../commands/options/readOptions';
 import type { Services } from '../createServices';
@@ -118,7 +118,7 @@ function createCompareTool(api: JetStreamVerbs, accessGuard: AgentAccessGuard): 
     const source = await accessGuard.readAllowedPath(input, 'source');
     const sharedOptions = { openDiffs: false, token };
     if (input['other'] !== undefined) {
-      rejectUnknownOptions(input, ['source', 'other']);
+      checkOptionNames(input, ['source', 'other']);
       return await api.compareBackups({
         left: source,
         right: await accessGuard.readAllowedPath(input, 'other'),

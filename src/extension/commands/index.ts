@@ -85,7 +85,7 @@ export function createCommands(
   rows: Readonly<Record<RowCommandName, RowCommand>>;
 } {
   const { log, notifier, requests, runner, transfers, configurations, plans, drafts, guard } = services;
-  const connection = createContextConnection(services);
+  const connection = new ContextConnectionPrompts(services);
   const writePrompts = new WritePrompts(guard);
   const contextPrompts = new ContextPrompts(services.access, connection);
   const editor = new ContextEditor(services.contexts);
@@ -96,15 +96,11 @@ export function createCommands(
   const targetPrompts = new TargetPrompts(services, contextPrompts, folderPrompts);
   const sources = new ConfigurationSources(services.configurationFolders, services.backupSets);
   const configurationPrompts = new ConfigurationPrompts(
-    configurations,
-    services.comparisons,
-    services.fileContexts,
+    services,
     targetPrompts,
     sources,
-    plans,
     messageLossPrompts,
     writePrompts,
-    notifier,
   );
   const configurationBackups = new ConfigurationBackupPrompts(
     services,
@@ -112,15 +108,7 @@ export function createCommands(
     folderPrompts,
     configurationPrompts,
   );
-  const { backupSets, comparisons, fileContexts } = services;
-  const comparisonPrompts = new ComparisonPrompts(
-    comparisons,
-    backupSets,
-    services.configurationFolders,
-    { folders: folderPrompts, targets: targetPrompts },
-    fileContexts,
-    notifier,
-  );
+  const comparisonPrompts = new ComparisonPrompts(services, { folders: folderPrompts, targets: targetPrompts });
   const restorePrompts = createRestorePrompts(services, {
     contexts: contextPrompts,
     configurations: configurationPrompts,
@@ -134,16 +122,13 @@ export function createCommands(
     { backups: backupPrompts, copies: copyPrompts, configurations: configurationPrompts },
     notifier,
   );
-  const { recoveries, peers } = services;
-  const systemContexts = new SystemContexts(services.settings, services.access, contextPrompts, peers);
+  const systemContexts = new SystemContexts(services, contextPrompts);
   const peerRemovalPrompts = new PeerRemovalPrompts(
-    peers,
-    recoveries,
+    services,
     contextPrompts,
     systemContexts,
     writePrompts,
     restorePrompts,
-    notifier,
   );
   const bucketCommands = createBucketCommands(services, contextPrompts, writePrompts);
   const table: CommandTable = {
@@ -157,47 +142,43 @@ export function createCommands(
     backupAccount: createBackupAccountCommand(transfers, backupPrompts),
     scheduleBackups: createScheduleBackupsCommand(services, contextPrompts, backupPrompts),
     backupConfiguration: createBackupConfigurationCommand(configurations, configurationBackups),
-    restoreConfiguration: createRestoreConfigurationCommand(configurations, guard, configurationPrompts),
-    compareWithLive: createCompareWithLiveCommand(comparisons, comparisonPrompts),
-    compareBackups: createCompareBackupsCommand(comparisons, comparisonPrompts),
-    changeStreams: createChangeStreamsCommand(configurations, guard, drafts, contextPrompts),
+    restoreConfiguration: createRestoreConfigurationCommand(services, configurationPrompts),
+    compareWithLive: createCompareWithLiveCommand(services.comparisons, comparisonPrompts),
+    compareBackups: createCompareBackupsCommand(services.comparisons, comparisonPrompts),
+    changeStreams: createChangeStreamsCommand(services, contextPrompts),
     repair: createRepairCommand(services, createRestoreLostStreamsCommand(services, contextPrompts, restorePrompts)),
-    restoreStream: createRestoreStreamCommand(transfers, guard, restorePrompts),
+    restoreStream: createRestoreStreamCommand(services, restorePrompts),
     restoreConsumers: createRestoreConsumersCommand(services, contextPrompts, writePrompts),
-    rollBackStream: createRollBackStreamCommand(
-      transfers,
-      guard,
-      new RollbackPrompts(services, contextPrompts, writePrompts),
-    ),
+    rollBackStream: createRollBackStreamCommand(services, new RollbackPrompts(services, contextPrompts, writePrompts)),
     copyStream: createCopyStreamCommand(services, copyPrompts),
     openRunbook: createOpenRunbookCommand(services.runbooks, contextPrompts),
-    cleanUpRestore: createCleanUpRestoreCommand(services.restoreCleanUps, services.recoveries, guard, {
+    cleanUpRestore: createCleanUpRestoreCommand(services, {
       contexts: contextPrompts,
       writes: writePrompts,
       notifier,
     }),
-    promoteMirror: createPromoteMirrorCommand(services.promotions, guard, promotionPrompts),
-    acceptReset: createAcceptResetCommand(services.resets, contextPrompts, notifier),
-    assessRecovery: createAssessRecoveryCommand(recoveries, contextPrompts),
-    removePeer: createRemovePeerCommand(peers, guard, peerRemovalPrompts),
-    stepDown: createStepDownCommand(peers, guard, {
+    promoteMirror: createPromoteMirrorCommand(services, promotionPrompts),
+    acceptReset: createAcceptResetCommand(services, contextPrompts),
+    assessRecovery: createAssessRecoveryCommand(services.recoveries, contextPrompts),
+    removePeer: createRemovePeerCommand(services, peerRemovalPrompts),
+    stepDown: createStepDownCommand(services, {
       contexts: contextPrompts,
       systems: systemContexts,
       writes: writePrompts,
       notifier,
     }),
-    scaleReplicas: createScaleReplicasCommand(configurations, peers, guard, {
+    scaleReplicas: createScaleReplicasCommand(services, {
       contexts: contextPrompts,
       plans: configurationPrompts,
       notifier,
     }),
     exportTgz: createExportTgzCommand(services),
     extractToStore: createExtractToStoreCommand(services),
-    copyBackup: createCopyBackupCommand(services.setManager, backupSets, notifier),
-    deleteBackup: createDeleteBackupCommand(services.setManager, backupSets),
-    pruneBackups: createPruneBackupsCommand(services.setManager, backupSets, notifier),
-    renameBackup: createRenameBackupCommand(services.setManager, backupSets),
-    verifyBackup: createVerifyBackupCommand(services.verifier, services.backupSets, services.keys, notifier),
+    copyBackup: createCopyBackupCommand(services),
+    deleteBackup: createDeleteBackupCommand(services),
+    pruneBackups: createPruneBackupsCommand(services),
+    renameBackup: createRenameBackupCommand(services),
+    verifyBackup: createVerifyBackupCommand(services),
     runDrill: createRunDrillCommand(services),
     salvageStore: createSalvageStoreCommand(services, backupPrompts),
     cancel: createCancelCommand(runner),
@@ -210,12 +191,12 @@ export function createCommands(
       deletes: new DeletePrompts(services, writePrompts, notifier),
     }),
     showLog: createShowLogCommand(log),
-    showMessages: createShowMessagesCommand(services.messages, contextPrompts, services.backupSets),
+    showMessages: createShowMessagesCommand(services, contextPrompts),
   };
   const retry: RowCommand = async (selection) => void (await table.refresh.prompt(selection));
   const rows: Record<RowCommandName, RowCommand> = {
     ...bucketCommands.rows,
-    ...createBackupRowCommands(services.backupSets, services.settings),
+    ...createBackupRowCommands(services),
     ...createPlanCommands(plans, configurationPrompts),
     ...createMessagesCommands(services.messages),
     ...createRecoveryRowCommands(services, systemContexts),
@@ -234,8 +215,4 @@ export function createCommands(
     retry,
   };
   return { table, rows };
-}
-
-function createContextConnection({ contexts, connections, notifier }: Services): ContextConnectionPrompts {
-  return new ContextConnectionPrompts(contexts, connections, notifier);
 }

@@ -2,7 +2,7 @@ import { checkStreamNames } from '../../engine/helpers';
 import type { RefreshRequests } from '../services/refreshRequests';
 import { t } from '../ui/l10n';
 import type { Command } from './options/command';
-import { invalidOptionError, readOptionalString, asRawOptions, rejectUnknownOptions } from './options/readOptions';
+import { checkOptionNames, invalidOptionError, readOptionalString } from './options/readOptions';
 
 /** Creates the command that reloads one stream, one context, or everything from the servers and from disk. */
 export function createRefreshCommand(requests: RefreshRequests): Command<'refresh'> {
@@ -12,8 +12,7 @@ export function createRefreshCommand(requests: RefreshRequests): Command<'refres
   };
   return {
     run: (options) => {
-      rejectUnknownOptions(options, ['context', 'stream']);
-      const raw = asRawOptions(options);
+      const raw = checkOptionNames(options, ['context', 'stream']);
       const context = readOptionalString(raw, 'context');
       const stream = readOptionalString(raw, 'stream');
       if (stream !== undefined) checkStreamNames([stream], 'stream');

@@ -3,13 +3,10 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { AckPolicy, RetentionPolicy } from 'nats';
 import { formatToMatch } from '../../../src/engine/config/verdict/formatToMatch';
+import type { SourceSelection } from '../../../src/engine/jobs/configuration/read/readSource';
 import type { ComparedConfiguration } from '../../../src/engine/results/configurationResults';
 import { backupConfiguration } from '../../../src/engine/jobs/configuration/backupConfiguration';
-import {
-  compareBackups,
-  type BackupComparison,
-  type ComparedBackup,
-} from '../../../src/engine/jobs/configuration/compare/compareBackups';
+import { compareBackups, type BackupComparison } from '../../../src/engine/jobs/configuration/compare/compareBackups';
 import {
   compareConfiguration,
   type CompareConfigurationRequest,
@@ -38,7 +35,7 @@ eachServerTiered('configuration comparison', (server) => {
     overrides: Partial<CompareConfigurationRequest> = {},
   ): Promise<LiveComparison> =>
     (await finishRun((ctx) => compareConfiguration({ settings: settings(), source, ...overrides }, ctx))).result;
-  const compareTwoBackups = async (left: ComparedBackup, right: ComparedBackup): Promise<BackupComparison> =>
+  const compareTwoBackups = async (left: SourceSelection, right: SourceSelection): Promise<BackupComparison> =>
     (await finishRun((ctx) => compareBackups({ left, right }, ctx))).result;
   const exportConfiguration = async (): Promise<string> => {
     const request = { settings: settings(), directory: temp('config') };

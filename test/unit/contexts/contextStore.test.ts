@@ -156,15 +156,4 @@ describe('ContextStore', () => {
     assert.equal(await createStore().readSelectedName(), undefined);
     assert.deepEqual(await createStore().list(), []);
   });
-
-  it('updates the selection on rename and rejects a name that is in use', async () => {
-    await createStore().save('a', { description: 'first' });
-    await createStore().save('b', {});
-    await createStore().select('a');
-    await assert.rejects(createStore().rename('a', 'b'), { code: 'invalidOption' });
-    await createStore().rename('a', 'c');
-    assert.equal((await createStore().read('c')).description, 'first');
-    assert.equal(await createStore().readSelectedName(), 'c');
-    await assert.rejects(createStore().read('a'), { code: 'contextNotFound' });
-  });
 });

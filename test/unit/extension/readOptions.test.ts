@@ -5,7 +5,7 @@ import {
   readBooleanOption,
   readOptionalInteger,
   readOptionalStrings,
-  rejectUnknownOptions,
+  checkOptionNames,
   readRequiredString,
 } from '../../../src/extension/commands/options/readOptions';
 
@@ -50,7 +50,7 @@ describe('reading an options object', () => {
   });
 
   it('rejects a misspelled option', () => {
-    rejectUnknownOptions({ context: 'prod', token: {}, later: undefined }, ['context']);
-    assert.throws(() => rejectUnknownOptions({ stream: 'A' }, ['streams']), isOptionError('invalidOption', 'stream'));
+    checkOptionNames({ context: 'prod', token: {}, later: undefined }, ['context']);
+    assert.throws(() => checkOptionNames({ stream: 'A' }, ['streams']), isOptionError('invalidOption', 'stream'));
   });
 });

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdirSync, readdirSync, renameSync, type Stats } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { ContextStore } from '../../../src/engine/contexts/contextStore';
+import { isRenameTargetTaken } from '../../../src/engine/disk/replaceFile';
 import { resolveRenameTarget } from '../../../src/engine/jobs/sets/findSetNameProblem';
 import {
   imitateCaseInsensitiveVolume,
@@ -29,27 +30,24 @@ describe('renaming on other file systems', () => {
     return join(dirname(set), name);
   }
 
-  it("changes the case of a context's name on a case-insensitive volume", async function () {
+  it("allows changing the case of a file's name on a case-insensitive volume", async function () {
     skipUnderWine(this, 'renaming to another case');
     imitateCaseInsensitiveVolume(temp());
     const store = await createStore('prod');
-    await store.select('prod');
-    await store.rename('prod', 'PROD');
-    assert.deepEqual(readdirSync(store.folder), ['PROD.json']);
-    assert.equal(await store.readSelectedName(), 'PROD');
+    assert.equal(await isRenameTargetTaken(store.folder, 'prod.json', 'PROD.json'), false);
   });
 
-  it('never overwrites another context on a case-insensitive volume', async () => {
+  it('never overwrites another file on a case-insensitive volume', async () => {
     imitateCaseInsensitiveVolume(temp());
     const store = await createStore('prod', 'test', 'maße', 'masse');
-    await assert.rejects(store.rename('prod', 'TEST'), { code: 'invalidOption' });
-    await assert.rejects(store.rename('maße', 'MASSE'), { code: 'invalidOption' });
+    assert.equal(await isRenameTargetTaken(store.folder, 'prod.json', 'TEST.json'), true);
+    assert.equal(await isRenameTargetTaken(store.folder, 'maße.json', 'MASSE.json'), true);
   });
 
-  it('never overwrites a context that differs only in case on a case-sensitive volume', async function () {
+  it('never overwrites a file that differs only in case on a case-sensitive volume', async function () {
     const store = await createStore('prod', 'PROD');
     if (readdirSync(store.folder).length === 1) this.skip();
-    await assert.rejects(store.rename('prod', 'PROD'), { code: 'invalidOption' });
+    assert.equal(await isRenameTargetTaken(store.folder, 'prod.json', 'PROD.json'), true);
   });
 
   it("changes the case of a set's name if each spelling has its own inode, as on exFAT through FUSE", async () => {

@@ -8,7 +8,7 @@ import { BackupError } from '../../errors';
 import type { JsonObject, StoredSequences, StreamConfig } from '../../model';
 import { describeInvalidName } from '../../util/existingName';
 import { parseReplyJson, stringifyJson } from '../../util/json/losslessJson';
-import { fileError } from '../../disk/fileError';
+import { withFileErrorsSync } from '../../disk/fileError';
 import { backupJsonName } from '../layout/layout';
 import { sha256OfText } from '../../disk/sha256OfText';
 import { writePrivateFileSync, type WrittenFile } from '../../disk/privateFile';
@@ -61,11 +61,7 @@ export function writeBackupJson(
 ): WrittenFile {
   const path = join(folder, name);
   const text = formatBackupJson(response, sequences);
-  try {
-    return { name, ...writePrivateFileSync(path, text, shouldFlush) };
-  } catch (error) {
-    throw fileError(error, 'write the file', path);
-  }
+  return withFileErrorsSync('write the file', path, () => ({ name, ...writePrivateFileSync(path, text, shouldFlush) }));
 }
 
 /** Returns the text that {@link writeBackupJson} writes. Throws like that function. */

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { FileKey } from '../../archive/age/ageHeader';
 import { AgeEncryptor } from '../../archive/age/agePayload';
 import { BackupError } from '../../errors';
-import { fileError, renameWithRetry, withFileErrors } from '../../disk/fileError';
+import { renameWithRetry, withFileErrors, withFileErrorsSync } from '../../disk/fileError';
 import { archiveFileNameOf, archiveFileNames, type ArchiveKind } from '../layout/layout';
 import { exclusiveCreateFlags, privateFileMode, writeAllSync, type WrittenFile } from '../../disk/privateFile';
 
@@ -80,11 +80,9 @@ class FileSink implements ArchiveSink {
   ) {
     // Use a unique name, because the thread of an abandoned attempt may still be running.
     this.path = join(folder, `archive-${randomBytes(4).toString('hex')}${partialSuffix}`);
-    try {
-      this.descriptor = openSync(this.path, exclusiveCreateFlags, privateFileMode);
-    } catch (error) {
-      throw fileError(error, 'create the archive', this.path);
-    }
+    this.descriptor = withFileErrorsSync('create the archive', this.path, () =>
+      openSync(this.path, exclusiveCreateFlags, privateFileMode),
+    );
   }
 
   write(bytes: Uint8Array): void {
@@ -97,11 +95,7 @@ class FileSink implements ArchiveSink {
   }
 
   writeToFile(bytes: Uint8Array): void {
-    try {
-      writeAllSync(this.requireDescriptor(), bytes);
-    } catch (error) {
-      throw fileError(error, 'write the archive', this.path);
-    }
+    withFileErrorsSync('write the archive', this.path, () => writeAllSync(this.requireDescriptor(), bytes));
     if (this.options.shouldHash) this.hash.update(bytes);
     this.bytes += bytes.length;
   }

@@ -40,7 +40,7 @@ export interface ReplicaProblem {
 }
 
 /** The problem reported for a stream for which no server responded during a listing. */
-export const unavailableStreamProblem: ReplicaProblem = {
+const unavailableStreamProblem: ReplicaProblem = {
   kind: 'noLeader',
   text: 'The stream is not responding. It has no leader, its servers are unavailable, or an attempt to restore it failed.',
 };
@@ -57,8 +57,11 @@ export function mayBeRestoreLeftover({ state, cluster }: StreamInfo): boolean {
 /**
  * Returns a stream's replication problem as seen by its leader. Returns undefined for a healthy stream or a standalone
  * server.
+ *
+ * @param info Undefined if the stream did not respond.
  */
-export function findStreamReplicaProblem(info: StreamInfo): ReplicaProblem | undefined {
+export function findStreamReplicaProblem(info: StreamInfo | undefined): ReplicaProblem | undefined {
+  if (info === undefined) return unavailableStreamProblem;
   const { config, cluster } = info;
   if (cluster === undefined) return undefined;
   const problem = findGroupReplicaProblem(cluster, config.num_replicas ?? 1);

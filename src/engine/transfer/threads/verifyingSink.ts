@@ -4,7 +4,7 @@ import type { FileKey } from '../../archive/age/ageHeader';
 import { AgeEncryptor } from '../../archive/age/agePayload';
 import { loadWasm } from '../../archive/bytes/wasm';
 import { createArchiveVerifier } from '../../archive/open';
-import { fileError } from '../../disk/fileError';
+import { withFileErrorsSync } from '../../disk/fileError';
 import { writeAllSync } from '../../disk/privateFile';
 import { BackupError, isProcessFailure, toBackupError } from '../../errors';
 import type { ArchiveSummary } from '../../model';
@@ -80,11 +80,7 @@ async function createVerifyingSink({
 
 /** Reports a failure of `work` as a failure to write the file. */
 export function withWriteErrors<T>(path: string, work: () => T): T {
-  try {
-    return work();
-  } catch (error) {
-    throw fileError(error, 'write the file', path);
-  }
+  return withFileErrorsSync('write the file', path, work);
 }
 
 /** Changes the code of a verification error, because the caller would otherwise record the intact backup as damaged. */

@@ -2,13 +2,13 @@ import type { BackupSets } from '../../services/backups/backupSets';
 import { t } from '../../ui/l10n';
 import { chooseFolder } from '../../ui/questions/dialogs';
 import type { Command } from '../options/command';
-import { asRawOptions, readRequiredString, rejectUnknownOptions, resolveAbsolutePath } from '../options/readOptions';
+import { asRawOptions, checkOptionNames, readRequiredString, resolveAbsolutePath } from '../options/readOptions';
 
 /** Creates the command that shows a backup folder that is outside the workspace or the configured backup folder. */
 export function createOpenBackupFolderCommand(sets: BackupSets): Command<'openBackupFolder'> {
   return {
     run: async (options) => {
-      rejectUnknownOptions(options, ['source']);
+      checkOptionNames(options, ['source']);
       await sets.openFolder(resolveAbsolutePath(readRequiredString(asRawOptions(options), 'source')));
     },
     prompt: async ({ sources }) => {

@@ -1,9 +1,9 @@
 import { commands, env, Uri } from 'vscode';
 import { BackupError, removeAbandonedSet } from '../../../engine';
 import type { CommandNameIn } from '../../commandSpecs';
+import type { Services } from '../../createServices';
 import type { BackupSets } from '../../services/backups/backupSets';
 import { fileUriOf } from '../../services/documents/remoteFiles';
-import type { Settings } from '../../services/settings';
 import { confirm } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
 import type { RowCommand } from '../options/command';
@@ -11,10 +11,10 @@ import type { SelectedStream, Selection } from '../options/selection';
 import { openBackupFile } from './openBackupFile';
 
 /** Creates the commands that act only on the Backups view or its rows and do not accept an options object. */
-export function createBackupRowCommands(
-  sets: BackupSets,
-  settings: Settings,
-): Readonly<Record<CommandNameIn<'backup'>, RowCommand>> {
+export function createBackupRowCommands({
+  backupSets: sets,
+  settings,
+}: Pick<Services, 'backupSets' | 'settings'>): Readonly<Record<CommandNameIn<'backup'>, RowCommand>> {
   return {
     closeBackupFolder: async ({ paths }) => {
       for (const path of paths) await sets.closeFolder(path);

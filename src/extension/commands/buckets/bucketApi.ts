@@ -17,11 +17,11 @@ import {
 } from '../options/bucketOptions';
 import {
   asRawOptions,
+  checkOptionNames,
   readBooleanOption,
   readOptionalInteger,
   readOptionalString,
   readPermit,
-  rejectUnknownOptions,
   resolveWorkspacePath,
   type RawOptions,
 } from '../options/readOptions';
@@ -71,7 +71,7 @@ export function createBucketApi(buckets: Buckets, guard: ContextGuard): Pick<Jet
 }
 
 function readOptions(options: object, commandOptions: readonly string[]) {
-  rejectUnknownOptions(options, ['context', 'source', 'stream', ...commandOptions]);
+  checkOptionNames(options, ['context', 'source', 'stream', ...commandOptions]);
   return { raw: asRawOptions(options), run: { token: readToken(options) } };
 }
 

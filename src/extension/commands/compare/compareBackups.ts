@@ -3,13 +3,7 @@ import type { Comparisons } from '../../services/configuration/comparisons';
 import { readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import type { ComparisonPrompts } from './comparisonPrompts';
-import {
-  asRawOptions,
-  readBooleanOption,
-  readRequiredString,
-  rejectUnknownOptions,
-  resolveBackupPath,
-} from '../options/readOptions';
+import { checkOptionNames, readBooleanOption, readRequiredString, resolveBackupPath } from '../options/readOptions';
 
 /** Creates the command that opens the configuration differences between two backups as diffs. */
 export function createCompareBackupsCommand(
@@ -18,8 +12,7 @@ export function createCompareBackupsCommand(
 ): Command<'compareBackups'> {
   return {
     run: async (options) => {
-      rejectUnknownOptions(options, ['left', 'right', 'openDiffs']);
-      const raw = asRawOptions(options);
+      const raw = checkOptionNames(options, ['left', 'right', 'openDiffs']);
       const readSide = (option: 'left' | 'right') => ({
         source: resolveBackupPath(readRequiredString(raw, option), option),
       });

@@ -6,9 +6,9 @@ import { defaultStreamOf } from '../options/configurationOptions';
 import type { ComparisonPrompts } from './comparisonPrompts';
 import {
   asRawOptions,
+  checkOptionNames,
   readBooleanOption,
   readRequiredString,
-  rejectUnknownOptions,
   resolveBackupPath,
 } from '../options/readOptions';
 import type { ContextRequest } from '../../services/runs/contextRequest';
@@ -30,8 +30,7 @@ export function createCompareWithLiveCommand(
 }
 
 function readLiveComparison(options: object): ContextRequest<CompareConfigurationRequest> {
-  rejectUnknownOptions(options, ['context', 'source', 'streams', 'openDiffs']);
-  const raw = asRawOptions(options);
+  const raw = checkOptionNames(options, ['context', 'source', 'streams', 'openDiffs']);
   const streams = readStreamsOption(raw);
   return {
     context: readRequiredString(raw, 'context'),

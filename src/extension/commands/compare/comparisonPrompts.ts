@@ -10,19 +10,16 @@ import {
   type CompareBackupsRequest,
   type CompareConfigurationRequest,
 } from '../../../engine';
-import type { BackupSets } from '../../services/backups/backupSets';
+import type { Services } from '../../createServices';
 import {
   hasNoDifference,
   parseFolderTimestamp,
   describeComparisonSide,
-  type Comparisons,
 } from '../../services/configuration/comparisons';
 import type { ConfigurationFolders } from '../../services/configuration/configurationFolders';
 import { resemblesConfiguration } from '../../services/configuration/isConfigurationDocument';
-import type { FileContexts } from '../../services/configuration/fileContexts';
 import { countOf, joinNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import type { Notifier } from '../../ui/notify';
 import { pickOne } from '../../ui/questions/ask';
 import { chooseBackup } from '../backup/chooseBackup';
 import type { FolderPrompts } from '../configurationFiles/folderPrompts';
@@ -36,24 +33,23 @@ import { isWithin } from '../../../engine/helpers';
 /** Prompts the user for the inputs of a comparison and reports its result. */
 export class ComparisonPrompts {
   constructor(
-    private readonly comparisons: Comparisons,
-    private readonly sets: BackupSets,
-    private readonly folders: ConfigurationFolders,
+    private readonly services: Pick<
+      Services,
+      'comparisons' | 'backupSets' | 'configurationFolders' | 'fileContexts' | 'notifier'
+    >,
     private readonly prompts: { folders: FolderPrompts; targets: TargetPrompts },
-    private readonly fileContexts: FileContexts,
-    private readonly notifier: Notifier,
   ) {}
 
   async compareWithLive(selection: Selection): Promise<void> {
     const selected = getSingleContext(selection);
     const [first, ...additionalSources] = selection.sources;
-    if (additionalSources.length > 0 && !areFilesInSameFolder(selection, this.folders)) {
+    if (additionalSources.length > 0 && !areFilesInSameFolder(selection, this.services.configurationFolders)) {
       const advice = t('Diff one backup at a time with the server, or diff two backups with each other.');
       throw await createTooManySourcesError(pathsOf(selection), advice);
     }
     const source = first?.source ?? (await this.chooseSource(selected));
     if (source === undefined) return;
-    const knownContext = selected ?? (await this.fileContexts.findContextByFolder(source));
+    const knownContext = selected ?? (await this.services.fileContexts.findContextByFolder(source));
     const context = await this.prompts.targets.choose(
       knownContext,
       [source],
@@ -69,15 +65,15 @@ export class ComparisonPrompts {
       ...(additionalSources.length === 0 ? {} : { also: additionalSources.map(toComparisonSide) }),
     };
     const answered = await withConsumerStreams((consumerStreams) =>
-      this.comparisons.compareWithLive({ ...request, consumerStreams }, undefined, false),
+      this.services.comparisons.compareWithLive({ ...request, consumerStreams }, undefined, false),
     );
     if (answered === undefined) return;
     const { result: comparison, consumerStreams } = answered;
-    await this.comparisons.openLiveDiffs({ ...request, consumerStreams }, comparison);
+    await this.services.comparisons.openLiveDiffs({ ...request, consumerStreams }, comparison);
     const compared = comparison.pairs.map((pair) => pair.compared);
     const left = await describeComparisonSide(additionalSources.length === 0 ? source : comparison.source.path);
     this.reportResult(compared, comparison.problems, left, t('the server of {0}', context));
-    offerToRecordStreams(consumerStreams, this.notifier);
+    offerToRecordStreams(consumerStreams, this.services.notifier);
     await this.prompts.targets.offerToRemember(context, source);
   }
 
@@ -90,13 +86,15 @@ export class ComparisonPrompts {
         first === undefined
           ? t('Diff which backup?')
           : t('Diff {0} with which backup?', await readSourceDisplayName(first.source));
-      const source = await chooseBackup(this.sets, question, 'configuration', { without: first?.source });
+      const source = await chooseBackup(this.services.backupSets, question, 'configuration', {
+        without: first?.source,
+      });
       if (source === undefined) return;
       sides.push({ ...first, source });
     }
     const [left, right] = await this.sortByAge(sides);
     if (left === undefined || right === undefined) return;
-    const comparison = await this.comparisons.compareBackups({ left, right });
+    const comparison = await this.services.comparisons.compareBackups({ left, right });
     const compared = comparison.pairs.map((pair) => pair.compared);
     const one = await describeComparisonSide(left.source);
     const other = await describeComparisonSide(right.source);
@@ -110,11 +108,11 @@ export class ComparisonPrompts {
    * working copy, so it counts as the newest.
    */
   private async sortByAge(sides: readonly ComparisonSide[]): Promise<ComparisonSide[]> {
-    const listed = await this.sets.listAll();
+    const listed = await this.services.backupSets.listAll();
     const readBackupTime = async ({ source }: ComparisonSide) => {
       const { set } = await identifySource(source);
       if (set !== undefined) return Date.parse(set.started);
-      if (this.folders.findRoot(source) !== undefined) return Infinity;
+      if (this.services.configurationFolders.findRoot(source) !== undefined) return Infinity;
       const backup = listed.find(({ path }) => isWithin(source, path));
       return backup?.kind === 'configurationFolder' ? Infinity : (parseFolderTimestamp(source) ?? backup?.time ?? 0);
     };
@@ -128,23 +126,24 @@ export class ComparisonPrompts {
    */
   private async chooseSource(context: string | undefined): Promise<string | undefined> {
     if (context === undefined) return findActiveConfigurationFile() ?? (await this.chooseAnySource());
-    const own = this.folders.listExisting(context);
+    const own = this.services.configurationFolders.listExisting(context);
     if (own.length > 0) return await this.prompts.folders.chooseAmong(context, own);
-    const opened = this.sets
+    const opened = this.services.backupSets
       .folders()
       .flatMap(({ path, opened }) => (opened ? configurationFolderOf(path, context) : []));
     return (
       opened.find((folder) => existsSync(folder)) ??
-      (await chooseBackup(this.sets, t('Diff which backup with {0}?', context), 'configuration'))
+      (await chooseBackup(this.services.backupSets, t('Diff which backup with {0}?', context), 'configuration'))
     );
   }
 
   private async chooseAnySource(): Promise<string | undefined> {
-    const mapped = this.folders.listMapped().filter(({ path }) => existsSync(path));
-    const listed = (await this.sets.listAll()).filter(({ kind }) => kind === 'configurationFolder');
+    const mapped = this.services.configurationFolders.listMapped().filter(({ path }) => existsSync(path));
+    const listed = (await this.services.backupSets.listAll()).filter(({ kind }) => kind === 'configurationFolder');
     const folders = [...new Set([...mapped, ...listed].map(({ path }) => path))];
     if (folders.length === 1) return folders[0];
-    const chooseListed = () => chooseBackup(this.sets, t('Diff which backup with a server?'), 'configuration');
+    const chooseListed = () =>
+      chooseBackup(this.services.backupSets, t('Diff which backup with a server?'), 'configuration');
     if (mapped.length === 0) return await chooseListed();
     const chosen = await pickOne<string | null>(t('Configuration'), t('Diff which files with a server?'), [
       ...folders.map((path) => ({ label: workspace.asRelativePath(path), value: path })),
@@ -163,18 +162,20 @@ export class ComparisonPrompts {
     if (first !== undefined) {
       const remaining =
         problems.length > 1 ? ` ${t('Not shown: {0}.', countOf(problems.length - 1, 'more problem'))}` : '';
-      this.notifier.warn(
+      this.services.notifier.warn(
         t('Some items could not be compared. {0}', first.message) + remaining,
-        this.notifier.showLogAction(),
+        this.services.notifier.showLogAction(),
       );
     }
     if (compared.length === 0) {
       if (first !== undefined) return;
-      this.notifier.info(t('Nothing to compare: neither {0} nor {1} contains the selected items.', left, right));
+      this.services.notifier.info(
+        t('Nothing to compare: neither {0} nor {1} contains the selected items.', left, right),
+      );
     } else if (compared.every(hasNoDifference)) {
       const identicalItems = compared.filter(({ state }) => state === 'same');
       if (identicalItems.length > 0) {
-        this.notifier.info(
+        this.services.notifier.info(
           t('No difference in configuration: {0} ↔ {1}, {2}.', left, right, formatCounts(identicalItems)),
         );
       }
@@ -190,7 +191,7 @@ export class ComparisonPrompts {
     const names = [...new Set(compared.filter((each) => each.state === state).map(({ stream }) => stream))];
     if (names.length === 0) return;
     const streamList = names.length <= 5 ? joinNames(names) : countOf(names.length, 'stream');
-    this.notifier.info(t('Could not compare {0}: not included in {1}.', streamList, backup));
+    this.services.notifier.info(t('Could not compare {0}: not included in {1}.', streamList, backup));
   }
 }
 

@@ -3,14 +3,13 @@ import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { WritePrompts } from '../contexts/writePrompts';
 import { readStreamNamesOption, readToken } from '../options/backupOptions';
 import {
-  asRawOptions,
+  checkOptionNames,
   invalidOptionError,
   readBooleanOption,
   readOptionalString,
   readOptionalStrings,
   readPermit,
   readRequiredString,
-  rejectUnknownOptions,
   resolveBackupPath,
   type RawOptions,
 } from '../options/readOptions';
@@ -30,7 +29,7 @@ export function createRestoreConsumersCommand(
   const prompts = new ConsumerPrompts(services, restores, contexts, writes);
   return {
     run: async (options) => {
-      rejectUnknownOptions(options, [
+      const raw = checkOptionNames(options, [
         'context',
         'stream',
         'renameTo',
@@ -42,7 +41,6 @@ export function createRestoreConsumersCommand(
         'confirm',
         'confirmContext',
       ]);
-      const raw = asRawOptions(options);
       const choice = readChoice(raw);
       const confirmed = readOptionalStrings(raw, 'confirm') ?? [];
       const permit = readBooleanOption(raw, 'dryRun', false) ? undefined : readPermit(services.guard, options);

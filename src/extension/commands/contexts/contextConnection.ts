@@ -7,24 +7,18 @@ import {
   serverLabelOf,
 } from '../../../engine';
 import { escapeInvisible } from '../../../engine/helpers';
+import type { Services } from '../../createServices';
 import { viewIds } from '../../ids';
-import type { Connections } from '../../services/contexts/connections';
-import type { Contexts } from '../../services/contexts/contexts';
 import { signalOf } from '../../services/runs/cancellation';
 import { confirm } from '../../ui/questions/ask';
 import { describeAccount } from '../../ui/texts/describeAccount';
 import { t } from '../../ui/l10n';
-import type { Notifier } from '../../ui/notify';
 import { withCancelableIndicator, withViewProgress } from '../../ui/progress';
 import type { ContextDraft } from './contextDraft';
 
 /** Prompts and notifications for connecting to a context. */
 export class ContextConnectionPrompts {
-  constructor(
-    private readonly contexts: Contexts,
-    private readonly connections: Connections,
-    private readonly notifier: Notifier,
-  ) {}
+  constructor(private readonly services: Pick<Services, 'contexts' | 'connections' | 'notifier'>) {}
 
   /**
    * Asks the user whether a context may run its credential programs, unless it has none or they are already allowed.
@@ -32,10 +26,10 @@ export class ContextConnectionPrompts {
    * @returns Whether the context may connect.
    */
   async allowPrograms(context: string): Promise<boolean> {
-    const programs = await this.contexts.programsToAllow(context);
+    const programs = await this.services.contexts.programsToAllow(context);
     if (programs.length === 0) return true;
     if (!(await confirmPrograms(context, programs))) return false;
-    await this.contexts.consent.allow(this.contexts.store.path(context), programs);
+    await this.services.contexts.consent.allow(this.services.contexts.store.path(context), programs);
     return true;
   }
 
@@ -47,7 +41,7 @@ export class ContextConnectionPrompts {
    */
   async open(context: string): Promise<boolean> {
     if (!(await this.allowPrograms(context))) return false;
-    await this.connections.use(context, () => Promise.resolve());
+    await this.services.connections.use(context, () => Promise.resolve());
     return true;
   }
 
@@ -56,11 +50,11 @@ export class ContextConnectionPrompts {
     try {
       if (!(await this.allowPrograms(context))) return;
       const serverDescription = await withViewProgress(viewIds.contexts, () =>
-        this.connections.use(context, describeServer),
+        this.services.connections.use(context, describeServer),
       );
-      this.notifier.info(t('Context "{0}" works: {1}.', context, serverDescription));
+      this.services.notifier.info(t('Context "{0}" works: {1}.', context, serverDescription));
     } catch (error) {
-      this.notifier.error(t('testing context {0}', context), error, {
+      this.services.notifier.error(t('testing context {0}', context), error, {
         title: t('Retry'),
         run: () => this.test(context),
       });
@@ -79,7 +73,7 @@ export class ContextConnectionPrompts {
     const fields = { ...file, ...storedSecrets };
     const programs = listCredentialCommands(fields);
     const newPrograms = programs.filter((program) => !allowedPrograms.has(program));
-    if (!this.contexts.consent.isAllowed(this.contexts.store.path(name), newPrograms)) {
+    if (!this.services.contexts.consent.isAllowed(this.services.contexts.store.path(name), newPrograms)) {
       if (!(await confirmPrograms(name, programs)))
         throw new BackupError('cancelled', t('The credentials cannot be read unless you allow the program.'));
       for (const program of programs) allowedPrograms.add(program);

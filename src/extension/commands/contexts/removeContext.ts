@@ -4,12 +4,12 @@ import { confirm } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
 import type { Command } from '../options/command';
 import type { ContextPrompts } from './contextPrompts';
-import { readOptionalString, asRawOptions, rejectUnknownOptions, readRequiredString } from '../options/readOptions';
+import { asRawOptions, checkOptionNames, readOptionalString, readRequiredString } from '../options/readOptions';
 
 export function createRemoveContextCommand(editor: ContextEditor, prompts: ContextPrompts): Command<'removeContext'> {
   return {
     run: async (options) => {
-      rejectUnknownOptions(options, ['name', 'confirm']);
+      checkOptionNames(options, ['name', 'confirm']);
       const name = readRequiredString(asRawOptions(options), 'name');
       if (readOptionalString(asRawOptions(options), 'confirm') !== name) {
         const message = t('Removing context "{0}" requires the option "confirm" with its name.', name);

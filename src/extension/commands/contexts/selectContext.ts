@@ -2,13 +2,13 @@ import type { ContextEditor } from '../../services/contexts/contextEditor';
 import { t } from '../../ui/l10n';
 import type { Command } from '../options/command';
 import type { ContextPrompts } from './contextPrompts';
-import { asRawOptions, rejectUnknownOptions, readRequiredString } from '../options/readOptions';
+import { asRawOptions, checkOptionNames, readRequiredString } from '../options/readOptions';
 import { getSingleContext } from '../options/selection';
 
 export function createSelectContextCommand(editor: ContextEditor, prompts: ContextPrompts): Command<'selectContext'> {
   return {
     run: async (options) => {
-      rejectUnknownOptions(options, ['name']);
+      checkOptionNames(options, ['name']);
       await editor.select(readRequiredString(asRawOptions(options), 'name'));
     },
     prompt: async (selection) => {

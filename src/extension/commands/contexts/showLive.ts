@@ -5,7 +5,7 @@ import type { ContextAccess } from '../../services/runs/contextAccess';
 import { t } from '../../ui/l10n';
 import type { Command } from '../options/command';
 import { readStreamNamesOption } from '../options/backupOptions';
-import { readOptionalString, asRawOptions, rejectUnknownOptions, readRequiredString } from '../options/readOptions';
+import { checkOptionNames, readOptionalString, readRequiredString } from '../options/readOptions';
 import { getSingleContext, type Selection } from '../options/selection';
 import type { ContextPrompts } from './contextPrompts';
 
@@ -54,8 +54,7 @@ function createShowLiveCommand(
 ): Command<'showConfiguration' | 'showInformation'> {
   return {
     run: async (options) => {
-      rejectUnknownOptions(options, ['context', 'stream', 'consumer']);
-      const raw = asRawOptions(options);
+      const raw = checkOptionNames(options, ['context', 'stream', 'consumer']);
       const context = readRequiredString(raw, 'context');
       const stream = readRequiredString(raw, 'stream');
       readStreamNamesOption(raw, 'stream');

@@ -1,7 +1,7 @@
 import type { Connections } from '../../services/contexts/connections';
 import { t } from '../../ui/l10n';
 import type { Command } from '../options/command';
-import { asRawOptions, rejectUnknownOptions, readRequiredString } from '../options/readOptions';
+import { asRawOptions, checkOptionNames, readRequiredString } from '../options/readOptions';
 import type { ContextConnectionPrompts } from './contextConnection';
 import type { ContextPrompts } from './contextPrompts';
 
@@ -13,7 +13,7 @@ export function createTestContextCommand(
 ): Command<'testContext'> {
   return {
     run: async (options) => {
-      rejectUnknownOptions(options, ['name']);
+      checkOptionNames(options, ['name']);
       return await connections.use(readRequiredString(asRawOptions(options), 'name'), ({ connection: { info } }) =>
         Promise.resolve({ serverName: info.serverName, serverVersion: info.version }),
       );

@@ -5,14 +5,13 @@ import { t } from '../../ui/l10n';
 import { readStreamsOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import {
-  asRawOptions,
+  checkOptionNames,
   invalidOptionError,
   readBooleanOption,
   readOptionalString,
   readOptionalStrings,
   readPermit,
   readRequiredString,
-  rejectUnknownOptions,
   type RawOptions,
 } from '../options/readOptions';
 import { placementOptions, readRenameTo, readOverrides } from '../options/restoreOptions';
@@ -42,8 +41,7 @@ export function createCopyStreamCommand(
 ): Command<'copyStream'> {
   return {
     run: async (options) => {
-      rejectUnknownOptions(options, knownOptions);
-      const raw = asRawOptions(options);
+      const raw = checkOptionNames(options, knownOptions);
       const streams = readStreamsOption(raw);
       if (streams === undefined) throw invalidOptionError('streams', t('is missing'));
       const renameTo = readRenameTo(raw['renameTo']);

@@ -1,14 +1,12 @@
-import type { ContextGuard } from '../../services/contexts/contextGuard';
-import type { Promotions } from '../../services/runs/promotions';
+import type { Services } from '../../createServices';
 import { readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import {
-  asRawOptions,
+  checkOptionNames,
   readOptionalString,
   readOptionalStrings,
   readPermit,
   readRequiredString,
-  rejectUnknownOptions,
 } from '../options/readOptions';
 import type { PromotionPrompts } from './promotionPrompts';
 
@@ -16,14 +14,12 @@ const knownOptions = ['context', 'stream', 'as', 'subjects', 'confirm', 'assumeL
 
 /** Creates the command that promotes the mirror of a lost stream and guides the user through failback. */
 export function createPromoteMirrorCommand(
-  promotions: Promotions,
-  guard: ContextGuard,
+  { promotions, guard }: Pick<Services, 'promotions' | 'guard'>,
   prompts: PromotionPrompts,
 ): Command<'promoteMirror'> {
   return {
     run: async (options) => {
-      rejectUnknownOptions(options, knownOptions);
-      const raw = asRawOptions(options);
+      const raw = checkOptionNames(options, knownOptions);
       const context = readRequiredString(raw, 'context');
       const stream = readRequiredString(raw, 'stream');
       const permit = readPermit(guard, options);

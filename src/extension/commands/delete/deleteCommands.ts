@@ -7,12 +7,11 @@ import { readStreamNamesOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import { readSubject, parseSequenceOption } from '../options/messageOptions';
 import {
-  asRawOptions,
+  checkOptionNames,
   readBooleanOption,
   readOptionalStrings,
   readPermit,
   readRequiredString,
-  rejectUnknownOptions,
   type RawOptions,
 } from '../options/readOptions';
 import { getSingleContext, type Selection } from '../options/selection';
@@ -41,8 +40,7 @@ export function createDeleteCommands(
   const createRunHandler =
     (commandOptions: readonly string[], readDeletion: (raw: RawOptions) => Omit<RequestedDeletion, 'context'>) =>
     async (options: object) => {
-      rejectUnknownOptions(options, ['context', ...commandOptions, 'backup', 'confirm', 'confirmContext']);
-      const raw = asRawOptions(options);
+      const raw = checkOptionNames(options, ['context', ...commandOptions, 'backup', 'confirm', 'confirmContext']);
       const request = readDeletion(raw);
       const permit = readPermit(guard, options);
       assertConfirmed(raw, request);

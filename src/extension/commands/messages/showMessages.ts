@@ -1,7 +1,8 @@
 import { BackupError, inspectSource, type MessageQuery } from '../../../engine';
 import { escapeInvisible, isRfc3339Timestamp, resolvePath } from '../../../engine/helpers';
+import type { Services } from '../../createServices';
 import type { BackupSets } from '../../services/backups/backupSets';
-import type { MessageOrigin, MessagePages } from '../../services/documents/messagePages';
+import type { MessageOrigin } from '../../services/documents/messagePages';
 import { t } from '../../ui/l10n';
 import { confirm, pickOne } from '../../ui/questions/ask';
 import { chooseBackup } from '../backup/chooseBackup';
@@ -10,12 +11,11 @@ import { readStreamNamesOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import { readSubject, parseSequenceOption } from '../options/messageOptions';
 import {
-  asRawOptions,
+  checkOptionNames,
   readBooleanOption,
   readOptionalInteger,
   readOptionalString,
   readRequiredString,
-  rejectUnknownOptions,
   resolveAbsolutePath,
   type RawOptions,
 } from '../options/readOptions';
@@ -30,14 +30,21 @@ const maxPageSize = 1000;
  * can page to the others.
  */
 export function createShowMessagesCommand(
-  pages: MessagePages,
+  { messages: pages, backupSets: sets }: Pick<Services, 'messages' | 'backupSets'>,
   prompts: ContextPrompts,
-  sets: BackupSets,
 ): Command<'showMessages'> {
   return {
     run: async (options) => {
-      rejectUnknownOptions(options, ['context', 'source', 'stream', 'subject', 'from', 'since', 'limit', 'force']);
-      const raw = asRawOptions(options);
+      const raw = checkOptionNames(options, [
+        'context',
+        'source',
+        'stream',
+        'subject',
+        'from',
+        'since',
+        'limit',
+        'force',
+      ]);
       const limit = readOptionalInteger(raw, 'limit', { min: 1, max: maxPageSize }) ?? defaultPageSize;
       const force = readBooleanOption(raw, 'force', false);
       await pages.open(

@@ -2,13 +2,12 @@ import type { CancellationToken } from 'vscode';
 import type { BackupRequest } from '../../../engine';
 import { areStreamPatterns, checkStreamNames } from '../../../engine/helpers';
 import {
+  checkOptionNames,
   invalidOptionError,
   readBooleanOption,
   readOptionalInteger,
   readOptionalString,
   readOptionalStrings,
-  asRawOptions,
-  rejectUnknownOptions,
   readRequiredString,
   type RawOptions,
 } from './readOptions';
@@ -23,8 +22,7 @@ export function readBackupOptions(
   knownOptions: readonly string[],
   backupFolder: (directory?: string) => string,
 ): ContextRequest<BackupRequest> {
-  rejectUnknownOptions(options, knownOptions);
-  const raw = asRawOptions(options);
+  const raw = checkOptionNames(options, knownOptions);
   const streams = readStreamsOption(raw);
   const chunkSize = readOptionalInteger(raw, 'chunkSize', byteBounds);
   const windowSize = readOptionalInteger(raw, 'windowSize', byteBounds);

@@ -4,11 +4,11 @@ import type { BucketTarget } from '../../ids';
 import { t } from '../../ui/l10n';
 import { parseSequenceOption } from './messageOptions';
 import {
+  checkOptionNames,
   invalidOptionError,
   readBooleanOption,
   readOptionalString,
   readRequiredString,
-  rejectUnknownOptions,
   resolveBackupPath,
   type RawOptions,
 } from './readOptions';
@@ -61,7 +61,7 @@ export function readEntriesOption({ entries }: RawOptions): EntryToRestore[] {
   if (objects.length === 0 || objects.length < list.length)
     throw invalidOptionError('entries', t('must be a name, or a list of names or of objects with a "name"'));
   return objects.map((each) => {
-    rejectUnknownOptions(each, ['name', 'revision', 'expectedRevision']);
+    checkOptionNames(each, ['name', 'revision', 'expectedRevision']);
     return readEntrySelector(each);
   });
 }

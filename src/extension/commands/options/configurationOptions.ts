@@ -4,13 +4,12 @@ import type { Configurations } from '../../services/configuration/configurations
 import { t } from '../../ui/l10n';
 import { readStreamsOption } from './backupOptions';
 import {
-  asRawOptions,
+  checkOptionNames,
   invalidOptionError,
   readBooleanOption,
   readOptionalString,
   readOptionalStrings,
   readRequiredString,
-  rejectUnknownOptions,
   resolveBackupPath,
   resolveWorkspacePath,
   type RawOptions,
@@ -22,8 +21,7 @@ export function readConfigurationBackup(
   options: object,
   configurations: Configurations,
 ): ContextRequest<BackupConfigurationRequest> {
-  rejectUnknownOptions(options, ['context', 'directory', 'streams', 'removeGone']);
-  const raw = asRawOptions(options);
+  const raw = checkOptionNames(options, ['context', 'directory', 'streams', 'removeGone']);
   const context = readRequiredString(raw, 'context');
   const directory = readOptionalString(raw, 'directory');
   const streams = readStreamsOption(raw);
@@ -65,7 +63,7 @@ export function readConfigurationRequest(options: object): {
   dryRun: boolean;
 } {
   const confirmationOptions = ['confirm', 'confirmContext'];
-  rejectUnknownOptions(options, [
+  const raw = checkOptionNames(options, [
     'context',
     'source',
     'updateStreams',
@@ -74,7 +72,6 @@ export function readConfigurationRequest(options: object): {
     'file',
     ...confirmationOptions,
   ]);
-  const raw = asRawOptions(options);
   const streams = readStreamsOption(raw);
   const file = readOptionalString(raw, 'file');
   const request: ContextRequest<ConfigurationRequest & ApplyRequest> = {

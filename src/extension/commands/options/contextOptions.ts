@@ -1,6 +1,6 @@
 import { emptyContextFile, type ContextFile, type JsonValue } from '../../../engine';
 import { t } from '../../ui/l10n';
-import { invalidOptionError, asRawOptions, rejectUnknownOptions, readRequiredString } from './readOptions';
+import { asRawOptions, checkOptionNames, invalidOptionError, readRequiredString } from './readOptions';
 
 /** Fields of a context file that are accepted as options. The additional option `name` is the context name. */
 const contextFields = Object.keys(emptyContextFile);
@@ -15,7 +15,7 @@ export function readContextOptions(options: object): { name: string; given: Cont
   const raw = asRawOptions(options);
   // In these options, `token` is the context's authentication token. A cancellation token is not needed, and field
   // validation rejects one because it is not a string.
-  rejectUnknownOptions(options, ['name', ...contextFields]);
+  checkOptionNames(options, ['name', ...contextFields]);
   const name = readRequiredString(raw, 'name');
   const given: ContextFile = {};
   for (const field of contextFields) {

@@ -19,13 +19,15 @@ export function asRawOptions(options: object): RawOptions {
  * Rejects options that the command does not support, so that a misspelled option is not silently ignored.
  *
  * @param knownOptions The command's options. `token` is always accepted.
+ * @returns The options, whose values are not validated yet.
  * @throws BackupError `invalidOption`
  */
-export function rejectUnknownOptions(options: object, knownOptions: readonly string[]): void {
+export function checkOptionNames(options: object, knownOptions: readonly string[]): RawOptions {
   for (const [option, value] of Object.entries(options)) {
     if (value === undefined || option === 'token' || knownOptions.includes(option)) continue;
     throw invalidOptionError(option, t('is not supported. Supported options: {0}', knownOptions.join(', ')));
   }
+  return asRawOptions(options);
 }
 
 /**

@@ -10,14 +10,13 @@ import { isObject } from '../../../engine/helpers';
 import { t } from '../../ui/l10n';
 import { readStreamsOption } from './backupOptions';
 import {
-  asRawOptions,
+  checkOptionNames,
   invalidOptionError,
   readBooleanOption,
   readOptionalInteger,
   readOptionalString,
   readOptionalStrings,
   readRequiredString,
-  rejectUnknownOptions,
   resolveBackupPath,
   type RawOptions,
 } from './readOptions';
@@ -45,8 +44,7 @@ const knownOptions = [
 
 /** Reads the options of `jetstream.restoreStream`. */
 export function readRestoreOptions(options: object): ContextRequest<RestoreRequest> {
-  rejectUnknownOptions(options, knownOptions);
-  const raw = asRawOptions(options);
+  const raw = checkOptionNames(options, knownOptions);
   const streams = readStreamsOption(raw);
   const renameTo = readRenameTo(raw['renameTo']);
   const filter = readFilterOptions(raw);

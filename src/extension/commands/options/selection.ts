@@ -1,6 +1,6 @@
-import { BackupError, type NextStep } from '../../../engine';
+import { BackupError } from '../../../engine';
 import { groupBy } from '../../../engine/helpers';
-import { uriSchemes, type CommandTarget, type EntryListTarget, type EntryTarget } from '../../ids';
+import { uriSchemes, type CommandTarget, type EntryTarget } from '../../ids';
 import { t } from '../../ui/l10n';
 
 /** A selected stream in a backup. */
@@ -27,12 +27,24 @@ export interface SelectedContext {
   streams?: string[];
 }
 
+/** The fields that a selection takes from the clicked item. */
+type ClickedField =
+  | 'server'
+  | 'restoreAction'
+  | 'step'
+  | 'plan'
+  | 'draft'
+  | 'messages'
+  | 'entryList'
+  | 'entryDocument'
+  | 'cancel';
+
 /**
  * The items that a command acts on. This is the only form in which commands receive tree items and files. Streams are
  * grouped by backup and context, so that a command cannot use a stream from a backup or context in which it was not
  * selected.
  */
-export interface Selection {
+export interface Selection extends Pick<CommandTarget, ClickedField> {
   /** Selected backups. As in all lists of a selection, the clicked item comes first. */
   readonly sources: readonly SelectedSource[];
   readonly contexts: readonly SelectedContext[];
@@ -43,28 +55,10 @@ export interface Selection {
    * did not select them.
    */
   readonly hasConsumers?: true;
-  /** Name of the server that the clicked tree item represents. */
-  readonly server?: string;
-  /** The action that the review of a restore preselects for existing streams. */
-  readonly restoreAction?: NonNullable<CommandTarget['restoreAction']>;
-  /** The advice that the clicked button follows. */
-  readonly step?: NextStep;
   /** Absolute local paths of the selected items, without duplicates. */
   readonly paths: readonly string[];
-  /** URI of a plan document. */
-  readonly plan?: string;
-  /** URI of a draft document, in which the user writes the requested changes. */
-  readonly draft?: string;
-  /** URI of a messages document. */
-  readonly messages?: string;
   /** Selected keys and objects. Undefined if there are none. */
   readonly entries?: readonly EntryTarget[];
-  /** The list of keys or objects that the clicked tree item represents. */
-  readonly entryList?: EntryListTarget;
-  /** URI of a document that shows a value or object. */
-  readonly entryDocument?: string;
-  /** Callback that cancels the operation whose status bar item was clicked. */
-  readonly cancel?: () => void;
 }
 
 /** The selection for a command run from the Command Palette or from a key binding without arguments. */

@@ -1,20 +1,17 @@
 import type { JsonObject } from '../../../engine';
-import type { Configurations } from '../../services/configuration/configurations';
-import type { ContextGuard } from '../../services/contexts/contextGuard';
-import type { Drafts } from '../../services/documents/drafts';
+import type { Services } from '../../createServices';
 import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { readStreamsOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import {
-  asRawOptions,
+  checkOptionNames,
   invalidOptionError,
   readBooleanOption,
   readOptionalStrings,
   readPermit,
   readRequiredString,
-  rejectUnknownOptions,
 } from '../options/readOptions';
 import { getSingleContext } from '../options/selection';
 import { buildChangeTemplate } from './changeTemplate';
@@ -29,15 +26,12 @@ type StreamChangeTarget = { context: string; streams: string[] };
  * a draft document and then reviews the resulting plan.
  */
 export function createChangeStreamsCommand(
-  configurations: Configurations,
-  guard: ContextGuard,
-  drafts: Drafts,
+  { configurations, guard, drafts }: Pick<Services, 'configurations' | 'guard' | 'drafts'>,
   contexts: ContextPrompts,
 ): Command<'changeStreams'> {
   return {
     run: async (options) => {
-      rejectUnknownOptions(options, ['context', 'streams', 'change', 'dryRun', 'confirm', 'confirmContext']);
-      const raw = asRawOptions(options);
+      const raw = checkOptionNames(options, ['context', 'streams', 'change', 'dryRun', 'confirm', 'confirmContext']);
       const streams = readStreamsOption(raw);
       if (streams === undefined) throw invalidOptionError('streams', t('is missing'));
       const request = { context: readRequiredString(raw, 'context'), streams, change: readChange(raw['change']) };

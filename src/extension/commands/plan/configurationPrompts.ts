@@ -9,17 +9,16 @@ import {
   type ConfigurationRequest,
   type StreamChangeRequest,
 } from '../../../engine';
-import type { Comparisons } from '../../services/configuration/comparisons';
+import type { Services } from '../../createServices';
 import type { Configurations } from '../../services/configuration/configurations';
-import type { FileContexts } from '../../services/configuration/fileContexts';
 import type { WritePermit } from '../../services/contexts/contextGuard';
-import type { PlanPage, PlanPages } from '../../services/documents/planPages';
+import type { PlanPage } from '../../services/documents/planPages';
 import { chooseFolder } from '../../ui/questions/dialogs';
 import { describeSources } from '../../ui/texts/describeSource';
 import { countOf } from '../../ui/format';
 import { summarizeJudgement, type Summary } from '../../ui/describeFindings';
 import { t } from '../../ui/l10n';
-import type { NotificationAction, Notifier } from '../../ui/notify';
+import type { NotificationAction } from '../../ui/notify';
 import type { ConfigurationSources } from './configurationSources';
 import type { TargetPrompts } from '../configurationFiles/targetPrompts';
 import { offerToRecordStreams, withConsumerStreams } from '../configurationFiles/withConsumerStreams';
@@ -31,15 +30,11 @@ import type { ContextRequest } from '../../services/runs/contextRequest';
 /** Prompts the user while configuration files are applied to a server, and reports the result. */
 export class ConfigurationPrompts {
   constructor(
-    private readonly configurations: Configurations,
-    private readonly comparisons: Comparisons,
-    private readonly fileContexts: FileContexts,
+    private readonly services: Pick<Services, 'configurations' | 'comparisons' | 'fileContexts' | 'plans' | 'notifier'>,
     private readonly targets: TargetPrompts,
     private readonly sources: ConfigurationSources,
-    private readonly pages: PlanPages,
     private readonly deletions: MessageLossPrompts,
     private readonly writes: WritePrompts,
-    private readonly notifier: Notifier,
   ) {}
 
   /**
@@ -47,7 +42,8 @@ export class ConfigurationPrompts {
    * combined into one plan that names each backup.
    */
   async restore(selection: Selection): Promise<void> {
-    if (selection === emptySelection && this.comparisons.activeDiff !== undefined) return await this.applyActiveDiff();
+    if (selection === emptySelection && this.services.comparisons.activeDiff !== undefined)
+      return await this.applyActiveDiff();
     const title = t('Apply configuration to which context?');
     const paths = selection.sources.map(({ source }) => source);
     const context = await this.targets.choose(getSingleContext(selection), paths, title);
@@ -73,7 +69,7 @@ export class ConfigurationPrompts {
 
   /** Opens the plan for the active diff with the server. Saves the edits in that diff first, because a plan reads files. */
   async applyActiveDiff(): Promise<void> {
-    const { activeDiff } = this.comparisons;
+    const { activeDiff } = this.services.comparisons;
     if (activeDiff === undefined) return;
     for (const document of workspace.textDocuments) {
       const isEdited = document.isDirty && activeDiff.files.includes(document.fileName);
@@ -97,12 +93,12 @@ export class ConfigurationPrompts {
     request: ContextRequest<ConfigurationRequest & ApplyRequest>,
   ): Promise<RestoreConfigurationResult | undefined> {
     const planned = await withConsumerStreams((answers) =>
-      this.configurations.plan({ ...request, consumerStreams: { ...request.consumerStreams, ...answers } }),
+      this.services.configurations.plan({ ...request, consumerStreams: { ...request.consumerStreams, ...answers } }),
     );
     if (planned === undefined) return undefined;
     const result = await this.showAndApplyPlan(planned.result);
     // A plan cannot be applied after its files have changed, so the offer comes last.
-    if (result !== undefined) offerToRecordStreams(planned.consumerStreams, this.notifier);
+    if (result !== undefined) offerToRecordStreams(planned.consumerStreams, this.services.notifier);
     return result;
   }
 
@@ -115,7 +111,7 @@ export class ConfigurationPrompts {
     request: ContextRequest<StreamChangeRequest>,
     shouldShow = () => true,
   ): Promise<RestoreConfigurationResult | undefined> {
-    const plan = await this.configurations.planChange(request);
+    const plan = await this.services.configurations.planChange(request);
     return shouldShow() ? await this.showAndApplyPlan(plan) : undefined;
   }
 
@@ -138,20 +134,22 @@ export class ConfigurationPrompts {
     if (plan.problems.length === 0 && plan.items.every(({ change }) => change.action === 'unchanged')) {
       const count = countOf(plan.items.length, 'configuration');
       if (plan.items.length > 0)
-        this.notifier.info(t('Nothing to apply: {0} already matches {2} ({1}).', context, count, source));
+        this.services.notifier.info(t('Nothing to apply: {0} already matches {2} ({1}).', context, count, source));
       else
-        this.notifier.warn(t('Nothing to apply: no configuration for the requested items was found in {0}.', source));
+        this.services.notifier.warn(
+          t('Nothing to apply: no configuration for the requested items was found in {0}.', source),
+        );
       return undefined;
     }
-    const warning = await this.fileContexts.findPlanWarning(plan);
-    const { page, decision } = await this.pages.open(enableUpdatesIfNoCreations(plan), warning);
+    const warning = await this.services.fileContexts.findPlanWarning(plan);
+    const { page, decision } = await this.services.plans.open(enableUpdatesIfNoCreations(plan), warning);
     let currentDecision = await decision;
     while (currentDecision !== 'cancel') {
       const chosenPlan = currentDecision === 'applyCreations' ? filterPlanToCreations(page.plan) : page.plan;
       const approval = await this.confirmPlan(chosenPlan, source, warning);
       const result = approval && (await this.apply(approval.permit, approval.request, chosenPlan, page));
       if (result !== undefined && result.applied.length > 0) return result;
-      currentDecision = await this.pages.decideAgain(page, result);
+      currentDecision = await this.services.plans.decideAgain(page, result);
     }
     return undefined;
   }
@@ -172,7 +170,7 @@ export class ConfigurationPrompts {
       const permit = undoLocation && (await this.writes.requestPermit(plan.context, t('Change configuration')));
       return permit && { permit, request: { confirmed, ...undoLocation } };
     } catch (error) {
-      this.notifier.error(t('applying a plan'), error);
+      this.services.notifier.error(t('applying a plan'), error);
       return undefined;
     }
   }
@@ -182,7 +180,7 @@ export class ConfigurationPrompts {
    * is available. Returns undefined if the user cancels.
    */
   private async chooseUndoFolder(plan: ConfigurationPlan): Promise<{ backupFolder?: string } | undefined> {
-    if (!(await this.configurations.needsUndoFolder(plan))) return {};
+    if (!(await this.services.configurations.needsUndoFolder(plan))) return {};
     const title = t('Select a folder in which to save the current configuration of {0}', plan.context);
     const backupFolder = await chooseFolder(title, t('Save Here'));
     return backupFolder === undefined ? undefined : { backupFolder };
@@ -199,14 +197,14 @@ export class ConfigurationPrompts {
     page: PlanPage,
   ): Promise<RestoreConfigurationResult | undefined> {
     let result: RestoreConfigurationResult;
-    this.pages.markApplying(page);
+    this.services.plans.markApplying(page);
     try {
-      result = await this.configurations.apply(permit, request, plan);
+      result = await this.services.configurations.apply(permit, request, plan);
     } catch (error) {
-      this.notifier.error(t('applying a plan'), error);
+      this.services.notifier.error(t('applying a plan'), error);
       return undefined;
     }
-    if (result.applied.length > 0) this.pages.markApplied(page, result);
+    if (result.applied.length > 0) this.services.plans.markApplied(page, result);
     this.reportResult(permit.context, result, page);
     return result;
   }
@@ -216,9 +214,9 @@ export class ConfigurationPrompts {
       ...(result.saved === undefined || result.applied.length === 0
         ? []
         : [{ title: formatUndoTitle(result), run: () => this.undo(page) }]),
-      { title: t('Show Plan'), run: () => this.pages.show(page) },
+      { title: t('Show Plan'), run: () => this.services.plans.show(page) },
     ];
-    this.notifier.report(summarizeAppliedPlan(context, result), ...actions);
+    this.services.notifier.report(summarizeAppliedPlan(context, result), ...actions);
   }
 }
 

@@ -1,5 +1,4 @@
-import type { Configurations } from '../../services/configuration/configurations';
-import type { ContextGuard } from '../../services/contexts/contextGuard';
+import type { Services } from '../../createServices';
 import { readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import { readConfigurationRequest } from '../options/configurationOptions';
@@ -10,8 +9,7 @@ import type { ConfigurationPrompts } from './configurationPrompts';
  * Creates the command that creates missing streams and consumers and, with `updateStreams`, updates those that differ.
  */
 export function createRestoreConfigurationCommand(
-  configurations: Configurations,
-  guard: ContextGuard,
+  { configurations, guard }: Pick<Services, 'configurations' | 'guard'>,
   prompts: ConfigurationPrompts,
 ): Command<'restoreConfiguration'> {
   return {

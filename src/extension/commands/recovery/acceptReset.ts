@@ -1,21 +1,15 @@
 import { BackupError, type SavedStream } from '../../../engine';
 import { escapeInvisible } from '../../../engine/helpers';
-import type { Resets } from '../../services/recovery/resets';
+import type { Services } from '../../createServices';
 import { countOf, describeTime, formatStreamNameOrCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import { createCommandAction, type Notifier } from '../../ui/notify';
+import { createCommandAction } from '../../ui/notify';
 import { withWaitingIndicator } from '../../ui/progress';
 import { confirm, pickMany } from '../../ui/questions/ask';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import { readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
-import {
-  invalidOptionError,
-  readOptionalStrings,
-  asRawOptions,
-  rejectUnknownOptions,
-  readRequiredString,
-} from '../options/readOptions';
+import { checkOptionNames, invalidOptionError, readOptionalStrings, readRequiredString } from '../options/readOptions';
 import { getSingleContext } from '../options/selection';
 
 /** Maximum number of streams that the confirmation describes. */
@@ -26,14 +20,12 @@ const maxDescribedStreams = 10;
  * longer reported and older backups can be pruned.
  */
 export function createAcceptResetCommand(
-  resets: Resets,
+  { resets, notifier }: Pick<Services, 'resets' | 'notifier'>,
   contexts: ContextPrompts,
-  notifier: Notifier,
 ): Command<'acceptReset'> {
   return {
     run: async (options) => {
-      rejectUnknownOptions(options, ['context', 'streams']);
-      const raw = asRawOptions(options);
+      const raw = checkOptionNames(options, ['context', 'streams']);
       const streams = readOptionalStrings(raw, 'streams');
       if (streams === undefined) throw invalidOptionError('streams', t('is missing'));
       const unresolvedResets = await resets.find(readRequiredString(raw, 'context'), readToken(options));

@@ -8,13 +8,7 @@ import { commands } from 'vscode';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import { readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
-import {
-  readOptionalString,
-  readOptionalStrings,
-  asRawOptions,
-  rejectUnknownOptions,
-  readRequiredString,
-} from '../options/readOptions';
+import { checkOptionNames, readOptionalString, readOptionalStrings, readRequiredString } from '../options/readOptions';
 import { getSingleContext } from '../options/selection';
 
 /**
@@ -27,8 +21,7 @@ export function createAssessRecoveryCommand(
 ): Command<'assessRecovery'> {
   return {
     run: async (options) => {
-      rejectUnknownOptions(options, ['context', 'systemContext', 'without']);
-      const raw = asRawOptions(options);
+      const raw = checkOptionNames(options, ['context', 'systemContext', 'without']);
       const context = readRequiredString(raw, 'context');
       const systemContext = readOptionalString(raw, 'systemContext');
       const simulatedLostServers = readOptionalStrings(raw, 'without') ?? [];

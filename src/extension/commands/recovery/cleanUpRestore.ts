@@ -1,8 +1,7 @@
 import { assessCleanUp, describeRestoreLeftover, type CleanedUpStream } from '../../../engine';
 import { escapeInvisible } from '../../../engine/helpers';
+import type { Services } from '../../createServices';
 import { viewIds } from '../../ids';
-import type { ContextGuard } from '../../services/contexts/contextGuard';
-import type { Recoveries } from '../../services/recovery/recoveries';
 import type { RestoreCleanUps } from '../../services/recovery/restoreCleanUps';
 import { summarizeJudgement } from '../../ui/describeFindings';
 import { createTypedConfirmationSteps, pickMany, runPromptSteps } from '../../ui/questions/ask';
@@ -14,13 +13,7 @@ import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { WritePrompts } from '../contexts/writePrompts';
 import { readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
-import {
-  asRawOptions,
-  readOptionalStrings,
-  readPermit,
-  readRequiredString,
-  rejectUnknownOptions,
-} from '../options/readOptions';
+import { checkOptionNames, readOptionalStrings, readPermit, readRequiredString } from '../options/readOptions';
 import { getSingleContext, type Selection } from '../options/selection';
 
 /** Maximum number of streams that a prompt names. */
@@ -38,15 +31,12 @@ interface CleanUpPrompts {
  * partial stream, or an empty stream.
  */
 export function createCleanUpRestoreCommand(
-  cleanUps: RestoreCleanUps,
-  recoveries: Recoveries,
-  guard: ContextGuard,
+  { restoreCleanUps: cleanUps, recoveries, guard }: Pick<Services, 'restoreCleanUps' | 'recoveries' | 'guard'>,
   prompts: CleanUpPrompts,
 ): Command<'cleanUpRestore'> {
   return {
     run: async (options) => {
-      rejectUnknownOptions(options, ['context', 'streams', 'confirm', 'confirmContext']);
-      const raw = asRawOptions(options);
+      const raw = checkOptionNames(options, ['context', 'streams', 'confirm', 'confirmContext']);
       const streams = readOptionalStrings(raw, 'streams');
       const confirmed = readOptionalStrings(raw, 'confirm');
       const token = readToken(options);

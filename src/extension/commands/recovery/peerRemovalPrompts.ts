@@ -7,10 +7,9 @@ import {
   type ServerRemovalPlan,
 } from '../../../engine';
 import { escapeInvisible } from '../../../engine/helpers';
+import type { Services } from '../../createServices';
 import { viewIds } from '../../ids';
 import type { WritePermit } from '../../services/contexts/contextGuard';
-import type { Peers } from '../../services/recovery/peers';
-import type { Recoveries } from '../../services/recovery/recoveries';
 import {
   confirm,
   createTypedConfirmationStep,
@@ -22,7 +21,6 @@ import {
 import { showModal } from '../../ui/questions/dialogs';
 import { formatStreamNameOrCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import type { Notifier } from '../../ui/notify';
 import { withViewProgress } from '../../ui/progress';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { WritePrompts } from '../contexts/writePrompts';
@@ -36,13 +34,11 @@ import type { SystemContexts } from './systemContexts';
 /** Prompts the user before a server is removed from streams or from the cluster. */
 export class PeerRemovalPrompts {
   constructor(
-    private readonly peers: Peers,
-    private readonly recoveries: Recoveries,
+    private readonly services: Pick<Services, 'peers' | 'recoveries' | 'notifier'>,
     private readonly contexts: ContextPrompts,
     private readonly systemContexts: SystemContexts,
     private readonly writes: WritePrompts,
     private readonly restores: RestorePrompts,
-    private readonly notifier: Notifier,
   ) {}
 
   async remove(selection: Selection): Promise<undefined> {
@@ -66,7 +62,7 @@ export class PeerRemovalPrompts {
    * system account can see a server that hosts none of the context's streams. Returns undefined if the user cancels.
    */
   private async assess(context: string, server: string | undefined): Promise<RecoveryReport | undefined> {
-    const inspect = () => withViewProgress(viewIds.recovery, () => this.recoveries.assess(context));
+    const inspect = () => withViewProgress(viewIds.recovery, () => this.services.recoveries.assess(context));
     const report = await inspect();
     if (!report.clustered)
       throw new BackupError('notSupported', t('{0} is a standalone server, so it has no peers to remove.', context));
@@ -101,7 +97,7 @@ export class PeerRemovalPrompts {
     if (!(await runPromptSteps(t('Remove {0} from {1}', peer, streamsLabel), () => [step]))) return;
     const permit = await this.writes.requestPermit(context, t('Remove {0} from {1}', peer, streamsLabel));
     if (permit === undefined) return;
-    this.reportResult(context, (await this.peers.removeFromStreams(permit, { peer, streams })).streams, peer);
+    this.reportResult(context, (await this.services.peers.removeFromStreams(permit, { peer, streams })).streams, peer);
   }
 
   private async removeServer(context: string, peer: string): Promise<void> {
@@ -112,7 +108,7 @@ export class PeerRemovalPrompts {
     if (others === undefined) return;
     const inspect = (earlier: { confirmed?: ServerRemovalPlan } = {}) =>
       withViewProgress(viewIds.recovery, () =>
-        this.peers.planServerRemoval({ context, system, peer, others, ...earlier }),
+        this.services.peers.planServerRemoval({ context, system, peer, others, ...earlier }),
       );
     const plan = await inspect();
     const contextsToWrite = [context, system, ...listOtherContextsAtRisk(context, plan)];
@@ -137,14 +133,14 @@ export class PeerRemovalPrompts {
     const currentPlan = await inspect({ confirmed: plan });
     this.reportResult(
       context,
-      (await this.peers.removeServer(contextPermit, systemPermit, otherPermits, currentPlan)).streams,
+      (await this.services.peers.removeServer(contextPermit, systemPermit, otherPermits, currentPlan)).streams,
       peer,
     );
   }
 
   private reportResult(context: string, outcomes: readonly ReplicaOutcome[], peer: string): void {
     const wasRemoved = outcomes.length === 0 || outcomes.some(({ outcome }) => outcome !== 'failed');
-    reportReplicaOutcomes(this.notifier, context, outcomes, wasRemoved ? t('{0} was removed.', peer) : '');
+    reportReplicaOutcomes(this.services.notifier, context, outcomes, wasRemoved ? t('{0} was removed.', peer) : '');
   }
 }
 

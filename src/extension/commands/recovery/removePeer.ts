@@ -1,11 +1,10 @@
 import { BackupError, listOtherContextsAtRisk, type RemovePeerResult } from '../../../engine';
-import type { ContextGuard } from '../../services/contexts/contextGuard';
-import type { Peers } from '../../services/recovery/peers';
+import type { Services } from '../../createServices';
 import { t } from '../../ui/l10n';
 import { readStreamNamesOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import {
-  asRawOptions,
+  checkOptionNames,
   readBooleanOption,
   readOptionalInteger,
   readOptionalString,
@@ -13,7 +12,6 @@ import {
   readPermit,
   readPermitForContext,
   readRequiredString,
-  rejectUnknownOptions,
 } from '../options/readOptions';
 import { describeStreamsAtRisk } from './describeRemoval';
 import type { PeerRemovalPrompts } from './peerRemovalPrompts';
@@ -25,14 +23,12 @@ const knownOptions = [
 
 /** Creates the command that removes a lost server from streams or from the cluster. */
 export function createRemovePeerCommand(
-  peers: Peers,
-  guard: ContextGuard,
+  { peers, guard }: Pick<Services, 'peers' | 'guard'>,
   prompts: PeerRemovalPrompts,
 ): Command<'removePeer'> {
   return {
     run: async (options) => {
-      rejectUnknownOptions(options, knownOptions);
-      const raw = asRawOptions(options);
+      const raw = checkOptionNames(options, knownOptions);
       const context = readRequiredString(raw, 'context');
       const peer = readRequiredString(raw, 'peer');
       if (readOptionalString(raw, 'confirm') !== peer) {

@@ -1,7 +1,5 @@
 import { BackupError, type RestoreConfigurationResult } from '../../../engine';
-import type { Configurations } from '../../services/configuration/configurations';
-import type { ContextGuard } from '../../services/contexts/contextGuard';
-import type { Peers } from '../../services/recovery/peers';
+import type { Services } from '../../createServices';
 import { createTypedConfirmationStep, pickOne, runPromptSteps } from '../../ui/questions/ask';
 import { formatStreamNameOrCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
@@ -9,12 +7,11 @@ import type { Notifier } from '../../ui/notify';
 import { readStreamNamesOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import {
-  asRawOptions,
+  checkOptionNames,
   invalidOptionError,
   readOptionalInteger,
   readOptionalStrings,
   readPermit,
-  rejectUnknownOptions,
 } from '../options/readOptions';
 import { getSingleContext } from '../options/selection';
 import type { ContextPrompts } from '../contexts/contextPrompts';
@@ -26,15 +23,12 @@ import { reportReplicaOutcomes } from './reportReplicaOutcomes';
  * then waits for the replicas to catch up.
  */
 export function createScaleReplicasCommand(
-  configurations: Configurations,
-  peers: Peers,
-  guard: ContextGuard,
+  { configurations, peers, guard }: Pick<Services, 'configurations' | 'peers' | 'guard'>,
   ui: { contexts: ContextPrompts; plans: ConfigurationPrompts; notifier: Notifier },
 ): Command<'scaleReplicas'> {
   return {
     run: async (options) => {
-      rejectUnknownOptions(options, ['context', 'stream', 'replicas', 'confirm', 'confirmContext']);
-      const raw = asRawOptions(options);
+      const raw = checkOptionNames(options, ['context', 'stream', 'replicas', 'confirm', 'confirmContext']);
       const streams = readStreamNamesOption(raw, 'stream');
       const replicas = readOptionalInteger(raw, 'replicas', { min: 1, max: 5 });
       if (streams === undefined) throw invalidOptionError('stream', t('is missing'));

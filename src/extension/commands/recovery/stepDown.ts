@@ -1,6 +1,5 @@
 import { assessStepDown, BackupError, type StepDownResult } from '../../../engine';
-import type { ContextGuard } from '../../services/contexts/contextGuard';
-import type { Peers } from '../../services/recovery/peers';
+import type { Services } from '../../createServices';
 import { summarizeJudgement } from '../../ui/describeFindings';
 import { t } from '../../ui/l10n';
 import { createCommandAction, type Notifier } from '../../ui/notify';
@@ -8,13 +7,12 @@ import { confirm } from '../../ui/questions/ask';
 import { readStreamNamesOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import {
-  asRawOptions,
+  checkOptionNames,
   invalidOptionError,
   readOptionalString,
   readPermit,
   readPermitForContext,
   readRequiredString,
-  rejectUnknownOptions,
 } from '../options/readOptions';
 import { getSingleContext } from '../options/selection';
 import type { ContextPrompts } from '../contexts/contextPrompts';
@@ -23,17 +21,15 @@ import type { SystemContexts } from './systemContexts';
 
 /** Creates the command that makes the leader of a stream, a consumer or the meta group step down. */
 export function createStepDownCommand(
-  peers: Peers,
-  guard: ContextGuard,
+  { peers, guard }: Pick<Services, 'peers' | 'guard'>,
   ui: { contexts: ContextPrompts; systems: SystemContexts; writes: WritePrompts; notifier: Notifier },
 ): Command<'stepDown'> {
   return {
     run: async (options) => {
-      rejectUnknownOptions(options, [
+      const raw = checkOptionNames(options, [
         ...['context', 'stream', 'consumer', 'peer', 'confirm'],
         ...['systemContext', 'confirmContext'],
       ]);
-      const raw = asRawOptions(options);
       const context = readRequiredString(raw, 'context');
       const stream = readOptionalString(raw, 'stream');
       const consumer = readOptionalString(raw, 'consumer');

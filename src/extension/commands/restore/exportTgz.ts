@@ -5,13 +5,7 @@ import { t } from '../../ui/l10n';
 import { showOpenDialog } from '../../ui/questions/dialogs';
 import { readStreamsOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
-import {
-  asRawOptions,
-  readRequiredString,
-  rejectUnknownOptions,
-  resolveBackupPath,
-  resolveWorkspacePath,
-} from '../options/readOptions';
+import { checkOptionNames, readRequiredString, resolveBackupPath, resolveWorkspacePath } from '../options/readOptions';
 import { chooseRestoreSources } from './chooseSources';
 import type { RestoreSource } from './restoreSource';
 import { extractSequentially, type ExtractionServices } from './extractSequentially';
@@ -31,8 +25,7 @@ export function createExportTgzCommand({
     );
   return {
     run: async (options) => {
-      rejectUnknownOptions(options, ['source', 'target', 'streams']);
-      const raw = asRawOptions(options);
+      const raw = checkOptionNames(options, ['source', 'target', 'streams']);
       const streams = readStreamsOption(raw);
       const request = {
         source: resolveBackupPath(readRequiredString(raw, 'source')),

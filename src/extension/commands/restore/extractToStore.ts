@@ -14,10 +14,9 @@ import { chooseFolder } from '../../ui/questions/dialogs';
 import { readStreamsOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import {
-  asRawOptions,
+  checkOptionNames,
   readOptionalString,
   readRequiredString,
-  rejectUnknownOptions,
   resolveBackupPath,
   resolveWorkspacePath,
 } from '../options/readOptions';
@@ -34,8 +33,7 @@ const title = t('Extract to Server Data Directory');
 export function createExtractToStoreCommand(services: ExtractionServices): Command<'extractToStore'> {
   return {
     run: async (options) => {
-      rejectUnknownOptions(options, knownOptions);
-      const raw = asRawOptions(options);
+      const raw = checkOptionNames(options, knownOptions);
       const streams = readStreamsOption(raw);
       const config = readConfigOption(raw['config']);
       const serverVersion = readOptionalString(raw, 'serverVersion');

@@ -9,13 +9,12 @@ import { t } from '../../ui/l10n';
 import { readToken } from '../options/backupOptions';
 import type { Command, RowCommand } from '../options/command';
 import {
-  asRawOptions,
+  checkOptionNames,
   readBooleanOption,
   readOptionalString,
   readOptionalStrings,
   readPermit,
   readRequiredString,
-  rejectUnknownOptions,
 } from '../options/readOptions';
 import { readOverrides } from '../options/restoreOptions';
 
@@ -28,8 +27,7 @@ export function createRepairCommand(
 ): Command<'repair'> {
   return {
     run: async (options) => {
-      rejectUnknownOptions(options, knownOptions);
-      const raw = asRawOptions(options);
+      const raw = checkOptionNames(options, knownOptions);
       const context = readRequiredString(raw, 'context');
       const confirmed = readOptionalStrings(raw, 'confirm') ?? [];
       const request = {

@@ -1,5 +1,4 @@
-import type { ContextGuard } from '../../services/contexts/contextGuard';
-import type { Transfers } from '../../services/runs/transfers';
+import type { Services } from '../../createServices';
 import { readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import { readPermit } from '../options/readOptions';
@@ -8,8 +7,7 @@ import type { RestorePrompts } from './restorePrompts';
 
 /** Creates the command that verifies and then restores all streams in a backup, or the selected ones. */
 export function createRestoreStreamCommand(
-  transfers: Transfers,
-  guard: ContextGuard,
+  { transfers, guard }: Pick<Services, 'transfers' | 'guard'>,
   prompts: RestorePrompts,
 ): Command<'restoreStream'> {
   return {

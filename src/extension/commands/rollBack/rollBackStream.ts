@@ -1,16 +1,14 @@
-import type { ContextGuard } from '../../services/contexts/contextGuard';
-import type { Transfers } from '../../services/runs/transfers';
+import type { Services } from '../../createServices';
 import { t } from '../../ui/l10n';
 import { readStreamNamesOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import {
-  asRawOptions,
+  checkOptionNames,
   invalidOptionError,
   readOptionalInteger,
   readOptionalStrings,
   readPermit,
   readRequiredString,
-  rejectUnknownOptions,
 } from '../options/readOptions';
 import { readFilterOptions } from '../options/restoreOptions';
 import type { RollbackPrompts } from './rollbackPrompts';
@@ -18,14 +16,12 @@ import { runRollback } from './runRollback';
 
 /** Creates the command that drops the messages of a live stream after a sequence or time. */
 export function createRollBackStreamCommand(
-  transfers: Transfers,
-  guard: ContextGuard,
+  { transfers, guard }: Pick<Services, 'transfers' | 'guard'>,
   prompts: RollbackPrompts,
 ): Command<'rollBackStream'> {
   return {
     run: async (options) => {
-      rejectUnknownOptions(options, ['context', 'stream', 'until', 'maxDropped', 'confirm', 'confirmContext']);
-      const raw = asRawOptions(options);
+      const raw = checkOptionNames(options, ['context', 'stream', 'until', 'maxDropped', 'confirm', 'confirmContext']);
       readStreamNamesOption(raw, 'stream');
       const stream = readRequiredString(raw, 'stream');
       const until = readFilterOptions(raw)?.until;

@@ -5,13 +5,12 @@ import type { BackupPrompts } from '../backup/backupPrompts';
 import { readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import {
-  asRawOptions,
+  checkOptionNames,
   invalidOptionError,
   readBooleanOption,
   readOptionalString,
   readOptionalStrings,
   readRequiredString,
-  rejectUnknownOptions,
   resolveWorkspacePath,
   type RawOptions,
 } from '../options/readOptions';
@@ -35,8 +34,7 @@ export function createSalvageStoreCommand(services: SalvageServices, backups: Ba
   const prompts = new SalvagePrompts(services, backups);
   return {
     run: async (options) => {
-      rejectUnknownOptions(options, knownOptions);
-      const raw = asRawOptions(options);
+      const raw = checkOptionNames(options, knownOptions);
       const request = {
         source: readSource(raw),
         backupFolder: transfers.backupFolder(readOptionalString(raw, 'directory')),

@@ -20,11 +20,10 @@ import {
 } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import {
-  readBooleanOption,
+  checkOptionNames,
   invalidOptionError,
+  readBooleanOption,
   readOptionalString,
-  asRawOptions,
-  rejectUnknownOptions,
   readRequiredInteger,
   readRequiredString,
   type RawOptions,
@@ -48,7 +47,7 @@ export function createScheduleBackupsCommand(
 ): Command<'scheduleBackups'> {
   return {
     run: async (options) => {
-      rejectUnknownOptions(options, [
+      const raw = checkOptionNames(options, [
         'context',
         'hours',
         'directory',
@@ -58,7 +57,6 @@ export function createScheduleBackupsCommand(
         'expectResets',
         ...consumerReadOptions,
       ]);
-      const raw = asRawOptions(options);
       const context = readRequiredString(raw, 'context');
       const hours = readRequiredInteger(raw, 'hours', { min: 0, max: maxIntervalHours });
       if (hours === 0) return await writeSchedule(context);

@@ -1,7 +1,7 @@
 import type { CopyBackupResult } from '../../../engine';
 import { resolvePath } from '../../../engine/helpers';
+import type { Services } from '../../createServices';
 import type { BackupSets } from '../../services/backups/backupSets';
-import type { BackupSetManager } from '../../services/backups/backupSetManager';
 import { runSequentially } from '../../services/runs/cancellation';
 import { chooseFolder } from '../../ui/questions/dialogs';
 import { describeStoredSize } from '../../ui/texts/describeSource';
@@ -10,28 +10,21 @@ import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
 import { readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
-import {
-  asRawOptions,
-  readBooleanOption,
-  readRequiredString,
-  rejectUnknownOptions,
-  resolveBackupPath,
-} from '../options/readOptions';
+import { checkOptionNames, readBooleanOption, readRequiredString, resolveBackupPath } from '../options/readOptions';
 import { readSourceDisplayName } from '../options/sourceNames';
 import { chooseLocation } from '../storage/chooseLocation';
 import { listFolderLocations } from '../storage/folderLocations';
 import { chooseSets } from './chooseSets';
 
 /** Creates the command that copies backup sets to another location and verifies the copies. */
-export function createCopyBackupCommand(
-  setManager: BackupSetManager,
-  sets: BackupSets,
-  notifier: Notifier,
-): Command<'copyBackup'> {
+export function createCopyBackupCommand({
+  setManager,
+  backupSets: sets,
+  notifier,
+}: Pick<Services, 'setManager' | 'backupSets' | 'notifier'>): Command<'copyBackup'> {
   return {
     run: async (options) => {
-      rejectUnknownOptions(options, ['source', 'target', 'full']);
-      const raw = asRawOptions(options);
+      const raw = checkOptionNames(options, ['source', 'target', 'full']);
       const source = resolvePath(resolveBackupPath(readRequiredString(raw, 'source')));
       const target = resolvePath(resolveBackupPath(readRequiredString(raw, 'target'), 'target'));
       const full = readBooleanOption(raw, 'full', false);

@@ -1,6 +1,7 @@
 import { basename } from 'node:path';
 import { BackupError, fromPlainError, type RemovedSet, type SetDeletionImpact } from '../../../engine';
 import { escapeInvisible, resolvePath, traitsOf } from '../../../engine/helpers';
+import type { Services } from '../../createServices';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { BackupSetManager } from '../../services/backups/backupSetManager';
 import { confirm, createTypedConfirmationStep, runPromptSteps } from '../../ui/questions/ask';
@@ -11,11 +12,10 @@ import { withWaitingIndicator } from '../../ui/progress';
 import { removePartialBackups } from '../backup/rowCommands';
 import type { Command } from '../options/command';
 import {
-  asRawOptions,
+  checkOptionNames,
   invalidOptionError,
   readBooleanOption,
   readOptionalStrings,
-  rejectUnknownOptions,
   resolveBackupPath,
 } from '../options/readOptions';
 import type { Selection } from '../options/selection';
@@ -27,11 +27,13 @@ const maxSets = 10;
 const maxStreams = 50;
 
 /** Creates the command that deletes entire backup sets. */
-export function createDeleteBackupCommand(setManager: BackupSetManager, sets: BackupSets): Command<'deleteBackup'> {
+export function createDeleteBackupCommand({
+  setManager,
+  backupSets: sets,
+}: Pick<Services, 'setManager' | 'backupSets'>): Command<'deleteBackup'> {
   return {
     run: async (options) => {
-      rejectUnknownOptions(options, ['source', 'confirm', 'forGood']);
-      const raw = asRawOptions(options);
+      const raw = checkOptionNames(options, ['source', 'confirm', 'forGood']);
       const sources = readOptionalStrings(raw, 'source');
       if (sources === undefined) throw invalidOptionError('source', t('is missing'));
       const directories = sources.map((source) => resolvePath(resolveBackupPath(source)));

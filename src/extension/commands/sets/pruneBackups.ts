@@ -1,26 +1,26 @@
 import { basename } from 'node:path';
 import { isSetFolderName, identifySource, type PrunedSet, type RetentionRule } from '../../../engine';
 import { isWithin, resolvePath } from '../../../engine/helpers';
+import type { Services } from '../../createServices';
 import type { BackupSets } from '../../services/backups/backupSets';
-import type { PruneParameters, BackupSetManager } from '../../services/backups/backupSetManager';
+import type { PruneParameters } from '../../services/backups/backupSetManager';
 import { findLocation } from '../../services/storage/locationSetting';
 import { confirm, pickMany, type Choice } from '../../ui/questions/ask';
 import { describeStoredSize } from '../../ui/texts/describeSource';
 import { countOf, describeAge, describeTime, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import { createStepActions, type Notifier } from '../../ui/notify';
+import { createStepActions } from '../../ui/notify';
 import { withWaitingIndicator } from '../../ui/progress';
 import { describeReleasedStreams } from '../../ui/texts/releasedStreams';
 import { readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import {
-  asRawOptions,
+  checkOptionNames,
   invalidOptionError,
   readBooleanOption,
   readOptionalInteger,
   readOptionalString,
   readOptionalStrings,
-  rejectUnknownOptions,
   resolveBackupPath,
   type RawOptions,
 } from '../options/readOptions';
@@ -35,15 +35,22 @@ import { withBackNavigation } from '../../ui/questions/backNavigation';
 const retentionCountBounds = { min: 1, max: 9999 };
 
 /** Creates the command that removes the backup sets that a retention rule does not keep. */
-export function createPruneBackupsCommand(
-  setManager: BackupSetManager,
-  sets: BackupSets,
-  notifier: Notifier,
-): Command<'pruneBackups'> {
+export function createPruneBackupsCommand({
+  setManager,
+  backupSets: sets,
+  notifier,
+}: Pick<Services, 'setManager' | 'backupSets' | 'notifier'>): Command<'pruneBackups'> {
   return {
     run: async (options) => {
-      rejectUnknownOptions(options, ['folder', 'context', ...ruleFields, 'rehash', 'dryRun', 'confirm', 'forGood']);
-      const raw = asRawOptions(options);
+      const raw = checkOptionNames(options, [
+        'folder',
+        'context',
+        ...ruleFields,
+        'rehash',
+        'dryRun',
+        'confirm',
+        'forGood',
+      ]);
       const folder = readOptionalString(raw, 'folder');
       const context = readOptionalString(raw, 'context');
       const request: PruneParameters = {

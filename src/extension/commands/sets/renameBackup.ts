@@ -1,21 +1,22 @@
 import { basename } from 'node:path';
 import { BackupError, identifySource, findSetNameProblem } from '../../../engine';
 import { resolvePath, traitsOf } from '../../../engine/helpers';
-import type { BackupSets } from '../../services/backups/backupSets';
-import type { BackupSetManager } from '../../services/backups/backupSetManager';
+import type { Services } from '../../createServices';
 import { promptForText } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
 import type { Command } from '../options/command';
-import { asRawOptions, readRequiredString, rejectUnknownOptions, resolveBackupPath } from '../options/readOptions';
+import { checkOptionNames, readRequiredString, resolveBackupPath } from '../options/readOptions';
 import { readSourceDisplayName } from '../options/sourceNames';
 import { chooseSets } from './chooseSets';
 
 /** Creates the command that gives a backup set a custom name. */
-export function createRenameBackupCommand(setManager: BackupSetManager, sets: BackupSets): Command<'renameBackup'> {
+export function createRenameBackupCommand({
+  setManager,
+  backupSets: sets,
+}: Pick<Services, 'setManager' | 'backupSets'>): Command<'renameBackup'> {
   return {
     run: async (options) => {
-      rejectUnknownOptions(options, ['source', 'name']);
-      const raw = asRawOptions(options);
+      const raw = checkOptionNames(options, ['source', 'name']);
       return await setManager.rename(
         resolvePath(resolveBackupPath(readRequiredString(raw, 'source'))),
         readRequiredString(raw, 'name'),

@@ -11,12 +11,11 @@ import { runPromptSteps, type Step } from '../../ui/questions/ask';
 import { readStreamsOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import {
-  asRawOptions,
+  checkOptionNames,
   invalidOptionError,
   readBooleanOption,
   readOptionalString,
   readRequiredString,
-  rejectUnknownOptions,
   resolveBackupPath,
   type RawOptions,
 } from '../options/readOptions';
@@ -30,8 +29,14 @@ export function createRunDrillCommand(services: DrillServices): Command<'runDril
   const { drills, transfers, backupSets } = services;
   return {
     run: async (options) => {
-      rejectUnknownOptions(options, ['source', 'context', 'directory', 'streams', 'serverVersion', 'allowDownload']);
-      const raw = asRawOptions(options);
+      const raw = checkOptionNames(options, [
+        'source',
+        'context',
+        'directory',
+        'streams',
+        'serverVersion',
+        'allowDownload',
+      ]);
       return await drills.run({
         source: readSource(raw, transfers),
         streams: readStreamsOption(raw),

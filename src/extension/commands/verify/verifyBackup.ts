@@ -1,28 +1,26 @@
 import type { CancellationToken } from 'vscode';
 import { identifySource, isBackupError, type VerifyResult } from '../../../engine';
 import { escapeInvisible } from '../../../engine/helpers';
-import type { BackupSets } from '../../services/backups/backupSets';
-import type { BackupVerifier } from '../../services/backups/verifier';
+import type { Services } from '../../createServices';
 import { runSequentially } from '../../services/runs/cancellation';
-import type { EncryptionKeys } from '../../services/storage/encryptionKeys';
 import { t } from '../../ui/l10n';
-import { createCommandAction, type Notifier } from '../../ui/notify';
+import { createCommandAction } from '../../ui/notify';
 import { readToken } from '../options/backupOptions';
 import { chooseBackup } from '../backup/chooseBackup';
 import type { Command } from '../options/command';
-import { asRawOptions, readRequiredString, rejectUnknownOptions, resolveAbsolutePath } from '../options/readOptions';
+import { asRawOptions, checkOptionNames, readRequiredString, resolveAbsolutePath } from '../options/readOptions';
 import type { SelectedSource } from '../options/selection';
 import { readSourceDisplayName } from '../options/sourceNames';
 import { promptForPrivateKey } from '../storage/privateKeyPrompts';
 import { summarizeVerification } from './summarizeVerification';
 
 /** Creates the command that verifies a backup without a server. */
-export function createVerifyBackupCommand(
-  verifier: BackupVerifier,
-  sets: BackupSets,
-  keys: EncryptionKeys,
-  notifier: Notifier,
-): Command<'verifyBackup'> {
+export function createVerifyBackupCommand({
+  verifier,
+  backupSets: sets,
+  keys,
+  notifier,
+}: Pick<Services, 'verifier' | 'backupSets' | 'keys' | 'notifier'>): Command<'verifyBackup'> {
   const verifyAndReport = async (source: string, token?: CancellationToken): Promise<void> => {
     const result = await verifier.verify(source, token);
     const addKey = {
@@ -41,7 +39,7 @@ export function createVerifyBackupCommand(
   };
   return {
     run: async (options) => {
-      rejectUnknownOptions(options, ['source']);
+      checkOptionNames(options, ['source']);
       const source = resolveAbsolutePath(readRequiredString(asRawOptions(options), 'source'));
       return await verifier.verify(source, readToken(options));
     },

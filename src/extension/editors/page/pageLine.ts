@@ -1,15 +1,11 @@
 import { escapeInvisible } from '../../../engine/helpers';
-import type { CommandId, CommandTarget } from '../../ids';
+import type { StepButton } from '../../ui/stepButtons';
 
 /** The meaning of a line, which determines its color and weight. `error` also marks data loss. */
 export type LineStyle = 'heading' | 'detail' | 'code' | 'success' | 'warning' | 'error';
 
 /** A button in the text of a page. */
-export interface PageButton {
-  title: string;
-  command: CommandId;
-  /** The command's targets. They are passed like a multi-selection in a tree. */
-  targets: readonly CommandTarget[];
+export interface PageButton extends StepButton {
   /** Whether this is a main action, which is shown as a filled button. */
   isPrimary?: boolean;
   /**

@@ -3,7 +3,6 @@ import {
   latestBackupOf,
   mayBeRestoreLeftover,
   findStreamReplicaProblem,
-  unavailableStreamProblem,
   type BackupError,
   type JetStreamApi,
   type StreamInfo,
@@ -80,7 +79,7 @@ export class StreamRow extends Row {
     const backup = formatBackupLines(latestBackupOf(this.backup), lastBackups.unreadLocationsOf(this.context));
     const overdue = this.isOverdue ? createOverdueNote(lastBackups.days) : undefined;
     return info === undefined
-      ? buildTooltip(stream, backup, unavailableStreamProblem, overdue)
+      ? buildTooltip(stream, backup, findStreamReplicaProblem(info), overdue)
       : buildStreamTooltip(info, {
           changes: formatDriftLines(drift),
           notes: [this.createLossMark(this.backup), findStreamReplicaProblem(info), overdue, driftNoteOf(drift)],
@@ -140,7 +139,7 @@ export class StreamRow extends Row {
   }
 
   private selectMark(backup: VerifiedBackup | undefined): RowMark | undefined {
-    const replicaProblem = this.info === undefined ? unavailableStreamProblem : findStreamReplicaProblem(this.info);
+    const replicaProblem = findStreamReplicaProblem(this.info);
     // Failures take precedence over drift.
     return this.createLossMark(backup) ?? replicaProblem ?? driftMarkOf(this.drift);
   }

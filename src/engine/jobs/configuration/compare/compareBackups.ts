@@ -4,19 +4,11 @@ import type { BackupState, ComparisonProblem } from '../../../results/configurat
 import type { OperationContext } from '../../run/operationContext';
 import { compareSides, comparePair, type ComparedPair, type StateNames } from './comparison';
 import { createCoverageCheck, createDamageCheck } from './coverage';
-import { toSourceProblems, readConfigurationSource } from '../read/readSource';
-
-/** One side of a comparison of two backups. */
-export interface ComparedBackup {
-  /** Absolute path of a backup set, folder or file that contains configurations. */
-  source: string;
-  /** Streams to compare, with their consumers. Default: all streams. */
-  streams?: string[];
-}
+import { readConfigurationSource, toSourceProblems, type SourceSelection } from '../read/readSource';
 
 export interface CompareBackupsRequest {
-  left: ComparedBackup;
-  right: ComparedBackup;
+  left: SourceSelection;
+  right: SourceSelection;
 }
 
 /** The result of comparing two backups. */
@@ -99,7 +91,7 @@ async function buildComparedPairs(
 
 function selectConfigurations(
   { configurations }: ConfigurationSource,
-  { streams }: ComparedBackup,
+  { streams }: SourceSelection,
 ): SourceConfiguration[] {
   return streams === undefined ? configurations : configurations.filter(({ stream }) => streams.includes(stream));
 }

@@ -21,7 +21,7 @@ import { openBackup } from '../../source/openBackup';
 import { createStreamHints, type StreamHintRequest } from './createStreamHints';
 
 /** A configuration source and the streams to read from it. */
-interface SourceSelection {
+export interface SourceSelection {
   /** Absolute path of a backup set, folder or file that contains configurations. */
   source: string;
   /** Streams to read, with their consumers. Default: all streams in the source. */
