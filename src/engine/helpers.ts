@@ -28,8 +28,7 @@ export {
 export { isServerSideEncryption } from './storage/s3Settings';
 export { onAbort } from './util/async/abort';
 export { CoalescingRunner } from './util/async/coalescingRunner';
-export { EventLoopYielder, mapYielding } from './util/async/eventLoopYielder';
-export { inParallel } from './util/async/inParallel';
+export { EventLoopYielder, inParallel, mapYielding } from './util/async/pacing';
 export { bucketOf, bucketSubjectsOf, entryNounOf, streamNameOf } from './util/bucketNames';
 export { dayMs } from './util/dayMs';
 export { areStreamPatterns, checkStreamNames } from './util/existingName';

@@ -99,8 +99,7 @@ export { assessDrift } from './jobs/configuration/assessDrift';
 export type { BackupConfigurationRequest } from './jobs/configuration/backupConfiguration';
 export type { BackupComparison, CompareBackupsRequest } from './jobs/configuration/compare/compareBackups';
 export type { CompareConfigurationRequest, LiveComparison } from './jobs/configuration/compare/compareLive';
-export type { NamedConfiguration } from './jobs/configuration/compare/comparison';
-export { readServerDefaults } from './jobs/configuration/compare/readServerDefaults';
+export { readServerDefaults, type NamedConfiguration } from './jobs/configuration/compare/comparison';
 export {
   createsEmptyStream,
   withUpdateStreams,
@@ -153,7 +152,7 @@ export type { ResolutionResult } from './jobs/recovery/interrupted/resolveOperat
 export { listOtherContextsAtRisk } from './jobs/recovery/peers/listOtherContextsAtRisk';
 export { planStreamRemoval, type StreamRemoval } from './jobs/recovery/peers/planStreamRemoval';
 export { readServerAccounts } from './jobs/recovery/peers/readServerAccounts';
-export { removeServer } from './jobs/recovery/peers/removeServer';
+export { removeServer } from './jobs/recovery/peers/removePeer';
 export { stepDown, type StepDownRequest } from './jobs/recovery/peers/stepDown';
 export { serverLabelOf } from './jobs/recovery/risks/peerStates';
 export type { MirrorOnServer } from './jobs/recovery/promote/inspectMirror';
@@ -173,11 +172,11 @@ export { unknownServersPlaceholder } from './jobs/recovery/runbook/serverSteps';
 export type { RunbookCommand, RunbookPhase, RunbookStep } from './jobs/recovery/runbook/step';
 export { toNextSteps } from './jobs/recovery/runbook/toNextSteps';
 export { assessSalvage } from './jobs/recovery/salvage/assessSalvage';
-export type { SalvageRequest } from './jobs/recovery/salvage/salvageRequest';
+export type { SalvageRequest } from './jobs/recovery/salvage/selectStoredStreams';
 export { simulateServerLoss } from './jobs/recovery/risks/simulateServerLoss';
 export { findSetBeforeLoss } from './jobs/repairPlan/findSetBeforeLoss';
 export { isOvertaken } from './jobs/repairPlan/isOvertaken';
-export { listRepairOffers } from './jobs/repairPlan/listOffers';
+export { listRepairOffers } from './jobs/repairPlan/selectRepairPoint';
 export { planRepair } from './jobs/repairPlan/planRepair';
 export { assertCanRollBack } from './jobs/restore/assertCanRollBack';
 export {

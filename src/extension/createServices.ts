@@ -11,7 +11,7 @@ import { OpenedFolders } from './services/backups/openedFolders';
 import { Buckets } from './services/buckets/buckets';
 import { BucketViewState } from './services/buckets/bucketViewState';
 import { EntryDocuments } from './services/buckets/entryDocuments';
-import { EntryLists } from './services/buckets/entryLists';
+import { EntryLists } from './services/buckets/entryList';
 import { Comparisons } from './services/configuration/comparisons';
 import { ConfigurationFolders } from './services/configuration/configurationFolders';
 import { FileContexts } from './services/configuration/fileContexts';

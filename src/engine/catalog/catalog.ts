@@ -1,7 +1,7 @@
 import { dirname } from 'node:path';
 import { selectParentFolders } from '../backupSet/read/ancestorFinder';
 import type { StreamReset, VerifiedBackup } from '../results/recoveryResults';
-import { mapYielding } from '../util/async/eventLoopYielder';
+import { mapYielding } from '../util/async/pacing';
 import { clockSkewMs } from '../util/serverTime';
 import { Chains } from './chains';
 import { mergeHistoryLogs } from './logs/historyLog';

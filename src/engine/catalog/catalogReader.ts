@@ -4,7 +4,7 @@ import { dataFolder } from '../backupSet/layout/layout';
 import { contextFolderName } from '../backupSet/layout/names';
 import type { ScanOptions } from '../backupSet/location/location';
 import { joinPath } from '../storage/address';
-import { inParallel } from '../util/async/inParallel';
+import { inParallel } from '../util/async/pacing';
 import { groupBy } from '../util/groupBy';
 import { Catalog } from './catalog';
 import { ignoreUnreadable } from './logs/catalogFolder';

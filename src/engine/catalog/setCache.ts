@@ -11,7 +11,7 @@ import { joinPath, traitsOf } from '../storage/address';
 import { isStorageFailure } from '../storage/storage';
 import { readStoredFingerprint } from '../storage/storedFiles';
 import { throwIfAborted } from '../util/async/abort';
-import { inParallel } from '../util/async/inParallel';
+import { inParallel } from '../util/async/pacing';
 import { groupBy } from '../util/groupBy';
 import { ignoreUnreadable } from './logs/catalogFolder';
 import { IndexKeeper, type CachedSet } from './indexKeeper';

@@ -7,7 +7,7 @@ import { AncestorFinder } from '../backupSet/read/ancestorFinder';
 import { type FoundBackup } from '../backupSet/read/findBackups';
 import { toFileProblem } from '../storage/storedFiles';
 import { traitsOf } from '../storage/address';
-import { inParallel } from '../util/async/inParallel';
+import { inParallel } from '../util/async/pacing';
 import type { Gap } from './logs/gapLog';
 import { readSetDrills, type SetDrills } from './readSetDrills';
 import { SetCache, type SearchOptions } from './setCache';

@@ -5,7 +5,7 @@ import { readLeadingBytes } from '../disk/compressionFormat';
 import { ifExists, readJsonObject } from '../disk/readJson';
 import { BackupError } from '../errors';
 import type { StreamConfig } from '../model';
-import { inParallel } from '../util/async/inParallel';
+import { inParallel } from '../util/async/pacing';
 import { streamsFolder, type ServerStore } from './findStore';
 
 const maxConcurrentStreams = 16;

@@ -7,7 +7,7 @@ import { removeWithRetry, renameWithRetry, withFileErrors } from '../disk/fileEr
 import { createPrivateFolder, exclusiveCreateFlags, privateFileMode } from '../disk/privateFile';
 import { ifExists, readSmallFile } from '../disk/readJson';
 import { replaceFile } from '../disk/replaceFile';
-import { inParallel } from '../util/async/inParallel';
+import { inParallel } from '../util/async/pacing';
 import {
   type FileState,
   type FileTransferOptions,

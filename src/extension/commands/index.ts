@@ -2,12 +2,21 @@ import type { Services } from '../createServices';
 import type { RowCommandName } from '../ids';
 import { ContextEditor } from '../services/contexts/contextEditor';
 import { createRestoreConsumersCommand } from './consumers/restoreConsumers';
-import { createAllowProgramCommand } from './contexts/allowProgram';
-import { createBackupAccountCommand, createBackupAccountConfigurationCommand } from './backup/backupAccount';
+import {
+  createAllowProgramCommand,
+  createConnectContextCommand,
+  createRemoveContextCommand,
+  createSelectContextCommand,
+  createTestContextCommand,
+} from './contexts/contextCommands';
+import {
+  createBackupAccountCommand,
+  createBackupAccountConfigurationCommand,
+  createBackupConfigurationCommand,
+  createBackupStreamCommand,
+} from './backup/backupCommands';
 import { BackupPrompts } from './backup/backupPrompts';
-import { createBackupConfigurationCommand } from './backup/backupConfiguration';
 import { createBackupRowCommands } from './backup/rowCommands';
-import { createBackupStreamCommand } from './backup/backupStream';
 import { createBucketCommands } from './buckets/bucketCommands';
 import { createRepairCommand } from './restore/repair';
 import { createRestoreLostStreamsCommand } from './restore/restoreLostStreams';
@@ -15,12 +24,11 @@ import { createCopyBackupCommand } from './sets/copyBackup';
 import { createDeleteBackupCommand } from './sets/deleteBackup';
 import { createPruneBackupsCommand } from './sets/pruneBackups';
 import { createRenameBackupCommand } from './sets/renameBackup';
-import { createCancelCommand } from './cancel';
+import { createCancelCommand, createRefreshCommand, createShowLogCommand } from './windowCommands';
 import { createChangeStreamsCommand, createStreamChangePlanner } from './plan/changeStreams';
 import { createPlanChangeCommand } from './plan/planChange';
 import type { CommandTable, RowCommand } from './options/command';
-import { createCompareBackupsCommand } from './compare/compareBackups';
-import { createCompareWithLiveCommand } from './compare/compareWithLive';
+import { createCompareBackupsCommand, createCompareWithLiveCommand } from './compare/compareCommands';
 import { ComparisonPrompts } from './compare/comparisonPrompts';
 import { ConfigurationBackupPrompts } from './backup/configurationBackupPrompts';
 import { ConfigurationSources } from './plan/configurationSources';
@@ -36,8 +44,7 @@ import { ContextPrompts } from './contexts/contextPrompts';
 import { createDeleteCommands } from './delete/deleteCommands';
 import { DeletePrompts } from './delete/deletePrompts';
 import { MessageLossPrompts } from './plan/messageLossPrompts';
-import { createExportTgzCommand } from './restore/exportTgz';
-import { createExtractToStoreCommand } from './restore/extractToStore';
+import { createExportTgzCommand, createExtractToStoreCommand } from './restore/extractCommands';
 import { createOpenBackupFolderCommand } from './backup/openBackupFolder';
 import { createMessagesCommands } from './messages/messagesCommands';
 import { createShowMessagesCommand } from './messages/showMessages';
@@ -52,27 +59,21 @@ import { PeerRemovalPrompts } from './recovery/peerRemovalPrompts';
 import { createScaleReplicasCommand } from './recovery/scaleReplicas';
 import { createStepDownCommand } from './recovery/stepDown';
 import { SystemContexts } from './recovery/systemContexts';
-import { createRefreshCommand } from './refresh';
-import { createRemoveContextCommand } from './contexts/removeContext';
 import { createRestoreConfigurationCommand } from './plan/restoreConfiguration';
 import { createRestorePrompts } from './restore/createRestorePrompts';
 import { createRestoreStreamCommand } from './restore/restoreStream';
 import { createSalvageStoreCommand } from './salvage/salvageStore';
 import { createAddContextCommand, createEditContextCommand } from './contexts/saveContext';
 import { createScheduleBackupsCommand } from './schedules/scheduleBackups';
-import { createSelectContextCommand } from './contexts/selectContext';
 import { createShowConfigurationCommand, createShowInformationCommand } from './contexts/showLive';
-import { createTestContextCommand } from './contexts/testContext';
 import { createRollBackStreamCommand } from './rollBack/rollBackStream';
 import { RollbackPrompts } from './rollBack/rollbackPrompts';
 import { createStorageCommands } from './storage/storageCommands';
 import { createShowBackupHistoryCommand } from './history/showBackupHistory';
 import { createShowRecoveryMapCommand } from './recovery/map/showRecoveryMap';
-import { createShowLogCommand } from './showLog';
 import { createRunDrillCommand } from './verify/runDrill';
 import { createVerifyBackupCommand } from './verify/verifyBackup';
 import { WritePrompts } from './contexts/writePrompts';
-import { createConnectContextCommand } from './contexts/connectContext';
 
 /**
  * Creates all commands: those that accept an options object, and those that are available only on rows and documents.

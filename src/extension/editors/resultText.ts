@@ -1,12 +1,10 @@
 import { describeExpiredMessages, findOriginal, type StreamRestoreResult } from '../../engine';
 import { mapYielding } from '../../engine/helpers';
-import type { RestoredStream } from '../services/documents/restoredStreams';
-import type { ResultPage } from '../services/documents/resultPages';
+import type { RestoredStream, ResultPage } from '../services/documents/resultPages';
 import { countMerged, countOf, describeTime, formatStreamCount, withLocalTimes } from '../ui/format';
 import { alignLabels, renderStreamInformation, type LabeledLine } from '../ui/texts/informationText';
 import { t } from '../ui/l10n';
-import { escapeLine, styled, type PageLine } from './page/pageLine';
-import { styleInformation } from './page/styleInformation';
+import { escapeLine, styled, styleInformation, type PageLine } from './page/pageLine';
 
 /**
  * Renders a restore result in the format of `nats stream info`: each stream with its configuration, state, consumers

@@ -8,8 +8,8 @@ import { readManifest } from '../../../src/engine/backupSet/manifest/manifestFil
 import { serverRules } from '../../../src/engine/nats/api/serverRules';
 import { connectServer } from '../../../src/engine/nats/connection/connect';
 import { takeSnapshot } from '../../../src/engine/nats/stream/snapshot';
-import { InMemoryArchiveSink } from '../../../src/engine/transfer/backup/inMemoryArchiveSink';
-import { inParallel } from '../../../src/engine/util/async/inParallel';
+import { InMemoryArchiveSink } from '../../../src/engine/transfer/backup/backupReceiver';
+import { inParallel } from '../../../src/engine/util/async/pacing';
 import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';
 import { withNatsServer } from '../../support/servers/natsServer';

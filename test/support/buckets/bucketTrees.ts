@@ -4,7 +4,7 @@ import { LastBackups } from '../../../src/extension/services/backups/lastBackups
 import { OpenedFolders } from '../../../src/extension/services/backups/openedFolders';
 import { Buckets } from '../../../src/extension/services/buckets/buckets';
 import { BucketViewState } from '../../../src/extension/services/buckets/bucketViewState';
-import { EntryLists } from '../../../src/extension/services/buckets/entryLists';
+import { EntryLists } from '../../../src/extension/services/buckets/entryList';
 import { ConfigurationFolders } from '../../../src/extension/services/configuration/configurationFolders';
 import { DriftTracker } from '../../../src/extension/services/configuration/drift';
 import { Connections } from '../../../src/extension/services/contexts/connections';

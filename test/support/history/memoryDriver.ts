@@ -14,7 +14,7 @@ import { decodeSample } from '../../../src/engine/catalog/streamSample';
 import { isBackupError } from '../../../src/engine/errors';
 import { planRepair } from '../../../src/engine/jobs/repairPlan/planRepair';
 import { exitCodes } from '../../../src/engine/jobs/run/assessment';
-import { listForgottenDeletions } from '../../../src/engine/jobs/sets/prune/cleanUpAfterPrune';
+import { listForgottenDeletions } from '../../../src/engine/jobs/sets/prune/pruneSets';
 import { assessLocation } from '../../../src/engine/jobs/unattended/status/readStatus';
 import { reportStatus } from '../../../src/engine/jobs/unattended/status/reportStatus';
 import { toStreamInfo } from '../../../src/engine/nats/api/replies';

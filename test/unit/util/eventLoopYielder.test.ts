@@ -1,5 +1,4 @@
-import { inParallel } from '../../../src/engine/util/async/inParallel';
-import { EventLoopYielder } from '../../../src/engine/util/async/eventLoopYielder';
+import { EventLoopYielder, inParallel } from '../../../src/engine/util/async/pacing';
 import { assertNonBlocking } from '../../support/vscode/threadLoad';
 
 describe('EventLoopYielder', () => {

@@ -1,5 +1,5 @@
 import type { MessagePart } from '../../model';
-import { uint64FromHalves } from './uint64';
+import { uint64FromHalves } from './integers';
 
 const maxParts = 1024;
 

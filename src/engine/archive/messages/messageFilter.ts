@@ -1,6 +1,6 @@
 import type { MessageFilter } from '../../model';
 import { parseTimeToNanoseconds } from '../../util/serverTime';
-import { isUint64Greater, splitIntoHalves } from '../bytes/uint64';
+import { isUint64Greater, splitIntoHalves } from '../bytes/integers';
 import type { Section } from './messageIndex';
 import type { MessageRecord } from './messageSource';
 

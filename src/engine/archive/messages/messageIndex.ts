@@ -1,9 +1,9 @@
 import { BackupError } from '../../errors';
 import type { ArchiveFormat, ArchiveSummary } from '../../model';
 import { archiveDamagedError } from '../bytes/archiveErrors';
+import { isUint64Greater, uint64FromHalves } from '../bytes/integers';
 import type { LiveRecords, MessageObserver } from '../bytes/messageObserver';
 import type { SequenceSet } from '../bytes/sequenceSet';
-import { isUint64Greater, uint64FromHalves } from '../bytes/uint64';
 import { SubjectBloomFilter } from './subjectBloomFilter';
 
 /** A run of consecutive records in an archive that is read as a unit. */

@@ -1,6 +1,6 @@
 import type { SequenceRange, StreamConfig } from '../../model';
 import { containsRange } from '../../util/sequenceRanges';
-import { splitIntoHalves, uint64FromHalves } from '../bytes/uint64';
+import { splitIntoHalves, uint64FromHalves } from '../bytes/integers';
 import { storedSizeOf } from '../v1/messageBlock';
 
 /** The parts of a message, for {@link MessageRecord.from}. */

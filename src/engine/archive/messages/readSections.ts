@@ -1,5 +1,5 @@
+import { isUint64Greater, splitIntoHalves } from '../bytes/integers';
 import type { ItemReader } from '../bytes/itemReader';
-import { isUint64Greater, splitIntoHalves } from '../bytes/uint64';
 import { S2Decoder } from '../s2/s2Stream';
 import { s2Header } from '../s2/writeS2';
 import type { MessageIndex, Section, SeekPoint } from './messageIndex';

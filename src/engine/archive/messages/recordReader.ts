@@ -3,8 +3,7 @@ import type { ArchiveFormat } from '../../model';
 import { archiveDamagedError } from '../bytes/archiveErrors';
 import { ItemReader } from '../bytes/itemReader';
 import { limits } from '../bytes/limits';
-import { readUint32 } from '../bytes/uint64';
-import { VarintReader } from '../bytes/varint';
+import { readUint32, VarintReader } from '../bytes/integers';
 import { MessageRecord } from './messageSource';
 
 /** How much of each record a reader delivers: the subject, headers and start of the body, or everything. */

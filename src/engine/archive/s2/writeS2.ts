@@ -1,4 +1,4 @@
-import { maxVarintBytes, writeVarint } from '../bytes/varint';
+import { maxVarintBytes, writeVarint } from '../bytes/integers';
 import { loadWasm } from '../bytes/wasm';
 import { crc32c, maskCrc } from './crc32c';
 

@@ -1,5 +1,5 @@
+import { isUint64Greater } from '../bytes/integers';
 import { limits } from '../bytes/limits';
-import { isUint64Greater } from '../bytes/uint64';
 import { loadWasm } from '../bytes/wasm';
 import { MessageRecord } from '../messages/messageSource';
 import { erasedBit, hashSize, hasHeadersBit, minRecordSize, recordHeaderSize, tombstoneBit } from '../v1/messageBlock';

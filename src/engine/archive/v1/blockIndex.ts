@@ -1,7 +1,7 @@
 import { archiveDamagedError } from '../bytes/archiveErrors';
+import { VarintReader } from '../bytes/integers';
 import { highestSequence } from '../bytes/limits';
 import { SequenceSet } from '../bytes/sequenceSet';
-import { VarintReader } from '../bytes/varint';
 
 const magic = 22;
 const version = 1;

@@ -9,9 +9,9 @@ import type {
 import { describeInvalidName } from '../../util/existingName';
 import { archiveDamagedError } from '../bytes/archiveErrors';
 import { hashKeys } from '../bytes/highwayHash';
+import { splitIntoHalves } from '../bytes/integers';
 import { limits, requireWithinLimit } from '../bytes/limits';
 import { checkConsumerName, consumerFromMeta, MetaFile } from '../bytes/metaFile';
-import { splitIntoHalves } from '../bytes/uint64';
 import { decodeConsumerState, readConsumerState } from './consumerStateFile';
 import { createBufferingSink } from './fileSinks';
 import type { StreamContents } from './streamContents';

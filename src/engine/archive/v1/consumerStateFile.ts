@@ -1,8 +1,8 @@
 import type { ConsumerPosition } from '../../model';
 import { archiveDamagedError } from '../bytes/archiveErrors';
 import type { ConsumerEntries, ConsumerState } from '../bytes/consumerState';
+import { encodeVarints, toZigzag, VarintReader } from '../bytes/integers';
 import { SequenceSet } from '../bytes/sequenceSet';
-import { encodeVarints, toZigzag, VarintReader } from '../bytes/varint';
 
 const magic = 22;
 const flagBit = 1n << 63n;

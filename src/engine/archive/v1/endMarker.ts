@@ -1,5 +1,5 @@
 import { hash64, hashKeys } from '../bytes/highwayHash';
-import { encodeVarints, toZigzag } from '../bytes/varint';
+import { encodeVarints, toZigzag } from '../bytes/integers';
 import { erasedBit, minRecordSize, recordHeaderSize } from './messageBlock';
 
 const blockIndexHeader = Uint8Array.of(22, 1);

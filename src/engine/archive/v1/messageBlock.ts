@@ -8,7 +8,7 @@ import type { SequenceSet } from '../bytes/sequenceSet';
 import type { SourceTally } from '../bytes/sourceTally';
 import type { SpreadTally } from '../bytes/spreadTally';
 import { loadWasm, messageFlags } from '../bytes/wasm';
-import { isUint64Greater, readUint32, uint64FromHalves } from '../bytes/uint64';
+import { isUint64Greater, readUint32, uint64FromHalves } from '../bytes/integers';
 
 export const hasHeadersBit = 0x8000_0000;
 /** Flags in the upper half of a sequence: erased or skipped, and tombstone (server 2.10 and later). */

@@ -1,9 +1,9 @@
 import { archiveDamagedError } from '../bytes/archiveErrors';
 import { RunningHash } from '../bytes/highwayHash';
+import { fromZigzag, VarintReader } from '../bytes/integers';
 import { ItemReader } from '../bytes/itemReader';
 import { highestSequence, limits, requireWithinLimit } from '../bytes/limits';
 import { SequenceSet } from '../bytes/sequenceSet';
-import { fromZigzag, VarintReader } from '../bytes/varint';
 
 const magic = 11;
 /**

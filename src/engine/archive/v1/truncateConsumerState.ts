@@ -1,5 +1,5 @@
 import type { ConsumerPosition, SequencePair } from '../../model';
-import { VarintReader } from '../bytes/varint';
+import { VarintReader } from '../bytes/integers';
 import { StateWriter } from './stateWriter';
 
 /** Size of the magic and version bytes, which are copied unchanged. */

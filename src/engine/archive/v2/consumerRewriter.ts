@@ -3,9 +3,9 @@ import { isObject } from '../../util/isObject';
 import { stringifyJson } from '../../util/json/losslessJson';
 import { archiveTruncatedError } from '../bytes/archiveErrors';
 import type { ArchivedConsumer } from '../bytes/consumerState';
+import { VarintReader } from '../bytes/integers';
 import { limits, requireWithinLimit } from '../bytes/limits';
 import { parseObject } from '../bytes/metaFile';
-import { VarintReader } from '../bytes/varint';
 import { encodeConsumerStateJson } from './consumerStateJson';
 import { consumerPrefix, natsArchiveMagic } from './natsArchive';
 

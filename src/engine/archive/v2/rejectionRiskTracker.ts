@@ -1,6 +1,6 @@
 import type { ArchiveSummary } from '../../model';
+import { uint64FromHalves } from '../bytes/integers';
 import { isValidTtl } from '../bytes/messageTtl';
-import { uint64FromHalves } from '../bytes/uint64';
 
 /**
  * Tracks the messages that could make a server reject an entire V2 archive. Sequences are passed as two 32-bit halves.

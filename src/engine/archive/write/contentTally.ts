@@ -2,9 +2,9 @@ import { BackupError } from '../../errors';
 import type { JsonObject, SequencePair, StreamConfig } from '../../model';
 import { formatNanosecondTime } from '../../util/serverTime';
 import type { ArchivedConsumer, ConsumerState, PendingMessage } from '../bytes/consumerState';
+import { splitIntoHalves } from '../bytes/integers';
 import { SequenceSet } from '../bytes/sequenceSet';
 import { SubjectCounts } from '../bytes/subjectCounts';
-import { splitIntoHalves } from '../bytes/uint64';
 import { countedSizeOf, type MessageRecord, type SequenceBounds } from '../messages/messageSource';
 import type { LastMessage, StreamContent } from './streamContent';
 

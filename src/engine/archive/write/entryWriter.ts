@@ -1,4 +1,4 @@
-import { maxVarintBytes, writeVarint } from '../bytes/varint';
+import { maxVarintBytes, writeVarint } from '../bytes/integers';
 import type { MessageRecord } from '../messages/messageSource';
 import type { ReusableBlock } from '../messages/reusableBlocks';
 import type { S2Writer } from '../s2/writeS2';

@@ -1,8 +1,8 @@
 import { BackupError } from '../../errors';
 import type { JsonObject } from '../../model';
 import { hashKeys } from '../bytes/highwayHash';
+import { splitIntoHalves, uint64FromHalves } from '../bytes/integers';
 import { highestSequence, limits } from '../bytes/limits';
-import { splitIntoHalves, uint64FromHalves } from '../bytes/uint64';
 import { loadWasm } from '../bytes/wasm';
 import type { MessageRecord } from '../messages/messageSource';
 import type { ReusableBlock } from '../messages/reusableBlocks';

@@ -1,5 +1,5 @@
 import { toBackupError, type BackupError, type ErrorCode } from '../../errors';
-import { inParallel } from '../../util/async/inParallel';
+import { inParallel } from '../../util/async/pacing';
 import type { CheckFileOptions } from '../location/location';
 import { locationOf } from '../location/locationOf';
 import { collapseMissingFiles } from './collapseMissingFiles';

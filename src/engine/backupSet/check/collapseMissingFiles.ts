@@ -1,5 +1,5 @@
 import { BackupError } from '../../errors';
-import { EventLoopYielder } from '../../util/async/eventLoopYielder';
+import { EventLoopYielder } from '../../util/async/pacing';
 import { groupDigits } from '../../util/text/format';
 import { listFolderIfExists } from '../layout/listFolder';
 import { manifestName } from '../layout/layout';

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
 import { BackupError } from '../../errors';
-import { mapYielding, EventLoopYielder } from '../../util/async/eventLoopYielder';
+import { mapYielding, EventLoopYielder } from '../../util/async/pacing';
 import { dataFolder, isSystemFolderName, manifestName } from '../layout/layout';
 import type { FileStates } from '../location/location';
 import { locationOf } from '../location/locationOf';

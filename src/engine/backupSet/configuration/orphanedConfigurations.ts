@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { canonicalConsumerConfig, canonicalStreamConfig, matchesCanonicalText } from '../../config/text/canonicalJson';
 import { parseConfiguration } from '../../config/text/parseConfiguration';
 import type { GoneFile } from '../../results/configurationResults';
-import { inParallel } from '../../util/async/inParallel';
+import { inParallel } from '../../util/async/pacing';
 import { removeWithRetry, withFileErrors } from '../../disk/fileError';
 import { sha256Of } from '../../disk/privateFile';
 import { listConfigurationFileNames } from '../layout/listFolder';

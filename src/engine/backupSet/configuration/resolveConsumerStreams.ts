@@ -11,7 +11,7 @@ import {
 } from '../layout/names';
 import type { ConfigurationReadResult } from './readConfigurationFile';
 import { findExistingNameProblem } from '../../util/existingName';
-import { EventLoopYielder } from '../../util/async/eventLoopYielder';
+import { EventLoopYielder } from '../../util/async/pacing';
 
 type ParsedFile = Extract<ConfigurationReadResult, { parsed: unknown }>;
 

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { toBackupError } from '../../errors';
 import type { JsonObject } from '../../model';
 import { stringifyJsonInSlices } from '../../util/json/jsonInSlices';
-import { mapYielding } from '../../util/async/eventLoopYielder';
+import { mapYielding } from '../../util/async/pacing';
 import { checkManifest } from './checkManifest';
 import { manifestName } from '../layout/layout';
 import { manifestKind, manifestVersionOf, type Manifest, type ManifestStream } from './manifest';

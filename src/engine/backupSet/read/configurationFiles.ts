@@ -1,4 +1,4 @@
-import { inParallel } from '../../util/async/inParallel';
+import { inParallel } from '../../util/async/pacing';
 import type { StreamFile } from './listStreamFiles';
 import { compareNewestFirst, isConfigurationFileName, isSetFolderName } from '../layout/layout';
 import { listFolder, readListedSize, type FolderListing } from '../layout/listFolder';

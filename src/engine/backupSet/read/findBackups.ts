@@ -3,7 +3,7 @@ import { basename, relative } from 'node:path';
 import { BackupError } from '../../errors';
 import { joinPath, resolvePath, traitsOf } from '../../storage/address';
 import { throwIfAborted } from '../../util/async/abort';
-import { inParallel } from '../../util/async/inParallel';
+import { inParallel } from '../../util/async/pacing';
 import { locationOf } from '../location/locationOf';
 import { readManifest } from '../manifest/manifestFile';
 import { countConfigurations, listUndoSubfolders } from './configurationFiles';

@@ -3,7 +3,7 @@ import { stat } from 'node:fs/promises';
 import { assertInsideFolder } from '../../disk/resolveLinks';
 import { BackupError, toBackupError } from '../../errors';
 import { traitsOf } from '../../storage/address';
-import { inParallel } from '../../util/async/inParallel';
+import { inParallel } from '../../util/async/pacing';
 import type { FoundConfiguration } from '../configuration/configurationSource';
 import { isConfigurationFileName, streamNameOfStandaloneArchive, withoutDecryptedCopies } from '../layout/layout';
 import { streamFileName } from '../layout/names';

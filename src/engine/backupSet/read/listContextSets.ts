@@ -7,7 +7,7 @@ import { listFolderIfExists, listSubfolders, resolveFolderLinks, type FolderList
 import { contextFolderName } from '../layout/names';
 import { assertNotBrokenLink, realPathOf, toFileProblem } from '../../storage/storedFiles';
 import { groupBy } from '../../util/groupBy';
-import { inParallel } from '../../util/async/inParallel';
+import { inParallel } from '../../util/async/pacing';
 import { locationOf } from '../location/locationOf';
 import { readManifest } from '../manifest/manifestFile';
 import { isCommandLine } from '../../util/userTerms';

@@ -1,6 +1,6 @@
 import { basename } from 'node:path';
 import { readStoredSize } from '../../storage/storedFiles';
-import { inParallel } from '../../util/async/inParallel';
+import { inParallel } from '../../util/async/pacing';
 import {
   archiveFileNames,
   backupJsonName,

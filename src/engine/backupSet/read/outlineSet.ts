@@ -1,4 +1,4 @@
-import { mapYielding } from '../../util/async/eventLoopYielder';
+import { mapYielding } from '../../util/async/pacing';
 import { dataFolder } from '../layout/layout';
 import { dataFilesOf } from '../manifest/manifest';
 import { readManifest } from '../manifest/manifestFile';

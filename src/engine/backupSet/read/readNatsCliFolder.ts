@@ -4,8 +4,7 @@ import { statRegularFile } from '../../disk/readJson';
 import { BackupError } from '../../errors';
 import { joinPath } from '../../storage/address';
 import { assertNoLinkOutside, toFileProblem } from '../../storage/storedFiles';
-import { mapYielding } from '../../util/async/eventLoopYielder';
-import { inParallel } from '../../util/async/inParallel';
+import { inParallel, mapYielding } from '../../util/async/pacing';
 import {
   archiveFileNameOf,
   archiveFileNames,

@@ -1,7 +1,6 @@
 import { basename, dirname } from 'node:path';
 import { BackupError, toBackupError } from '../../errors';
-import { inParallel } from '../../util/async/inParallel';
-import { mapYielding } from '../../util/async/eventLoopYielder';
+import { inParallel, mapYielding } from '../../util/async/pacing';
 import { backupJsonName, dataFolder, incrementJsonName } from '../layout/layout';
 import { listFolder } from '../layout/listFolder';
 import { locationOf } from '../location/locationOf';

@@ -1,7 +1,7 @@
 import { basename, relative, sep } from 'node:path';
 import { ConfigurationError } from '../../config/text/configurationError';
 import { realPathOf } from '../../storage/storedFiles';
-import { inParallel } from '../../util/async/inParallel';
+import { inParallel } from '../../util/async/pacing';
 import { isInsideFolder } from '../../util/paths';
 import { locationOf } from '../location/locationOf';
 import { readDataConfigurations } from './fromData';

@@ -1,6 +1,6 @@
 import { BackupError } from '../../errors';
 import { joinPath, traitsOf } from '../../storage/address';
-import { mapYielding } from '../../util/async/eventLoopYielder';
+import { mapYielding } from '../../util/async/pacing';
 import type {
   CollectedConfigurations,
   ConfigurationArchive,

@@ -2,7 +2,7 @@ import { basename } from 'node:path';
 import { ConfigurationError } from '../../config/text/configurationError';
 import { looksLikeConfiguration } from '../../config/text/looksLikeConfiguration';
 import { decodeTextLeniently } from '../../util/text/decodeText';
-import { inParallel } from '../../util/async/inParallel';
+import { inParallel } from '../../util/async/pacing';
 import {
   maxConfigurationBytes,
   readConfigurationFile,

@@ -4,8 +4,7 @@ import { dirname, join, relative } from 'node:path';
 import { canonicalConsumerConfig, canonicalStreamConfig } from '../../config/text/canonicalJson';
 import { BackupError } from '../../errors';
 import type { ConsumerConfig, StreamConfig } from '../../model';
-import { inParallel } from '../../util/async/inParallel';
-import { mapYielding } from '../../util/async/eventLoopYielder';
+import { inParallel, mapYielding } from '../../util/async/pacing';
 import { removeWithRetry, renameWithRetry, retryWhileFileBusy, withFileErrors } from '../../disk/fileError';
 import {
   configFolder,

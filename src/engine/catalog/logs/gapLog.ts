@@ -3,7 +3,7 @@ import { dirname } from 'node:path';
 import type { PlainError } from '../../errors';
 import { numberOf, textOf } from '../../nats/api/replies';
 import { groupBy } from '../../util/groupBy';
-import { inParallel } from '../../util/async/inParallel';
+import { inParallel } from '../../util/async/pacing';
 import { catalogPath, listCatalogFolder, readCatalogFile, writeCatalogFile } from './catalogFolder';
 import type { CatalogSet } from '../restorePoint';
 

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { storageOf } from '../../storage/storageOf';
-import { inParallel } from '../../util/async/inParallel';
+import { inParallel } from '../../util/async/pacing';
 import { stringifyJson } from '../../util/json/losslessJson';
 import { catalogPath, folderExists, listCatalogFolder, readCatalogFile, writeCatalogFile } from './catalogFolder';
 import { decodeAcceptances, decodeFindings, decodeObservations, type HistoryLog } from '../judgement/records';

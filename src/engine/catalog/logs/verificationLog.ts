@@ -4,7 +4,7 @@ import type { JsonObject } from '../../model';
 import { listOf, numberOf, objectOf, textOf } from '../../nats/api/replies';
 import { joinPath, traitsOf } from '../../storage/address';
 import { storageOf } from '../../storage/storageOf';
-import { inParallel } from '../../util/async/inParallel';
+import { inParallel } from '../../util/async/pacing';
 import { catalogPath, listCatalogFolder, readCatalogFile, writeCatalogFile } from './catalogFolder';
 import { GapLog } from './gapLog';
 import { renameWithRetry } from '../../disk/fileError';

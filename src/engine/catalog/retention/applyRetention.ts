@@ -2,7 +2,7 @@ import { basename } from 'node:path';
 import { isSetFolderName } from '../../backupSet/layout/layout';
 import { countOf, joinNames } from '../../util/text/format';
 import { dayMs } from '../../util/dayMs';
-import { mapYielding } from '../../util/async/eventLoopYielder';
+import { mapYielding } from '../../util/async/pacing';
 import { Catalog } from '../catalog';
 import { findLegacyLoss } from '../judgement/findLegacyLoss';
 import { findPointsBeforeKeyChange } from './keyChanges';

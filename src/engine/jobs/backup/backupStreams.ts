@@ -8,15 +8,14 @@ import { orDenial } from '../../nats/api/orDenial';
 import type { Emit } from '../../progress';
 import type { StreamBackupResult } from '../../results/runResults';
 import { throwIfAborted } from '../../util/async/abort';
-import { inParallel } from '../../util/async/inParallel';
+import { inParallel } from '../../util/async/pacing';
 import { isStreamPattern, isStreamSelected, type StreamSelection } from '../../util/streamSelection';
 import { reportUnmatchedSelection } from '../run/reportUnmatchedSelection';
 import { findConsumersAhead } from '../server/consumersAhead';
 import { hasNoConsumers } from '../server/hasNoConsumers';
 import { unavailableStreamError } from '../server/streamAvailability';
 import type { BackupRequest } from './backupRequest';
-import type { StreamBackup } from './buildBackupManifest';
-import { offlineConsumersError, mergeIntoErrorField } from './incompleteBackup';
+import { mergeIntoErrorField, offlineConsumersError, type StreamBackup } from './buildBackupManifest';
 
 export interface SelectedStreams {
   streams: StreamInfo[];

@@ -24,7 +24,7 @@ import type { BackupConfigurationResult, GoneFile } from '../../results/configur
 import type { StreamBackupResult } from '../../results/runResults';
 import { isWithin } from '../../storage/address';
 import { throwIfAborted } from '../../util/async/abort';
-import { inParallel } from '../../util/async/inParallel';
+import { inParallel } from '../../util/async/pacing';
 import { checkStreamNames } from '../../util/existingName';
 import { readSelectedStreams } from '../backup/backupStreams';
 import { reportProgress, type OperationContext } from '../run/operationContext';

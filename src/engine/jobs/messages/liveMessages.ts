@@ -4,7 +4,7 @@ import type { StreamState } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { canReadMessages, describeUnreadable, safeReplyBytes } from '../../nats/api/leafNodeLimits';
 import { readNextMessage } from '../../nats/messages/storedMessages';
-import { inParallel } from '../../util/async/inParallel';
+import { inParallel } from '../../util/async/pacing';
 import { maxBigint, minBigint } from '../../util/bigintBounds';
 import { parseTimeToNanoseconds } from '../../util/serverTime';
 

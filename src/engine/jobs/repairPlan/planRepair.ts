@@ -9,14 +9,13 @@ import { originStreamNamesOf } from '../../config/names/origins';
 import type { StreamConfig } from '../../model';
 import { compareNames } from '../../nats/api/jetstreamApi';
 import type { OpenLoss, StreamRepair } from '../../results/recoveryResults';
-import { mapYielding } from '../../util/async/eventLoopYielder';
+import { mapYielding } from '../../util/async/pacing';
 import { dayMs } from '../../util/dayMs';
 import { isStreamSelected, type StreamSelection } from '../../util/streamSelection';
 import { isUnusedStream } from '../server/emptyStreams';
 import { findMergeObstacle } from './findMergeObstacle';
 import { listCautions } from './listCautions';
-import { listOffers } from './listOffers';
-import { selectRepairPoint } from './selectRepairPoint';
+import { listOffers, selectRepairPoint } from './selectRepairPoint';
 
 /** Age from which a loss counts as old if the stream is in use again. */
 const oldLossAgeMs = dayMs;

@@ -9,8 +9,7 @@ import type {
   StreamInfo,
   StreamListing,
 } from '../../model';
-import { inParallel } from '../../util/async/inParallel';
-import { EventLoopYielder } from '../../util/async/eventLoopYielder';
+import { EventLoopYielder, inParallel } from '../../util/async/pacing';
 import { ApiServer, isClusterExtension } from './apiServer';
 import { readBoundedPages } from './boundedListing';
 import { apiRequest, sendChangeRequest, serverCodes } from './apiRequest';

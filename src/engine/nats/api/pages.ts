@@ -1,5 +1,5 @@
 import type { JsonObject } from '../../model';
-import { inParallel } from '../../util/async/inParallel';
+import { inParallel } from '../../util/async/pacing';
 import type { ServerConnection } from '../connection/serverConnection';
 import { apiRequest } from './apiRequest';
 import { listOf, numberOf, textOf } from './replies';

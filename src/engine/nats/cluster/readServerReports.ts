@@ -1,6 +1,6 @@
 import { isBackupError } from '../../errors';
 import type { JsonObject, ReplicaInfo } from '../../model';
-import { inParallel } from '../../util/async/inParallel';
+import { inParallel } from '../../util/async/pacing';
 import { isServerVersionAtLeast } from '../../util/serverVersion';
 import type { ServerConnection } from '../connection/serverConnection';
 import { appendSubjectTokens, parseSubject } from '../connection/subject';

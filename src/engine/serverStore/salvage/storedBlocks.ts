@@ -1,7 +1,7 @@
 import { hashKeys } from '../../archive/bytes/highwayHash';
+import { splitIntoHalves } from '../../archive/bytes/integers';
 import { highestSequence } from '../../archive/bytes/limits';
 import type { SequenceSet } from '../../archive/bytes/sequenceSet';
-import { splitIntoHalves } from '../../archive/bytes/uint64';
 import type { MessageRecord, SequenceBounds } from '../../archive/messages/messageSource';
 import type { ReusableBlock } from '../../archive/messages/reusableBlocks';
 import { decompressBlock, isCompressedBlock, maxBlockBytes } from '../../archive/store/decompressBlock';

@@ -5,12 +5,11 @@ import {
   ListMultipartUploadsCommand,
 } from '@aws-sdk/client-s3';
 import { BackupError } from '../../errors';
-import { inParallel } from '../../util/async/inParallel';
+import { inParallel } from '../../util/async/pacing';
 import type { FolderRemoval } from '../storage';
 import { captureHeaders, withMd5Checksum } from './commandHeaders';
 import { serviceCodeOf, statusOf } from './diagnoseFailure';
-import { decodeKey, throwMalformed } from './listingPages';
-import { listAll, statObject } from './listObjects';
+import { decodeKey, listAll, statObject, throwMalformed } from './listObjects';
 import type { S3Call } from './s3Bucket';
 
 const maxConcurrentDeletes = 16;

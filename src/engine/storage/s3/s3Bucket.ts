@@ -11,10 +11,9 @@ import { Semaphore } from '../../util/async/semaphore';
 import { createClientTlsContext } from '../../util/createClientTlsContext';
 import type { S3Settings } from '../s3Settings';
 import type { StoredFile } from '../storage';
-import { readEnvironment, withProfiles } from './awsProfiles';
 import { diagnoseFailure, toStorageError, type S3Action } from './diagnoseFailure';
 import { HttpTransport, StallError } from './httpTransport';
-import { resolveCredentials } from './resolveCredentials';
+import { readEnvironment, resolveCredentials, withProfiles } from './resolveCredentials';
 
 /** The object or prefix that a call of the storage concerns. */
 export interface S3Call {

@@ -6,8 +6,16 @@ import type { StorageListing, StoredFile } from '../storage';
 import { confirmArchived } from './archivedObjects';
 import { captureHeaders, timeOf } from './commandHeaders';
 import { statusOf } from './diagnoseFailure';
-import { decodeKey, parseObject, readPages, throwMalformed, type Page } from './listingPages';
-import { folderPrefixOf, toListing, type Entries } from './listObjects';
+import {
+  decodeKey,
+  folderPrefixOf,
+  parseObject,
+  readPages,
+  throwMalformed,
+  toListing,
+  type Entries,
+  type Page,
+} from './listObjects';
 import type { S3Call } from './s3Bucket';
 
 /** A version of an object, or a delete marker. `name` is the whole key. */

@@ -6,8 +6,8 @@ import type { Bucket } from '../../model';
 import type { RawMessage } from '../../nats/messages/storedMessages';
 import { formatNanosecondTime } from '../../util/serverTime';
 import { createSubjectMatcher } from '../../util/subjectFilter';
-import type { BucketSource, IdBatch, MessageRequest } from './bucketSource';
 import { BucketSubjects } from './bucketSubjects';
+import type { BucketSource, IdBatch, MessageRequest } from './revisions';
 
 /** A verified archive. */
 export interface OpenArchive {

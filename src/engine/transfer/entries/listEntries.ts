@@ -1,8 +1,7 @@
 import { compareNames } from '../../nats/api/jetstreamApi';
 import type { EntryPage, EntryQuery } from '../../results/bucketResults';
-import type { BucketSource } from './bucketSource';
 import { createEntryFilter } from './entryFilter';
-import { readRevisions } from './revisions';
+import { readRevisions, type BucketSource } from './revisions';
 
 /** Reads one page of a bucket's entries. */
 export async function listEntries(source: BucketSource, query: EntryQuery): Promise<EntryPage> {

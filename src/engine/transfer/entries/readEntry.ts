@@ -10,9 +10,8 @@ import type { BucketEntry, EntrySelector } from '../../results/bucketResults';
 import { raceWithAbort } from '../../util/async/abort';
 import { streamNameOf } from '../../util/bucketNames';
 import { formatBytes } from '../../util/text/format';
-import { describeEntry, type BucketSource } from './bucketSource';
 import { ObjectDamagedError, readObject } from './readObject';
-import { findIds, toRevision, type Revision } from './revisions';
+import { describeEntry, findIds, toRevision, type BucketSource, type Revision } from './revisions';
 import { trackProgress, type TaskContext } from './taskContext';
 
 /**

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { BackupError } from '../../errors';
-import { describeEntry, type BucketSource } from './bucketSource';
+import { describeEntry, type BucketSource } from './revisions';
 import type { ObjectMetadata } from '../../archive/messages/objectMetadata';
 
 /** The error for an object whose metadata is invalid or does not match its chunks. */

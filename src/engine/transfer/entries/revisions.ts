@@ -1,12 +1,49 @@
 import { isDeepStrictEqual } from 'node:util';
+import { parseObjectMetadata, type ObjectMetadata } from '../../archive/messages/objectMetadata';
 import { sha256Of } from '../../disk/privateFile';
+import type { Bucket } from '../../model';
 import { objectOf, textOf } from '../../nats/api/replies';
 import type { RawMessage } from '../../nats/messages/storedMessages';
 import type { BucketEntry, EntrySelector, EntryState } from '../../results/bucketResults';
 import { readMessageHeaders } from '../../util/messageHeaders';
 import { formatNanosecondTime, parseTimeToNanoseconds } from '../../util/serverTime';
-import type { BucketSource, MessageRequest } from './bucketSource';
-import { parseObjectMetadata, type ObjectMetadata } from '../../archive/messages/objectMetadata';
+import type { BucketSubjects } from './bucketSubjects';
+
+/** An entry's message to read. See {@link BucketSubjects} for IDs. */
+export interface MessageRequest {
+  id: string;
+  /** Default: the entry's latest message. */
+  seq?: bigint | undefined;
+}
+
+/** A part of the list of a bucket's entries. */
+export interface IdBatch {
+  ids: readonly string[];
+  isLast: boolean;
+}
+
+/** The messages of a bucket, on a server or in an archive. */
+export interface BucketSource {
+  readonly bucket: Bucket;
+  readonly subjects: BucketSubjects;
+  /** Phrase that says where the bucket is, such as `in context "prod"`. */
+  readonly place: string;
+  /**
+   * Lists the IDs of the entries. Batches may overlap, and each continues the ascending order of the previous one.
+   *
+   * @param pattern Subject filter for the IDs. The batches may also contain other IDs.
+   */
+  listIds(pattern: string): AsyncIterable<IdBatch> | Iterable<IdBatch>;
+  /** Yields the requested messages that exist, in any order. */
+  readEntries(requests: readonly MessageRequest[]): AsyncIterable<RawMessage>;
+  /** Yields all messages on a subject in sequence order. */
+  readSubject(subject: string): AsyncIterable<RawMessage>;
+}
+
+/** Names an entry for the middle of a sentence, for example `key "a" of bucket CONFIG in context "prod"`. */
+export function describeEntry({ bucket, place }: Pick<BucketSource, 'bucket' | 'place'>, name: string): string {
+  return `${bucket.kind === 'kv' ? 'key' : 'object'} ${JSON.stringify(name)} of bucket ${bucket.name} ${place}`;
+}
 
 /** One revision of an entry, without its value. */
 export interface Revision {

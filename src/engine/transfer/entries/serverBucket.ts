@@ -5,7 +5,7 @@ import { canReadMessages, describeUnreadable } from '../../nats/api/leafNodeLimi
 import { readLastRawMessage, readNextRawMessage, type RawMessage } from '../../nats/messages/storedMessages';
 import { listSubjects } from '../../nats/api/streamDetails';
 import { streamNameOf } from '../../util/bucketNames';
-import type { BucketSource, IdBatch, MessageRequest } from './bucketSource';
+import type { BucketSource, IdBatch, MessageRequest } from './revisions';
 import { BucketSubjects } from './bucketSubjects';
 
 /** Maximum number of requests in flight. */

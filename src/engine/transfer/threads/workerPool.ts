@@ -5,7 +5,7 @@ import { BackupError, fromPlainError, toBackupError, toPlainError } from '../../
 import type { ConnectionSettings } from '../../model';
 import type { TransferProgress } from '../../progress';
 import { onAbort, settledWithin } from '../../util/async/abort';
-import { EventLoopYielder } from '../../util/async/eventLoopYielder';
+import { EventLoopYielder } from '../../util/async/pacing';
 import { startThread } from '../../util/startThread';
 import type { TransferResult, TransferTask } from './transferTasks';
 import type { FromWorkerMessage, ToWorkerMessage } from './workerProtocol';

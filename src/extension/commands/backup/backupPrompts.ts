@@ -10,7 +10,7 @@ import { withoutHiddenLosses } from '../../services/disposableContexts';
 import { createDataLossActions, createStepActions, type Notifier } from '../../ui/notify';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { SelectedContext, Selection } from '../options/selection';
-import type { ContextRequest } from '../../services/runs/contextRequest';
+import type { ContextRequest } from '../../services/runs/runner';
 import { joinWithAnd, formatStreamNameOrCount } from '../../ui/format';
 import { chooseLocation } from '../storage/chooseLocation';
 import { canReceiveBackups, listFolderLocations } from '../storage/folderLocations';

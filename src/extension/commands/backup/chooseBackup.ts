@@ -25,7 +25,7 @@ import { withWaitingIndicator } from '../../ui/progress';
 import { pickOne, type Choice } from '../../ui/questions/ask';
 import { chooseFolder } from '../../ui/questions/dialogs';
 import { nameOfConfigurationFolder } from '../../ui/texts/describeAccount';
-import { safetyLabel } from '../../ui/texts/safetyLabel';
+import { safetyLabel } from '../../ui/texts/recoveryTexts';
 
 /** The part of a backup that the caller needs: only its configuration, its messages, or the backup set itself. */
 type BackupPurpose = 'configuration' | 'data' | 'set';

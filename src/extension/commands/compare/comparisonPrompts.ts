@@ -27,7 +27,7 @@ import type { TargetPrompts } from '../configurationFiles/targetPrompts';
 import { offerToRecordStreams, withConsumerStreams } from '../configurationFiles/withConsumerStreams';
 import { getSingleContext, type SelectedSource, type Selection } from '../options/selection';
 import { readSourceDisplayName, createTooManySourcesError } from '../options/sourceNames';
-import type { ContextRequest } from '../../services/runs/contextRequest';
+import type { ContextRequest } from '../../services/runs/runner';
 import { isWithin } from '../../../engine/helpers';
 
 /** Prompts the user for the inputs of a comparison and reports its result. */

@@ -28,7 +28,7 @@ import { withBackNavigation } from '../../ui/questions/backNavigation';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { WritePrompts } from '../contexts/writePrompts';
 import { getSingleContext, type Selection } from '../options/selection';
-import { promptForPoint } from '../rollBack/choosePoint';
+import { promptForPoint } from '../rollBack/rollbackPrompts';
 import type { ConsumerChoice, ConsumerRestores } from './consumerRestores';
 
 export type ConsumerServices = Pick<Services, 'access' | 'backupSets' | 'notifier'>;

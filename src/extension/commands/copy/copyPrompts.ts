@@ -4,7 +4,7 @@ import { t } from '../../ui/l10n';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { WritePrompts } from '../contexts/writePrompts';
 import type { SelectedContext, Selection } from '../options/selection';
-import type { RestoreSource } from '../restore/restoreSource';
+import type { RestoreSource } from '../restore/chooseSources';
 import type { RestorePrompts } from '../restore/restorePrompts';
 import { formatStreamNameOrCount } from '../../ui/format';
 

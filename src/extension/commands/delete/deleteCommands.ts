@@ -5,20 +5,20 @@ import { t } from '../../ui/l10n';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import { readStreamNamesOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
-import { readSubject, parseSequenceOption } from '../options/messageOptions';
 import {
   checkOptionNames,
+  parseSequenceOption,
   readBooleanOption,
   readOptionalStrings,
   readPermit,
   readRequiredString,
+  readSubject,
   type RawOptions,
 } from '../options/readOptions';
 import { getSingleContext, type Selection } from '../options/selection';
 import { chooseMessage } from './chooseMessage';
-import type { DeletePrompts, RequestedDeletion } from './deletePrompts';
+import { runRemoval, type DeletePrompts, type RemovalServices, type RequestedDeletion } from './deletePrompts';
 import { titleOfRemoval } from './removalTexts';
-import { runRemoval, type RemovalServices } from './runRemoval';
 
 type DeleteCommandName = 'deleteStream' | 'purgeStream' | 'deleteConsumer' | 'deleteMessage';
 

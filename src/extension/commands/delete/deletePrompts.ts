@@ -1,12 +1,22 @@
-import { planRemoval, type Removal, type RemovalPlan } from '../../../engine';
+import type { CancellationToken } from 'vscode';
+import {
+  planRemoval,
+  removeFromStreams,
+  type Removal,
+  type RemovalPlan,
+  type RemoveRequest,
+  type RemoveResult,
+} from '../../../engine';
+import type { Services } from '../../createServices';
 import type { Connections } from '../../services/contexts/connections';
+import type { WritePermit } from '../../services/contexts/contextGuard';
 import type { BackupDestinations } from '../../services/runs/undoFolders';
-import { createTypedConfirmationSteps, pickOne, runPromptSteps, type TextStep } from '../../ui/questions/ask';
+import { formatStreamNameOrCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { createCommandAction, createStepActions, type Notifier } from '../../ui/notify';
+import { createTypedConfirmationSteps, pickOne, runPromptSteps, type TextStep } from '../../ui/questions/ask';
 import type { WritePrompts } from '../contexts/writePrompts';
 import { listPlanWarnings, titleOfRemoval, describePendingRemoval, summarizeRemoval } from './removalTexts';
-import { runRemoval, type RemovalServices } from './runRemoval';
 
 /** A deletion that the user requested. */
 export interface RequestedDeletion {
@@ -78,4 +88,41 @@ function buildConfirmationSteps(
     (name) => `${formatWarning(isConsumer ? streams : [name])} ${t('Type {0} to confirm.', name)}`,
     formatWarning(streams),
   );
+}
+
+export type RemovalServices = Pick<Services, 'transfers' | 'requests'>;
+
+type RemovalOptions = Pick<RemoveRequest, 'streams' | 'removal' | 'backUpFirst' | 'server'>;
+
+/**
+ * Deletes streams, consumers or messages, and refreshes the views.
+ *
+ * @throws BackupError if the deletion cannot start.
+ */
+export async function runRemoval(
+  { transfers, requests }: RemovalServices,
+  { context }: WritePermit,
+  options: RemovalOptions,
+  token?: CancellationToken,
+): Promise<RemoveResult> {
+  const title = formatProgressTitle(options, context);
+  const result = await transfers.run(context, { title, token }, (target, ctx) =>
+    removeFromStreams({ ...options, ...target }, ctx),
+  );
+  requests.request();
+  return result;
+}
+
+function formatProgressTitle({ streams, removal }: RemovalOptions, context: string): string {
+  const names = formatStreamNameOrCount(streams);
+  switch (removal.kind) {
+    case 'stream':
+      return t('Deleting {0} from {1}', names, context);
+    case 'messages':
+      return t('Purging messages from {0} in {1}', names, context);
+    case 'message':
+      return t('Deleting a message from {0} in {1}', names, context);
+    case 'consumer':
+      return t('Deleting consumer {0} from {1} in {2}', removal.consumer, names, context);
+  }
 }

@@ -3,7 +3,7 @@ import { formatBytes, traitsOf } from '../../../engine/helpers';
 import type { Mark } from '../../../webview/protocol/backupHistory';
 import { countOf, formatStreamNameOrCount, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import { safetyLabel } from '../../ui/texts/safetyLabel';
+import { safetyLabel } from '../../ui/texts/recoveryTexts';
 
 /** Returns the symbol of an event, or of a stream's part in it. */
 export function markOf(event: HistoryEvent, point?: StreamPoint): Mark {

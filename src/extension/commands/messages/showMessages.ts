@@ -9,13 +9,14 @@ import { chooseBackup } from '../backup/chooseBackup';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import { readStreamNamesOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
-import { readSubject, parseSequenceOption } from '../options/messageOptions';
 import {
   checkOptionNames,
+  parseSequenceOption,
   readBooleanOption,
   readOptionalInteger,
   readOptionalString,
   readRequiredString,
+  readSubject,
   resolveAbsolutePath,
   type RawOptions,
 } from '../options/readOptions';

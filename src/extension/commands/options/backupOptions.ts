@@ -11,7 +11,7 @@ import {
   readRequiredString,
   type RawOptions,
 } from './readOptions';
-import type { ContextRequest } from '../../services/runs/contextRequest';
+import type { ContextRequest } from '../../services/runs/runner';
 import { t } from '../../ui/l10n';
 
 const byteBounds = { min: 1, max: 1024 * 1024 * 1024 };

@@ -2,10 +2,10 @@ import { BackupError, type EntryToRestore } from '../../../engine';
 import { bucketOf, isObject } from '../../../engine/helpers';
 import type { BucketTarget } from '../../ids';
 import { t } from '../../ui/l10n';
-import { parseSequenceOption } from './messageOptions';
 import {
   checkOptionNames,
   invalidOptionError,
+  parseSequenceOption,
   readBooleanOption,
   readOptionalString,
   readRequiredString,

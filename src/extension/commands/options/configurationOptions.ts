@@ -14,7 +14,7 @@ import {
   resolveWorkspacePath,
   type RawOptions,
 } from './readOptions';
-import type { ContextRequest } from '../../services/runs/contextRequest';
+import type { ContextRequest } from '../../services/runs/runner';
 
 /** Reads the options of `jetstream.backupConfiguration`. */
 export function readConfigurationBackup(

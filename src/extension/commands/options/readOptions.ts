@@ -1,7 +1,7 @@
 import { isAbsolute } from 'node:path';
 import { workspace, type WorkspaceFolder } from 'vscode';
 import { BackupError } from '../../../engine';
-import { expandUserPath, resolveUserPath, traitsOf } from '../../../engine/helpers';
+import { expandUserPath, isSequence, isSubjectFilter, resolveUserPath, traitsOf } from '../../../engine/helpers';
 import type { ContextGuard, WritePermit } from '../../services/contexts/contextGuard';
 import { pathBaseOf } from '../../services/settings';
 import { resolveRemotePath } from '../../services/storage/locationSetting';
@@ -171,4 +171,29 @@ export function readPermit(guard: ContextGuard, options: object, option = 'conte
 export function readPermitForContext(guard: ContextGuard, options: object, context: string): WritePermit {
   const confirmed = readOptionalStrings(asRawOptions(options), 'confirmContext') ?? [];
   return guard.permit(context, confirmed.includes(context) ? context : confirmed[0]);
+}
+
+/**
+ * Parses the text of an option as a sequence.
+ *
+ * @throws BackupError `invalidOption`
+ */
+export function parseSequenceOption(text: string, option: string): bigint {
+  if (isSequence(text)) return BigInt(text);
+  throw new BackupError('invalidOption', t('The option "{0}" must be a sequence number, given as a string.', option), {
+    option,
+  });
+}
+
+/**
+ * Reads the `subject` option, if present.
+ *
+ * @throws BackupError `invalidOption`
+ */
+export function readSubject(options: RawOptions): { subject?: string } {
+  const subject = readOptionalString(options, 'subject');
+  if (subject === undefined) return {};
+  if (isSubjectFilter(subject)) return { subject };
+  const text = t('The option "subject" must be a subject such as orders.new, orders.* or orders.>.');
+  throw new BackupError('invalidOption', text, { option: 'subject' });
 }

@@ -20,7 +20,7 @@ import {
   resolveBackupPath,
   type RawOptions,
 } from './readOptions';
-import type { ContextRequest } from '../../services/runs/contextRequest';
+import type { ContextRequest } from '../../services/runs/runner';
 
 export const placementOptions = ['replicas', 'cluster', 'tags'];
 const knownOptions = [

@@ -25,7 +25,7 @@ import { offerToRecordStreams, withConsumerStreams } from '../configurationFiles
 import type { WritePrompts } from '../contexts/writePrompts';
 import type { MessageLossPrompts } from './messageLossPrompts';
 import { emptySelection, getSingleContext, type SelectedSource, type Selection } from '../options/selection';
-import type { ContextRequest } from '../../services/runs/contextRequest';
+import type { ContextRequest } from '../../services/runs/runner';
 
 /** Prompts the user while configuration files are applied to a server, and reports the result. */
 export class ConfigurationPrompts {

@@ -1,6 +1,5 @@
 import type { ServerRemovalPlan } from '../../../engine';
-import { groupByBackup } from '../restore/groupByBackup';
-import type { RestoreSource } from '../restore/restoreSource';
+import { groupByBackup, type RestoreSource } from '../restore/chooseSources';
 
 /**
  * Returns the streams of a context that a server removal puts at risk and that can first be restored from a verified

@@ -20,10 +20,9 @@ import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { WritePrompts } from '../contexts/writePrompts';
 import { getSingleContext, type Selection } from '../options/selection';
 import type { ConfigurationPrompts } from '../plan/configurationPrompts';
-import { chooseRestoreSources } from './chooseSources';
+import { chooseRestoreSources, type RestoreSource } from './chooseSources';
 import { confirmAssumedLost } from './confirmAssumedLost';
 import { confirmDamagedReplacement } from './confirmDamagedReplacement';
-import type { RestoreSource } from './restoreSource';
 import type { ReviewOptions, ReviewScreen } from './review/reviewScreen';
 import { summarizeRestore } from './summarizeRestore';
 

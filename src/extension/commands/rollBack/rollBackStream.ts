@@ -11,8 +11,7 @@ import {
   readRequiredString,
 } from '../options/readOptions';
 import { readFilterOptions } from '../options/restoreOptions';
-import type { RollbackPrompts } from './rollbackPrompts';
-import { runRollback } from './runRollback';
+import { runRollback, type RollbackPrompts } from './rollbackPrompts';
 
 /** Creates the command that drops the messages of a live stream after a sequence or time. */
 export function createRollBackStreamCommand(

@@ -1,29 +1,33 @@
-import { workspace } from 'vscode';
+import { workspace, type CancellationToken } from 'vscode';
 import {
   assertCanRollBack,
   assessRestore,
   BackupError,
   describeKnownServer,
   planPointInTime,
+  rollBackToPoint,
   type PointInTimePlan,
   type RestoreResult,
+  type RollBackRequest,
+  type RollBackResult,
   type StreamInfo,
 } from '../../../engine';
-import { bucketOf, escapeInvisible } from '../../../engine/helpers';
+import { bucketOf, escapeInvisible, parseMessagePosition } from '../../../engine/helpers';
 import type { Services } from '../../createServices';
+import type { WritePermit } from '../../services/contexts/contextGuard';
 import type { ShownMessages } from '../../services/documents/messagePages';
+import type { Transfers } from '../../services/runs/transfers';
 import { buildHeadline } from '../../ui/describeFindings';
 import { countOf, describeTimestamp } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { createCommandAction, createStepActions } from '../../ui/notify';
-import { confirm, createTypedConfirmationStep, pickOne, runPromptSteps } from '../../ui/questions/ask';
+import { confirm, createTypedConfirmationStep, pickOne, promptForText, runPromptSteps } from '../../ui/questions/ask';
 import { withBackNavigation } from '../../ui/questions/backNavigation';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { WritePrompts } from '../contexts/writePrompts';
+import { chooseMessage } from '../delete/chooseMessage';
 import { getSingleContext, type Selection } from '../options/selection';
 import { summarizeRestore } from '../restore/summarizeRestore';
-import { choosePointFromMessages, promptForPoint, titleOf } from './choosePoint';
-import { runRollback, type RollbackPoint } from './runRollback';
 
 type RollbackServices = Pick<Services, 'transfers' | 'access' | 'messages' | 'notifier'>;
 
@@ -188,4 +192,44 @@ function describePlan(
     warnings.map((warning) => `• ${escapeInvisible(warning)}`).join('\n'),
     t('Target: {0}.', escapeInvisible(describeKnownServer(server))),
   ].join('\n\n');
+}
+
+type Until = RollbackPoint['until'];
+
+/** Prompts for a sequence or time. */
+export async function promptForPoint(title: string, prompt: string): Promise<Until | undefined> {
+  const entered = await promptForText(title, {
+    prompt,
+    placeholder: t('A local time such as 10:00 or 2026-12-23 10:00:30, or a sequence such as 1200'),
+    validate: (text) =>
+      parseMessagePosition(text.trim()) === undefined
+        ? t('Enter a time such as 10:00 or 2026-12-23 10:00:30, or a sequence such as 1200.')
+        : undefined,
+  });
+  return entered === undefined ? undefined : parseMessagePosition(entered.trim());
+}
+
+/** Prompts for the first message to drop, from the messages in a document. */
+async function choosePointFromMessages(shown: ShownMessages): Promise<Until | undefined> {
+  const prompt = t('Which is the first message to drop? All later messages are dropped too, on every subject.');
+  const message = await chooseMessage(shown, titleOf(shown.of.stream), prompt);
+  return message && { seq: message.seq - 1n };
+}
+
+function titleOf(stream: string): string {
+  return t('Roll Back {0}', escapeInvisible(stream));
+}
+
+type RollbackPoint = Pick<RollBackRequest, 'stream' | 'until'>;
+
+export async function runRollback(
+  transfers: Transfers,
+  permit: WritePermit,
+  request: RollbackPoint & Pick<RollBackRequest, 'confirmed' | 'maxDropped' | 'server'>,
+  token?: CancellationToken,
+): Promise<RollBackResult> {
+  const title = t('Rolling back {0} in {1}', request.stream, permit.context);
+  return await transfers.runRestore(permit, { title, token }, (target, ctx) =>
+    rollBackToPoint({ ...request, ...target }, ctx),
+  );
 }

@@ -15,7 +15,7 @@ export interface PageButton extends StepButton {
   clickConfirmation?: { question: string; detail: string; button: string };
 }
 
-export interface TextLine {
+interface TextLine {
   text: string;
   style?: LineStyle;
 }
@@ -93,4 +93,11 @@ export function layOutLine(line: PageLine, filter = (text: string) => text): Sho
  */
 export function findButtonAt({ buttons }: ShownLine, column: number): PlacedButton | undefined {
   return buttons?.find(({ start, end }) => start < column && column < end);
+}
+
+/** Marks the headings in the details of a stream or consumer. A heading is not indented and stands between empty lines. */
+export function styleInformation(lines: readonly string[]): TextLine[] {
+  return lines.map((text, index) =>
+    /^\S/.test(text) && !lines[index - 1] && !lines[index + 1] ? { text, style: 'heading' } : { text },
+  );
 }

@@ -3,8 +3,7 @@ import { mapYielding, redact } from '../../../engine/helpers';
 import { uriSchemes } from '../../ids';
 import { Disposables } from '../../services/disposables';
 import { registerDocumentProvider } from '../../ui/documents';
-import { layOutLine, type PageLine, type ShownLine } from './pageLine';
-import { styleInformation } from './styleInformation';
+import { layOutLine, styleInformation, type PageLine, type ShownLine } from './pageLine';
 
 /** The source of the pages of one URI scheme. */
 export interface PageProvider {

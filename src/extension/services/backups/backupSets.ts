@@ -16,13 +16,12 @@ import {
 } from '../../../engine';
 import { asOfTimeOf, CoalescingRunner, inParallel, isWithin, traitsOf } from '../../../engine/helpers';
 import { Disposables } from '../disposables';
-import { FolderWatch } from '../folderWatch';
+import { FolderWatch, mayAffectPath } from '../folderWatch';
 import type { OpenedFolders } from './openedFolders';
 import type { RefreshRequests } from '../refreshRequests';
 import { createRemoteFolderError, type Settings } from '../settings';
 import { findLocationSettingProblem } from '../storage/locationSetting';
 import { BackupConditions, streamLocationOf } from './conditions';
-import { mayAffectPath } from '../mayAffectPath';
 import {
   compareListedBackups,
   firstProblemOf,
@@ -31,8 +30,7 @@ import {
   type BackupContents,
   type UnreadLocation,
 } from './listedBackup';
-import { RemoteBackups } from './remoteBackups';
-import { RemoteCatalogs } from './remoteCatalogs';
+import { RemoteBackups, RemoteCatalogs } from './remoteBackups';
 import { SetChecks } from './setChecks';
 import { SetOutlines } from './setOutlines';
 import { VerificationResultCache } from './verifications';

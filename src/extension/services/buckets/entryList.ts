@@ -1,5 +1,8 @@
+import type { Disposable } from 'vscode';
 import type { EntryPage } from '../../../engine';
+import { streamNameOf } from '../../../engine/helpers';
 import type { BucketTarget } from '../../ids';
+import type { RefreshRequests } from '../refreshRequests';
 import type { Buckets } from './buckets';
 
 /** Number of keys or objects that a view shows at first, and adds with each "Show More". */
@@ -61,5 +64,31 @@ export class EntryList {
   private readPage(query: { limit: number; after?: string }): Promise<EntryPage> {
     const { filter } = this;
     return this.buckets.list(this.origin, { ...query, ...(filter !== '' && { filter }) }, { isAutomatic: true });
+  }
+}
+
+/** The lists of the buckets that have been expanded in the Contexts and Backups views. */
+export class EntryLists implements Disposable {
+  private readonly lists = new Map<string, EntryList>();
+  private readonly listener: Disposable;
+
+  constructor(
+    private readonly buckets: Pick<Buckets, 'list'>,
+    requests: RefreshRequests,
+  ) {
+    this.listener = requests.onDidRequest(({ context }) => {
+      if (context === undefined) for (const list of this.lists.values()) list.reset();
+    });
+  }
+
+  of(origin: BucketTarget): EntryList {
+    const key = JSON.stringify([origin.source, origin.context, streamNameOf(origin.bucket)]);
+    const list = this.lists.get(key) ?? new EntryList(this.buckets, origin);
+    this.lists.set(key, list);
+    return list;
+  }
+
+  dispose(): void {
+    this.listener.dispose();
   }
 }

@@ -26,9 +26,8 @@ import { keyOfDiffTab, openDiffs, type ConfigurationDiff } from '../documents/op
 import { fileUriOf } from '../documents/remoteFiles';
 import { backupUri, liveUri, type BackupConfiguration } from '../documents/uris';
 import type { LiveDocuments } from '../documents/liveDocuments';
-import type { Runner } from '../runs/runner';
+import type { ContextRequest, Runner } from '../runs/runner';
 import type { ResolveSettings } from '../runs/transfers';
-import type { ContextRequest } from '../runs/contextRequest';
 import type { ConfigurationFolders } from './configurationFolders';
 
 /** The plan that applies what a diff with the server shows. */

@@ -21,10 +21,9 @@ import type { WritePermit } from '../contexts/contextGuard';
 import type { BackupSets } from '../backups/backupSets';
 import type { Settings } from '../settings';
 import type { RefreshRequests } from '../refreshRequests';
-import type { Runner } from '../runs/runner';
+import type { ContextRequest, Runner } from '../runs/runner';
 import type { BackupDestinations } from '../runs/undoFolders';
 import type { ResolveSettings } from '../runs/transfers';
-import type { ContextRequest } from '../runs/contextRequest';
 import type { ConfigurationFolders } from './configurationFolders';
 
 /**

@@ -15,8 +15,7 @@ import { completeWalkthroughStep } from '../../ui/walkthrough';
 import type { ContextGuard } from './contextGuard';
 import type { ContextSecrets } from './secrets';
 import { Disposables } from '../disposables';
-import { FolderWatch } from '../folderWatch';
-import { mayAffectPath } from '../mayAffectPath';
+import { FolderWatch, mayAffectPath } from '../folderWatch';
 import type { ProgramConsent } from './programConsent';
 
 /** All contexts as last read, and the name of the selected one. */

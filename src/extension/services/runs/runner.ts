@@ -4,11 +4,11 @@ import { onAbort } from '../../../engine/helpers';
 import type { Log } from '../../ui/log';
 import { setRunningContextKey, withRunProgress } from '../../ui/progress';
 import { endBackNavigation } from '../../ui/questions/backNavigation';
-import { SharedCancellationToken, signalOf } from './cancellation';
 import type { Settings } from '../settings';
+import { SharedCancellationToken, signalOf } from './cancellation';
 
 /** An engine operation in progress, such as a backup or restore. */
-export interface Run {
+interface Run {
   title: string;
   cancel: () => void;
 }
@@ -92,3 +92,12 @@ export class Runner implements Disposable {
     this.cancelAll();
   }
 }
+
+/**
+ * An engine request in the form that commands use, with a context name. The services add that context's connection
+ * settings, and values from the user's settings and the installed extension.
+ */
+export type ContextRequest<Request> = Omit<
+  Request,
+  'settings' | 'parallel' | 'toolVersion' | 'undoFolder' | 'askServer'
+> & { context: string };

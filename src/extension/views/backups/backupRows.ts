@@ -20,7 +20,7 @@ import {
 import { encryptedIcons, icons, stateNames, createTreeItem, type RowItem } from './createTreeItem';
 import { PartialRow } from './partialRow';
 import { loadStreamRows } from './backupStreamRows';
-import { safetyLabel } from '../../ui/texts/safetyLabel';
+import { safetyLabel } from '../../ui/texts/recoveryTexts';
 
 /**
  * Returns the rows for the backups of one context, or for those that have no context.

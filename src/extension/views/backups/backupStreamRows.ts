@@ -16,7 +16,7 @@ import type { ListedBackup } from '../../services/backups/listedBackup';
 import type { BackupSets } from '../../services/backups/backupSets';
 import { streamLocationOf } from '../../services/backups/conditions';
 import type { Condition } from '../../services/backups/verifications';
-import type { EntryLists } from '../../services/buckets/entryLists';
+import type { EntryLists } from '../../services/buckets/entryList';
 import { abbreviateMessageCount, countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { EntriesRow } from '../buckets/entriesRow';

@@ -1,6 +1,6 @@
 import type { TreeItem } from 'vscode';
 import { groupDigits } from '../../../engine/helpers';
-import type { EntryLists } from '../../services/buckets/entryLists';
+import type { EntryLists } from '../../services/buckets/entryList';
 import { t } from '../../ui/l10n';
 import { InfoRow } from '../noteRows';
 import type { Row } from '../row';

@@ -4,7 +4,7 @@ import { CoalescingRunner, isWithin, traitsOf, withAsOf } from '../../../engine/
 import { contextKeys, viewIds } from '../../ids';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { ListedBackup } from '../../services/backups/listedBackup';
-import type { EntryLists } from '../../services/buckets/entryLists';
+import type { EntryLists } from '../../services/buckets/entryList';
 import type { Contexts } from '../../services/contexts/contexts';
 import { Disposables } from '../../services/disposables';
 import { readLocations } from '../../services/storage/locationSetting';

@@ -1,8 +1,12 @@
+import { basename } from 'node:path';
 import { FileDecoration, ThemeColor, Uri, window, type Disposable } from 'vscode';
-import type { ReplicaProblemKind } from '../../../engine';
+import type { FieldChange, ReplicaProblemKind } from '../../../engine';
 import { redact } from '../../../engine/helpers';
-import type { DriftMarkKind } from './driftMarks';
+import type { DriftState } from '../../services/configuration/contextDrift';
+import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
+import { formatFieldValue } from '../../ui/texts/formatFieldValue';
+import type { TooltipLine, TooltipNote } from '../row';
 
 const scheme = 'jetstream-row';
 
@@ -47,4 +51,68 @@ export function registerMarkDecorations(): Disposable {
       return new FileDecoration(badge, redact(uri.fragment), new ThemeColor(color));
     },
   });
+}
+
+/** How a row differs from the files in the workspace. */
+type DriftMarkKind = 'differs' | 'withoutFile' | 'onlyInFiles' | 'unreadable';
+
+/** Drift decoration of a row, with its tooltip text. */
+interface DriftMark {
+  kind: DriftMarkKind;
+  text: string;
+}
+
+const maxFieldsShown = 6;
+
+/** Returns the decoration for a drift state. Undefined if the state is unknown or matches the file. */
+export function driftMarkOf(state: DriftState | undefined): DriftMark | undefined {
+  switch (state?.kind) {
+    case undefined:
+    case 'same':
+      return undefined;
+    case 'withoutFile':
+      return { kind: 'withoutFile', text: t('Not in the configuration files') };
+    case 'unreadable':
+      return { kind: 'unreadable', text: t('The file {0} cannot be used', basename(state.file)) };
+    case 'differs':
+      return {
+        kind: 'differs',
+        text: t('Differs from {0} in {1}', basename(state.file), countOf(state.changes.length, 'field')),
+      };
+  }
+}
+
+/** Returns a tooltip note that describes the drift and how to resolve it. */
+export function driftNoteOf(state: DriftState | undefined, ...remarks: string[]): TooltipNote | undefined {
+  const mark = driftMarkOf(state);
+  return mark && { icon: 'git-compare', text: [`${mark.text}.`, nextStepOf(mark), ...remarks].join(' ') };
+}
+
+export const onlyInFilesMark: DriftMark = {
+  kind: 'onlyInFiles',
+  text: t('Not on the server, only in the configuration files'),
+};
+
+const nextSteps: Readonly<Record<DriftMarkKind, string>> = {
+  differs: t('Run Diff Configuration with Server to see the differences, or Save Configuration to update the file.'),
+  withoutFile: t('Run Save Configuration to create the file.'),
+  onlyInFiles: t('Run Apply Configuration to create it.'),
+  unreadable: t('Fix the file, or run Save Configuration to recreate it.'),
+};
+
+/** Returns a sentence that explains how to resolve the drift. */
+export function nextStepOf({ kind }: DriftMark): string {
+  return nextSteps[kind];
+}
+
+/** Formats the first differing fields, with the server's value first, as in a diff: `max_age: 0 → 3600000000000`. */
+export function formatDriftLines(state: DriftState | undefined): TooltipLine[] {
+  if (state?.kind !== 'differs') return [];
+  const lines = state.changes.slice(0, maxFieldsShown).map(formatChangeLine);
+  const omittedCount = state.changes.length - maxFieldsShown;
+  return omittedCount > 0 ? [...lines, [t('Not shown'), countOf(omittedCount, 'more field')]] : lines;
+}
+
+function formatChangeLine({ field, from, to }: FieldChange): TooltipLine {
+  return [field, `${formatFieldValue(to)} → ${formatFieldValue(from)}`];
 }

@@ -9,8 +9,15 @@ import { countOf, formatFirstNames, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { InfoRow } from '../noteRows';
 import { buildTooltip, Row } from '../row';
-import { labelOfMark, createMarkUri } from './decorations';
-import { formatDriftLines, onlyInFilesMark, driftMarkOf, nextStepOf, driftNoteOf } from './driftMarks';
+import {
+  createMarkUri,
+  driftMarkOf,
+  driftNoteOf,
+  formatDriftLines,
+  labelOfMark,
+  nextStepOf,
+  onlyInFilesMark,
+} from './decorations';
 import type { ContextsViewServices } from './rowServices';
 import { createLossMark } from './tooltips';
 

@@ -1,7 +1,7 @@
 import type { DataLosses } from '../../services/backups/dataLosses';
 import type { Connections } from '../../services/contexts/connections';
 import type { LastBackups } from '../../services/backups/lastBackups';
-import type { EntryLists } from '../../services/buckets/entryLists';
+import type { EntryLists } from '../../services/buckets/entryList';
 import type { DriftTracker } from '../../services/configuration/drift';
 import type { Schedules } from '../../services/schedules/schedules';
 import type { Row } from '../row';

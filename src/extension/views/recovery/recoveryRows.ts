@@ -15,8 +15,12 @@ import { countOf, joinNames, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { formatBackupAge } from '../../ui/texts/formatBackupAge';
 import { formatRecoveryStatusCounts, streamComparators, type StreamOrder } from '../../ui/texts/recoveryStatusLabels';
-import { describeBackupOnlyStream, describeMetaGroup, describeOffline } from '../../ui/texts/recoveryTexts';
-import { safetyLabel } from '../../ui/texts/safetyLabel';
+import {
+  describeBackupOnlyStream,
+  describeMetaGroup,
+  describeOffline,
+  safetyLabel,
+} from '../../ui/texts/recoveryTexts';
 import { DataLossRow } from '../dataLossRow';
 import { ErrorRow, InfoRow } from '../noteRows';
 import { buildTooltip, Row } from '../row';

@@ -18,8 +18,8 @@ import {
   describeBackupAge,
   describePeerState,
   newestBackupOf,
+  safetyLabel,
 } from '../../ui/texts/recoveryTexts';
-import { safetyLabel } from '../../ui/texts/safetyLabel';
 import { buildTooltip, Row } from '../row';
 import { createStateIcon, DetailRow } from './detailRow';
 import { recoveryStatusIconOf, recoveryStatusIcons } from './recoveryStatusIcons';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { VarintReader } from '../../../../src/engine/archive/bytes/varint';
+import { VarintReader } from '../../../../src/engine/archive/bytes/integers';
 import { uvarint, varint } from '../makeArchive';
 
 describe('varint', () => {

@@ -4,9 +4,9 @@ import {
   arrangeButtons,
   findButtonAt,
   layOutLine,
+  styleInformation,
   type PageButton,
 } from '../../../../src/extension/editors/page/pageLine';
-import { styleInformation } from '../../../../src/extension/editors/page/styleInformation';
 
 const createButton = (title: string): PageButton => ({ title, command: 'jetstream.applyPlan', targets: [] });
 

@@ -5,7 +5,7 @@ import { fingerprintLosses } from '../../../../src/engine/catalog/queries/finger
 import { toLiveAccount } from '../../../../src/engine/catalog/liveState';
 import { recordObservations } from '../../../../src/engine/catalog/recordObservations';
 import { encodeLiveSample } from '../../../../src/engine/catalog/streamSample';
-import { listRepairOffers } from '../../../../src/engine/jobs/repairPlan/listOffers';
+import { listRepairOffers } from '../../../../src/engine/jobs/repairPlan/selectRepairPoint';
 import { planRepair } from '../../../../src/engine/jobs/repairPlan/planRepair';
 import type { RepairOffer } from '../../../../src/engine/results/recoveryResults';
 import { useTempDir } from '../../../support/disk/tempDir';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { InMemoryArchiveSink } from '../../../../src/engine/transfer/backup/inMemoryArchiveSink';
+import { InMemoryArchiveSink } from '../../../../src/engine/transfer/backup/backupReceiver';
 
 describe('InMemoryArchiveSink', () => {
   it('copies chunks, so that their buffer can be reused', () => {

@@ -9,10 +9,11 @@ import {
   systemErrorCodeOf,
   withFileErrors,
 } from '../../../disk/fileError';
-import { gitIgnoreName, ignoreAllText, removeHiddenFolder } from '../../../disk/gitIgnore';
+import { readFreeDiskBytes } from '../../../disk/freeSpace';
+import { gitIgnoreName, hideFromGit, ignoreAllText, removeHiddenFolder } from '../../../disk/gitIgnore';
 import { acquireLock, tryAcquireLock } from '../../../disk/lock';
-import { isAbandoned, mayOwnerBeSuspended } from '../../../disk/owner';
-import { createPrivateFolder } from '../../../disk/privateFile';
+import { claimFolder, isAbandoned, mayOwnerBeSuspended, ownerFile } from '../../../disk/owner';
+import { createPrivateFolder, flush } from '../../../disk/privateFile';
 import { ifExists, statRegularFile } from '../../../disk/readJson';
 import { replaceFile } from '../../../disk/replaceFile';
 import { assertInsideFolder } from '../../../disk/resolveLinks';
@@ -21,6 +22,7 @@ import { BackupError, messageOf } from '../../../errors';
 import { joinPath } from '../../../storage/address';
 import { pathExists } from '../../../storage/storedFiles';
 import { isDriveRoot } from '../../../util/paths';
+import { formatBytes } from '../../../util/text/format';
 import {
   catalogFolderName,
   formatSetFolderName,
@@ -30,9 +32,9 @@ import {
 } from '../../layout/layout';
 import { hashMismatchError, sizeMismatchError } from '../../layout/mismatchErrors';
 import type { ManifestFileEntry } from '../../manifest/manifest';
+import { alreadyExistsError, moveUnlessExists, removeWithEmptyParents } from '../../write/moveIntoPlace';
 import { createSet } from '../../write/writeSet';
-import type { CheckFileOptions, Leftover, Location } from '../location';
-import { copyIntoFolder } from './copyIntoFolder';
+import type { CheckFileOptions, Leftover, Location, SetCopy } from '../location';
 import { readFileStates, scanSets, surveySets } from './fileStates';
 import { acquireReadLock, assertNotReadLocked } from './readLocks';
 
@@ -168,4 +170,46 @@ async function* removePartialFolders(contextFolder: string): AsyncGenerator<Left
       if (systemErrorCodeOf(error) !== 'ENOENT') yield { path, error };
     }
   }
+}
+
+/**
+ * Writes a copy into a temporary folder next to its final path, and renames it.
+ *
+ * @throws BackupError `archiveMismatch`, `diskFull`, `fileAccess`, `cancelled`, or an error of the source's storage.
+ */
+async function copyIntoFolder(copy: SetCopy): Promise<void> {
+  const { sourceLocation, directory, started, bytes } = copy;
+  await assertFreeSpace(dirname(dirname(directory)), bytes);
+  // Use the timestamp name even for a renamed set, so that the folder is recognized as a partial set.
+  const partial = partialFolderName(
+    join(dirname(directory), formatSetFolderName(started)),
+    randomBytes(4).toString('hex'),
+  );
+  const topmostCreated = (await createPrivateFolder(partial)) ?? partial;
+  try {
+    // The copy gets its own `.gitignore`, because that of the source may have been edited or deleted.
+    await hideFromGit(partial);
+    await flush(join(partial, gitIgnoreName), 'file');
+    const files = copy.files.filter(({ path }) => path !== gitIgnoreName);
+    const heartbeat = await claimFolder(partial);
+    try {
+      await sourceLocation.exportFiles({ ...copy, files }, partial);
+    } finally {
+      await heartbeat.stop();
+    }
+    await withFileErrors('finish the copy', partial, () => removeWithRetry(join(partial, ownerFile), { force: true }));
+    await flush(partial, 'folder');
+    if (!(await moveUnlessExists(partial, directory))) throw alreadyExistsError(directory);
+    await flush(dirname(directory), 'folder').catch(() => undefined);
+  } catch (error) {
+    await removeWithEmptyParents(partial, topmostCreated);
+    throw error;
+  }
+}
+
+async function assertFreeSpace(target: string, bytes: number): Promise<void> {
+  const free = await readFreeDiskBytes(target);
+  if (free >= bytes) return;
+  const text = `Not enough disk space: the backup needs ${formatBytes(bytes)}, but ${target} has only ${formatBytes(free)} free.`;
+  throw new BackupError('diskFull', `${text} Free some space or choose another folder, then try again.`);
 }

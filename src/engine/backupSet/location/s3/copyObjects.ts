@@ -8,7 +8,7 @@ import { BackupError } from '../../../errors';
 import { joinPath } from '../../../storage/address';
 import type { FileTransferOptions } from '../../../storage/storage';
 import { storageOf } from '../../../storage/storageOf';
-import { inParallel } from '../../../util/async/inParallel';
+import { inParallel } from '../../../util/async/pacing';
 import { Semaphore } from '../../../util/async/semaphore';
 import { claimNamePrefix, manifestName } from '../../layout/layout';
 import { assertCopyMatches } from '../../layout/mismatchErrors';

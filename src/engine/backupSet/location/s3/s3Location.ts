@@ -4,18 +4,17 @@ import { isConvertedContent, maxConvertedBytesOf } from '../../../disk/sha256OfT
 import { BackupError, toBackupError } from '../../../errors';
 import { joinPath, resolvePath } from '../../../storage/address';
 import { storageOf } from '../../../storage/storageOf';
-import { mapYielding } from '../../../util/async/eventLoopYielder';
+import { mapYielding } from '../../../util/async/pacing';
 import { isSetFolderName, listPossibleSets, manifestName, uploadMarkerName } from '../../layout/layout';
 import { isStreamFolder, resemblesSet } from '../../layout/listFolder';
 import { hashMismatchError, sizeMismatchError } from '../../layout/mismatchErrors';
-import type { ManifestFileEntry } from '../../manifest/manifest';
+import type { Manifest, ManifestFileEntry } from '../../manifest/manifest';
 import type { FileStates, Location, Rehash, RehashResult, SetPresence, SurveyOptions } from '../location';
 import { removeAbandonedUploads } from './abandonedUploads';
 import { downloadFiles, openDownloads, uploadCopy } from './copyObjects';
 import { assertDownloadSpace, downloadArchive } from './downloadArchive';
 import { fetchConfirmed } from './fetchConfirmed';
 import { listPrefixes } from './listPrefixes';
-import { recordObjectVersions } from './recordObjectVersions';
 import { removeRemoteSet } from './removeRemoteSet';
 import {
   assertHasManifestObject,
@@ -24,6 +23,7 @@ import {
   isSameObject,
   readUploadMarker,
   readUploadState,
+  writeUploadMarker,
 } from './uploadMarker';
 import { createRemoteSet } from './writeRemoteSet';
 
@@ -192,4 +192,31 @@ async function rehashObjects(set: string, { manifest, files, check, signal }: Re
   );
   await recordObjectVersions(set, manifest, intact);
   return { problems, intact };
+}
+
+/**
+ * Records the ETags of a remote set whose files all match the manifest, so that later checks need no download. Never
+ * throws, because the credentials may be read-only.
+ *
+ * @param states The states from before the files were read. An object that was replaced since then stays unverified.
+ * @returns The error if the record could not be written.
+ */
+async function recordObjectVersions(set: string, { files }: Manifest, states: FileStates): Promise<unknown> {
+  const objects = new Map(
+    files.flatMap(({ path }) => {
+      const state = states.get(path);
+      return state === undefined ? [] : [[path, state] as const];
+    }),
+  );
+  try {
+    const { condition, recorded } = await readUploadState(set);
+    if (condition !== 'listed' || [...objects].every(([path, state]) => isSameObject(state, recorded.get(path))))
+      return undefined;
+    await writeUploadMarker(set, { state: 'complete', objects });
+    // After a concurrent deletion, a complete marker would make the prefix look like a damaged set.
+    if (!(await hasManifestObject(set))) await writeUploadMarker(set, { state: 'incomplete', objects });
+    return undefined;
+  } catch (error) {
+    return error;
+  }
 }

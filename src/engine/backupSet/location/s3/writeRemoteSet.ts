@@ -9,7 +9,7 @@ import { joinPath } from '../../../storage/address';
 import { isStorageFailure, type FileTransferOptions, type RequestOptions } from '../../../storage/storage';
 import { storageOf } from '../../../storage/storageOf';
 import { onAbort } from '../../../util/async/abort';
-import { inParallel } from '../../../util/async/inParallel';
+import { inParallel } from '../../../util/async/pacing';
 import { dataFolder, formatSetFolderName, gitFileNames, manifestName } from '../../layout/layout';
 import { contextFolderName } from '../../layout/names';
 import type { ManifestFileEntry } from '../../manifest/manifest';

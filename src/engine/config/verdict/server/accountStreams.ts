@@ -1,5 +1,5 @@
 import type { JsonObject, StreamConfig } from '../../../model';
-import { EventLoopYielder } from '../../../util/async/eventLoopYielder';
+import { EventLoopYielder } from '../../../util/async/pacing';
 import { integerField, objectField, objectArrayField, stringField, stringArrayField } from './normalForm';
 import { effectiveSubjects, type SubjectConfig } from '../../names/subjects';
 

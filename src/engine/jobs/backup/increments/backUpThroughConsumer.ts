@@ -17,8 +17,13 @@ import { describeRolledBackConsumers } from '../../source/describeRolledBackCons
 import { buildNotRestorableField } from '../../source/notRestorable';
 import type { DataBackupRun } from '../backupRequest';
 import { createArchiveResult, getDurableConsumerConfigs } from '../backupStreams';
-import type { ListedStream, StreamBackup } from '../buildBackupManifest';
-import { findConsumersPastPending, invalidAckFloorError, mergeIntoErrorField } from '../incompleteBackup';
+import {
+  findConsumersPastPending,
+  invalidAckFloorError,
+  mergeIntoErrorField,
+  type ListedStream,
+  type StreamBackup,
+} from '../buildBackupManifest';
 import { mayHaveLostMessages } from '../vanishedMessages';
 import { unlistedConsumersReason } from './planIncrement';
 

@@ -7,7 +7,7 @@ import type { ConnectionSettings, JsonObject, StreamConfig, StreamInfo } from '.
 import { JetStreamApi, maxConcurrentApiRequests } from '../../../nats/api/jetstreamApi';
 import type { ComparisonProblem, LiveState } from '../../../results/configurationResults';
 import { throwIfAborted } from '../../../util/async/abort';
-import { inParallel } from '../../../util/async/inParallel';
+import { inParallel } from '../../../util/async/pacing';
 import { reportProgress, type OperationContext } from '../../run/operationContext';
 import { StreamCountMeter } from '../../run/runMeter';
 import { ServerWatch } from '../../server/serverWatch';
@@ -19,9 +19,14 @@ import {
   toSourceProblem,
   type ConfigurationSourceRequest,
 } from '../read/readSource';
-import { compareSides, type ComparedPair, type NamedConfiguration, type StateNames } from './comparison';
+import {
+  compareSides,
+  readServerDefaults,
+  type ComparedPair,
+  type NamedConfiguration,
+  type StateNames,
+} from './comparison';
 import { createDamageCheck, mayAffectStreams } from './coverage';
-import { readServerDefaults } from './readServerDefaults';
 
 export interface CompareConfigurationRequest extends ConfigurationSourceRequest {
   settings: ConnectionSettings;

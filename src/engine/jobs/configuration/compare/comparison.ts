@@ -1,11 +1,11 @@
 import type { SourceConfiguration } from '../../../backupSet/configuration/configurationSource';
-import { findEffectiveChanges, type ServerDefaults } from '../../../config/verdict/formatToMatch';
-import { relatedStreamName } from '../../../config/names/origins';
 import { entityKey } from '../../../config/names/entityKey';
-import type { ComparedConfiguration, ComparedField } from '../../../results/configurationResults';
+import { relatedStreamName } from '../../../config/names/origins';
+import { findEffectiveChanges, type ServerDefaults } from '../../../config/verdict/formatToMatch';
 import type { ConsumerConfig, StreamConfig } from '../../../model';
-import { compareNames } from '../../../nats/api/jetstreamApi';
-import { EventLoopYielder } from '../../../util/async/eventLoopYielder';
+import { compareNames, type JetStreamApi } from '../../../nats/api/jetstreamApi';
+import type { ComparedConfiguration, ComparedField } from '../../../results/configurationResults';
+import { EventLoopYielder } from '../../../util/async/pacing';
 
 /** The configuration of a stream or consumer on the server. */
 export type NamedConfiguration =
@@ -93,4 +93,22 @@ function compareFields(left: SourceConfiguration, right: NamedConfiguration, ser
 
 function indexByEntityKey<T extends NamedConfiguration>(all: readonly T[]): Map<string, T> {
   return new Map(all.map((each) => [entityKey(each), each]));
+}
+
+/**
+ * Reads the server properties that determine the defaults of a live configuration. Anything that the user is not
+ * permitted to read is omitted, so a value inherited from it appears to be set explicitly.
+ */
+export async function readServerDefaults(api: JetStreamApi, live?: NamedConfiguration): Promise<ServerDefaults> {
+  const name = live && relatedStreamName(live);
+  const [account, related] = await Promise.all([
+    live?.kind === 'consumer' ? api.accountInfo().catch(() => undefined) : undefined,
+    name === undefined ? undefined : api.findStream(name).catch(() => undefined),
+  ]);
+  return {
+    version: api.rules.version,
+    clustered: api.clustered,
+    ...(account === undefined ? {} : { account }),
+    ...(related === undefined ? {} : { related: related.config }),
+  };
 }

@@ -8,9 +8,8 @@ import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { listDeletedSequences, findFirstMessageFrom, countMessagesBySubject } from '../../../nats/api/streamDetails';
 import { throwIfAborted } from '../../../util/async/abort';
 import { countOf, formatBytes, formatDuration, groupDigits } from '../../../util/text/format';
-import { inParallel } from '../../../util/async/inParallel';
+import { EventLoopYielder, inParallel } from '../../../util/async/pacing';
 import { isServerVersionAtLeast } from '../../../util/serverVersion';
-import { EventLoopYielder } from '../../../util/async/eventLoopYielder';
 import { StreamInterest, findInterestLoss } from './streamInterest';
 import type { PlannedConfiguration } from './plan';
 

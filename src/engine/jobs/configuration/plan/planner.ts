@@ -14,7 +14,7 @@ import { BackupError, toPlainError } from '../../../errors';
 import type { ConsumerConfig, JsonObject, StreamConfig } from '../../../model';
 import { isServerVersionAtLeast } from '../../../util/serverVersion';
 import { throwIfAborted } from '../../../util/async/abort';
-import { EventLoopYielder } from '../../../util/async/eventLoopYielder';
+import { EventLoopYielder } from '../../../util/async/pacing';
 import { publishedCommandError } from './commandChecks';
 import { describeConsequences } from './consequences';
 import type { ServerValidations } from './validateOnServer';

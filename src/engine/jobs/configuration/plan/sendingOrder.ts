@@ -3,7 +3,7 @@ import { sortByDependencies, originStreamNamesOf } from '../../../config/names/o
 import { filterSubjectsOf } from '../../../config/fields/consumerSettings';
 import { AccountStreams, reservationOf } from '../../../config/verdict/server/accountStreams';
 import type { JsonObject, StreamConfig } from '../../../model';
-import { EventLoopYielder } from '../../../util/async/eventLoopYielder';
+import { EventLoopYielder } from '../../../util/async/pacing';
 
 /** A stream or consumer, with its live configuration and the configuration to send. */
 export interface OutgoingConfiguration {

@@ -9,7 +9,7 @@ import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { countMessagesBySubject } from '../../../nats/api/streamDetails';
 import { formatDuration } from '../../../util/text/format';
 import { isServerVersionAtLeast } from '../../../util/serverVersion';
-import { EventLoopYielder } from '../../../util/async/eventLoopYielder';
+import { EventLoopYielder } from '../../../util/async/pacing';
 
 /** The subjects whose messages a consumer no longer retains in an interest stream after the consumer is updated. */
 interface InterestLoss {

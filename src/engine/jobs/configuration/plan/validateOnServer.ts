@@ -11,8 +11,7 @@ import type { JsonObject, StreamConfig } from '../../../model';
 import { dryRunConsumer, dryRunStream, type DryRunResult } from '../../../nats/api/dryRun';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { throwIfAborted } from '../../../util/async/abort';
-import { inParallel } from '../../../util/async/inParallel';
-import { EventLoopYielder } from '../../../util/async/eventLoopYielder';
+import { EventLoopYielder, inParallel } from '../../../util/async/pacing';
 import type { ValidationSummary, PlannedConfiguration } from './plan';
 
 /**

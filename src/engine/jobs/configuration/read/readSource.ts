@@ -13,7 +13,7 @@ import type { ArchiveSummary } from '../../../model';
 import type { SourceProblem } from '../../../results/configurationResults';
 import { isWithin, parentOf } from '../../../storage/address';
 import { WorkerPool } from '../../../transfer/threads/workerPool';
-import { inParallel } from '../../../util/async/inParallel';
+import { inParallel } from '../../../util/async/pacing';
 import { reportProgress, type OperationContext } from '../../run/operationContext';
 import { RunMeter } from '../../run/runMeter';
 import type { OpenedBackup } from '../../source/openBackup';

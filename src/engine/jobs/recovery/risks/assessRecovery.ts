@@ -13,7 +13,7 @@ import type {
   VerifiedBackup,
 } from '../../../results/recoveryResults';
 import { throwIfAborted } from '../../../util/async/abort';
-import { mapYielding } from '../../../util/async/eventLoopYielder';
+import { mapYielding } from '../../../util/async/pacing';
 import { countOf, joinNames } from '../../../util/text/format';
 import { planRepair } from '../../repairPlan/planRepair';
 import type { OperationContext } from '../../run/operationContext';

@@ -5,7 +5,7 @@ import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/j
 import { toStreamInfo } from '../../../nats/api/replies';
 import type { ServerReport } from '../../../nats/cluster/serverReports';
 import { throwIfAborted } from '../../../util/async/abort';
-import { inParallel } from '../../../util/async/inParallel';
+import { inParallel } from '../../../util/async/pacing';
 import { assignedStreamsOf, isMetaLeaderMissing } from '../../server/streamAvailability';
 
 /** Number of timeouts after which no further stream is queried individually. More would take minutes. */

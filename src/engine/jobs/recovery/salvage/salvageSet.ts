@@ -9,7 +9,7 @@ import { BackupError, type PlainError } from '../../../errors';
 import type { SalvageTaskResult } from '../../../transfer/threads/salvageTask';
 import type { OperationContext } from '../../run/operationContext';
 import { buildNotRestorableField } from '../../source/notRestorable';
-import type { SalvageRequest } from './salvageRequest';
+import type { SalvageRequest } from './selectStoredStreams';
 
 type ManifestEntry = ManifestContent['streams'][number];
 

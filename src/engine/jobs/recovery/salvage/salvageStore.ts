@@ -21,9 +21,8 @@ import type { SalvageTaskResult } from '../../../transfer/threads/salvageTask';
 import { withWorkers } from '../../../transfer/threads/workerPool';
 import { reportProgress, type OperationContext } from '../../run/operationContext';
 import { RunMeter } from '../../run/runMeter';
-import type { SalvageRequest } from './salvageRequest';
 import { SalvageSet } from './salvageSet';
-import { selectStoredStreams, type StoredStream } from './selectStoredStreams';
+import { selectStoredStreams, type SalvageRequest, type StoredStream } from './selectStoredStreams';
 
 /**
  * Turns the store directory of a stopped server into a backup set, and continues after damage. Needs no server, and does

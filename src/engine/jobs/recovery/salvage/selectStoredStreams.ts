@@ -9,13 +9,30 @@ import type { StreamAccess } from '../../../serverStore/salvage/streamFiles';
 import { isWithin } from '../../../storage/address';
 import { throwIfAborted } from '../../../util/async/abort';
 import { groupBy } from '../../../util/groupBy';
-import { isStreamSelected } from '../../../util/streamSelection';
+import { isStreamSelected, type StreamSelection } from '../../../util/streamSelection';
 import { decodeTextLeniently } from '../../../util/text/decodeText';
 import { joinNames } from '../../../util/text/format';
 import { optionName } from '../../../util/userTerms';
 import type { OperationContext } from '../../run/operationContext';
 import { reportUnmatchedSelection } from '../../run/reportUnmatchedSelection';
-import type { SalvageRequest } from './salvageRequest';
+
+export interface SalvageRequest extends StreamSelection {
+  /** Absolute path of a folder with a server's store at any depth, of one stream's folder, or of a tar file of either. */
+  source: string;
+  /** Absolute path or `s3://` address of the backup location. The set is created in `<backupFolder>/<context>/<UTC time>`. */
+  backupFolder: string;
+  /** Name of the backups that the set is added to. */
+  context: string;
+  /** Required if several accounts have selected streams, except in a dry run, and for an encrypted folder outside a store. */
+  account?: string | undefined;
+  /** Absolute path of a file or pipe with the server's JetStream key. */
+  storeKeyFile?: string | undefined;
+  /** Absolute path of a configuration file or folder, for the streams whose own configuration is unreadable. */
+  config?: string | undefined;
+  /** Whether to only report the streams and their damage. Default: false. */
+  dryRun?: boolean | undefined;
+  toolVersion: string;
+}
 
 const maxKeyBytes = 64 * 1024;
 /** Number of stores or streams that an error names. */
@@ -27,7 +44,7 @@ export interface StoredStream extends StreamAccess {
   hasConfiguration: boolean;
 }
 
-export interface StoredStreams {
+interface StoredStreams {
   accounts: string[];
   selected: StoredStream[];
   /** Sentences about the folders that could not be searched. */

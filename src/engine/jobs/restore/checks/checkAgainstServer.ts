@@ -14,8 +14,7 @@ import {
   describeDeliveriesToStreams,
 } from '../../configuration/plan/commandChecks';
 import { describeMalformedMessages } from '../../sets/verify/compareArchive';
-import { describeOmittedBlock } from '../../source/describeOmittedBlock';
-import { findNotRestorableReason } from '../../source/notRestorable';
+import { describeOmittedBlock, findNotRestorableReason } from '../../source/notRestorable';
 import { buildReappearingMessageWarnings, checkArchive } from './archiveChecks';
 import { buildStateMismatchWarnings } from './buildStateMismatchWarnings';
 import { checkConfiguration } from './checkConfiguration';

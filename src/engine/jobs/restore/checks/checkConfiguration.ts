@@ -7,7 +7,7 @@ import type { FieldChange } from '../../../results/configurationResults';
 import { BackupError } from '../../../errors';
 import type { ConsumerConfig, StreamConfig } from '../../../model';
 import { countOf } from '../../../util/text/format';
-import { EventLoopYielder } from '../../../util/async/eventLoopYielder';
+import { EventLoopYielder } from '../../../util/async/pacing';
 import { optionName } from '../../../util/userTerms';
 import { findRelaxedLimits, withRelaxedLimits } from './listUploadVariants';
 import type { StreamToRestore, TargetServer } from './targetServer';

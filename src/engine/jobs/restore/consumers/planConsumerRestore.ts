@@ -8,7 +8,7 @@ import type { ConsumerSnapshot, MessageFilter, StreamInfo } from '../../../model
 import { compareNames, maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
 import type { ConsumerMove, OtherPosition } from '../../../results/consumerResults';
 import { throwIfAborted } from '../../../util/async/abort';
-import { inParallel } from '../../../util/async/inParallel';
+import { inParallel } from '../../../util/async/pacing';
 import { clockSkewMs } from '../../../util/serverTime';
 import { isStreamPattern, isStreamSelected } from '../../../util/streamSelection';
 import { joinFirstNames } from '../../../util/text/format';

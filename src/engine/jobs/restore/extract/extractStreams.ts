@@ -13,7 +13,7 @@ import type { ExtractedStream } from '../../../results/runResults';
 import type { StoreOwner } from '../../../serverStore/findStore';
 import type { ExtractTask } from '../../../transfer/threads/transferTasks';
 import { withWorkers, type WorkerPool } from '../../../transfer/threads/workerPool';
-import { inParallel } from '../../../util/async/inParallel';
+import { inParallel } from '../../../util/async/pacing';
 import { reportProgress, withoutMessages, type OperationContext } from '../../run/operationContext';
 import { RunMeter } from '../../run/runMeter';
 import type { OpenedBackup } from '../../source/openBackup';

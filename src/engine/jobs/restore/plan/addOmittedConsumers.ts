@@ -3,7 +3,7 @@ import { adaptConsumer, findProcessedSequences, startsAfterPosition } from '../.
 import { withoutServerMetadata } from '../../../config/text/canonicalJson';
 import { evaluateRestore } from '../../../config/verdict/evaluateConfiguration';
 import type { ConsumerSnapshot } from '../../../model';
-import { EventLoopYielder } from '../../../util/async/eventLoopYielder';
+import { EventLoopYielder } from '../../../util/async/pacing';
 import { stringifyJson } from '../../../util/json/losslessJson';
 import { findRelaxedLimits, withRelaxedLimits } from '../checks/listUploadVariants';
 import type { TargetServer } from '../checks/targetServer';

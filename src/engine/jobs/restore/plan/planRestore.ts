@@ -10,8 +10,7 @@ import { toStreamState } from '../../../nats/api/replies';
 import { connectServer } from '../../../nats/connection/connect';
 import { stepsFieldOf } from '../../../nextStep';
 import { withWorkers, type WorkerPool } from '../../../transfer/threads/workerPool';
-import { EventLoopYielder, mapYielding } from '../../../util/async/eventLoopYielder';
-import { inParallel } from '../../../util/async/inParallel';
+import { EventLoopYielder, inParallel, mapYielding } from '../../../util/async/pacing';
 import {
   canValidateOnServer,
   validateAllOnServer,
@@ -26,7 +25,7 @@ import { statisticsOfArchive } from '../../sets/verify/archiveStatistics';
 import { openBackup, type OpenedBackup } from '../../source/openBackup';
 import { checkAgainstServer } from '../checks/checkAgainstServer';
 import { checkMaxAge } from '../checks/limitRemovals';
-import { addStoredBytes, computeStoredBytes } from '../checks/storedBytes';
+import { addStoredBytes, computeStoredBytes } from '../checks/listUploadVariants';
 import { replicasByPlacement, type StoredBytes, type TargetServer } from '../checks/targetServer';
 import { addOmittedConsumers } from './addOmittedConsumers';
 import { chooseStreams } from './chooseStreams';

@@ -25,8 +25,7 @@ import type { LossEvidence } from '../../server/awaitStreamLeader';
 import type { KnownServer } from '../../server/knownServer';
 import { emptyStatistics } from '../../sets/verify/archiveStatistics';
 import type { OpenedBackup } from '../../source/openBackup';
-import type { UploadVariant } from '../checks/listUploadVariants';
-import type { SizedStream } from '../checks/storedBytes';
+import type { SizedStream, UploadVariant } from '../checks/listUploadVariants';
 import type { NextSequence } from '../rewrite/nextSequence';
 import type { RewrittenArchive } from '../rewrite/rewriteArchive';
 

@@ -1,4 +1,4 @@
-import { encodeVarints } from '../../../archive/bytes/varint';
+import { encodeVarints } from '../../../archive/bytes/integers';
 import { lastMessageOf } from '../../../archive/write/streamContent';
 import { BackupError } from '../../../errors';
 import { toStreamState } from '../../../nats/api/replies';

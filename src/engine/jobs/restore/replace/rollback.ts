@@ -6,8 +6,7 @@ import { withoutCancellation, type OperationContext } from '../../run/operationC
 import { undecryptableSafetyBackupError } from '../../safety/assertKeyAvailable';
 import { withDeleteLock } from '../../safety/deleteStreamIfUnchanged';
 import { unusableSafetyBackupError } from '../../safety/deletionErrors';
-import { retryWhileUnavailable } from '../../server/retryWhileUnavailable';
-import type { ServerTarget } from '../../server/withApi';
+import { retryWhileUnavailable, type ServerTarget } from '../../server/withApi';
 import { planRestore } from '../plan/planRestore';
 import type { EmptyOriginal, PlannedStream, PlannedUpload, RestoreRequest } from '../plan/restorePlan';
 import { uploadStreams } from '../upload/uploadStreams';

@@ -22,7 +22,7 @@ import { assertNotAsOf, joinPath, traitsOf } from '../../../storage/address';
 import { storageOf } from '../../../storage/storageOf';
 import { pathExists, realPathOf } from '../../../storage/storedFiles';
 import { withWorkers } from '../../../transfer/threads/workerPool';
-import { inParallel } from '../../../util/async/inParallel';
+import { inParallel } from '../../../util/async/pacing';
 import { isDriveRoot } from '../../../util/paths';
 import { countOf, formatBytes } from '../../../util/text/format';
 import { reportProgress, type OperationContext } from '../../run/operationContext';

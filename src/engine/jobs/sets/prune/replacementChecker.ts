@@ -8,8 +8,7 @@ import { ignoreUnreadable } from '../../../catalog/logs/catalogFolder';
 import type { CatalogSet, RestorePoint } from '../../../catalog/restorePoint';
 import type { SetReader } from '../../../catalog/setReader';
 import { traitsOf } from '../../../storage/address';
-import { mapYielding } from '../../../util/async/eventLoopYielder';
-import { inParallel } from '../../../util/async/inParallel';
+import { inParallel, mapYielding } from '../../../util/async/pacing';
 import { groupBy } from '../../../util/groupBy';
 import { isCommandLine } from '../../../util/userTerms';
 

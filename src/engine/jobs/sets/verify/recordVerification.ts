@@ -10,8 +10,7 @@ import type { ArchiveSummary } from '../../../model';
 import type { Emit } from '../../../progress';
 import type { VerifyProblem, VerifyResult } from '../../../results/runResults';
 import { isReadOnlyFailure } from '../../../storage/storage';
-import { describeOmittedBlock } from '../../source/describeOmittedBlock';
-import { buildNotRestorableField } from '../../source/notRestorable';
+import { buildNotRestorableField, describeOmittedBlock } from '../../source/notRestorable';
 import { isCommandLine } from '../../../util/userTerms';
 
 /**

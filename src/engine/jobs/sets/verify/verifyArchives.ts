@@ -12,9 +12,8 @@ import { WorkerPool } from '../../../transfer/threads/workerPool';
 import { countOf, formatBytes } from '../../../util/text/format';
 import type { OperationContext } from '../../run/operationContext';
 import { RunMeter } from '../../run/runMeter';
-import { describeOmittedBlock } from '../../source/describeOmittedBlock';
 import { chainBytesOf } from '../../source/fetchArchives';
-import { buildNotRestorableField } from '../../source/notRestorable';
+import { buildNotRestorableField, describeOmittedBlock } from '../../source/notRestorable';
 import { AncestorVerifier } from './ancestorVerifier';
 import { buildVerifyTask, emptyStatistics, statisticsOfArchive, statisticsOfManifestEntry } from './archiveStatistics';
 import {

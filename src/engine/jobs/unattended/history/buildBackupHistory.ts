@@ -1,5 +1,5 @@
 import { Catalog } from '../../../catalog/catalog';
-import { EventLoopYielder, mapYielding } from '../../../util/async/eventLoopYielder';
+import { EventLoopYielder, mapYielding } from '../../../util/async/pacing';
 import { findSetBeforeLoss } from '../../repairPlan/findSetBeforeLoss';
 import type { BackupStatus, OpenFailure, StreamBackupState, StreamStatus } from '../status/backupStatus';
 import { assessLocation, type LocationRecords } from '../status/readStatus';

@@ -1,7 +1,7 @@
 import type { Catalog } from '../../../catalog/catalog';
 import type { Reset } from '../../../catalog/judgement/streamHistory';
 import type { RestorePoint } from '../../../catalog/restorePoint';
-import { EventLoopYielder } from '../../../util/async/eventLoopYielder';
+import { EventLoopYielder } from '../../../util/async/pacing';
 import { groupBy } from '../../../util/groupBy';
 import { conditionOf } from '../status/listBackups';
 import type { ResetEvent, RestoreEvent, StreamPoint } from './backupHistory';

@@ -7,7 +7,7 @@ import type { UnreadableSet } from '../../../catalog/readLocation';
 import type { CatalogSet } from '../../../catalog/restorePoint';
 import type { DrillRecord } from '../../../results/drillResults';
 import { joinPath } from '../../../storage/address';
-import { mapYielding } from '../../../util/async/eventLoopYielder';
+import { mapYielding } from '../../../util/async/pacing';
 import { groupBy } from '../../../util/groupBy';
 import { exitCodes } from '../../run/assessment';
 import { toListedSet } from '../status/listBackups';

@@ -3,8 +3,7 @@ import { BackupError } from '../../../errors';
 import type { StreamConfig } from '../../../model';
 import { measureMessage } from '../../../nats/messages/publishToStream';
 import { stringifyJson } from '../../../util/json/losslessJson';
-import { describeEntry } from '../bucketSource';
-import type { Revision } from '../revisions';
+import { describeEntry, type Revision } from '../revisions';
 import { buildEntryHeaders, type WritableBucket } from './writableBucket';
 
 /** Upper bound in bytes for the fields that a restore adds to an object's metadata, apart from the names. */

@@ -1,8 +1,7 @@
 import { BackupError, toBackupError } from '../../../errors';
 import type { BucketEntry, PlannedEntry, RestoredEntry } from '../../../results/bucketResults';
 import type { BucketResultsByKind } from '../../threads/bucketTasks';
-import type { BucketSource } from '../bucketSource';
-import { findIds, readRevisions, toRevision, type Revision } from '../revisions';
+import { findIds, readRevisions, toRevision, type BucketSource, type Revision } from '../revisions';
 import { trackProgress, type TaskContext } from '../taskContext';
 import { saveOverwritten } from './saveOverwritten';
 import { entryChangedError, type WritableBucket } from './writableBucket';

@@ -9,8 +9,7 @@ import { parseSubject, type Subject } from '../../../nats/connection/subject';
 import { measureMessage, publishToStream, type Headers } from '../../../nats/messages/publishToStream';
 import { bucketSubjectsOf } from '../../../util/bucketNames';
 import { createSubjectMatcher } from '../../../util/subjectFilter';
-import { describeEntry } from '../bucketSource';
-import type { Revision } from '../revisions';
+import { describeEntry, type Revision } from '../revisions';
 import type { ServerBucket } from '../serverBucket';
 
 const defaultApiPrefix = '$JS.API';

@@ -4,10 +4,9 @@ import { isPublishRejection } from '../../../nats/messages/publishToStream';
 import { objectOf } from '../../../nats/api/replies';
 import type { RestoredEntry } from '../../../results/bucketResults';
 import { stringifyJson } from '../../../util/json/losslessJson';
-import { describeEntry, type BucketSource } from '../bucketSource';
+import { describeEntry, toRevision, type BucketSource, type Revision } from '../revisions';
 import type { ObjectMetadata } from '../../../archive/messages/objectMetadata';
 import { findObjectProblem, readObject } from '../readObject';
-import { toRevision, type Revision } from '../revisions';
 import { canEvict, reserveCapacity } from './bucketCapacity';
 import { buildEntryHeaders, type WritableBucket } from './writableBucket';
 

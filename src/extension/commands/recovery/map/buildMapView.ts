@@ -11,8 +11,7 @@ import { createNote, toDisplayText } from '../../../ui/texts/displayText';
 import { conditionTitles, describeMetaGroup, describeOffline, newestBackupOf } from '../../../ui/texts/recoveryTexts';
 import { describeStream, markCondition, replicaMarks, type MapSource } from './describeStream';
 import { listContextActions, stopSimulationAction, toPageAction } from './mapActions';
-import { groupEntries } from './mapEntries';
-import { selectPage } from './selectPage';
+import { groupEntries, selectPage } from './mapEntries';
 
 /** The user's choices on the page. */
 export interface MapState {

@@ -6,11 +6,11 @@ import {
   conditionStateLabels,
   conditionTitles,
   describeBackupAge,
-  describePeerState,
   describeBackupOnlyStream,
+  describePeerState,
   newestBackupOf,
+  safetyLabel,
 } from '../../../ui/texts/recoveryTexts';
-import { safetyLabel } from '../../../ui/texts/safetyLabel';
 import { sanitizeName } from '../../../ui/sanitize';
 import { toDisplayText } from '../../../ui/texts/displayText';
 import { listStreamActions, toPageAction } from './mapActions';

@@ -4,8 +4,7 @@ import type { ContextRecovery } from '../../../services/recovery/contextRecovery
 import { parseListMessage, unfilteredList } from '../../../ui/listView';
 import { buildMapView, type MapState } from './buildMapView';
 import { listContextActions, listStreamActions, stopSimulationAction, type MapAction } from './mapActions';
-import { findEntry } from './mapEntries';
-import { findPageOf } from './selectPage';
+import { findEntry, findPageOf } from './mapEntries';
 
 /** The state of one Recovery map. It does not depend on VS Code. */
 export class RecoveryMap {

@@ -13,7 +13,7 @@ import type { LinkName, RowAction } from '../../../../webview/protocol/restoreRe
 import { commandId } from '../../../ids';
 import type { BackupSets } from '../../../services/backups/backupSets';
 import { backupUri } from '../../../services/documents/uris';
-import type { ContextRequest } from '../../../services/runs/contextRequest';
+import type { ContextRequest } from '../../../services/runs/runner';
 import type { Transfers } from '../../../services/runs/transfers';
 import type { EncryptionKeys } from '../../../services/storage/encryptionKeys';
 import { t } from '../../../ui/l10n';

@@ -5,7 +5,7 @@ import { maxConcurrentApiRequests, type JetStreamApi } from '../../../../nats/ap
 import { bigintOf } from '../../../../nats/api/replies';
 import type { ServerRules } from '../../../../nats/api/serverRules';
 import { readSourcePosition } from '../../../../nats/api/sourcePosition';
-import { inParallel } from '../../../../util/async/inParallel';
+import { EventLoopYielder, inParallel } from '../../../../util/async/pacing';
 import { uploadsOf, type PlannedStream, type PlannedUpload } from '../restorePlan';
 import {
   describeFullRecopy,
@@ -24,7 +24,6 @@ import {
   findSourcesReadingOrigin,
 } from './restoredReaders';
 import { countOf, joinNames } from '../../../../util/text/format';
-import { EventLoopYielder } from '../../../../util/async/eventLoopYielder';
 
 /** Maximum number of mirrors and sourcing streams that are reported individually. The rest are only counted. */
 const maxReportedDependents = 5;

@@ -1,9 +1,9 @@
-import type { CompareWithLiveResult, LiveComparison, CompareConfigurationRequest } from '../../../engine';
+import type { CompareConfigurationRequest } from '../../../engine';
 import type { Comparisons } from '../../services/configuration/comparisons';
+import type { ContextRequest } from '../../services/runs/runner';
 import { readStreamsOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import { defaultStreamOf } from '../options/configurationOptions';
-import type { ComparisonPrompts } from './comparisonPrompts';
 import {
   asRawOptions,
   checkOptionNames,
@@ -11,7 +11,7 @@ import {
   readRequiredString,
   resolveBackupPath,
 } from '../options/readOptions';
-import type { ContextRequest } from '../../services/runs/contextRequest';
+import type { ComparisonPrompts } from './comparisonPrompts';
 
 /** Creates the command that opens the differences between the server (left) and a backup (right) as diffs. */
 export function createCompareWithLiveCommand(
@@ -40,6 +40,26 @@ function readLiveComparison(options: object): ContextRequest<CompareConfiguratio
   };
 }
 
-function toApiResult({ pairs, problems }: LiveComparison): CompareWithLiveResult {
+/** Creates the command that opens the configuration differences between two backups as diffs. */
+export function createCompareBackupsCommand(
+  comparisons: Comparisons,
+  prompts: ComparisonPrompts,
+): Command<'compareBackups'> {
+  return {
+    run: async (options) => {
+      const raw = checkOptionNames(options, ['left', 'right', 'openDiffs']);
+      const readSide = (option: 'left' | 'right') => ({
+        source: resolveBackupPath(readRequiredString(raw, option), option),
+      });
+      const request = { left: readSide('left'), right: readSide('right') };
+      return toApiResult(
+        await comparisons.compareBackups(request, readToken(options), readBooleanOption(raw, 'openDiffs', true)),
+      );
+    },
+    prompt: (selection) => prompts.compareBackups(selection),
+  };
+}
+
+function toApiResult<T, P>({ pairs, problems }: { pairs: readonly { compared: T }[]; problems: P }) {
   return { compared: pairs.map(({ compared }) => compared), problems };
 }

@@ -1,16 +1,28 @@
-import type { CancellationToken } from 'vscode';
+import { homedir } from 'node:os';
+import { Uri, type CancellationToken } from 'vscode';
 import {
+  assessExtraction,
+  BackupError,
   detectFolderUsage,
+  exportTgz,
   extractToStore,
   findStore,
   stoppedConfirmationText,
+  type ExportTgzRequest,
+  type ExtractedStream,
   type ExtractToStoreRequest,
   type ExtractToStoreResult,
   type ServerStore,
 } from '../../../engine';
-import { createTypedConfirmationStep, pickOne, promptForText, runPromptSteps } from '../../ui/questions/ask';
+import type { Services } from '../../createServices';
+import type { ApiCommandName } from '../../ids';
+import { runSequentially } from '../../services/runs/cancellation';
+import { summarizeJudgement } from '../../ui/describeFindings';
+import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import { chooseFolder } from '../../ui/questions/dialogs';
+import { createStepActions, type Notifier } from '../../ui/notify';
+import { createTypedConfirmationStep, pickOne, promptForText, runPromptSteps } from '../../ui/questions/ask';
+import { chooseFolder, showOpenDialog } from '../../ui/questions/dialogs';
 import { readStreamsOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import {
@@ -22,9 +34,54 @@ import {
 } from '../options/readOptions';
 import { readConfigOption } from '../options/restoreOptions';
 import type { Selection } from '../options/selection';
-import { chooseRestoreSources } from './chooseSources';
-import type { RestoreSource } from './restoreSource';
-import { extractSequentially, type ExtractionServices } from './extractSequentially';
+import { chooseRestoreSources, type RestoreSource } from './chooseSources';
+
+/** Creates the command that exports streams from a backup as archives for a stopped server's data directory. */
+export function createExportTgzCommand({
+  runner,
+  settings,
+  backupSets,
+  notifier,
+}: ExtractionServices): Command<'exportTgz'> {
+  const runExport = (request: Omit<ExportTgzRequest, 'parallel'>, token: CancellationToken | undefined) =>
+    runner.run(
+      t('Exporting streams as .tgz'),
+      (ctx) => exportTgz({ ...request, parallel: settings.maxParallelTransfers() }, ctx),
+      token,
+    );
+  return {
+    run: async (options) => {
+      const raw = checkOptionNames(options, ['source', 'target', 'streams']);
+      const streams = readStreamsOption(raw);
+      const request = {
+        source: resolveBackupPath(readRequiredString(raw, 'source')),
+        target: resolveWorkspacePath(readRequiredString(raw, 'target'), 'target'),
+        ...(streams === undefined ? {} : { streams }),
+      };
+      return await runExport(request, readToken(options));
+    },
+    prompt: async (selection) => {
+      const sources = await chooseRestoreSources(selection, backupSets, 'export');
+      if (sources === undefined) return;
+      const target = await showOpenDialog({
+        title: t('Select the destination folder'),
+        openLabel: t('Export Here'),
+        canSelectFiles: false,
+        canSelectFolders: true,
+        // In the workspace, Git would see the exported messages.
+        defaultUri: Uri.file(homedir()),
+      });
+      if (target === undefined) return;
+      const extract = ({ source, streams }: RestoreSource, token: CancellationToken) =>
+        runExport({ source, streams, target }, token);
+      const successMessages = {
+        one: (stream: string) => t('{0} was exported to {1}.', stream, target),
+        several: (streams: string) => t('{0} were exported to {1}.', streams, target),
+      };
+      await extractSequentially('exportTgz', sources, extract, successMessages, notifier);
+    },
+  };
+}
 
 const knownOptions = ['source', 'storeDirectory', 'account', 'streams', 'config', 'serverVersion', 'confirm'];
 const title = t('Extract to Server Data Directory');
@@ -117,4 +174,49 @@ async function confirmServerStopped({ path }: ServerStore): Promise<boolean> {
     stoppedConfirmationText,
   );
   return await runPromptSteps(title, () => [createTypedConfirmationStep(stoppedConfirmationText, prompt)]);
+}
+
+type ExtractionServices = Pick<Services, 'runner' | 'settings' | 'backupSets' | 'notifier'>;
+
+/** Success messages for one stream (`ORDERS`) and for several (`3 streams`). */
+interface SuccessMessages {
+  one(stream: string): string;
+  several(streams: string): string;
+}
+
+/**
+ * Extracts the sources sequentially. Reports the streams processed so far even if a later source fails or is canceled.
+ */
+async function extractSequentially(
+  commandName: ApiCommandName,
+  sources: readonly RestoreSource[],
+  extract: (source: RestoreSource, token: CancellationToken) => Promise<{ streams: readonly ExtractedStream[] }>,
+  successMessages: SuccessMessages,
+  notifier: Notifier,
+): Promise<void> {
+  const extracted: ExtractedStream[] = [];
+  try {
+    await runSequentially(sources, async (source, token) => {
+      extracted.push(...(await extract(source, token)).streams);
+    });
+  } finally {
+    if (extracted.length > 0) reportExtractedStreams(commandName, extracted, successMessages, notifier);
+  }
+}
+
+/** Reports the outcome of an extraction or export. */
+function reportExtractedStreams(
+  commandName: ApiCommandName,
+  streams: readonly ExtractedStream[],
+  successMessages: SuccessMessages,
+  notifier: Notifier,
+): void {
+  const names = streams.filter(({ outcome }) => outcome === 'extracted').map(({ name }) => name);
+  const [first] = names;
+  const success =
+    names.length > 1 ? successMessages.several(countOf(names.length, 'stream')) : first && successMessages.one(first);
+  const summary = summarizeJudgement(assessExtraction(streams), success);
+  const cause = streams.find(({ outcome }) => outcome === 'failed')?.error;
+  if (success) notifier.report(summary, ...createStepActions(streams));
+  else if (cause !== undefined) notifier.error(commandName, new BackupError(cause.code, summary.text));
 }
