@@ -205,7 +205,7 @@ export interface ReplacedStream {
    */
   unverifiedCopy?: string;
   /**
-   * Upper bound for the messages that are now only in the safety backup, because they are newer than the restored backup or
+   * Upper bound for the messages that are now only in the safety backup, because the restored backup lacks them or
    * a filter dropped them. Absent if there are none.
    */
   setAsideMessages?: number;

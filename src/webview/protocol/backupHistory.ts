@@ -15,6 +15,7 @@ export type Mark =
   | 'acceptedReset'
   | 'repairedReset'
   | 'restore'
+  | 'restoreElsewhere'
   | 'restoreFailed'
   | 'drillPassed'
   | 'drillFailed'

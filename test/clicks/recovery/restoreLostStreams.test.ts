@@ -145,6 +145,7 @@ describe('Restore Lost Streams in the workbench', () => {
     const map = new RecoveryMapPage(vscode.page);
     await map.row('AUDIT').filter({ hasText: 'data loss' }).waitFor();
     await map.waitFor(headline);
+    assert.equal(await map.frame.getByRole('rowheader').filter({ hasText: 'data loss' }).count(), 6);
     await vscode.screenshot('lost-map');
     await map.button('Restore Lost Streams…').click();
     await vscode.review.waitFor(/6 streams will be restored: 357 messages/);

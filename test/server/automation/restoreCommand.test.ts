@@ -70,6 +70,37 @@ describe('the restore command', () => {
     );
   });
 
+  it("is on no stream's timeline in the history if its target is another server", async () => {
+    await backUp();
+    await withNatsServer({ version }, ({ url }) =>
+      run(0, 'restore', '--no-context', '--server', url, '--name', 'prod', '--yes'),
+    );
+    await deleteStream('ORDERS');
+    await run(0, 'restore', '--stream', 'ORDERS', '--yes');
+    const { events, streams } = await new HistoryReader('prod').read({
+      locations: [{ path: folder('jetstream-backups') }],
+    });
+    assert.deepEqual(
+      events.flatMap((event) => (event.kind === 'restore' ? event.isElsewhere : [])),
+      [true, false],
+    );
+    assert.deepEqual(
+      streams.map(({ name, points }) => `${name} ${points.length}`),
+      ['EVENTS 1', 'ORDERS 2'],
+    );
+  });
+
+  it('reports the older messages that a replace removes after a merge has brought them back', async () => {
+    const full = await backUp();
+    await publish('ORDERS', 'new');
+    await withClient(server.url, (_, jsm) => jsm.streams.purge('ORDERS', { keep: 1 }));
+    const purged = await backUp('--expect-resets', 'ORDERS');
+    const approval = ['--yes', '--confirm', 'ORDERS'];
+    await run(0, 'restore', full, '--stream', 'ORDERS', '--existing', 'merge', ...approval);
+    const { out } = await run(0, ...replaceOrders, purged, ...approval);
+    assert.match(out, /up to 1 message that the backup lacks[^]*with up to 1 message that the restored one lacks/);
+  });
+
   it("restores each stream's latest good restore point into another server, origins first", async () => {
     await createStream('DELETED', 'old');
     await withClient(server.url, (_, jsm) => jsm.streams.add({ name: 'COPY', mirror: { name: 'ORDERS' } }));

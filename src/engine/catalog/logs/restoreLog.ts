@@ -1,22 +1,24 @@
 /** Records the recent restores of a context next to its sets. Only the history reads them, and no verdict depends on them. */
+import { randomUUID } from 'node:crypto';
 import { listOf, numberOf, objectOf, textOf } from '../../nats/api/replies';
-import { catalogPath, folderExists, readCatalogFile, writeCatalogFile } from './catalogFolder';
+import { storageOf } from '../../storage/storageOf';
+import { inParallel } from '../../util/async/pacing';
+import { decodeDeployment, type Deployment } from '../judgement/deployment';
+import { catalogPath, folderExists, listCatalogFolder, readCatalogFile, writeCatalogFile } from './catalogFolder';
 
-const fileName = 'restores.json';
+const folderName = 'restores';
 const maxFileBytes = 64 * 1024 * 1024;
-const maxRecords = 200;
-
-/** Maximum number of streams in the earlier records, which bounds the time to parse the file. */
-const maxStreams = 5000;
+const maxRecords = 50;
+const maxConcurrentReads = 8;
 
 export interface RestoreRecord {
   /** End of the restore, in milliseconds since 1970. */
   time: number;
   summary: string;
-  /** Addresses of the server that was changed, which need not be the one that is backed up. */
-  addresses: string[];
+  /** The server that was changed, which need not be the one that is backed up. */
+  target: Deployment;
   streams: {
-    /** Name of the stream in the backup. */
+    /** Name that the stream was restored under. */
     name: string;
     /** Absolute path or address of the backup, which may have been deleted since. */
     source: string;
@@ -28,18 +30,19 @@ export interface RestoreRecord {
 }
 
 /**
- * Returns the recent restores, oldest first. A damaged file counts as empty.
+ * Returns the recent restores, oldest first. Skips damaged files.
  *
  * @throws BackupError `storageDenied`, `storageUnavailable`
  */
 export async function readRestoreRecords(contextFolder: string): Promise<RestoreRecord[]> {
-  const json = await readCatalogFile(catalogPath(contextFolder, fileName), maxFileBytes);
-  return listOf(json?.['restores'])
+  const paths = await listRecordFiles(contextFolder);
+  const files = await inParallel(paths, maxConcurrentReads, (path) => readCatalogFile(path, maxFileBytes));
+  return files
     .map(objectOf)
-    .map(({ time, summary, addresses, streams }) => ({
+    .map(({ time, summary, target, streams }) => ({
       time: numberOf(time),
       summary: textOf(summary),
-      addresses: listOf(addresses).map(textOf),
+      target: decodeDeployment(target),
       streams: listOf(streams)
         .map(objectOf)
         .map(({ name, source, effect, problem }) => ({
@@ -59,12 +62,13 @@ export async function readRestoreRecords(contextFolder: string): Promise<Restore
  */
 export async function appendRestoreRecord(contextFolder: string, record: RestoreRecord): Promise<void> {
   if (!(await folderExists(contextFolder))) return;
-  const restores = [record];
-  let streamCount = 0;
-  for (const earlier of (await readRestoreRecords(contextFolder)).reverse()) {
-    streamCount += earlier.streams.length;
-    if (streamCount > maxStreams || restores.length === maxRecords) break;
-    restores.unshift(earlier);
-  }
-  await writeCatalogFile(contextFolder, [fileName], { restores });
+  // Each record has its own file, because restores can end concurrently.
+  await writeCatalogFile(contextFolder, [folderName, `${record.time}-${randomUUID()}.json`], record);
+  for (const path of (await listRecordFiles(contextFolder)).slice(0, -maxRecords)) await storageOf(path).remove(path);
+}
+
+async function listRecordFiles(contextFolder: string): Promise<string[]> {
+  const { files } = await listCatalogFolder(contextFolder, folderName);
+  const records = files.filter(({ name }) => /^\d+-[\w-]+\.json$/.test(name));
+  return records.map(({ name }) => catalogPath(contextFolder, folderName, name)).sort();
 }

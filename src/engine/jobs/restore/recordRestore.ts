@@ -3,6 +3,7 @@ import { appendRestoreRecord } from '../../catalog/logs/restoreLog';
 import type { RestoreResult, StreamRestoreResult } from '../../results/runResults';
 import { joinPath } from '../../storage/address';
 import { countOf } from '../../util/text/format';
+import { deploymentOf } from '../server/knownServer';
 import { assessRestore, findOriginal } from './assessRestore';
 import type { RestorePlan } from './plan/restorePlan';
 import type { ReplaceRequest } from './replace/replaceStream';
@@ -30,7 +31,7 @@ export async function recordRestore(
       const backup = plan.backups.find((each) => archive !== undefined && each.contains(archive));
       const problem = firstErrors.get(stream.restoredAs);
       return {
-        name: stream.name,
+        name: stream.restoredAs,
         source: backup?.path ?? plan.source,
         effect: describeEffect(stream),
         ...(problem !== undefined && { problem }),
@@ -38,7 +39,7 @@ export async function recordRestore(
     });
   // A run whose plan rejected every stream has sent nothing to the server.
   if (streams.length === 0 || plan.streams.every(({ action }) => action === 'refused' || action === 'skip')) return;
-  const record = { time: Date.now(), summary, addresses: plan.server.addresses, streams };
+  const record = { time: Date.now(), summary, target: deploymentOf(plan.server), streams };
   const origin = await plan.backups[0]?.findBackedUpContext().catch(() => undefined);
   const folders = [safetyFolder, ...otherLocations].flatMap((location) =>
     [context, origin ?? context].map((each) => joinPath(location, contextFolderName(each))),

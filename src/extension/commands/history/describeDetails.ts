@@ -84,7 +84,10 @@ function describeEvent(
 }
 
 /** @param stream The selected stream, if it was part of the restore. */
-function describeRestore({ summary, addresses, streams }: RestoreEvent, stream: string | undefined): Description {
+function describeRestore(
+  { summary, target: { addresses }, streams }: RestoreEvent,
+  stream: string | undefined,
+): Description {
   const selected = streams.filter(({ name }) => stream === undefined || name === stream);
   const sources = [...new Set(selected.map(({ source }) => source))];
   const problems = selected.flatMap(({ name, problem }) => (problem === undefined ? [] : `${name}: ${problem}`));

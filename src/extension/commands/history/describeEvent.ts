@@ -11,7 +11,7 @@ export function markOf(event: HistoryEvent, point?: StreamPoint): Mark {
   if (event.kind === 'reset') return event.state === 'open' ? 'reset' : `${event.state}Reset`;
   if (event.kind === 'restore') {
     const hasFailed = point ? point.condition === 'failed' : event.streams.some(({ problem }) => problem !== undefined);
-    return hasFailed ? 'restoreFailed' : 'restore';
+    return hasFailed ? 'restoreFailed' : event.isElsewhere ? 'restoreElsewhere' : 'restore';
   }
   if (event.kind === 'drill')
     return ({ passed: 'drillPassed', failed: 'drillFailed', inconclusive: 'drillInconclusive' } as const)[
@@ -37,6 +37,7 @@ export function labelOf(mark: Mark): string {
     acceptedReset: () => t('Accepted data loss'),
     repairedReset: () => t('Repaired data loss'),
     restore: () => t('Restore'),
+    restoreElsewhere: () => t('Restore elsewhere'),
     restoreFailed: () => t('Unsuccessful restore'),
     drillPassed: () => t('Drill passed'),
     drillFailed: () => t('Drill failed'),

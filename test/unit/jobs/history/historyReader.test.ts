@@ -11,7 +11,9 @@ import {
 import { acceptResets } from '../../../../src/engine/catalog/acceptResets';
 import { readJobs } from '../../../../src/engine/catalog/jobs/jobLog';
 import { recordFailedRun } from '../../../../src/engine/catalog/jobs/failedRuns';
+import { decodeDeployment } from '../../../../src/engine/catalog/judgement/deployment';
 import { appendRestoreRecord } from '../../../../src/engine/catalog/logs/restoreLog';
+import { markOf } from '../../../../src/extension/commands/history/describeEvent';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { dayMs, writeSet } from '../../catalog/catalogSets';
 import { daysAgo, recordDrill, recordRun, truncateArchive } from './historyFixtures';
@@ -38,18 +40,30 @@ describe('HistoryReader', () => {
     assert.ok(listStates(await read()).includes('repaired reset'));
   });
 
-  it('lists a restore once if two locations record it, even after a damaged record', async () => {
-    const record = { time: daysAgo(1), summary: 'Restored.', addresses: [], streams: [] };
+  const restore = { time: Math.round(daysAgo(1)), summary: 'Restored.', target: decodeDeployment({}), streams: [] };
+
+  it('lists a failed restore once if two locations record it, and skips damaged records', async () => {
+    const streams = [{ name: 'A', source: '', effect: '', problem: 'The server is full.' }];
     for (const name of ['one', 'two']) {
       await writeSet(temp(name), daysAgo(2), { A });
-      mkdirSync(temp(name, 'test', '.catalog'), { recursive: true });
-      writeFileSync(
-        temp(name, 'test', '.catalog', 'restores.json'),
-        name === 'one' ? '{' : '{"restores":[null,{"streams":1}]}',
-      );
-      await appendRestoreRecord(temp(name, 'test'), record);
+      await appendRestoreRecord(temp(name, 'test'), { ...restore, streams });
+      writeFileSync(temp(name, 'test', '.catalog', 'restores', '1-a.json'), name === 'one' ? '{' : '{"streams":1}');
     }
-    assert.deepEqual(listStates(await read(twoLocations())), ['good', 'good', 'Restored.']);
+    const { events } = await read(twoLocations());
+    assert.deepEqual(
+      events.map((event) => markOf(event)),
+      ['good', 'good', 'restoreFailed'],
+    );
+  });
+
+  it('keeps the last 50 restores, even if they end concurrently', async () => {
+    await writeSet(temp(), daysAgo(2), { A });
+    const times = Array.from({ length: 52 }, (_, index) => restore.time + index);
+    await Promise.all(times.map((time) => appendRestoreRecord(temp('test'), { ...restore, time })));
+    assert.deepEqual(
+      (await read()).events.slice(1).map(({ time }) => time),
+      times.slice(2),
+    );
   });
 
   it('lists every kind of event in order, as plain data', async () => {

@@ -9,7 +9,7 @@ import { checkClusterSize } from '../checks/checkClusterSize';
 import { describeStreamPlacement } from '../checks/targetServer';
 import { describeReusedSequences, findReusedSequences } from '../rewrite/nextSequence';
 import { describeConsumerChanges } from './effects/consumerChanges';
-import { describeMessagesLost, findNewerMessages } from './effects/messagesLost';
+import { countOlderMessages, describeMessagesLost, findNewerMessages } from './effects/messagesLost';
 import { planEmptyReplacement } from './emptyReplacement';
 import {
   rejectPlannedStream,
@@ -98,9 +98,10 @@ export async function planReplacement(
   const newerMessages = await findNewerMessages(api, live, upload);
   const consumerChanges = describeConsumerChanges(consumers, upload, newerMessages.hasReusedSequences);
   const { state } = live;
-  const lostMessages = Math.min(state.messages, newerMessages.count + (planned.filtered?.dropped ?? 0));
+  const olderCount = countOlderMessages(live, upload, newerMessages);
+  const lostMessages = Math.min(state.messages, newerMessages.count + olderCount + (planned.filtered?.dropped ?? 0));
   const isEndUnknown = newerMessages.hasReusedSequences && nextSequence?.isExact !== true && !upload.config.mirror;
-  const deletionWarnings = isRollback === true ? [] : [describeMessagesLost(live, newerMessages)];
+  const deletionWarnings = isRollback === true ? [] : [describeMessagesLost(live, newerMessages, olderCount)];
   const sequenceWarnings = [...warnOfReusedSequences(live, upload), ...(isEndUnknown ? [describeUnknownEnd()] : [])];
   return {
     ...replacement,

@@ -77,6 +77,8 @@ export interface ResetEvent extends EventBase {
 
 export interface RestoreEvent extends EventBase, RestoreRecord {
   kind: 'restore';
+  /** Whether no backup has read the target, as in a rehearsal. Such a restore is on no stream's timeline. */
+  isElsewhere: boolean;
 }
 
 export interface DrillEvent extends EventBase {

@@ -27,7 +27,7 @@ export async function buildTimelines(
     }
     for (const [stream, { message }] of unsaved) addPoint(stream, toPoint(event, 'failed', undefined, message));
   }
-  for (const { id, streams } of restores)
+  for (const { id, streams } of restores.filter(({ isElsewhere }) => !isElsewhere))
     for (const { name, problem } of streams)
       addPoint(name, toPoint(id, problem === undefined ? 'good' : 'failed', undefined, problem));
   const resets = new Map<string, ResetEvent>();

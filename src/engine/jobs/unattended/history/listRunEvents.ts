@@ -2,6 +2,7 @@ import { basename } from 'node:path';
 import { parseSetFolderTime } from '../../../backupSet/layout/layout';
 import type { Catalog } from '../../../catalog/catalog';
 import type { FailedRun } from '../../../catalog/jobs/failedRuns';
+import { mayBeSameDeployment } from '../../../catalog/judgement/deployment';
 import type { RestoreRecord } from '../../../catalog/logs/restoreLog';
 import type { UnreadableSet } from '../../../catalog/readLocation';
 import type { CatalogSet } from '../../../catalog/restorePoint';
@@ -46,8 +47,18 @@ export async function listRunEvents(location: LocationHistory): Promise<HistoryR
 
 /** Lists each restore once, although every location records it. */
 export function listRestoreEvents(locations: readonly LocationHistory[]): RestoreEvent[] {
-  const records = new Map(locations.flatMap(({ restores }) => restores).map((each) => [`restore ${each.time}`, each]));
-  return [...records].map(([id, record]) => ({ ...record, kind: 'restore', id }));
+  const records = new Map(
+    locations
+      .flatMap(({ restores }) => restores)
+      .map((each) => [`restore ${each.time} ${each.streams[0]?.name}`, each]),
+  );
+  const backedUp = locations
+    .flatMap(({ catalog }) => catalog.regularSets)
+    .flatMap(({ verdict }) => verdict?.deployment ?? []);
+  return [...records].map(([id, record]) => {
+    const isElsewhere = backedUp.length > 0 && !backedUp.some((each) => mayBeSameDeployment(each, record.target));
+    return { ...record, kind: 'restore', id, isElsewhere };
+  });
 }
 
 export function listDrillEvents({ contextFolder, drills }: LocationHistory): DrillEvent[] {

@@ -1,6 +1,6 @@
 import { findDataLosses, restorableBackupOf } from '../../../../engine';
 import type { Action } from '../../../../webview/protocol/recoveryMap';
-import type { ApiCommandName, CommandTarget, RowCommandName } from '../../../ids';
+import type { ApiCommandName, RowCommandName } from '../../../ids';
 import type { ShownRecovery } from '../../../services/recovery/contextRecovery';
 import { t } from '../../../ui/l10n';
 import { isLive, type MapEntry } from './mapEntries';
@@ -9,7 +9,7 @@ import { isLive, type MapEntry } from './mapEntries';
 export interface MapAction extends Action {
   name: ApiCommandName | RowCommandName;
   /** The selection within the context. Default: the whole context. */
-  target?: Pick<CommandTarget, 'stream' | 'source' | 'restoreAction'>;
+  target?: { stream: string; source?: string; restoreAction?: 'replace' };
 }
 
 export const stopSimulationAction: MapAction = { name: 'endSupposition', label: t('Stop Simulation') };

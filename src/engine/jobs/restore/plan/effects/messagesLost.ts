@@ -51,15 +51,26 @@ export async function findNewerMessages(
   };
 }
 
+/** Counts the other messages that a backup lacks, such as those that a merge has brought back since. */
+export function countOlderMessages({ state }: StreamInfo, upload: PlannedUpload, newer: NewerMessages): number {
+  const backup = upload.rewritten?.original ?? upload.summary;
+  const candidates = state.messages - newer.count;
+  if (parseTimeOrZero(state.lastTime) < parseTimeOrZero(backup.firstTime)) return candidates;
+  return Math.min(candidates, Math.max(0, candidates - backup.messages, Number(backup.firstSeq - state.firstSeq)));
+}
+
 /** Returns the plan's warning about the messages that a replace deletes. */
 export function describeMessagesLost(
   { state }: StreamInfo,
   { count, hasReusedSequences, isEstimate }: NewerMessages,
+  olderCount: number,
 ): PlanWarning {
   if (state.messages === 0) return { text: 'The existing stream will be deleted. It has no messages.' };
   const deleted = `The existing stream will be deleted with its ${countOf(state.messages, 'message')}`;
   if (count === 0 && hasReusedSequences)
     return `${deleted}. It is a different stream than the one in the backup, so all of them may be lost.`;
+  if (olderCount > 0)
+    return `${deleted}, including up to ${countOf(count + olderCount, 'message')} that the backup lacks.`;
   if (count === 0) return { text: `${deleted}. None is newer than the backup.` };
   const newer = count === 1 ? '1 message that is' : `up to ${countOf(count, 'message')} that are`;
   const rewoundNote = hasReusedSequences ? ' It was recreated or rewound after the backup.' : '';
