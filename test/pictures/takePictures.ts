@@ -98,7 +98,8 @@ async function showLoss(vscode: VscodePage, cluster: Cluster): Promise<void> {
     await jsm.streams.add(config);
   });
   await vscode.openContainer('JetStream');
-  await (await vscode.treeRow('Contexts', /^3 streams lost data/)).click();
+  await vscode.treeRow('Contexts', /^shop3 streams lost data/);
+  await (await vscode.treeRow('Contexts', /^Restore Lost Streams/)).click();
   await vscode.review.waitFor(/3 streams will be restored/);
 }
 

@@ -24,7 +24,8 @@ export class DataLossRow extends Row {
 
   override item(): TreeItem {
     const title = t('Restore Lost Streams…');
-    const item = new TreeItem(formatLostCount(this.listLost().length));
+    // The row of a context already shows the count.
+    const item = new TreeItem(this.parent === undefined ? formatLostCount(this.listLost().length) : title);
     item.id = `${this.context}//loss`;
     item.iconPath = dataLossIcon;
     item.contextValue = 'dataLoss';

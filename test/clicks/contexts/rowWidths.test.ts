@@ -93,7 +93,7 @@ describe('tree rows at the default width of the side bar', () => {
       /^ORDER_EVENTSbackup \d\dm ago/,
       /^Configuration files2 unusable/,
     );
-    await vscode.treeRow('Contexts', /^1 stream lost data/);
+    await vscode.treeRow('Contexts', /^Restore Lost Streams/);
     await toggleView('Backups');
     await vscode.treeRow('Contexts', /^Invalid context/);
     // The long name shows that the measurement works.
