@@ -89,9 +89,9 @@ describe('backup and restore in the workbench', () => {
     await statusBarItem('BIG').waitFor();
     await vscode.screenshot('backup-running-status-bar');
     await statusBarItem('OTHER').click();
-    await vscode.waitForNotification(/Nothing was saved\. The backup of OTHER was canceled/);
+    await vscode.waitForNotification(/The backup of OTHER was canceled\. Nothing was saved/);
     await statusBarItem('BIG').click();
-    await vscode.waitForNotification(/Nothing was saved\. The backup of BIG was canceled/);
+    await vscode.waitForNotification(/The backup of BIG was canceled\. Nothing was saved/);
     assert.deepEqual(readdirSync(backupFolder), ['local']);
 
     await beginBackup('BIG');
@@ -108,7 +108,7 @@ describe('backup and restore in the workbench', () => {
     await vscode.screenshot('backup-running');
     await progress.hover();
     await progress.getByRole('button', { name: 'Cancel' }).click();
-    await vscode.waitForNotification(/Nothing was saved\. The backup of BIG was canceled/);
+    await vscode.waitForNotification(/The backup of BIG was canceled\. Nothing was saved/);
     await vscode.screenshot('backup-canceled');
     assert.deepEqual(readdirSync(backupFolder), ['local']);
   });

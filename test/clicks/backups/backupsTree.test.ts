@@ -74,12 +74,12 @@ describe('the Backups view in the workbench', () => {
     const accountRow = /^account(just now|.* ago)/;
 
     assert.deepEqual(await menuOf(setRow), setMenu);
-    assert.deepEqual(await menuOf(/being written$/), fileMenu);
+    assert.deepEqual(await menuOf(/running$/), fileMenu);
     await writing.discard();
     await vscode.waitForTreeRowRemoval('Backups', /running/);
     assert.deepEqual(await menuOf(oldRow), [...backupMenu, ...fileMenu]);
     await vscode.expandTreeRow('Backups', oldRow);
-    assert.deepEqual(await menuOf(/^EVENTSconfiguration only/), [...configurationMenu, 'Open File…', ...fileMenu]);
+    assert.deepEqual(await menuOf(/^EVENTSno data/), [...configurationMenu, 'Open File…', ...fileMenu]);
     await vscode.screenshotInBothThemes('backups-old');
     await vscode.collapseTreeRow('Backups', oldRow);
 

@@ -86,7 +86,7 @@ describe('Restore Lost Streams in the workbench', () => {
       await wipe();
       for (const name of recreated) await create(name, 0);
       // The tree may have listed a stream before it had a leader. The command checks the server again.
-      await (await vscode.treeRow('Contexts', /^\d streams lost data/)).click();
+      await (await vscode.treeRow('Contexts', /^Restore Lost Streams/)).click();
       await vscode.review.waitFor(/6 streams will be restored: 357 messages/);
       await screenshot('empty');
       await vscode.review.press('Delete and Replace');

@@ -9,6 +9,7 @@ import { useTempDir } from '../../support/disk/tempDir';
 import { eventually } from '../../support/eventually';
 import { createTestBackupsTree } from '../../support/vscode/trees/backupsTree';
 import { setUserSetting } from '../../support/vscode/remoteLocation';
+import { tooltipOf } from '../../support/vscode/trees/rowText';
 
 const streams = Array.from({ length: 1200 }, (_, index) => `S${index}`);
 
@@ -80,7 +81,7 @@ describe('the Backups view with many streams or sets', () => {
     fs.writeFileSync(file, fs.readFileSync(file, 'utf8').replace('3', '4'));
     fs.utimesSync(file, mtime, mtime);
     const [problem] = (await (await (await findSet()).children())[7]?.children()) ?? [];
-    assert.match(String(problem?.tooltip()?.value), /SHA-256 differs/);
+    assert.match(tooltipOf(problem ?? assert.fail('no row')), /SHA-256 differs/);
   });
 
   it('lists 1,000 backup sets without reading any archive', async () => {

@@ -76,10 +76,14 @@ describe('the last verified backup in the Contexts tree', () => {
     assert.match(tooltip, /Last verified backup: \d{4}.*, (just now|\d+ min ago), 0 messages/);
 
     const manifest = join(backup.directory ?? '', 'manifest.json');
-    const old = readFileSync(manifest, 'utf8').replaceAll(/"(started|takenAt)": "\d{4}/g, '"$1": "2020');
+    const old = readFileSync(manifest, 'utf8')
+      .replace(/"started": ".*?"/, '"started": "2020-06-01T12:00:05.000Z"')
+      .replaceAll(/"takenAt": ".*?"/g, '"takenAt": "2020-06-01T12:00:07.000Z"');
     writeFileSync(manifest, old);
     await eventually(async () => assert.match((await readStatuses()).at(-1) ?? '', /^ORDERS backup \d{4}d ago$/));
     assert.deepEqual([...(lastBackups.allOverdue().get('reminded') ?? [])], []);
+    // The backup has the time of its set, as in the Backups view, and not that of the stream's snapshot.
+    assert.match(tooltipOf((await streams()).at(-1)!), /Last verified backup: 2020-\S+ \d\d:\d\d:05,/);
     await setReminderDays(7);
     await eventually(async () => {
       const statuses = await readStatuses();
@@ -101,6 +105,9 @@ describe('the last verified backup in the Contexts tree', () => {
       `KV_settings ${noBackupStatus}`,
       `ORDERS ${noBackupStatus}`,
     );
+    await eventually(async () => {
+      for (const row of await streams()) assert.match(tooltipOf(row), /Last verified backup: none/);
+    });
     assert.deepEqual([...(lastBackups.allOverdue().get('reminded') ?? [])], ['COPY', 'KV_settings', 'ORDERS']);
     await setReminderDays(undefined);
     await expectStatuses('CACHE', 'COPY', 'KV_settings', 'ORDERS');

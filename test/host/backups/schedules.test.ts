@@ -64,7 +64,7 @@ describe('backup schedules', () => {
       const row = (await tree.getChildren()).find((each) => each.context === context) ?? assert.fail('no row');
       assert.ok(schedules.stateOf(context));
       return {
-        isWarned: (row.item().iconPath as ThemeIcon).id === 'warning',
+        isWarned: (row.item().iconPath as ThemeIcon).color?.id === 'list.warningForeground',
         badge: createContextsBadge(schedules.listContextsWithWarnings(), new Map())?.value,
         tooltip: (row.tooltip()?.value ?? '').replaceAll('&nbsp;', ' '),
       };

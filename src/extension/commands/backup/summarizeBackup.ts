@@ -42,7 +42,13 @@ export function summarizeBackup(
     destination,
     ...describeFindings(findings.filter(({ kind }) => kind !== 'loss' && kind !== 'canceled')),
   ]);
-  const headline = buildHeadline(assessment, conclusion, ...saved, describeUnsavedContexts(result), destination);
+  const headline = buildHeadline(
+    assessment,
+    canceled || conclusion,
+    ...saved,
+    describeUnsavedContexts(result),
+    destination,
+  );
   return { text, headline, needsAttention: needsAttention(assessment) };
 }
 

@@ -39,7 +39,7 @@ export class EntryActions {
   }
 
   async compare(entry: EntryTarget): Promise<void> {
-    const pair = await this.choosePair(entry, t('Diff with Server'));
+    const pair = await this.choosePair(entry);
     if (pair === undefined) return;
     const sides = await withLeafNodeConsent({ ...entry, ...pair }, (target) =>
       this.services.entryDocuments.compare(target),
@@ -61,7 +61,7 @@ export class EntryActions {
   }
 
   async compareBucket(bucket: BucketTarget): Promise<void> {
-    const pair = await this.choosePair(bucket, t('Compare Bucket with Server'));
+    const pair = await this.choosePair(bucket);
     if (pair === undefined) return;
     await withLeafNodeConsent(pair, (origin) =>
       this.services.bucketView.show({ kind: 'comparison', origin, filter: '', limit: differencePageSize }),
@@ -69,8 +69,13 @@ export class EntryActions {
   }
 
   /** Prompts for the missing side of a comparison. A backup in a context's folder is compared with that context. */
-  private async choosePair(target: BucketTarget, title: string): Promise<BucketPair | undefined> {
-    const question = t('Compare {0} with which backup?', streamNameOf(target.bucket));
+  private async choosePair(target: BucketTarget | EntryTarget): Promise<BucketPair | undefined> {
+    const stream = streamNameOf(target.bucket);
+    const isEntry = 'name' in target;
+    const title = isEntry ? t('Diff with Server') : t('Compare Bucket with Server');
+    const question = isEntry
+      ? t('Diff with which backup of {0}?', stream)
+      : t('Compare {0} with which backup?', stream);
     const source =
       target.source === undefined
         ? await this.prompts.chooseBackupOf(target.context, target.bucket, question)

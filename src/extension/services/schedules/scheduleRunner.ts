@@ -133,7 +133,7 @@ export class ScheduleRunner implements Disposable {
     const partialLosses = result.partialLosses?.map(({ stream }) => stream) ?? [];
     if (partialLosses.length > 0)
       notifier.warn(
-        result.partialLosses?.some(({ isEstimate }) => isEstimate)
+        result.partialLosses?.every(({ isEstimate }) => isEstimate)
           ? t(
               'Some messages of {0} may have been lost. The scheduled backup of {1} keeps the last backup before the loss for 30 days.',
               formatStreamNameOrCount(partialLosses),

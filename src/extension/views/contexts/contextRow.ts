@@ -76,10 +76,11 @@ export class ContextRow extends Row {
     const hasWarning = file !== undefined && hasScheduleWarning(schedule);
     const { lostCount, outage } = this;
     const problemIcon = lostCount > 0 ? dataLossIcon : hasWarning || outage ? warningIcon : undefined;
-    item.iconPath = problemIcon ?? rowAppearance.icon;
+    const lockIcon = problemIcon && this.protection !== 'none' ? new ThemeIcon('lock', problemIcon.color) : undefined;
+    item.iconPath = lockIcon ?? problemIcon ?? rowAppearance.icon;
     const loss = lostCount > 0 ? formatLostCount(lostCount) : undefined;
     const activity = file && schedule && describeScheduleActivity(schedule);
-    item.description = loss ?? outage ?? activity ?? (state || this.describeSetup());
+    item.description = loss ?? outage ?? (state || activity || this.describeSetup());
     const flags = [
       file === undefined ? 'damaged' : lostCount > 0 ? 'lost' : outage && 'outage',
       this.selected && 'selected',

@@ -166,15 +166,16 @@ export class StreamRow extends Row {
     return backup?.reset !== undefined && losses?.isHidden(context) ? withoutReset(backup) : backup;
   }
 
-  /** Returns the stream's worst problem, or else the age of its backup, or else its message count. */
+  /** Returns the stream's worst problem, or else the age of its backup, its drift or its message count. */
   private describe(mark: RowMark | undefined, backup: VerifiedBackup | undefined): string {
     if (mark?.kind === 'reset') return labelOfMark(mark);
     if (this.info === undefined) return t('no reply');
-    // A badge already shows the mark, and leaves less room.
+    if (mark !== undefined && findStreamReplicaProblem(this.info) !== undefined) return labelOfMark(mark);
+    // Any other mark is drift. Its badge already shows it, and leaves less room.
     if (this.isOverdue) return mark === undefined ? t('backup overdue') : t('backup due');
-    if (mark !== undefined) return labelOfMark(mark);
     const latest = latestBackupOf(backup);
-    if (latest !== undefined) return formatBackupAge(latest.takenAt);
+    if (latest !== undefined) return formatBackupAge(latest.takenAt, mark !== undefined);
+    if (mark !== undefined) return labelOfMark(mark);
     const hasUnreadLocations = this.services.lastBackups.unreadLocationsOf(this.context).length > 0;
     return hasUnreadLocations ? t('backup unknown') : abbreviateMessageCount(this.info.state.messages);
   }

@@ -230,11 +230,8 @@ class BackupOnlyStreamRow extends Row {
   override item(): TreeItem {
     const item = new TreeItem(this.stream);
     const { takenAt, reset, isDamaged } = this.saved.lastVerifiedBackup;
-    item.description = isDamaged
-      ? t('backup damaged')
-      : reset === undefined
-        ? formatBackupAge(takenAt)
-        : t('data loss');
+    item.description =
+      reset !== undefined ? t('data loss') : isDamaged ? t('backup damaged') : formatBackupAge(takenAt);
     item.iconPath = reset === undefined ? new ThemeIcon('archive') : recoveryStatusIcons.behindBackup;
     item.contextValue = reset === undefined ? 'savedStream' : 'savedStream reset';
     return item;

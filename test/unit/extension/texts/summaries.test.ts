@@ -45,7 +45,10 @@ describe('the notification after a backup', () => {
         'The backups of 7,620 streams were canceled. Written to set.',
     );
     const { headline } = summarizeBackup(createBackupResult([backedUpStream('A'), ...cancelled]), displayPath);
-    assert.match(headline ?? '', /^The backup was canceled\. Backed up and verified 1 of 7,621 streams/);
+    assert.match(
+      headline ?? '',
+      /^The backups of 7,620 streams were canceled\. Backed up and verified 1 of 7,621 streams/,
+    );
   });
 
   it('reports an incomplete backup first, and then the errors', () => {
