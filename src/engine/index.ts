@@ -174,10 +174,9 @@ export { toNextSteps } from './jobs/recovery/runbook/toNextSteps';
 export { assessSalvage } from './jobs/recovery/salvage/assessSalvage';
 export type { SalvageRequest } from './jobs/recovery/salvage/selectStoredStreams';
 export { simulateServerLoss } from './jobs/recovery/risks/simulateServerLoss';
-export { findSetBeforeLoss } from './jobs/repairPlan/findSetBeforeLoss';
+export { findSetBeforeLoss, planRepair } from './jobs/repairPlan/planRepair';
 export { isOvertaken } from './jobs/repairPlan/isOvertaken';
 export { listRepairOffers } from './jobs/repairPlan/selectRepairPoint';
-export { planRepair } from './jobs/repairPlan/planRepair';
 export { assertCanRollBack } from './jobs/restore/assertCanRollBack';
 export {
   assessRestore,
@@ -209,11 +208,10 @@ export {
   type RestorePlan,
   type RestoreRequest,
 } from './jobs/restore/plan/restorePlan';
-export type { PointInTimePlan } from './jobs/restore/planPointInTime';
+export type { PointInTimePlan, RollBackRequest, RollBackResult } from './jobs/restore/rollBackToPoint';
 export type { AnnotatedPlan } from './jobs/restore/planSelectedStreams';
 export { autoNextSequence, parseNextSequence, parseNextSequenceOption } from './jobs/restore/rewrite/nextSequence';
 export { parseMessageFilter } from './jobs/restore/rewrite/parseMessageFilter';
-export type { RollBackRequest, RollBackResult } from './jobs/restore/rollBackToPoint';
 export { consumeTemporaryBackup, temporaryBackupOptions } from './jobs/restore/temporaryBackup';
 export {
   exitCodes,

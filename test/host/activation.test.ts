@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import vscode, { extensions } from 'vscode';
-import { registerTools } from '../../src/extension/agents/registerTools';
-import type { ToolServices } from '../../src/extension/agents/tools';
+import { registerTools, type ToolServices } from '../../src/extension/agents/registerTools';
 import type { JetStreamVerbs } from '../../src/extension/api';
 
 describe('the extension @quick', () => {

@@ -1,9 +1,12 @@
-import { readdir, stat } from 'node:fs/promises';
+import { lstat, readdir, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
+import { readLeadingBytes } from '../disk/compressionFormat';
 import { withFileErrors } from '../disk/fileError';
-import { ifExists } from '../disk/readJson';
+import { ifExists, readJsonObject } from '../disk/readJson';
 import { resolveLinks } from '../disk/resolveLinks';
 import { BackupError } from '../errors';
+import type { StreamConfig } from '../model';
+import { inParallel } from '../util/async/pacing';
 
 /** Folder name that the server appends to its `store_dir`. */
 const storeFolderName = 'jetstream';
@@ -71,4 +74,92 @@ function clusteredStoreError(clusterFolderPath: string): BackupError {
     `Cannot extract to the data directory of a clustered server (${clusterFolderPath}). At startup, a cluster deletes every stream ` +
     `that its servers have not agreed on. Start the cluster and restore the backup to it.`;
   return new BackupError('notSupported', text, { option: 'storeDirectory' });
+}
+
+const maxConcurrentStreams = 16;
+const maxMetadataBytes = 16 * 1024 * 1024;
+/** The first byte of an `index.db`; the second is its version. */
+const indexMagic = 11;
+
+/** An account as found in a server's data directory. */
+interface StoredAccount {
+  /** Absolute path of the folder that contains one folder per stream. It may not exist yet. */
+  folder: string;
+  /** Configurations of the account's streams. Excludes unreadable ones, such as those of encrypted streams. */
+  streams: StreamConfig[];
+  encrypted: boolean;
+  /**
+   * Newest `index.db` version in the account. 0 if the streams use the format of servers before 2.10, and undefined if
+   * unknown.
+   */
+  indexVersion?: number;
+}
+
+interface StoredStream {
+  config?: StreamConfig;
+  encrypted: boolean;
+  indexVersion?: number;
+}
+
+/**
+ * Reads the stream configurations, encryption status and index version of an account in a data directory.
+ *
+ * @throws BackupError `invalidOption` if the data directory contains only other accounts; `fileAccess`
+ */
+export async function readAccount(store: ServerStore, account: string): Promise<StoredAccount> {
+  const folder = join(store.path, account, streamsFolder);
+  assertAccount(store, account);
+  if (!store.accounts.includes(account)) return { folder, streams: [], encrypted: false };
+  const entries = await withFileErrors('list the streams', folder, () => readdir(folder, { withFileTypes: true }));
+  const names = entries.flatMap((each) => (each.isDirectory() && !each.name.startsWith('.') ? [each.name] : []));
+  const storedStreams = await inParallel(names, maxConcurrentStreams, (name) => readStream(join(folder, name)));
+  const versions = storedStreams.flatMap(({ indexVersion }) => indexVersion ?? []);
+  return {
+    folder,
+    streams: storedStreams.flatMap(({ config }) => config ?? []),
+    encrypted: storedStreams.some(({ encrypted }) => encrypted),
+    ...(versions.length === 0 ? {} : { indexVersion: Math.max(...versions) }),
+  };
+}
+
+/**
+ * Checks that the account name is a valid folder name and exists in the data directory. An account without streams has
+ * no folder, so any valid name is accepted if the directory has no account folders.
+ */
+function assertAccount({ path, accounts }: ServerStore, account: string): void {
+  const details = { option: 'account' };
+  if (/[/\\\0]/.test(account) || /^\.*$/.test(account)) {
+    throw new BackupError('invalidOption', `${JSON.stringify(account)} is not a valid account folder name.`, details);
+  }
+  if (accounts.length === 0 || accounts.includes(account)) return;
+  const text =
+    `${path} contains streams of ${accounts.join(', ')}, but none of account ${account}. An account's folder is named after ` +
+    `the account in the server's configuration, its public key (A…) in operator mode, or "$G" if no accounts are ` +
+    `configured. If the name is correct, create the folder ${join(path, account, streamsFolder)} first.`;
+  throw new BackupError('invalidOption', text, details);
+}
+
+async function readStream(folder: string): Promise<StoredStream> {
+  const fileExists = async (name: string) => (await ifExists(lstat(join(folder, name)))) !== undefined;
+  // With a key file, both the configuration and the index are encrypted.
+  if (await fileExists('meta.key')) return { encrypted: true };
+  const indexVersion = await readIndexVersion(join(folder, 'msgs'));
+  const indexVersionField = indexVersion === undefined ? {} : { indexVersion };
+  try {
+    const config = (await readJsonObject(join(folder, 'meta.inf'), maxMetadataBytes)) as StreamConfig;
+    return { encrypted: false, ...indexVersionField, ...(typeof config.name === 'string' ? { config } : {}) };
+  } catch {
+    // The server also skips a stream whose metadata it cannot read.
+    return { encrypted: false, ...indexVersionField };
+  }
+}
+
+async function readIndexVersion(messagesFolder: string): Promise<number | undefined> {
+  const index = join(messagesFolder, 'index.db');
+  if ((await ifExists(stat(index)))?.isFile()) {
+    const [magic, version] = await readLeadingBytes(index, 2);
+    return magic === indexMagic ? version : undefined;
+  }
+  const files = (await ifExists(readdir(messagesFolder))) ?? [];
+  return files.some((name) => name.endsWith('.idx')) ? 0 : undefined;
 }

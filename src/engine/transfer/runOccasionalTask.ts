@@ -1,18 +1,20 @@
+import { randomBytes } from 'node:crypto';
+import { createFileKey, decryptFileKey, findHeader } from '../archive/age/ageHeader';
+import { AgeDecryptor, encryptBytes } from '../archive/age/agePayload';
 import type { TransferProgress } from '../progress';
 import { receiveUnverifiedSnapshot } from './backup/receiveUnverifiedSnapshot';
 import { runDrillTask } from './drill/runDrillTask';
 import type { TaskContext } from './entries/taskContext';
 import { MessageReader } from './messageReader';
 import { runBucketTask } from './runBucketTask';
-import { runKeyTask } from './runKeyTask';
 import { appendTail } from './tail/appendTail';
 import { omitReaders } from './tail/omitReaders';
+import type { KeyTask } from './threads/keyTasks';
 import type { TransferConnectionPool } from './threads/transferConnectionPool';
 import type { TransferResult, TransferTask } from './threads/transferTasks';
 import type { WriteOutput } from './threads/workerPool';
 import { transferCombine } from './transferCombine';
-import { transferExport } from './transferExport';
-import { transferExtract } from './transferExtract';
+import { transferExport, transferExtract } from './transferExtract';
 import { transferHash } from './transferHash';
 import { transferMerge } from './transferMerge';
 import { transferRewrite } from './transferRewrite';
@@ -74,4 +76,22 @@ export async function runOccasionalTask(
     case 'drill':
       return await runDrillTask(task, context);
   }
+}
+
+/** Runs a key task in the calling worker thread. */
+async function runKeyTask(task: KeyTask): Promise<TransferResult<KeyTask>> {
+  if (task.kind === 'proveKey') return await canDecryptSample(task.identities, task.recipients);
+  const { generateX25519Identity, identityToRecipient } = await import('age-encryption');
+  if (task.kind === 'deriveRecipients') return await Promise.all(task.identities.map(identityToRecipient));
+  const identity = await generateX25519Identity();
+  return { identity, recipient: await identityToRecipient(identity) };
+}
+
+async function canDecryptSample(identities: readonly string[], recipients: readonly string[]): Promise<boolean> {
+  const sample = randomBytes(1024);
+  const file = await encryptBytes(await createFileKey(recipients), sample);
+  const key = await decryptFileKey(findHeader(file), identities);
+  if (key === undefined) return false;
+  const decryptor = await AgeDecryptor.create(key, file.length);
+  return decryptor.decrypt(0, file.subarray(key.header.length), (size) => Buffer.alloc(size)).equals(sample);
 }

@@ -1,8 +1,7 @@
 import { createHash } from 'node:crypto';
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { ContentTally } from '../archive/write/contentTally';
-import type { StreamContent } from '../archive/write/streamContent';
+import { ContentTally, type StreamContent } from '../archive/write/streamContent';
 import { archiveFileNameOf } from '../backupSet/layout/layout';
 import { writeBackupJson } from '../backupSet/read/backupJson';
 import { BackupError, isDamageCode, toBackupError } from '../errors';

@@ -18,15 +18,16 @@ import {
 import { BackupPrompts } from './backup/backupPrompts';
 import { createBackupRowCommands } from './backup/rowCommands';
 import { createBucketCommands } from './buckets/bucketCommands';
-import { createRepairCommand } from './restore/repair';
+import { createRepairCommand, createRestoreStreamCommand } from './restore/restoreCommands';
 import { createRestoreLostStreamsCommand } from './restore/restoreLostStreams';
+import { RestorePrompts } from './restore/restorePrompts';
+import { ReviewScreen } from './restore/review/reviewScreen';
 import { createCopyBackupCommand } from './sets/copyBackup';
 import { createDeleteBackupCommand } from './sets/deleteBackup';
 import { createPruneBackupsCommand } from './sets/pruneBackups';
 import { createRenameBackupCommand } from './sets/renameBackup';
 import { createCancelCommand, createRefreshCommand, createShowLogCommand } from './windowCommands';
-import { createChangeStreamsCommand, createStreamChangePlanner } from './plan/changeStreams';
-import { createPlanChangeCommand } from './plan/planChange';
+import { createChangeStreamsCommand, createPlanChangeCommand, createStreamChangePlanner } from './plan/changeStreams';
 import type { CommandTable, RowCommand } from './options/command';
 import { createCompareBackupsCommand, createCompareWithLiveCommand } from './compare/compareCommands';
 import { ComparisonPrompts } from './compare/comparisonPrompts';
@@ -40,7 +41,7 @@ import { PromotionPrompts } from './copy/promotionPrompts';
 import { ContextConnectionPrompts } from './contexts/contextConnection';
 import { FolderPrompts } from './configurationFiles/folderPrompts';
 import { TargetPrompts } from './configurationFiles/targetPrompts';
-import { ContextPrompts } from './contexts/contextPrompts';
+import { ContextPrompts, WritePrompts } from './contexts/contextPrompts';
 import { createDeleteCommands } from './delete/deleteCommands';
 import { DeletePrompts } from './delete/deletePrompts';
 import { MessageLossPrompts } from './plan/messageLossPrompts';
@@ -56,12 +57,9 @@ import { createOpenRunbookCommand } from './recovery/openRunbook';
 import { createRecoveryRowCommands } from './recovery/recoveryRowCommands';
 import { createRemovePeerCommand } from './recovery/removePeer';
 import { PeerRemovalPrompts } from './recovery/peerRemovalPrompts';
-import { createScaleReplicasCommand } from './recovery/scaleReplicas';
-import { createStepDownCommand } from './recovery/stepDown';
+import { createScaleReplicasCommand, createStepDownCommand } from './recovery/replicaCommands';
 import { SystemContexts } from './recovery/systemContexts';
 import { createRestoreConfigurationCommand } from './plan/restoreConfiguration';
-import { createRestorePrompts } from './restore/createRestorePrompts';
-import { createRestoreStreamCommand } from './restore/restoreStream';
 import { createSalvageStoreCommand } from './salvage/salvageStore';
 import { createAddContextCommand, createEditContextCommand } from './contexts/saveContext';
 import { createScheduleBackupsCommand } from './schedules/scheduleBackups';
@@ -73,7 +71,6 @@ import { createShowBackupHistoryCommand } from './history/showBackupHistory';
 import { createShowRecoveryMapCommand } from './recovery/map/showRecoveryMap';
 import { createRunDrillCommand } from './verify/runDrill';
 import { createVerifyBackupCommand } from './verify/verifyBackup';
-import { WritePrompts } from './contexts/writePrompts';
 
 /**
  * Creates all commands: those that accept an options object, and those that are available only on rows and documents.
@@ -110,11 +107,9 @@ export function createCommands(
     configurationPrompts,
   );
   const comparisonPrompts = new ComparisonPrompts(services, { folders: folderPrompts, targets: targetPrompts });
-  const restorePrompts = createRestorePrompts(services, {
-    contexts: contextPrompts,
-    configurations: configurationPrompts,
-    writes: writePrompts,
-  });
+  const { backupSets, keys } = services;
+  const review = new ReviewScreen(transfers, backupSets, contextPrompts, keys, notifier);
+  const restorePrompts = new RestorePrompts(services, contextPrompts, review, configurationPrompts, writePrompts);
   const copyPrompts = new CopyPrompts(services, contextPrompts, writePrompts, restorePrompts);
   const promotionPrompts = new PromotionPrompts(
     services.promotions,

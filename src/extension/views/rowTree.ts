@@ -9,12 +9,11 @@ import {
   type TreeView,
 } from 'vscode';
 import { toBackupError } from '../../engine';
-import { CoalescingRunner, EventLoopYielder } from '../../engine/helpers';
+import { CoalescingRunner, EventLoopYielder, mapYielding } from '../../engine/helpers';
 import { withLocalTimes } from '../ui/format';
 import { sanitizeLine, sanitizeName } from '../ui/sanitize';
 import { ErrorRow } from './noteRows';
 import type { Row } from './row';
-import { preloadExpandedRows } from './preloadExpandedRows';
 
 /** Time to wait for VS Code to request the root rows after a change, before the change is announced again. */
 const rootRequestTimeoutMs = 2000;
@@ -161,4 +160,30 @@ function accessibleLabelOf(row: Row, { label, description }: TreeItem): string {
   const detailTexts = row.accessibleDetails().map((text) => text && sanitizeLine(text));
   const parts = [typeof label === 'string' ? label : label?.label, ...detailTexts, description];
   return parts.filter((part) => typeof part === 'string' && part !== '').join(', ');
+}
+
+/**
+ * Recursively loads the children of the new rows that replace expanded rows in `earlier`.
+ *
+ * @returns Whether all rows are unchanged, with the same order and text.
+ */
+async function preloadExpandedRows(rows: readonly Row[], earlier: readonly Row[]): Promise<boolean> {
+  const yielder = new EventLoopYielder();
+  const byId = new Map(await mapYielding(earlier, (row) => [idOf(row), row] as const));
+  let isSame = rows.length === earlier.length;
+  for (const [index, row] of rows.entries()) {
+    await yielder.yieldIfDue();
+    const before = byId.get(idOf(row));
+    isSame &&=
+      before !== undefined && before === earlier[index] && row.serializeAppearance() === before.serializeAppearance();
+    if (before?.isLoaded !== true || before.isCollapsed) continue;
+    const isSameBelow = await preloadExpandedRows(await row.children(), await before.children());
+    isSame &&= isSameBelow;
+  }
+  return isSame;
+}
+
+function idOf(row: Row): string {
+  const { id, label } = row.item();
+  return id ?? JSON.stringify(label);
 }

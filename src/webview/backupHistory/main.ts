@@ -1,14 +1,33 @@
 /** The backup history page. It renders the views that the extension sends, and decides nothing. */
 import { createListControls } from '../listControls';
 import { bindNotes } from '../notes';
-import { connect, createList, element, setText } from '../page';
+import { connect, createList, element, setText, type Component } from '../page';
 import type { FactView, HistoryMessage, HistoryView, Point, TimelineView } from '../protocol/backupHistory';
 import { createDetails } from './details';
 import { createEventList } from './eventList';
-import { createFact } from './facts';
 import { createMark } from './marks';
-import { bindChildren } from './selectable';
+import { bindChildren, type Send } from './selectable';
 import { createTimeline } from './timeline';
+
+/** Creates the button that shows the last event of some kind, and selects it. */
+function createFact(send: Send): Component<FactView> {
+  const root = element('button', { class: 'fact' });
+  let displayed: FactView | undefined;
+  root.addEventListener('click', () => displayed?.event && send({ kind: 'select', event: displayed.event.id }));
+  const setContent = bindChildren<FactView>(root, ({ label, text, detail, event }) => [
+    element('span', {}, label),
+    element('strong', {}, event ? createMark(event.mark) : '', text),
+    element('span', {}, detail),
+  ]);
+  return {
+    root,
+    update(view) {
+      displayed = view;
+      root.ariaDisabled = String(view.event === undefined);
+      setContent(view);
+    },
+  };
+}
 
 const send = connect<HistoryView, HistoryMessage>(render);
 let displayed: TimelineView | undefined;

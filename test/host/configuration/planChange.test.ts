@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { workspace } from 'vscode';
 import { emptySelection } from '../../../src/extension/commands/options/selection';
-import { createPlanChangeCommand } from '../../../src/extension/commands/plan/planChange';
+import { createPlanChangeCommand } from '../../../src/extension/commands/plan/changeStreams';
 import { eventually } from '../../support/eventually';
 
 describe('planning a draft', () => {

@@ -11,7 +11,7 @@ import { classifyFindings } from '../../../src/engine/jobs/drill/drillRun';
 import type { PlannedUpload } from '../../../src/engine/jobs/restore/plan/restorePlan';
 import { LocalArchives } from '../../../src/engine/jobs/source/fetchArchives';
 import { openBackup } from '../../../src/engine/jobs/source/openBackup';
-import { buildVerifyTask } from '../../../src/engine/jobs/sets/verify/archiveStatistics';
+import { buildVerifyTask } from '../../../src/engine/jobs/sets/verify/recordVerification';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import { connectServer } from '../../../src/engine/nats/connection/connect';
 import { compareMessages } from '../../../src/engine/transfer/drill/runDrillTask';

@@ -9,8 +9,7 @@ import type { ReusableBlock } from '../messages/reusableBlocks';
 import { encodeEndMarker } from '../v1/endMarker';
 import { erasedBit, hasHeadersBit, hashSize, minRecordSize, recordHeaderSize, storedSizeOf } from '../v1/messageBlock';
 import { CompressedTarWriter } from './compressedTarWriter';
-import { ContentTally } from './contentTally';
-import type { LastMessage, StreamContent, WriteBytes } from './streamContent';
+import { ContentTally, type LastMessage, type StreamContent, type WriteBytes } from './streamContent';
 
 /**
  * Writes a V1 archive, and returns the stream state for its `backup.json`. The archive has no `index.db`, whose format

@@ -5,9 +5,8 @@ import { forEachMessage, MessageRecord, type SequenceBounds } from '../messages/
 import type { ReusableBlock } from '../messages/reusableBlocks';
 import { encodeConsumerStateJson } from '../v2/consumerStateJson';
 import { consumerPrefix, stateEntryName } from '../v2/natsArchive';
-import { ContentTally } from './contentTally';
 import { EntryWriter } from './entryWriter';
-import type { StreamContent, WriteBytes } from './streamContent';
+import { ContentTally, type StreamContent, type WriteBytes } from './streamContent';
 
 /**
  * Writes a V2 archive, and returns the stream state for its `backup.json`. Reads the messages twice, because the state

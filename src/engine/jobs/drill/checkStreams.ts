@@ -1,23 +1,29 @@
-import { BackupError, toPlainError } from '../../errors';
-import type { ConsumerInfo } from '../../model';
+import { randomUUID } from 'node:crypto';
+import { BackupError, isBackupError, toPlainError } from '../../errors';
+import type { ConsumerInfo, StreamInfo } from '../../model';
 import { JetStreamApi } from '../../nats/api/jetstreamApi';
 import type { ServerRules } from '../../nats/api/serverRules';
+import { isStreamFull } from '../../nats/api/serverTexts';
 import { connectServer } from '../../nats/connection/connect';
+import { parseSubject } from '../../nats/connection/subject';
+import { publishToStream, type OutgoingMessage } from '../../nats/messages/publishToStream';
 import type { RunProgress } from '../../progress';
+import type { WriteProbe } from '../../results/drillResults';
 import type { Difference, StreamFigures, StreamRestoreResult } from '../../results/runResults';
 import type { DrillTask, DrillTaskResult, UnmatchedMessages } from '../../transfer/threads/drillTask';
 import type { VerifyTask } from '../../transfer/threads/transferTasks';
 import { withWorkers } from '../../transfer/threads/workerPool';
 import { inParallel } from '../../util/async/pacing';
+import { poll } from '../../util/async/retry';
 import { countOf, formatBytes } from '../../util/text/format';
 import { predictLimitRemovals } from '../restore/checks/limitRemovals';
 import { addedConsumersOf } from '../restore/plan/addOmittedConsumers';
 import type { PlannedUpload, RestorePlan } from '../restore/plan/restorePlan';
 import { RunMeter } from '../run/runMeter';
-import { buildVerifyTask } from '../sets/verify/archiveStatistics';
+import { buildVerifyTask } from '../sets/verify/recordVerification';
 import type { LocalArchives } from '../source/fetchArchives';
 import { createStreamResult, type DrillRun, type StreamFindings } from './drillRun';
-import { probeWrite } from './probeWrite';
+import { isBusySubject } from './isolatePlan';
 import type { DrillServer } from './server/drillServer';
 
 /** Checks the restored streams concurrently, and reports the progress of their comparison. */
@@ -188,4 +194,59 @@ function findAdvancedConsumers({ summary }: PlannedUpload, consumers: readonly C
     if (delivered.consumer <= expected) return [];
     return { what: `consumer ${name}: deliveries`, expected: String(expected), actual: String(delivered.consumer) };
   });
+}
+
+/** Time within which a stream with `no_ack` must have stored the message. */
+const storeTimeoutMs = 5000;
+
+/**
+ * Publishes one message to a restored stream, and checks that it is stored after the backup's last sequence.
+ *
+ * @throws BackupError `serverError` or `restoredDiffers` if the stream does not accept it; an error of the connection
+ */
+async function probeWrite(api: JetStreamApi, { config, source, summary }: PlannedUpload): Promise<WriteProbe> {
+  if (config.sealed === true) return 'sealed';
+  if (source.config.mirror !== undefined) return 'mirror';
+  const message = buildProbe(config);
+  if (message === undefined) return 'noSubjects';
+  const operation = `Writing to the restored stream ${config.name}`;
+  try {
+    const seq = await (config['no_ack'] === true
+      ? publishWithoutAck(api, config.name, message, operation)
+      : publishToStream(api.connection, message, operation));
+    if (seq === undefined) return 'full';
+    if (seq > summary.lastSeq) return 'accepted';
+    const text = `${operation}: the new message got sequence ${seq}, but the backup ends at ${summary.lastSeq}.`;
+    throw new BackupError('restoredDiffers', text);
+  } catch (error) {
+    if (isBackupError(error) && isStreamFull(error)) return 'full';
+    throw error;
+  }
+}
+
+/** Returns undefined if the stream has no subject for clients. */
+function buildProbe({
+  subjects = [],
+  allow_msg_counter: isCounter,
+}: StreamInfo['config']): OutgoingMessage | undefined {
+  const token = `drill-${randomUUID()}`;
+  const literals = subjects.map((filter) => filter.replace(/(?<=^|\.)[*>](?=\.|$)/g, token));
+  const subject = literals.find((literal) => !isBusySubject(literal));
+  if (subject === undefined) return undefined;
+  // An empty message fits any `max_msg_size`.
+  const headers = isCounter === true ? ([['Nats-Incr', '+1']] as const) : [];
+  return { subject: parseSubject(subject), headers, body: new Uint8Array() };
+}
+
+/** Returns the stream's new last sequence, or undefined if the stream may have rejected the message because it is full. */
+async function publishWithoutAck(api: JetStreamApi, stream: string, { subject }: OutgoingMessage, operation: string) {
+  const before = await api.streamInfo(stream);
+  api.connection.publish(subject);
+  const deadline = performance.now() + storeTimeoutMs;
+  const isStored = ({ state }: StreamInfo) => state.lastSeq > before.state.lastSeq;
+  const isDone = (info: StreamInfo) => isStored(info) || performance.now() > deadline;
+  const after = await poll(() => api.streamInfo(stream), { delayMs: 10, isDone });
+  if (isStored(after)) return after.state.lastSeq;
+  if (after.config.discard === 'new') return undefined;
+  throw new BackupError('timeout', `${operation}: the message was not stored.`);
 }

@@ -1,8 +1,7 @@
 import type { Catalog } from '../../catalog/catalog';
 import { findLoss, hasMessageOf, hasSurvived } from '../../catalog/judgement/compareStates';
 import { findPointWithNewerMessages } from '../../catalog/judgement/findPointWithNewerMessages';
-import { findSalvageLoss } from '../../catalog/judgement/findSalvageLoss';
-import { selectPartialLoss } from '../../catalog/judgement/partialLosses';
+import { findSalvageLoss, selectPartialLoss } from '../../catalog/judgement/partialLosses';
 import type { StreamHistory } from '../../catalog/judgement/streamHistory';
 import { findNewerSafetyBackup } from '../../catalog/queries/findNewerSafetyBackup';
 import { isDataRestorePoint, toVerifiedBackup, type DataRestorePoint } from '../../catalog/restorePoint';

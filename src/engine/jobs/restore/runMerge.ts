@@ -12,7 +12,7 @@ import { runEntryRestore } from '../entries/entryRestore';
 import { withoutMessages, type OperationContext } from '../run/operationContext';
 import { recordStreamChanges } from '../safety/createSafetyBackup';
 import { withApi } from '../server/withApi';
-import { statisticsOfState } from '../sets/verify/archiveStatistics';
+import { statisticsOfState } from '../sets/verify/recordVerification';
 import { findMissingEntries, runMergeTask } from './plan/merge/mergePlanning';
 import { planRestore } from './plan/planRestore';
 import {

@@ -1,13 +1,13 @@
 import { BackupError, toBackupError } from '../../errors';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { neverAborted, throwIfAborted } from '../../util/async/abort';
+import { retryRequest } from '../server/retryRequest';
 import {
   awaitStreamLeader,
   readAvailability,
   type LossEvidence,
   type StreamAvailability,
-} from '../server/awaitStreamLeader';
-import { retryRequest } from '../server/retryRequest';
+} from '../server/streamAvailability';
 import { DeletionUnknownError, keptOfflineError, notKnownLostError } from './deletionErrors';
 
 /**

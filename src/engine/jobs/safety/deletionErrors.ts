@@ -2,7 +2,7 @@ import { BackupError, type PlainError } from '../../errors';
 import { serverCodes } from '../../nats/api/apiRequest';
 import { countOf } from '../../util/text/format';
 import { optionName } from '../../util/userTerms';
-import type { UnreachableStream } from '../server/awaitStreamLeader';
+import type { UnreachableStream } from '../server/streamAvailability';
 
 /** Thrown if a delete request was sent but it is unknown whether it took effect. */
 export class DeletionUnknownError extends BackupError {}

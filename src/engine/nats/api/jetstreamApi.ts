@@ -11,12 +11,11 @@ import type {
 } from '../../model';
 import { EventLoopYielder, inParallel } from '../../util/async/pacing';
 import { ApiServer, isClusterExtension } from './apiServer';
-import { readBoundedPages } from './boundedListing';
+import { readBoundedPages, readNames, readPages, type PagedListing } from './pages';
 import { apiRequest, sendChangeRequest, serverCodes } from './apiRequest';
 import { isBackupConsumerName, withoutBackupConsumers } from '../connection/readOnly';
 import type { ServerConnection, ServerFacts } from '../connection/serverConnection';
 import { listOf, numberOf, objectOf, textOf, toAccountInfo, toConsumerInfo, toStreamInfo } from './replies';
-import { readNames, readPages, type PagedListing } from './pages';
 import { serverRules, type ServerRules } from './serverRules';
 
 /** Maximum number of small requests that a job sends concurrently. */

@@ -18,7 +18,7 @@ import { t } from '../../ui/l10n';
 import type { Log } from '../../ui/log';
 import { createCommandAction, type NotificationAction, type Notifier } from '../../ui/notify';
 import { confirm } from '../../ui/questions/ask';
-import type { WritePrompts } from '../contexts/writePrompts';
+import type { WritePrompts } from '../contexts/contextPrompts';
 import { readSourceDisplayName } from '../options/sourceNames';
 import { withLeafNodeConsent, type BucketPrompts } from './bucketPrompts';
 import { buildEntryRestoreQuestion, summarizeEntryRestore } from './entryRestoreTexts';

@@ -1,6 +1,5 @@
 import type { ContextGuard } from '../../services/contexts/contextGuard';
-import type { ContextPrompts } from '../contexts/contextPrompts';
-import type { WritePrompts } from '../contexts/writePrompts';
+import type { ContextPrompts, WritePrompts } from '../contexts/contextPrompts';
 import { readStreamNamesOption, readToken } from '../options/backupOptions';
 import {
   checkOptionNames,

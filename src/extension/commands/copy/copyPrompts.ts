@@ -1,8 +1,7 @@
 import { BackupError, consumeTemporaryBackup, temporaryBackupOptions, type RestoreResult } from '../../../engine';
 import type { Services } from '../../createServices';
 import { t } from '../../ui/l10n';
-import type { ContextPrompts } from '../contexts/contextPrompts';
-import type { WritePrompts } from '../contexts/writePrompts';
+import type { ContextPrompts, WritePrompts } from '../contexts/contextPrompts';
 import type { SelectedContext, Selection } from '../options/selection';
 import type { RestoreSource } from '../restore/chooseSources';
 import type { RestorePrompts } from '../restore/restorePrompts';

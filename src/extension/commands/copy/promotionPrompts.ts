@@ -17,8 +17,7 @@ import { createTypedConfirmationStep, pickOne, runPromptSteps, type Choice, type
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
 import type { BackupPrompts } from '../backup/backupPrompts';
-import type { ContextPrompts } from '../contexts/contextPrompts';
-import type { WritePrompts } from '../contexts/writePrompts';
+import type { ContextPrompts, WritePrompts } from '../contexts/contextPrompts';
 import { getSingleContext, type Selection } from '../options/selection';
 import type { ConfigurationPrompts } from '../plan/configurationPrompts';
 import { confirmAssumedLost } from '../restore/confirmAssumedLost';

@@ -15,7 +15,7 @@ import { formatStreamNameOrCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { createCommandAction, createStepActions, type Notifier } from '../../ui/notify';
 import { createTypedConfirmationSteps, pickOne, runPromptSteps, type TextStep } from '../../ui/questions/ask';
-import type { WritePrompts } from '../contexts/writePrompts';
+import type { WritePrompts } from '../contexts/contextPrompts';
 import { listPlanWarnings, titleOfRemoval, describePendingRemoval, summarizeRemoval } from './removalTexts';
 
 /** A deletion that the user requested. */

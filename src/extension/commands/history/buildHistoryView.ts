@@ -14,8 +14,7 @@ import { t } from '../../ui/l10n';
 import { sanitizeLine } from '../../ui/sanitize';
 import { createNote } from '../../ui/texts/displayText';
 import { buildTimelineView } from './buildTimelineView';
-import { describeDetails } from './describeDetails';
-import { labelOf, markOf } from './describeEvent';
+import { describeDetails, labelOf, markOf } from './describeEvent';
 import type { HistoryState } from './historyState';
 
 const maxLostNames = 10;

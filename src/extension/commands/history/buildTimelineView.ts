@@ -1,3 +1,4 @@
+/** The timeline has one column per event, whatever the time between events. Pauses and ticks keep the time visible. */
 import type { HistoryEvent, StreamTimeline } from '../../../engine';
 import { groupDigits } from '../../../engine/helpers';
 import type { CellView, Mark, StreamView, TimelineView } from '../../../webview/protocol/backupHistory';
@@ -8,7 +9,6 @@ import { sanitizeName } from '../../ui/sanitize';
 import { toDisplayText } from '../../ui/texts/displayText';
 import { describeAbsence, labelOf, markOf, summarizeEvent } from './describeEvent';
 import { streamsPerPage, type HistoryState } from './historyState';
-import { findPauses, placeTicks } from './timeAxis';
 
 const maxSummaryLength = 300;
 
@@ -88,4 +88,32 @@ function describeState({ state }: StreamTimeline): { mark: Mark; text: string } 
   return state === 'damaged' || state === 'reset' || state === 'failed'
     ? { mark: state, text: labelOf(state) }
     : undefined;
+}
+
+/** Minimum length of a pause, as a multiple of the median interval between runs. One missed run exceeds it. */
+const minPauseFactor = 1.75;
+const minPauseMs = 60 * 60 * 1000;
+
+/** Minimum number of columns from one label of the axis to the next. */
+const minTickColumns = 3;
+
+/** Returns the runs that follow an unusually long time without a run. */
+function findPauses(events: readonly HistoryEvent[]): Set<HistoryEvent> {
+  const runs = events.filter((event) => event.kind === 'failure' || (event.kind === 'set' && !event.safety));
+  const intervals = runs.map((run, index) => run.time - (runs[index - 1] ?? run).time);
+  const usual = intervals.filter((interval) => interval >= minPauseMs / 2).sort((a, b) => a - b);
+  const minIntervalMs = Math.max(minPauseMs, minPauseFactor * (usual[(usual.length - 1) >> 1] ?? Infinity));
+  return new Set(runs.filter((_, index) => (intervals[index] ?? 0) > minIntervalMs));
+}
+
+/** Returns the labels of the time axis: the date if it has changed, and otherwise the time of day. */
+function placeTicks(events: readonly HistoryEvent[]): Map<HistoryEvent, string> {
+  const ticks = new Map<HistoryEvent, string>();
+  let lastDay = '';
+  for (const event of events.filter((_, index) => index % minTickColumns === 0)) {
+    const [day = '', time = ''] = describeTime(event.time).split(' ');
+    ticks.set(event, day === lastDay ? time.slice(0, 5) : day.slice(-5));
+    lastDay = day;
+  }
+  return ticks;
 }

@@ -12,6 +12,7 @@ import {
   type HistoryRequest,
 } from '../../../engine';
 import { CoalescingRunner, dayMs, escapeInvisible, isWithin, parentOf, traitsOf } from '../../../engine/helpers';
+import type { HistoryView } from '../../../webview/protocol/backupHistory';
 import type { Services } from '../../createServices';
 import { commandId } from '../../ids';
 import type { BackupSets } from '../../services/backups/backupSets';
@@ -19,10 +20,16 @@ import type { ListedBackup } from '../../services/backups/listedBackup';
 import { Disposables } from '../../services/disposables';
 import type { ContextAccess } from '../../services/runs/contextAccess';
 import { createCommandTarget } from '../../ui/commandTarget';
-import { countOf } from '../../ui/format';
+import { countOf, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { withWaitingIndicator } from '../../ui/progress';
 import { pickOne } from '../../ui/questions/ask';
+import {
+  describeEncryption,
+  describeIntervalHours,
+  formatDueTime,
+  type ScheduleState,
+} from '../../ui/texts/scheduleText';
 import { openWebviewPanel, type WebviewHandle } from '../../ui/webviewPanel';
 import type { RowCommand } from '../options/command';
 import { getSingleContext, type Selection } from '../options/selection';
@@ -30,7 +37,6 @@ import { buildHistoryView, type Reading } from './buildHistoryView';
 import { HistoryState } from './historyState';
 import { parseHistoryMessage } from './parseHistoryMessage';
 import { actions, findPointBackup, toCommandArguments } from './pointActions';
-import { withNextBackup } from './withNextBackup';
 
 type HistoryServices = HistoryScreenServices & { access: ContextAccess };
 
@@ -229,4 +235,17 @@ async function findHistoryLocations(sets: BackupSets, context: string): Promise<
     traitsOf(path).isMetered ? { path, version } : { path },
   );
   return { locations, otherSets: [...otherSets], errors };
+}
+
+/** Adds the next scheduled backup, if there is one, to the facts at the top of the backup history. */
+function withNextBackup(view: HistoryView, state: ScheduleState | undefined): HistoryView {
+  if (state === undefined) return view;
+  const time = { waiting: formatDueTime(state.due), asking: t('Waiting for you'), running: t('In progress') }[
+    state.phase
+  ];
+  const text = joinWithDots(time, describeEncryption(state));
+  return {
+    ...view,
+    facts: [...view.facts, { label: t('Next run'), text, detail: describeIntervalHours(state.hours) }],
+  };
 }

@@ -16,7 +16,7 @@ import { t } from '../../ui/l10n';
 import { createCommandAction, type Notifier } from '../../ui/notify';
 import { operationLabel } from '../../ui/texts/operationLabel';
 import { confirm, createTypedConfirmationStep, pickOne, runPromptSteps } from '../../ui/questions/ask';
-import { WritePrompts } from '../contexts/writePrompts';
+import { WritePrompts } from '../contexts/contextPrompts';
 import type { Selection } from '../options/selection';
 import { summarizeResolution } from './summarizeResolution';
 

@@ -22,7 +22,7 @@ import type { NotificationAction } from '../../ui/notify';
 import type { ConfigurationSources } from './configurationSources';
 import type { TargetPrompts } from '../configurationFiles/targetPrompts';
 import { offerToRecordStreams, withConsumerStreams } from '../configurationFiles/withConsumerStreams';
-import type { WritePrompts } from '../contexts/writePrompts';
+import type { WritePrompts } from '../contexts/contextPrompts';
 import type { MessageLossPrompts } from './messageLossPrompts';
 import { emptySelection, getSingleContext, type SelectedSource, type Selection } from '../options/selection';
 import type { ContextRequest } from '../../services/runs/runner';

@@ -8,41 +8,35 @@ import {
   type RestoreResult,
 } from '../../../engine';
 import { escapeInvisible, groupBy } from '../../../engine/helpers';
-import type { BackupSets } from '../../services/backups/backupSets';
+import type { Services } from '../../createServices';
 import type { WritePermit } from '../../services/contexts/contextGuard';
-import type { ResultPages } from '../../services/documents/resultPages';
-import type { Transfers } from '../../services/runs/transfers';
 import { countOf, formatStreamNameOrCount, joinNames, joinWithAnd } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import { createStepActions, type Notifier } from '../../ui/notify';
+import { createStepActions } from '../../ui/notify';
 import { createTypedConfirmationSteps, runPromptSteps } from '../../ui/questions/ask';
-import type { ContextPrompts } from '../contexts/contextPrompts';
-import type { WritePrompts } from '../contexts/writePrompts';
+import { showModal } from '../../ui/questions/dialogs';
+import type { ContextPrompts, WritePrompts } from '../contexts/contextPrompts';
 import { getSingleContext, type Selection } from '../options/selection';
 import type { ConfigurationPrompts } from '../plan/configurationPrompts';
 import { chooseRestoreSources, type RestoreSource } from './chooseSources';
 import { confirmAssumedLost } from './confirmAssumedLost';
-import { confirmDamagedReplacement } from './confirmDamagedReplacement';
 import type { ReviewOptions, ReviewScreen } from './review/reviewScreen';
 import { summarizeRestore } from './summarizeRestore';
 
 /** Prompts the user before a restore, shows the review screen, and reports the result. */
 export class RestorePrompts {
   constructor(
-    private readonly transfers: Transfers,
-    private readonly sets: BackupSets,
+    private readonly services: Pick<Services, 'transfers' | 'backupSets' | 'pages' | 'notifier'>,
     private readonly contexts: ContextPrompts,
     private readonly screen: ReviewScreen,
     private readonly configurations: ConfigurationPrompts,
     private readonly writes: WritePrompts,
-    private readonly pages: ResultPages,
-    private readonly notifier: Notifier,
   ) {}
 
   async restore(selection: Selection): Promise<void> {
     const selected = getSingleContext(selection);
     if (selected !== undefined) this.writes.assertWritable(selected);
-    const sources = await chooseRestoreSources(selection, this.sets);
+    const sources = await chooseRestoreSources(selection, this.services.backupSets);
     const [first] = sources ?? [];
     if (sources === undefined || first === undefined) return;
     const title = t('Restore from {0}', joinWithAnd(sources.map(({ name }) => name)));
@@ -129,7 +123,7 @@ export class RestorePrompts {
     const confirmedDeletions = listStreamsToConfirm(plan.streams);
     // The plan already contains the effects of each stream's options.
     const request = { context, source: plan.source, existing: 'fail' as const, overrides: {}, confirmedDeletions };
-    const result = await this.transfers.restore(
+    const result = await this.services.transfers.restore(
       permit,
       { ...request, assumeLost: confirmedDeletions, confirmDamaged: confirmDamagedReplacement },
       plan,
@@ -140,13 +134,13 @@ export class RestorePrompts {
 
   private async reportResult(context: string, from: string, result: RestoreResult): Promise<void> {
     const restored = result.streams.filter((stream) => stream.outcome === 'restored');
-    const page = restored.length === 0 ? undefined : this.pages.open(context, from, result);
+    const page = restored.length === 0 ? undefined : this.services.pages.open(context, from, result);
     const showResultActions =
-      page === undefined ? [] : [{ title: t('Show Result'), run: async () => this.pages.show(await page) }];
+      page === undefined ? [] : [{ title: t('Show Result'), run: async () => this.services.pages.show(await page) }];
     const summary = summarizeRestore(context, result, (path) => workspace.asRelativePath(path));
-    this.notifier.report(summary, ...createStepActions(result.streams, context), ...showResultActions);
+    this.services.notifier.report(summary, ...createStepActions(result.streams, context), ...showResultActions);
     // The outcome of the restore has already been reported, even if the result document fails to open.
-    await page?.catch((error: unknown) => this.notifier.error(t('showing the result of a restore'), error));
+    await page?.catch((error: unknown) => this.services.notifier.error(t('showing the result of a restore'), error));
   }
 }
 
@@ -208,4 +202,18 @@ async function confirmStreamReplacement(
   );
   const title = isMergeOnly ? t('Merge streams in {0}', context) : t('Replace streams in {0}', context);
   return steps.length === 0 || (await runPromptSteps(title, () => steps));
+}
+
+/** Prompts the user whether to replace a stream whose safety backup failed. `copy` is the folder of its unverified copy. */
+async function confirmDamagedReplacement(stream: string, copy: string): Promise<boolean> {
+  const button = t('Replace Without Safety Backup');
+  const text = t(
+    'The safety backup of {0} failed, because the stream may be damaged on the server. Replace it anyway?',
+    escapeInvisible(stream),
+  );
+  const detail = t(
+    "The backup that you are restoring is intact. What the server sent of the existing stream is kept in {0}, but it is unverified and may lack messages, so the replacement cannot be rolled back. If you need the newer messages, copy the server's data directory before you continue.",
+    copy,
+  );
+  return (await showModal('warning', text, detail, button)) === button;
 }

@@ -1,11 +1,26 @@
 import { existsSync } from 'node:fs';
-import { commands } from 'vscode';
-import { assessSalvage, findContextNameProblem, isBackupError, messageOf, type SalvageResult } from '../../../engine';
-import { areStreamPatterns, groupBy, traitsOf } from '../../../engine/helpers';
+import { commands, workspace } from 'vscode';
+import {
+  assessSalvage,
+  findContextNameProblem,
+  isBackupError,
+  messageOf,
+  type SalvagedStream,
+  type SalvageResult,
+} from '../../../engine';
+import {
+  areStreamPatterns,
+  escapeMarkdown,
+  groupBy,
+  groupDigits,
+  traitsOf,
+  withFinalPeriod,
+} from '../../../engine/helpers';
 import type { Services } from '../../createServices';
 import { commandId } from '../../ids';
 import type { SalvageOptions } from '../../services/runs/transfers';
 import { createCommandTarget } from '../../ui/commandTarget';
+import { summarizeJudgement, type Summary } from '../../ui/describeFindings';
 import { formatFirstNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { createStepActions, type NotificationAction } from '../../ui/notify';
@@ -24,7 +39,6 @@ import {
   resolveWorkspacePath,
   type RawOptions,
 } from '../options/readOptions';
-import { formatSalvageReport, summarizeSalvage } from './summarizeSalvage';
 
 const knownOptions = [
   'source',
@@ -211,4 +225,37 @@ function findKeyFileProblem(path: string): string | undefined {
 
 function lacksKey({ streams }: SalvageResult): boolean {
   return streams.some(({ error }) => error?.code === 'keyRequired');
+}
+
+/** Summarizes how much was salvaged, followed by the first findings. */
+function summarizeSalvage(result: SalvageResult): Summary {
+  const assessment = assessSalvage(withShortDirectory(result));
+  return summarizeJudgement(assessment, withFinalPeriod(assessment.summary));
+}
+
+/** Formats the result of a salvage as a Markdown document with every stream and every finding. */
+function formatSalvageReport(result: SalvageResult): string {
+  const { summary, details } = assessSalvage(withShortDirectory(result));
+  const header = [t('Stream'), t('Messages'), t('First sequence'), t('Last sequence'), t('Consumers')];
+  const rows = [header, header.map(() => '---'), ...result.streams.map((each) => toCells(each).map(escapeMarkdown))];
+  const findings = details.map((text) => `- ${escapeMarkdown(text)}`).join('\n');
+  const blocks = [
+    `# ${t('Salvage')}`,
+    `**${escapeMarkdown(summary)}**`,
+    t('Source: {0}', escapeMarkdown(result.source)),
+    `## ${t('Findings')}`,
+    findings || t('Nothing was lost or uncertain.'),
+    `## ${t('Streams')}`,
+    rows.map((cells) => `| ${cells.join(' | ')} |`).join('\n'),
+  ];
+  return `${blocks.join('\n\n')}\n`;
+}
+
+function toCells({ name, messages, firstSeq, lastSeq, consumers, error }: SalvagedStream): string[] {
+  if (error !== undefined) return [name, t('not read'), '', '', ''];
+  return [name, groupDigits(messages), firstSeq, lastSeq, groupDigits(consumers)];
+}
+
+function withShortDirectory(result: SalvageResult): SalvageResult {
+  return result.directory === undefined ? result : { ...result, directory: workspace.asRelativePath(result.directory) };
 }

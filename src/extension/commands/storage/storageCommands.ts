@@ -2,9 +2,8 @@ import type { CommandNameIn } from '../../commandSpecs';
 import type { EncryptionKeys } from '../../services/storage/encryptionKeys';
 import { t } from '../../ui/l10n';
 import type { RowCommand } from '../options/command';
+import { forgetPrivateKeys, promptForPrivateKey, setUpEncryption } from './encryptionPrompts';
 import { LocationPrompts, type LocationServices } from './locationPrompts';
-import { forgetPrivateKeys, promptForPrivateKey } from './privateKeyPrompts';
-import { setUpEncryption } from './setUpEncryption';
 
 /** Creates the commands that manage remote locations and encryption keys. */
 export function createStorageCommands(

@@ -19,7 +19,7 @@ import {
   resolveBackupPath,
   type RawOptions,
 } from '../options/readOptions';
-import { promptForPrivateKey } from '../storage/privateKeyPrompts';
+import { promptForPrivateKey } from '../storage/encryptionPrompts';
 import { chooseBackup, recommendSets } from '../backup/chooseBackup';
 
 type DrillServices = Pick<Services, 'drills' | 'transfers' | 'backupSets' | 'keys' | 'notifier' | 'reports'>;

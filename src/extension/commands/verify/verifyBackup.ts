@@ -11,7 +11,7 @@ import type { Command } from '../options/command';
 import { asRawOptions, checkOptionNames, readRequiredString, resolveAbsolutePath } from '../options/readOptions';
 import type { SelectedSource } from '../options/selection';
 import { readSourceDisplayName } from '../options/sourceNames';
-import { promptForPrivateKey } from '../storage/privateKeyPrompts';
+import { promptForPrivateKey } from '../storage/encryptionPrompts';
 import { summarizeVerification } from './summarizeVerification';
 
 /** Creates the command that verifies a backup without a server. */

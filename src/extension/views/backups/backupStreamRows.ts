@@ -1,4 +1,4 @@
-import type { MarkdownString, TreeItem } from 'vscode';
+import { ThemeIcon, TreeItem, type MarkdownString } from 'vscode';
 import {
   BackupError,
   isPartial,
@@ -12,19 +12,18 @@ import {
   type SourceStream,
 } from '../../../engine';
 import { bucketOf, formatBytes, joinPath, mapYielding, stringifyJson, traitsOf } from '../../../engine/helpers';
-import type { ListedBackup } from '../../services/backups/listedBackup';
 import type { BackupSets } from '../../services/backups/backupSets';
 import { streamLocationOf } from '../../services/backups/conditions';
+import type { ListedBackup } from '../../services/backups/listedBackup';
 import type { Condition } from '../../services/backups/verifications';
 import type { EntryLists } from '../../services/buckets/entryList';
 import { abbreviateMessageCount, countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { EntriesRow } from '../buckets/entriesRow';
-import { buildTooltip, Row } from '../row';
 import { ErrorRow, InfoRow } from '../noteRows';
-import { SavedConsumerRow } from './consumerRow';
-import { streamCountsOf, describeDrillFailure, describeStreamCounts } from './describeBackup';
+import { buildTooltip, Row } from '../row';
 import { icons, stateNames, createTreeItem } from './createTreeItem';
+import { streamCountsOf, describeDrillFailure, describeStreamCounts } from './describeBackup';
 import { AddedFileRow, loadFileRows, ManifestRow } from './fileRows';
 
 /**
@@ -258,3 +257,36 @@ const outcomeNames: Readonly<Record<ManifestStream['outcome'], string>> = {
   failed: t('failed'),
   cancelled: t('canceled'),
 };
+
+/** A durable consumer of a stream whose data is in the backup. */
+class SavedConsumerRow extends Row {
+  override readonly source: string;
+  override readonly stream: string;
+
+  /** @param position Its first unacknowledged sequence, if the manifest records it. */
+  constructor(
+    parent: Row & { readonly source: string; readonly stream: string },
+    override readonly consumer: string,
+    private readonly position: string | undefined,
+  ) {
+    super(parent);
+    this.source = parent.source;
+    this.stream = parent.stream;
+  }
+
+  override item(): TreeItem {
+    const item = new TreeItem(this.consumer);
+    item.id = `consumer:${this.source}:${this.stream}:${this.consumer}`;
+    item.description = this.position === undefined ? '' : t('seq {0}', this.position);
+    item.iconPath = new ThemeIcon('inbox');
+    item.contextValue = 'savedConsumer';
+    return item;
+  }
+
+  override tooltip(): MarkdownString {
+    return buildTooltip(this.consumer, [
+      [t('Stream'), this.stream],
+      [t('First unacknowledged sequence'), this.position],
+    ]);
+  }
+}

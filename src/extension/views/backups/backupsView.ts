@@ -1,6 +1,6 @@
 import { join } from 'node:path';
-import { commands, workspace, type Disposable, type TreeView, type ViewBadge } from 'vscode';
-import { CoalescingRunner, isWithin, traitsOf, withAsOf } from '../../../engine/helpers';
+import { commands, workspace, type Disposable, type TreeItem, type TreeView, type ViewBadge } from 'vscode';
+import { CoalescingRunner, groupDigits, isWithin, traitsOf, withAsOf } from '../../../engine/helpers';
 import { contextKeys, viewIds } from '../../ids';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { ListedBackup } from '../../services/backups/listedBackup';
@@ -10,13 +10,12 @@ import { Disposables } from '../../services/disposables';
 import { readLocations } from '../../services/storage/locationSetting';
 import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import { ErrorRow } from '../noteRows';
+import { ErrorRow, InfoRow } from '../noteRows';
 import type { Row } from '../row';
-import { createRowView, type RowTree } from '../rowTree';
-import { BackupsTree } from './backupsTree';
+import { createRowView, RowTree } from '../rowTree';
+import { StreamWithDataRow } from './backupStreamRows';
 import { buildLocationRows, ContextGroupRow, SafetyBackupsRow } from './contextGroupRow';
-import { FolderRow } from './folderRow';
-import { LocationRow } from './locationRow';
+import { FolderRow, LocationRow } from './locationRows';
 
 const kindsWithoutData: ReadonlySet<ListedBackup['kind']> = new Set(['configurationFolder', 'undoFolder', 'partial']);
 
@@ -160,4 +159,56 @@ function configurationFoldersOf(backup: ListedBackup): string[] {
   if (backup.kind === 'set') return [join(backup.path, 'config')];
   if (backup.kind === 'undoFolder') return backup.saved.map((name) => join(backup.path, name));
   return backup.kind === 'configurationFolder' || backup.kind === 'flatFolder' ? [backup.path] : [];
+}
+
+/**
+ * Maximum number of rows returned in one step. VS Code shows no row of a branch until it has received all of them,
+ * which takes seconds for 10,000 rows.
+ */
+const maxRowsInOneStep = 1000;
+const firstRowCount = 256;
+const remainingRowsDelayMs = 200;
+
+/**
+ * Tree data provider of the Backups view. When a backup with many streams is first expanded, its first rows are shown
+ * before the rest.
+ */
+class BackupsTree extends RowTree {
+  /** Item IDs of the large backups that were expanded before. VS Code keeps showing their rows while it reloads them. */
+  private readonly expandedItemIds = new Set<string | undefined>();
+  /** The "Loading" rows that VS Code has not fetched yet. */
+  private readonly pendingLoadingRows = new WeakSet<Row>();
+
+  /** @param entryLists Lists of keys and objects. If undefined, buckets are shown like other streams. */
+  constructor(
+    roots: () => Promise<readonly Row[]>,
+    private readonly entryLists?: EntryLists,
+  ) {
+    super(roots);
+  }
+
+  override async getChildren(row?: Row): Promise<Row[]> {
+    const rows = await super.getChildren(row);
+    // Add the entries here and not in the stream's row, so that a reload never waits for an archive to be read.
+    const entriesRow = row instanceof StreamWithDataRow && this.entryLists && row.createEntriesRow(this.entryLists);
+    if (entriesRow) return [entriesRow, ...rows];
+    if (row?.source === undefined || rows.length <= maxRowsInOneStep) return rows;
+    const { id } = row.item();
+    if (this.expandedItemIds.has(id)) return rows;
+    this.expandedItemIds.add(id);
+    const loadingRow = new InfoRow(
+      row,
+      t('Loading {0} more…', groupDigits(rows.length - firstRowCount)),
+      'loading~spin',
+    );
+    this.pendingLoadingRows.add(loadingRow);
+    return [...rows.slice(0, firstRowCount), loadingRow];
+  }
+
+  override async getTreeItem(row: Row): Promise<TreeItem> {
+    const item = await super.getTreeItem(row);
+    // VS Code loses a refresh that arrives while it is still fetching the branch, so wait until it has the last row.
+    if (this.pendingLoadingRows.delete(row)) setTimeout(() => this.redraw(row.parent), remainingRowsDelayMs);
+    return item;
+  }
 }

@@ -9,9 +9,8 @@ import { t } from '../../ui/l10n';
 import { ErrorRow } from '../noteRows';
 import type { Row } from '../row';
 import { createRowView, RowTree } from '../rowTree';
-import { ComparisonRow } from './comparisonRow';
+import { ComparisonRow, HistoryRow } from './bucketViewRows';
 import { EntriesRow } from './entriesRow';
-import { HistoryRow } from './historyRow';
 
 const titles: Readonly<Record<ShownBucket['kind'], string>> = {
   comparison: t('Bucket Comparison'),

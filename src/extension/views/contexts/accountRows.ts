@@ -1,23 +1,26 @@
+import { ThemeColor, ThemeIcon, TreeItem, type MarkdownString } from 'vscode';
 import {
   compareNames,
   identifyDeployment,
   toBackupError,
+  type AccountInfo,
   type BackupError,
   type FirstStreamPage,
   type JetStreamApi,
   type StreamInfo,
   type StreamListing,
 } from '../../../engine';
-import { isLeaderless, mapYielding } from '../../../engine/helpers';
+import { formatBytes, isLeaderless, mapYielding } from '../../../engine/helpers';
 import type { ListedStreams } from '../../services/backups/lastBackups';
 import { AccountReader, type AccountReading } from '../../services/contexts/accountReader';
-import { countOf } from '../../ui/format';
+import { countOf, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
+import { maxUsageRatio } from '../../ui/texts/describeAccount';
 import { ErrorRow, InfoRow } from '../noteRows';
-import type { Row } from '../row';
-import { AccountRow } from './accountRow';
-import { StreamRow } from './streamRow';
+import { Row } from '../row';
 import { maxIndividualRedraws, type RowServices } from './rowServices';
+import { StreamRow } from './streamRow';
+import { buildAccountTooltip } from './tooltips';
 
 /** Maximum number of streams that can be listed quickly enough to be rendered in a single step. */
 const maxStreamsInOneStep = 1000;
@@ -194,4 +197,42 @@ function toListedStreams({ streams, missing }: StreamListing, supportsMemorySnap
   const inMemory = streams.filter(({ config }) => config.storage === 'memory').map(({ config }) => config.name);
   const names = [...streams.map(({ config }) => config.name), ...missing];
   return { names, notBackedUp: new Set(supportsMemorySnapshots ? [] : inMemory) };
+}
+
+/** The account row, which shows usage and limits. */
+class AccountRow extends Row {
+  constructor(
+    parent: Row,
+    private account: AccountInfo,
+    private readonly address: string,
+  ) {
+    super(parent);
+  }
+
+  /** Updates the account information and returns whether the row must be rendered again. */
+  applyInfo(account: AccountInfo): boolean {
+    return this.applyAndCheckChanged(() => (this.account = account));
+  }
+
+  override item(): TreeItem {
+    const item = new TreeItem(t('Account'));
+    item.id = `${this.parent?.context}//account`;
+    const { streams, storage, memory } = this.account;
+    item.description = this.isNearlyFull
+      ? t('nearly full')
+      : joinWithDots(countOf(streams, 'stream'), formatBytes(storage + memory));
+    item.iconPath = this.isNearlyFull
+      ? new ThemeIcon('warning', new ThemeColor('list.warningForeground'))
+      : new ThemeIcon('dashboard');
+    item.contextValue = 'account';
+    return item;
+  }
+
+  override tooltip(): MarkdownString {
+    return buildAccountTooltip(this.account, this.address);
+  }
+
+  private get isNearlyFull(): boolean {
+    return maxUsageRatio(this.account) >= 0.9;
+  }
 }

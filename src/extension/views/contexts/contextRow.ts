@@ -12,6 +12,7 @@ import {
 import { commandId } from '../../ids';
 import type { Connections } from '../../services/contexts/connections';
 import type { Protection } from '../../services/contexts/contextGuard';
+import type { ConnectionState } from '../../services/contexts/sharedConnection';
 import { formatLostCount, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import {
@@ -20,14 +21,13 @@ import {
   buildScheduleTooltipLines,
   buildScheduleWarning,
 } from '../../ui/texts/scheduleText';
-import { buildTooltip, Row, type TooltipLine } from '../row';
 import { dataLossIcon, DataLossRow } from '../dataLossRow';
 import { ErrorRow } from '../noteRows';
+import { buildTooltip, Row, type TooltipLine } from '../row';
 import { AccountRows } from './accountRows';
-import { damagedFileAppearance, connectionAppearanceOf } from './connectionAppearance';
 import { ConfigurationFilesRow } from './filesRow';
-import type { StreamRow } from './streamRow';
 import { maxIndividualRedraws, type RowServices } from './rowServices';
+import type { StreamRow } from './streamRow';
 
 const warningIcon = new ThemeIcon('warning', new ThemeColor('list.warningForeground'));
 
@@ -254,3 +254,32 @@ function asBackupErrorOrRethrow(error: unknown): BackupError {
   if (isBackupError(error)) return error;
   throw error;
 }
+
+/** Icon and text that a context row shows for its connection state or for an unreadable context file. */
+interface ConnectionAppearance {
+  icon: ThemeIcon;
+  text: string;
+}
+
+const warningColor = new ThemeColor('list.warningForeground');
+const errorColor = new ThemeColor('list.errorForeground');
+
+const damagedFileAppearance: ConnectionAppearance = {
+  icon: new ThemeIcon('error', errorColor),
+  text: t('damaged file'),
+};
+
+/** Returns the icon for a connection state, and the text if the state is a problem. A protected context has a lock. */
+function connectionAppearanceOf(state: ConnectionState, protection: Protection): ConnectionAppearance {
+  const { icon, text } = defaultAppearances[state.kind];
+  if (protection === 'none' || state.kind === 'connecting') return { icon, text };
+  return { icon: new ThemeIcon('lock', icon.color), text };
+}
+
+const defaultAppearances: Readonly<Record<ConnectionState['kind'], ConnectionAppearance>> = {
+  closed: { icon: new ThemeIcon('circle-outline'), text: '' },
+  connecting: { icon: new ThemeIcon('loading~spin'), text: '' },
+  connected: { icon: new ThemeIcon('plug', new ThemeColor('testing.iconPassed')), text: '' },
+  disconnected: { icon: new ThemeIcon('debug-disconnect', warningColor), text: t('connection lost') },
+  failed: { icon: new ThemeIcon('debug-disconnect', errorColor), text: t('not connected') },
+};

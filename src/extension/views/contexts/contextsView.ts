@@ -1,21 +1,21 @@
-import type { Disposable } from 'vscode';
-import { viewIds } from '../../ids';
+import { commands, DataTransferItem, type DataTransfer, type Disposable, type TreeDragAndDropController } from 'vscode';
+import { commandId, viewIds, type CommandTarget } from '../../ids';
+import type { LastBackupsChange } from '../../services/backups/lastBackups';
+import type { DriftChange } from '../../services/configuration/drift';
 import type { ConnectionChange } from '../../services/contexts/connections';
 import type { Contexts, ContextsChange } from '../../services/contexts/contexts';
 import type { LiveUpdates } from '../../services/contexts/liveUpdates';
-import type { LastBackupsChange } from '../../services/backups/lastBackups';
-import type { DriftChange } from '../../services/configuration/drift';
 import { Disposables } from '../../services/disposables';
 import type { RefreshRequest, RefreshRequests } from '../../services/refreshRequests';
+import { createCommandTarget } from '../../ui/commandTarget';
 import type { Row } from '../row';
 import { createRowView, RowTree } from '../rowTree';
 import { ContextRow } from './contextRow';
-import { FileOnlyRow } from './filesRow';
-import { registerMarkDecorations } from './decorations';
 import { createContextsBadge } from './contextsBadge';
+import { registerMarkDecorations } from './decorations';
 import { ExpandedRowTracker, type UpdateContext } from './expandedRowTracker';
+import { FileOnlyRow } from './filesRow';
 import { maxIndividualRedraws, type ContextsViewServices } from './rowServices';
-import { StreamDragging } from './streamDragging';
 
 /** The tree of the Contexts view, which service events keep up to date. */
 export class ContextsTree extends RowTree {
@@ -177,4 +177,31 @@ export function createContextsView(
   updateBadge();
   owned.add(registerMarkDecorations());
   return owned;
+}
+
+/** MIME type that VS Code assigns to rows dragged from the Contexts view. */
+const contextRowsMimeType = 'application/vnd.code.tree.jetstream.contexts';
+
+/** Copies streams that are dragged onto another context. Nothing is copied until the user has reviewed the plan. */
+class StreamDragging implements TreeDragAndDropController<Row> {
+  readonly dragMimeTypes = [contextRowsMimeType];
+  readonly dropMimeTypes = [contextRowsMimeType];
+  private dragged: CommandTarget[] = [];
+
+  handleDrag(rows: readonly Row[], data: DataTransfer): void {
+    this.dragged = rows.flatMap(({ context, stream, consumer }) =>
+      context === undefined || stream === undefined || consumer !== undefined
+        ? []
+        : [createCommandTarget({ context, stream })],
+    );
+    // VS Code requires a serializable value, and rows are not serializable.
+    data.set(contextRowsMimeType, new DataTransferItem(String(this.dragged.length)));
+  }
+
+  async handleDrop(target: Row | undefined): Promise<void> {
+    const [first] = this.dragged;
+    if (target?.context === undefined || first === undefined || first.context === target.context) return;
+    const selected = [...this.dragged, createCommandTarget({ context: target.context })];
+    await commands.executeCommand(commandId('copyStream'), first, selected);
+  }
 }

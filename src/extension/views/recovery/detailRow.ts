@@ -1,5 +1,5 @@
 import { ThemeColor, ThemeIcon, TreeItem, type Command, type MarkdownString } from 'vscode';
-import type { RecoveryCondition } from '../../../engine';
+import type { RecoveryCondition, RecoveryVerdict, StreamRecovery } from '../../../engine';
 import { commandId, type CommandTarget } from '../../ids';
 import { t } from '../../ui/l10n';
 import { buildTooltip, Row } from '../row';
@@ -53,4 +53,29 @@ export function createStateIcon(
 ): ThemeIcon {
   const color = { met: 'testing.iconPassed', notMet: 'list.warningForeground', notKnown: undefined }[state];
   return new ThemeIcon(icon, color === undefined ? undefined : new ThemeColor(color));
+}
+
+const errorColor = new ThemeColor('list.errorForeground');
+const warningColor = new ThemeColor('list.warningForeground');
+
+export const recoveryStatusIcons: Readonly<Record<RecoveryVerdict, ThemeIcon>> = {
+  noWayBack: new ThemeIcon('error', errorColor),
+  behindBackup: new ThemeIcon('error', errorColor),
+  leftByRestore: new ThemeIcon('debug-disconnect', errorColor),
+  restoreFromBackup: new ThemeIcon('history', errorColor),
+  restoreFromMirror: new ThemeIcon('history', errorColor),
+  paused: new ThemeIcon('warning', warningColor),
+  consumerAhead: new ThemeIcon('warning', warningColor),
+  noFreeServer: new ThemeIcon('warning', warningColor),
+  waitsForPeerRemoval: new ThemeIcon('warning', warningColor),
+  unknown: new ThemeIcon('question', warningColor),
+  needsNewerServer: new ThemeIcon('warning', warningColor),
+  healsByItself: new ThemeIcon('sync', warningColor),
+  healthy: new ThemeIcon('pass', new ThemeColor('testing.iconPassed')),
+};
+
+const singleCopyIcon = new ThemeIcon('warning', warningColor);
+
+export function recoveryStatusIconOf({ verdict, hasSingleCopy }: StreamRecovery): ThemeIcon {
+  return hasSingleCopy ? singleCopyIcon : recoveryStatusIcons[verdict];
 }

@@ -24,8 +24,7 @@ import {
 import { DataLossRow } from '../dataLossRow';
 import { ErrorRow, InfoRow } from '../noteRows';
 import { buildTooltip, Row } from '../row';
-import { createShowMapCommand, createStateIcon, DetailRow } from './detailRow';
-import { recoveryStatusIcons } from './recoveryStatusIcons';
+import { createShowMapCommand, createStateIcon, DetailRow, recoveryStatusIcons } from './detailRow';
 import { StreamRow } from './streamRow';
 
 /** Returns the account row and the row of a data loss, followed by a row for each stream. */

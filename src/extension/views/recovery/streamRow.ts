@@ -21,8 +21,7 @@ import {
   safetyLabel,
 } from '../../ui/texts/recoveryTexts';
 import { buildTooltip, Row } from '../row';
-import { createStateIcon, DetailRow } from './detailRow';
-import { recoveryStatusIconOf, recoveryStatusIcons } from './recoveryStatusIcons';
+import { createStateIcon, DetailRow, recoveryStatusIconOf, recoveryStatusIcons } from './detailRow';
 
 /** Short forms of the recovery statuses that do not fit next to a stream's name. */
 const briefStatusLabels: Partial<Record<StreamRecovery['verdict'], string>> = {

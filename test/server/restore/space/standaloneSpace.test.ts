@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
-import { planPointInTime } from '../../../../src/engine/jobs/restore/planPointInTime';
+import { planPointInTime } from '../../../../src/engine/jobs/restore/rollBackToPoint';
 import { isServerVersionAtLeast } from '../../../../src/engine/util/serverVersion';
 import {
   backupRequest,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
+import { truncateConsumerState } from '../../../../src/engine/archive/v1/consumerFileReader';
 import { readConsumerState } from '../../../../src/engine/archive/v1/consumerStateFile';
-import { truncateConsumerState } from '../../../../src/engine/archive/v1/truncateConsumerState';
 import { uvarint, varint } from '../makeArchive';
 
 /** Ack floor 10/20 and last delivery 200/300, each as consumer sequence/stream sequence. */

@@ -30,8 +30,7 @@ import { evaluateMetaQuorum, findUnmatchedServers, selectOwnAccount } from './me
 import type { RecoveryRequest } from './recoveryRequest';
 import { findRestoreLeftovers, type AccountObservation } from './restoreLeftovers';
 import { ServerStatusTracker } from './serverStatusTracker';
-import { querySystemAccount, type SystemAccount } from './systemAccount';
-import { addressedDomainOf } from './systemPairing';
+import { addressedDomainOf, querySystemAccount, type SystemAccount } from './systemAccount';
 
 interface AssessmentRun {
   request: RecoveryRequest;

@@ -16,11 +16,10 @@ import {
 import { describeMalformedMessages } from '../../sets/verify/compareArchive';
 import { describeOmittedBlock, findNotRestorableReason } from '../../source/notRestorable';
 import { buildReappearingMessageWarnings, checkArchive } from './archiveChecks';
-import { buildStateMismatchWarnings } from './buildStateMismatchWarnings';
 import { checkConfiguration } from './checkConfiguration';
 import { checkQuota } from './checkQuota';
 import { checkSubjects } from './checkSubjects';
-import { describeLimitRemovals, predictLimitRemovals } from './limitRemovals';
+import { buildStateMismatchWarnings, describeLimitRemovals, predictLimitRemovals } from './limitRemovals';
 import { describeRelaxedLimit, findRelaxedLimits, type UploadVariant } from './listUploadVariants';
 import { checkPlacement, type StreamToRestore, type TargetServer } from './targetServer';
 

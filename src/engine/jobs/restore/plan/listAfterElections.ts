@@ -5,10 +5,11 @@ import { retry } from '../../../util/async/retry';
 import {
   awaitStreamLeader,
   electionTimeoutMs,
+  isMetaLeaderMissing,
   isUnreachable,
+  leaderlessStreamError,
   type UnreachableStream,
-} from '../../server/awaitStreamLeader';
-import { isMetaLeaderMissing, leaderlessStreamError } from '../../server/streamAvailability';
+} from '../../server/streamAvailability';
 
 const retryDelayMs = 500;
 

@@ -21,7 +21,7 @@ import type { OperationContext } from '../../run/operationContext';
 import { describeSkippedEmptyStream, isUnusedStream } from '../../server/emptyStreams';
 import { identifyServer } from '../../server/knownServer';
 import { assignedStreamsOf } from '../../server/streamAvailability';
-import { statisticsOfArchive } from '../../sets/verify/archiveStatistics';
+import { statisticsOfArchive } from '../../sets/verify/recordVerification';
 import { openBackup, type OpenedBackup } from '../../source/openBackup';
 import { checkAgainstServer } from '../checks/checkAgainstServer';
 import { checkMaxAge } from '../checks/limitRemovals';

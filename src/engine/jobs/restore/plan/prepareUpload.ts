@@ -7,7 +7,7 @@ import { maxBigint } from '../../../util/bigintBounds';
 import { describeRolledBackConsumers } from '../../source/describeRolledBackConsumers';
 import { describeOmittedBlock } from '../../source/notRestorable';
 import { buildRestoreConfig } from '../checks/buildRestoreConfig';
-import { buildStateMismatchWarnings } from '../checks/buildStateMismatchWarnings';
+import { buildStateMismatchWarnings } from '../checks/limitRemovals';
 import type { TargetServer } from '../checks/targetServer';
 import { renameBucketConfig, type BucketRename } from '../rewrite/renameBucket';
 import { planOutputs } from './effects/outputs';

@@ -21,9 +21,9 @@ import type { MergeReport, StreamFigures, StreamRestoreResult } from '../../../r
 import type { IndexedArchive } from '../../../transfer/threads/mergeTask';
 import type { ConfigurationPlan } from '../../configuration/plan/plan';
 import type { StreamFingerprint } from '../../safety/streamFingerprint';
-import type { LossEvidence } from '../../server/awaitStreamLeader';
 import type { KnownServer } from '../../server/knownServer';
-import { emptyStatistics } from '../../sets/verify/archiveStatistics';
+import type { LossEvidence } from '../../server/streamAvailability';
+import { emptyStatistics } from '../../sets/verify/recordVerification';
 import type { OpenedBackup } from '../../source/openBackup';
 import type { SizedStream, UploadVariant } from '../checks/listUploadVariants';
 import type { NextSequence } from '../rewrite/nextSequence';

@@ -9,7 +9,7 @@ import { poll } from '../../../util/async/retry';
 import { joinNames } from '../../../util/text/format';
 import type { OperationContext } from '../../run/operationContext';
 import { MustNotWaitError } from '../../safety/deletionErrors';
-import { awaitStreamLeader } from '../../server/awaitStreamLeader';
+import { awaitStreamLeader } from '../../server/streamAvailability';
 import { withApi, type ServerTarget } from '../../server/withApi';
 import { probePlacement } from '../plan/probePlacement';
 import type { PlannedStream } from '../plan/restorePlan';

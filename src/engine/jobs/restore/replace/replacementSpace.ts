@@ -1,7 +1,7 @@
 import type { StreamConfig, StreamInfo } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import type { OperationContext } from '../../run/operationContext';
-import { awaitStreamLeader } from '../../server/awaitStreamLeader';
+import { awaitStreamLeader } from '../../server/streamAvailability';
 import { withApi, type ServerTarget } from '../../server/withApi';
 import { listUploadVariants, minPeakBytesOf, reservedBytesOf } from '../checks/listUploadVariants';
 import { probeServerTags } from '../plan/probePlacement';

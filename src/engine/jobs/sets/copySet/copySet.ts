@@ -9,18 +9,20 @@ import type { CopiedFile, SetCopy } from '../../../backupSet/location/location';
 import { locationOf, withReadLock } from '../../../backupSet/location/locationOf';
 import { manifestVersionOf, type Manifest } from '../../../backupSet/manifest/manifest';
 import { readManifest } from '../../../backupSet/manifest/manifestFile';
+import { AncestorFinder, listChainPoints } from '../../../backupSet/read/ancestorFinder';
 import { alreadyExistsError } from '../../../backupSet/write/moveIntoPlace';
 import { ignoreUnreadable } from '../../../catalog/logs/catalogFolder';
 import { GapLog } from '../../../catalog/logs/gapLog';
 import { copyHistory } from '../../../catalog/logs/historyLog';
 import { VerificationLog } from '../../../catalog/logs/verificationLog';
+import { assessSet } from '../../../catalog/setHealth';
 import { withFileErrors } from '../../../disk/fileError';
 import { gitIgnoreName } from '../../../disk/gitIgnore';
 import { BackupError, toBackupError } from '../../../errors';
 import type { CopyBackupResult } from '../../../results/runResults';
 import { assertNotAsOf, joinPath, traitsOf } from '../../../storage/address';
 import { storageOf } from '../../../storage/storageOf';
-import { pathExists, realPathOf } from '../../../storage/storedFiles';
+import { pathExists, realPathOf, toFileProblem } from '../../../storage/storedFiles';
 import { withWorkers } from '../../../transfer/threads/workerPool';
 import { inParallel } from '../../../util/async/pacing';
 import { isDriveRoot } from '../../../util/paths';
@@ -28,7 +30,6 @@ import { countOf, formatBytes } from '../../../util/text/format';
 import { reportProgress, type OperationContext } from '../../run/operationContext';
 import { RunMeter } from '../../run/runMeter';
 import { removeLeftovers } from '../removeLeftovers';
-import { findMissingAncestors } from './findMissingAncestors';
 
 export interface CopySetRequest {
   /** Absolute path or address of a set. */
@@ -213,4 +214,47 @@ export async function copyCatalogRecords(source: string, copy: string, { context
     const error = isOfSet ? await gaps.record(dirname(copy), gap) : undefined;
     if (error !== undefined) throw toBackupError(error);
   }
+}
+
+/**
+ * Returns the sets that must be copied before a set so that its increments can be restored from the target, oldest
+ * first. Sets are copied as a whole, so this includes the sets that the other increments of those sets need.
+ *
+ * @param targetFolder The context's folder in the target location.
+ * @throws BackupError `archiveMismatch` if a needed set is missing from the source or damaged in the target; an error of
+ * the storage.
+ */
+async function findMissingAncestors(set: string, manifest: Manifest, targetFolder: string): Promise<string[]> {
+  const inSource = AncestorFinder.around(set);
+  const inTarget = new AncestorFinder(targetFolder);
+  const manifests = new Map([[set, manifest]]);
+  for (const [current, { streams }] of manifests) {
+    for (const entry of streams) {
+      const ancestors = await inSource.findAncestors(entry).catch((error: unknown) => {
+        if (current === set) throw error;
+        // Another stream's broken chain in an older set does not prevent the copy.
+        toFileProblem(error);
+        return [];
+      });
+      for (const link of ancestors) if (!manifests.has(link.set)) manifests.set(link.set, await readManifest(link.set));
+    }
+  }
+  manifests.delete(set);
+  const missing: string[] = [];
+  for (const [ancestor, each] of [...manifests].sort(([, a], [, b]) => a.started.localeCompare(b.started))) {
+    const [point] = listChainPoints(ancestor, each).values();
+    const existing = point && (await inTarget.findPoint(point.entry.name, point.reference));
+    if (existing === undefined) missing.push(ancestor);
+    else await assertUndamaged(existing.link.set);
+  }
+  return missing;
+}
+
+/** Reads no archive, so it finds only the damage that shows in the files' sizes and times, or that a verification recorded. */
+async function assertUndamaged(copy: string): Promise<void> {
+  const failures = await new VerificationLog().read(copy, 'failures');
+  const [problem] = [...assessSet(copy, await detectSetChanges(copy), failures).damage.values()].flat();
+  if (problem === undefined) return;
+  const text = `The backup was not copied, because its increments need ${copy}, which is damaged. ${problem}`;
+  throw new BackupError('archiveMismatch', `${text} Remove that folder, then copy again.`);
 }

@@ -1,6 +1,11 @@
-import { relative, sep } from 'node:path';
+import { dirname, relative, sep } from 'node:path';
 import { backupJsonName, encryptedSuffix, manifestName } from '../../../backupSet/layout/layout';
-import { backupSetFolderOf, type BackupSource, type SourceStream } from '../../../backupSet/read/source';
+import {
+  backupSetFolderOf,
+  type BackupSource,
+  type ChainLink,
+  type SourceStream,
+} from '../../../backupSet/read/source';
 import { VerificationLog } from '../../../catalog/logs/verificationLog';
 import { readKeys } from '../../../encryption/keyRequests';
 import { BackupError, isCancelled, toBackupError, toPlainError } from '../../../errors';
@@ -9,13 +14,13 @@ import type { TransferProgress } from '../../../progress';
 import type { VerifiedArchive, VerifyProblem } from '../../../results/runResults';
 import { joinPath } from '../../../storage/address';
 import { WorkerPool } from '../../../transfer/threads/workerPool';
+import { groupBy } from '../../../util/groupBy';
 import { countOf, formatBytes } from '../../../util/text/format';
 import type { OperationContext } from '../../run/operationContext';
 import { RunMeter } from '../../run/runMeter';
+import { pathInSetOf, recordLinkFailure } from '../../source/combineChain';
 import { chainBytesOf } from '../../source/fetchArchives';
 import { buildNotRestorableField, describeOmittedBlock } from '../../source/notRestorable';
-import { AncestorVerifier } from './ancestorVerifier';
-import { buildVerifyTask, emptyStatistics, statisticsOfArchive, statisticsOfManifestEntry } from './archiveStatistics';
 import {
   checkAgainstDeclaredState,
   checkAgainstFileName,
@@ -24,7 +29,14 @@ import {
   checkMalformedMessages,
   describeEntireStream,
 } from './compareArchive';
-import { recordGap, warnIfDiskFull } from './recordVerification';
+import {
+  buildVerifyTask,
+  emptyStatistics,
+  recordGap,
+  statisticsOfArchive,
+  statisticsOfManifestEntry,
+  warnIfDiskFull,
+} from './recordVerification';
 import { scheduleVerification } from './scheduleVerification';
 import { fitToFreeSpace, VerificationDownloads } from './verificationDownloads';
 
@@ -197,4 +209,63 @@ function verificationCanceledError(stream: string): BackupError {
 export function toVerifyProblem(source: string, path: string, error: BackupError): VerifyProblem {
   const { code, message } = toPlainError(error);
   return { file: relative(source, path).replaceAll(sep, '/') || '.', code, message };
+}
+
+interface AncestorProblem {
+  link: ChainLink;
+  error: BackupError;
+}
+
+/** Verifies the archives that increments need, and records the results in the sets that have those archives. */
+class AncestorVerifier {
+  private readonly intact: { link: ChainLink; isDecrypted: boolean }[] = [];
+
+  /** @param hasKeys Whether a private key is available. Without one, a matching hash is enough. */
+  constructor(
+    private readonly log: VerificationLog,
+    private readonly hasKeys: boolean,
+  ) {}
+
+  /**
+   * Returns the problems of a stream's ancestors.
+   *
+   * @param verify Verifies one archive. `bytesDone` is the size of the ancestors before it.
+   * @throws BackupError `cancelled`, `changedMeanwhile`
+   */
+  async verify(
+    { name, config, ancestors = [] }: SourceStream,
+    verify: (archive: SourceStream, bytesDone: number) => Promise<unknown>,
+  ): Promise<AncestorProblem[]> {
+    const problems: AncestorProblem[] = [];
+    let bytesDone = 0;
+    for (const link of ancestors) {
+      const { archivePath, archiveBytes, sha256 } = link;
+      const archive = { name, folder: dirname(archivePath), archivePath, archiveBytes, sha256, missingConsumers: [] };
+      try {
+        await verify({ ...archive, ...(config && { config }) }, bytesDone);
+        this.intact.push({ link, isDecrypted: true });
+      } catch (thrown) {
+        const error = toBackupError(thrown);
+        if (isCancelled(error) || error.code === 'changedMeanwhile') throw error;
+        if (error.code === 'keyRequired' && !this.hasKeys) this.intact.push({ link, isDecrypted: false });
+        else problems.push({ link, error: await recordLinkFailure(link, error, this.log) });
+      }
+      bytesDone += archiveBytes;
+    }
+    return problems;
+  }
+
+  /** Records the archives that were intact, with one write for each set. Never throws. */
+  async recordIntactArchives(): Promise<void> {
+    for (const [set, archives] of groupBy(this.intact, ({ link }) => link.set)) {
+      // A matching hash does not rule out the damage that a verification with the private key found.
+      const failures = await this.log.read(set, 'failures').catch(() => undefined);
+      const hasFailed = (file: string) => failures?.some((each) => each.file === file && !each.isOutdated) ?? true;
+      const confirmed = archives.filter(({ link, isDecrypted }) => isDecrypted || !hasFailed(pathInSetOf(link)));
+      await this.log.record(
+        set,
+        confirmed.map(({ link }) => ({ file: pathInSetOf(link) })),
+      );
+    }
+  }
 }

@@ -22,7 +22,7 @@ import { withWaitingIndicator } from '../../../ui/progress';
 import { endBackNavigation } from '../../../ui/questions/backNavigation';
 import { openWebviewPanel } from '../../../ui/webviewPanel';
 import type { ContextPrompts } from '../../contexts/contextPrompts';
-import { ensurePrivateKey } from '../../storage/privateKeyPrompts';
+import { ensurePrivateKey } from '../../storage/encryptionPrompts';
 import { buildReviewView } from './buildReviewView';
 import { optionLabels } from './describeFields';
 import { parseReviewMessage } from './parseReviewMessage';

@@ -2,8 +2,7 @@ import { originStreamNamesOf } from '../../../../config/names/origins';
 import type { ArchiveSummary, JsonObject, StreamConfig } from '../../../../model';
 import { textOf } from '../../../../nats/api/replies';
 import type { ServerRules } from '../../../../nats/api/serverRules';
-import { findArchivedSourcePosition } from '../../../../nats/api/sourcePosition';
-import { computeStreamIdentity } from '../../../../nats/api/streamIdentity';
+import { computeStreamIdentity, findArchivedSourcePosition } from '../../../../nats/api/sourcePosition';
 import {
   describeMissingOrigin,
   describeExternalOrigin,

@@ -1,9 +1,9 @@
 import { BackupError, parseNextSequenceOption, repair, type RepairRequest } from '../../../engine';
+import type { RepairResult } from '../../api';
 import type { Services } from '../../createServices';
 import type { BackupSets } from '../../services/backups/backupSets';
 import { describeUnreadLocation } from '../../services/backups/listedBackup';
 import type { StartInContext } from '../../services/runs/transfers';
-import type { RepairResult } from '../../api';
 import { joinNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { readToken } from '../options/backupOptions';
@@ -16,7 +16,28 @@ import {
   readPermit,
   readRequiredString,
 } from '../options/readOptions';
-import { readOverrides } from '../options/restoreOptions';
+import { readOverrides, readRestoreOptions } from '../options/restoreOptions';
+import type { RestorePrompts } from './restorePrompts';
+
+/** Creates the command that verifies and then restores all streams in a backup, or the selected ones. */
+export function createRestoreStreamCommand(
+  { transfers, guard }: Pick<Services, 'transfers' | 'guard'>,
+  prompts: RestorePrompts,
+): Command<'restoreStream'> {
+  return {
+    run: async (options) => {
+      const request = readRestoreOptions(options);
+      const permit = readPermit(guard, options);
+      const token = readToken(options);
+      const plan = await transfers.planRestore(request, token);
+      return await transfers.restore(permit, request, plan, token);
+    },
+    prompt: async (selection) => {
+      transfers.prestartWorker('restore');
+      await prompts.restore(selection);
+    },
+  };
+}
 
 const knownOptions = ['context', 'streams', 'exclude', 'dryRun', 'nextSequence', 'config', 'confirm', 'confirmContext'];
 

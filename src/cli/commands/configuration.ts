@@ -1,9 +1,25 @@
-import { assessDrift, compareConfiguration, expandStreamSelection, type OperationContext } from '../../engine';
+import {
+  assessDrift,
+  assessExport,
+  backupConfiguration,
+  compareConfiguration,
+  expandStreamSelection,
+  type OperationContext,
+} from '../../engine';
 import { onlyNamedStreamOf } from '../../engine/helpers';
+import { findDefaultConfigurationFolder, findDefaultConfigurationSource } from '../locations';
 import { type Outcome } from '../output';
 import type { Invocation } from '../readArguments';
 import { resolveReadOnlySettings, unnamedServer } from '../resolveConnection';
-import { findDefaultConfigurationSource } from '../locations';
+
+export async function runExport(invocation: Invocation, ctx: OperationContext): Promise<Outcome> {
+  const settings = await resolveReadOnlySettings(invocation, ctx.signal, invocation.source && unnamedServer);
+  const directory = invocation.source ?? findDefaultConfigurationFolder(invocation, settings.context);
+  const streams = await expandStreamSelection(invocation, { settings }, ctx);
+  const request = { settings, directory, ...(streams && { streams }), defaultStream: onlyNamedStreamOf(invocation) };
+  const result = await backupConfiguration(request, ctx);
+  return { ...assessExport(result), result };
+}
 
 export async function runDrift(invocation: Invocation, ctx: OperationContext): Promise<Outcome> {
   const settings = await resolveReadOnlySettings(invocation, ctx.signal, invocation.source && unnamedServer);
