@@ -1,9 +1,29 @@
-import { LanguageModelTextPart, LanguageModelToolResult, lm, workspace, type CancellationToken, type Disposable } from 'vscode';
-import { BackupError, latestBackupOf, listBackupsBeforeResets, planRepair, type StreamRepair, type VerifiedBackup } from '../../engine';
+import {
+  LanguageModelTextPart,
+  LanguageModelToolResult,
+  lm,
+  workspace,
+  type CancellationToken,
+  type Disposable,
+} from 'vscode';
+import {
+  BackupError,
+  latestBackupOf,
+  listBackupsBeforeResets,
+  planRepair,
+  type StreamRepair,
+  type VerifiedBackup,
+} from '../../engine';
 import { groupBy } from '../../engine/helpers';
 import type { ComparedConfiguration, JetStreamVerbs } from '../api';
 import { readStreamsOption } from '../commands/options/backupOptions';
-import { checkOptionNames, readBooleanOption, readOptionalString, readOptionalStrings, type RawOptions } from '../commands/options/readOptions';
+import {
+  checkOptionNames,
+  readBooleanOption,
+  readOptionalString,
+  readOptionalStrings,
+  type RawOptions,
+} from '../commands/options/readOptions';
 import type { Services } from '../createServices';
 import type { BackupSets } from '../services/backups/backupSets';
 import type { ListedBackup } from '../services/backups/listedBackup';

@@ -14,7 +14,12 @@ import { planRestore } from './plan/planRestore';
 import { discardRestorePlan, type PlannedStream, type RestorePlan } from './plan/restorePlan';
 import { recordRestore } from './recordRestore';
 import type { SavedOriginal } from './replace/backUpAndDelete';
-import { DeclinedReplacementError, notConfirmedError, replaceWithArchive, type ReplaceRequest } from './replace/replaceStream';
+import {
+  DeclinedReplacementError,
+  notConfirmedError,
+  replaceWithArchive,
+  type ReplaceRequest,
+} from './replace/replaceStream';
 import { autoNextSequence } from './rewrite/nextSequence';
 
 /** A request to drop the messages of a live stream after a sequence or time. */

@@ -8,7 +8,16 @@ import { confirm, createTypedConfirmationStep, pickOne, runPromptSteps } from '.
 import type { ContextPrompts, WritePrompts } from '../contexts/contextPrompts';
 import { readStreamNamesOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
-import { checkOptionNames, invalidOptionError, readOptionalInteger, readOptionalString, readOptionalStrings, readPermit, readPermitForContext, readRequiredString } from '../options/readOptions';
+import {
+  checkOptionNames,
+  invalidOptionError,
+  readOptionalInteger,
+  readOptionalString,
+  readOptionalStrings,
+  readPermit,
+  readPermitForContext,
+  readRequiredString,
+} from '../options/readOptions';
 import { getSingleContext } from '../options/selection';
 import type { ConfigurationPrompts } from '../plan/configurationPrompts';
 import { reportReplicaOutcomes } from './reportReplicaOutcomes';

@@ -8,7 +8,15 @@ import type { EncryptionKeys } from '../../services/storage/encryptionKeys';
 import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { createCommandAction, type Notifier } from '../../ui/notify';
-import { confirm, pickMany, pickOne, promptForText, runPromptSteps, type Step, type TextStep } from '../../ui/questions/ask';
+import {
+  confirm,
+  pickMany,
+  pickOne,
+  promptForText,
+  runPromptSteps,
+  type Step,
+  type TextStep,
+} from '../../ui/questions/ask';
 import { endBackNavigation } from '../../ui/questions/backNavigation';
 import { showModal } from '../../ui/questions/dialogs';
 import { showSaveDialog } from '../../ui/questions/saveDialog';
