@@ -1,7 +1,8 @@
 import { workspace } from 'vscode';
 import { BackupError } from '../../engine';
 import { isInsideFolder, resolveLinks, resolvePath, traitsOf } from '../../engine/helpers';
-import { readRequiredString, resolveBackupPath, type RawOptions } from '../commands/options/readOptions';
+import { resolveBackupPath } from '../commands/options/pathOptions';
+import { readRequiredString, type RawOptions } from '../commands/options/readOptions';
 import type { BackupSets } from '../services/backups/backupSets';
 import type { Connections } from '../services/contexts/connections';
 import type { Contexts } from '../services/contexts/contexts';

@@ -1,6 +1,7 @@
 import { describeExpiredMessages, findOriginal, type StreamRestoreResult } from '../../engine';
 import { mapYielding } from '../../engine/helpers';
-import type { RestoredStream, ResultPage } from '../services/documents/resultPages';
+import type { RestoredStream } from '../services/documents/restoredStreams';
+import type { ResultPage } from '../services/documents/resultPages';
 import { countMerged, countOf, describeTime, formatStreamCount, withLocalTimes } from '../ui/format';
 import { alignLabels, renderStreamInformation, type LabeledLine } from '../ui/texts/informationText';
 import { t } from '../ui/l10n';

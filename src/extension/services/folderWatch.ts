@@ -1,7 +1,6 @@
 import { watch as watchFolder, type FSWatcher } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { EventEmitter, RelativePattern, Uri, workspace, type Disposable, type Event } from 'vscode';
-import { isWithin } from '../../engine/helpers';
 import { Disposables } from './disposables';
 
 /** Debounce delay. Changes arrive in bursts, and one event reports a whole burst. */
@@ -150,12 +149,4 @@ export class FolderWatch implements Disposable {
 /** Escapes a path as a glob pattern that matches only that path. */
 function escapeGlob(path: string): string {
   return path.replaceAll('\\', '/').replaceAll(/[[\]{}*?]/g, '[$&]');
-}
-
-/**
- * Returns whether a change at any of these paths may affect a backup. Parent folders count, because a watcher may
- * report only the folder.
- */
-export function mayAffectPath(paths: readonly string[], backup: string): boolean {
-  return paths.some((path) => isWithin(path, backup) || isWithin(backup, path));
 }

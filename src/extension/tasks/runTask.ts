@@ -19,12 +19,12 @@ import {
 import { joinPath, resolvePath, traitsOf } from '../../engine/helpers';
 import type { JetStreamVerbs } from '../api';
 import { readConsumerReadOptions, readExpectResets, readStreamsOption } from '../commands/options/backupOptions';
+import { resolveBackupPath } from '../commands/options/pathOptions';
 import {
   invalidOptionError,
   readBooleanOption,
   readOptionalString,
   readRequiredString,
-  resolveBackupPath,
   type RawOptions,
 } from '../commands/options/readOptions';
 import { readRetentionRule } from '../commands/sets/pruneBackups';

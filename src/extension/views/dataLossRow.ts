@@ -3,7 +3,8 @@ import type { VerifiedBackup } from '../../engine';
 import { commandId } from '../ids';
 import { countOf, describeTimestamp, formatLostCount, joinWithDots } from '../ui/format';
 import { t } from '../ui/l10n';
-import { buildTooltip, Row, type TooltipLine } from './row';
+import { buildTooltip, type TooltipLine } from './buildTooltip';
+import { Row } from './row';
 
 type LostStream = { name: string; backup?: VerifiedBackup | undefined };
 

@@ -3,7 +3,8 @@ import { reasonOf, type BackupError, type ErrorCode } from '../../engine';
 import type { CommandTarget } from '../ids';
 import { withLocalTimes } from '../ui/format';
 import { t } from '../ui/l10n';
-import { buildTooltip, Row } from './row';
+import { buildTooltip } from './buildTooltip';
+import { Row } from './row';
 
 /** Row title for each error code. */
 const titleByErrorCode: Partial<Record<ErrorCode, string>> = {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { setImmediate } from 'node:timers/promises';
 import { BackupError, type ErrorCode, type StreamRestoreResult } from '../../../src/engine';
-import { readRestoredStreams } from '../../../src/extension/services/documents/resultPages';
+import { readRestoredStreams } from '../../../src/extension/services/documents/restoredStreams';
 import type { LiveStream } from '../../../src/extension/ui/texts/informationText';
 
 describe('readRestoredStreams', () => {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { createTypedConfirmationSteps } from '../../../src/extension/ui/questions/ask';
+import { createTypedConfirmationSteps } from '../../../src/extension/ui/questions/typedName';
 
 describe('typed confirmation', () => {
   const createSteps = (count: number) => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import path from 'node:path';
 import { expandUserPath, resolveUserPath } from '../../../src/engine/disk/userPath';
 import { isWithin } from '../../../src/engine/storage/address';
-import { mayAffectPath } from '../../../src/extension/services/folderWatch';
+import { mayAffectPath } from '../../../src/extension/services/mayAffectPath';
 
 /** Returns a test that runs with the path rules of another system. */
 function withRules(system: 'win32' | 'posix', test: () => void): () => void {

@@ -2,7 +2,8 @@ import type { BackupSets } from '../../services/backups/backupSets';
 import { t } from '../../ui/l10n';
 import { chooseFolder } from '../../ui/questions/dialogs';
 import type { Command } from '../options/command';
-import { asRawOptions, checkOptionNames, readRequiredString, resolveAbsolutePath } from '../options/readOptions';
+import { resolveAbsolutePath } from '../options/pathOptions';
+import { asRawOptions, checkOptionNames, readRequiredString } from '../options/readOptions';
 
 /** Creates the command that shows a backup folder that is outside the workspace or the configured backup folder. */
 export function createOpenBackupFolderCommand(sets: BackupSets): Command<'openBackupFolder'> {

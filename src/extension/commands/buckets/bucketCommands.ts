@@ -21,6 +21,7 @@ import {
   readEntrySelector,
 } from '../options/bucketOptions';
 import type { CommandTable, RowCommand } from '../options/command';
+import { resolveWorkspacePath } from '../options/pathOptions';
 import {
   asRawOptions,
   checkOptionNames,
@@ -28,7 +29,6 @@ import {
   readOptionalInteger,
   readOptionalString,
   readPermit,
-  resolveWorkspacePath,
   type RawOptions,
 } from '../options/readOptions';
 import type { Selection } from '../options/selection';

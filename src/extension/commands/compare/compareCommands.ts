@@ -4,13 +4,8 @@ import type { ContextRequest } from '../../services/runs/runner';
 import { readStreamsOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import { defaultStreamOf } from '../options/configurationOptions';
-import {
-  asRawOptions,
-  checkOptionNames,
-  readBooleanOption,
-  readRequiredString,
-  resolveBackupPath,
-} from '../options/readOptions';
+import { resolveBackupPath } from '../options/pathOptions';
+import { asRawOptions, checkOptionNames, readBooleanOption, readRequiredString } from '../options/readOptions';
 import type { ComparisonPrompts } from './comparisonPrompts';
 
 /** Creates the command that opens the differences between the server (left) and a backup (right) as diffs. */

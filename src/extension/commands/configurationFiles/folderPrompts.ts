@@ -11,7 +11,7 @@ import { confirm, pickOne, promptForText, type Choice } from '../../ui/questions
 import { endBackNavigation } from '../../ui/questions/backNavigation';
 import { chooseFolder, showWorkspaceFolderPick } from '../../ui/questions/dialogs';
 import type { ContextPrompts } from '../contexts/contextPrompts';
-import { resolveWorkspacePath } from '../options/readOptions';
+import { resolveWorkspacePath } from '../options/pathOptions';
 import { getSingleContext, type Selection } from '../options/selection';
 
 export type FolderServices = Pick<Services, 'configurationFolders' | 'fileContexts' | 'notifier'>;

@@ -1,6 +1,7 @@
 import type { ContextGuard } from '../../services/contexts/contextGuard';
 import type { ContextPrompts, WritePrompts } from '../contexts/contextPrompts';
 import { readStreamNamesOption, readToken } from '../options/backupOptions';
+import { resolveBackupPath } from '../options/pathOptions';
 import {
   checkOptionNames,
   invalidOptionError,
@@ -9,7 +10,6 @@ import {
   readOptionalStrings,
   readPermit,
   readRequiredString,
-  resolveBackupPath,
   type RawOptions,
 } from '../options/readOptions';
 import { readFilterOptions } from '../options/restoreOptions';

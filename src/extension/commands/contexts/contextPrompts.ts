@@ -6,14 +6,8 @@ import type { ContextAccess, KnownContext } from '../../services/runs/contextAcc
 import { countOf, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { withWaitingIndicator } from '../../ui/progress';
-import {
-  createTypedConfirmationStep,
-  pickMany,
-  pickOne,
-  promptForText,
-  runPromptSteps,
-  type Choice,
-} from '../../ui/questions/ask';
+import { pickMany, pickOne, promptForText, runPromptSteps, type Choice } from '../../ui/questions/ask';
+import { createTypedConfirmationStep } from '../../ui/questions/typedName';
 import type { ContextConnectionPrompts } from './contextConnection';
 
 /** Prompts for the contexts and streams that the tree selection does not specify. */

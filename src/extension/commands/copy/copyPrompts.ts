@@ -3,9 +3,9 @@ import type { Services } from '../../createServices';
 import { t } from '../../ui/l10n';
 import type { ContextPrompts, WritePrompts } from '../contexts/contextPrompts';
 import type { SelectedContext, Selection } from '../options/selection';
-import type { RestoreSource } from '../restore/chooseSources';
 import type { RestorePrompts } from '../restore/restorePrompts';
 import { formatStreamNameOrCount } from '../../ui/format';
+import type { RestoreSource } from '../restore/restoreSource';
 
 /** Prompts that precede copying streams. The plan, its confirmations and the result are the same as for a restore. */
 export class CopyPrompts {

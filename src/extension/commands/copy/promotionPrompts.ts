@@ -13,9 +13,10 @@ import {
 } from '../../../engine';
 import type { WritePermit } from '../../services/contexts/contextGuard';
 import type { PastPromotion, Promotions } from '../../services/runs/promotions';
-import { createTypedConfirmationStep, pickOne, runPromptSteps, type Choice, type Step } from '../../ui/questions/ask';
+import { pickOne, runPromptSteps, type Choice, type Step } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
+import { createTypedConfirmationStep } from '../../ui/questions/typedName';
 import type { BackupPrompts } from '../backup/backupPrompts';
 import type { ContextPrompts, WritePrompts } from '../contexts/contextPrompts';
 import { getSingleContext, type Selection } from '../options/selection';

@@ -14,7 +14,8 @@ import type { BackupDestinations } from '../../services/runs/undoFolders';
 import { formatStreamNameOrCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { createCommandAction, createStepActions, type Notifier } from '../../ui/notify';
-import { createTypedConfirmationSteps, pickOne, runPromptSteps, type TextStep } from '../../ui/questions/ask';
+import { pickOne, runPromptSteps, type TextStep } from '../../ui/questions/ask';
+import { createTypedConfirmationSteps } from '../../ui/questions/typedName';
 import type { WritePrompts } from '../contexts/contextPrompts';
 import { listPlanWarnings, titleOfRemoval, describePendingRemoval, summarizeRemoval } from './removalTexts';
 

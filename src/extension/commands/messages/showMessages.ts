@@ -9,6 +9,7 @@ import { chooseBackup } from '../backup/chooseBackup';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import { readStreamNamesOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
+import { resolveAbsolutePath } from '../options/pathOptions';
 import {
   checkOptionNames,
   parseSequenceOption,
@@ -17,7 +18,6 @@ import {
   readOptionalString,
   readRequiredString,
   readSubject,
-  resolveAbsolutePath,
   type RawOptions,
 } from '../options/readOptions';
 import type { Selection } from '../options/selection';

@@ -2,6 +2,7 @@ import { BackupError, type EntryToRestore } from '../../../engine';
 import { bucketOf, isObject } from '../../../engine/helpers';
 import type { BucketTarget } from '../../ids';
 import { t } from '../../ui/l10n';
+import { resolveBackupPath } from './pathOptions';
 import {
   checkOptionNames,
   invalidOptionError,
@@ -9,7 +10,6 @@ import {
   readBooleanOption,
   readOptionalString,
   readRequiredString,
-  resolveBackupPath,
   type RawOptions,
 } from './readOptions';
 

@@ -3,6 +3,7 @@ import { isObject } from '../../../engine/helpers';
 import type { Configurations } from '../../services/configuration/configurations';
 import { t } from '../../ui/l10n';
 import { readStreamsOption } from './backupOptions';
+import { resolveBackupPath, resolveWorkspacePath } from './pathOptions';
 import {
   checkOptionNames,
   invalidOptionError,
@@ -10,8 +11,6 @@ import {
   readOptionalString,
   readOptionalStrings,
   readRequiredString,
-  resolveBackupPath,
-  resolveWorkspacePath,
   type RawOptions,
 } from './readOptions';
 import type { ContextRequest } from '../../services/runs/runner';

@@ -9,6 +9,7 @@ import {
 import { isObject } from '../../../engine/helpers';
 import { t } from '../../ui/l10n';
 import { readStreamsOption } from './backupOptions';
+import { resolveBackupPath } from './pathOptions';
 import {
   checkOptionNames,
   invalidOptionError,
@@ -17,7 +18,6 @@ import {
   readOptionalString,
   readOptionalStrings,
   readRequiredString,
-  resolveBackupPath,
   type RawOptions,
 } from './readOptions';
 import type { ContextRequest } from '../../services/runs/runner';

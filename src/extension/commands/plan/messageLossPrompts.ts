@@ -1,9 +1,10 @@
 import type { ConfigurationPlan } from '../../../engine';
 import { escapeInvisible } from '../../../engine/helpers';
-import { createTypedConfirmationSteps, runPromptSteps, type Step } from '../../ui/questions/ask';
+import { runPromptSteps, type Step } from '../../ui/questions/ask';
 import { showModal } from '../../ui/questions/dialogs';
 import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
+import { createTypedConfirmationSteps } from '../../ui/questions/typedName';
 import { sumLossesByStream, type StreamLoss } from '../../ui/texts/sumLossesByStream';
 import type { BackupPrompts } from '../backup/backupPrompts';
 

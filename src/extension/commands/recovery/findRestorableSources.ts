@@ -1,5 +1,6 @@
 import type { ServerRemovalPlan } from '../../../engine';
-import { groupByBackup, type RestoreSource } from '../restore/chooseSources';
+import { groupByBackup } from '../restore/groupByBackup';
+import type { RestoreSource } from '../restore/restoreSource';
 
 /**
  * Returns the streams of a context that a server removal puts at risk and that can first be restored from a verified

@@ -10,18 +10,12 @@ import { escapeInvisible } from '../../../engine/helpers';
 import type { Services } from '../../createServices';
 import { viewIds } from '../../ids';
 import type { WritePermit } from '../../services/contexts/contextGuard';
-import {
-  confirm,
-  createTypedConfirmationStep,
-  pickOne,
-  runPromptSteps,
-  type Choice,
-  type TextStep,
-} from '../../ui/questions/ask';
+import { confirm, pickOne, runPromptSteps, type Choice, type TextStep } from '../../ui/questions/ask';
 import { showModal } from '../../ui/questions/dialogs';
 import { formatStreamNameOrCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { withViewProgress } from '../../ui/progress';
+import { createTypedConfirmationStep } from '../../ui/questions/typedName';
 import type { ContextPrompts, WritePrompts } from '../contexts/contextPrompts';
 import { getSingleContext, type Selection } from '../options/selection';
 import type { RestorePrompts } from '../restore/restorePrompts';

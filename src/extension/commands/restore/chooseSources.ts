@@ -4,7 +4,6 @@ import {
   selectDefaultRestorePoints,
   type RestoreStep,
   type SourceStream,
-  type StreamRepair,
 } from '../../../engine';
 import { formatBytes, groupBy, isStreamSelected } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
@@ -15,13 +14,7 @@ import { pickMany } from '../../ui/questions/ask';
 import { chooseBackup, recommendSets } from '../backup/chooseBackup';
 import type { Selection } from '../options/selection';
 import { readSourceDisplayName } from '../options/sourceNames';
-import { toReviewSource } from './review/reviewBackups';
-import type { ReviewSource } from './review/reviewRow';
-
-/** The streams that are restored from one backup. */
-export interface RestoreSource extends ReviewSource {
-  streams: string[];
-}
+import type { RestoreSource } from './restoreSource';
 
 /** Prompt texts for choosing a backup and its streams, keyed by operation: restore, extract or export. */
 const promptTextsByPurpose = {
@@ -173,16 +166,4 @@ async function chooseStreams(
 function describeContents({ manifestEntry, archiveBytes }: SourceStream): string {
   if (manifestEntry === undefined) return t('{0} archive', formatBytes(archiveBytes));
   return joinWithDots(countOf(manifestEntry.messages, 'message'), formatBytes(manifestEntry.bytes));
-}
-
-/** Returns one source for each backup of the streams. Omits the streams that have none. */
-export function groupByBackup(streams: readonly Pick<StreamRepair, 'name' | 'backup'>[]): RestoreSource[] {
-  const sources = new Map<string, RestoreSource>();
-  for (const { name, backup } of streams) {
-    if (backup === undefined) continue;
-    const source = sources.get(backup.directory) ?? { ...toReviewSource(backup), streams: [] };
-    source.streams.push(name);
-    sources.set(backup.directory, source);
-  }
-  return [...sources.values()];
 }

@@ -21,20 +21,17 @@ import { summarizeJudgement } from '../../ui/describeFindings';
 import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { createStepActions, type Notifier } from '../../ui/notify';
-import { createTypedConfirmationStep, pickOne, promptForText, runPromptSteps } from '../../ui/questions/ask';
+import { pickOne, promptForText, runPromptSteps } from '../../ui/questions/ask';
 import { chooseFolder, showOpenDialog } from '../../ui/questions/dialogs';
+import { createTypedConfirmationStep } from '../../ui/questions/typedName';
 import { readStreamsOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
-import {
-  checkOptionNames,
-  readOptionalString,
-  readRequiredString,
-  resolveBackupPath,
-  resolveWorkspacePath,
-} from '../options/readOptions';
+import { resolveBackupPath, resolveWorkspacePath } from '../options/pathOptions';
+import { checkOptionNames, readOptionalString, readRequiredString } from '../options/readOptions';
 import { readConfigOption } from '../options/restoreOptions';
 import type { Selection } from '../options/selection';
-import { chooseRestoreSources, type RestoreSource } from './chooseSources';
+import { chooseRestoreSources } from './chooseSources';
+import type { RestoreSource } from './restoreSource';
 
 /** Creates the command that exports streams from a backup as archives for a stopped server's data directory. */
 export function createExportTgzCommand({

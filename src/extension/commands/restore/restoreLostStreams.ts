@@ -10,7 +10,7 @@ import { withWaitingIndicator } from '../../ui/progress';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { RowCommand } from '../options/command';
 import { getSingleContext } from '../options/selection';
-import { groupByBackup } from './chooseSources';
+import { groupByBackup } from './groupByBackup';
 import type { RestorePrompts } from './restorePrompts';
 
 const maxNames = 10;

@@ -13,13 +13,15 @@ import type { WritePermit } from '../../services/contexts/contextGuard';
 import { countOf, formatStreamNameOrCount, joinNames, joinWithAnd } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { createStepActions } from '../../ui/notify';
-import { createTypedConfirmationSteps, runPromptSteps } from '../../ui/questions/ask';
+import { runPromptSteps } from '../../ui/questions/ask';
 import { showModal } from '../../ui/questions/dialogs';
+import { createTypedConfirmationSteps } from '../../ui/questions/typedName';
 import type { ContextPrompts, WritePrompts } from '../contexts/contextPrompts';
 import { getSingleContext, type Selection } from '../options/selection';
 import type { ConfigurationPrompts } from '../plan/configurationPrompts';
-import { chooseRestoreSources, type RestoreSource } from './chooseSources';
+import { chooseRestoreSources } from './chooseSources';
 import { confirmAssumedLost } from './confirmAssumedLost';
+import type { RestoreSource } from './restoreSource';
 import type { ReviewOptions, ReviewScreen } from './review/reviewScreen';
 import { summarizeRestore } from './summarizeRestore';
 

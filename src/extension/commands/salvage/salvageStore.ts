@@ -29,6 +29,7 @@ import { chooseFolder, showOpenDialog } from '../../ui/questions/dialogs';
 import type { BackupPrompts } from '../backup/backupPrompts';
 import { readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
+import { resolveWorkspacePath } from '../options/pathOptions';
 import {
   checkOptionNames,
   invalidOptionError,
@@ -36,7 +37,6 @@ import {
   readOptionalString,
   readOptionalStrings,
   readRequiredString,
-  resolveWorkspacePath,
   type RawOptions,
 } from '../options/readOptions';
 

@@ -4,20 +4,16 @@ import { escapeInvisible, resolvePath, traitsOf } from '../../../engine/helpers'
 import type { Services } from '../../createServices';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { BackupSetManager } from '../../services/backups/backupSetManager';
-import { confirm, createTypedConfirmationStep, runPromptSteps } from '../../ui/questions/ask';
+import { confirm, runPromptSteps } from '../../ui/questions/ask';
+import { createTypedConfirmationStep } from '../../ui/questions/typedName';
 import { describeStoredSize } from '../../ui/texts/describeSource';
 import { countOf, describeAge, describeTime, joinNames, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { withWaitingIndicator } from '../../ui/progress';
 import { removePartialBackups } from '../backup/rowCommands';
 import type { Command } from '../options/command';
-import {
-  checkOptionNames,
-  invalidOptionError,
-  readBooleanOption,
-  readOptionalStrings,
-  resolveBackupPath,
-} from '../options/readOptions';
+import { resolveBackupPath } from '../options/pathOptions';
+import { checkOptionNames, invalidOptionError, readBooleanOption, readOptionalStrings } from '../options/readOptions';
 import type { Selection } from '../options/selection';
 import { readSourceDisplayName } from '../options/sourceNames';
 import { chooseSets, isSetConfirmed } from './chooseSets';

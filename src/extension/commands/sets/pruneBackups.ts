@@ -14,6 +14,7 @@ import { withWaitingIndicator } from '../../ui/progress';
 import { describeReleasedStreams } from '../../ui/texts/releasedStreams';
 import { readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
+import { resolveBackupPath } from '../options/pathOptions';
 import {
   checkOptionNames,
   invalidOptionError,
@@ -21,7 +22,6 @@ import {
   readOptionalInteger,
   readOptionalString,
   readOptionalStrings,
-  resolveBackupPath,
   type RawOptions,
 } from '../options/readOptions';
 import type { Selection } from '../options/selection';

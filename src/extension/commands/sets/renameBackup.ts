@@ -5,7 +5,8 @@ import type { Services } from '../../createServices';
 import { promptForText } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
 import type { Command } from '../options/command';
-import { checkOptionNames, readRequiredString, resolveBackupPath } from '../options/readOptions';
+import { resolveBackupPath } from '../options/pathOptions';
+import { checkOptionNames, readRequiredString } from '../options/readOptions';
 import { readSourceDisplayName } from '../options/sourceNames';
 import { chooseSets } from './chooseSets';
 

@@ -20,7 +20,7 @@ import {
 import { endBackNavigation } from '../../ui/questions/backNavigation';
 import { showModal } from '../../ui/questions/dialogs';
 import { showSaveDialog } from '../../ui/questions/saveDialog';
-import { resolveWorkspacePath } from '../options/readOptions';
+import { resolveWorkspacePath } from '../options/pathOptions';
 
 /** Adds a key that new backups are encrypted to. Existing recipients and private keys are kept. */
 export async function setUpEncryption(keys: EncryptionKeys, sets: BackupSets, notifier: Notifier): Promise<void> {

@@ -10,13 +10,13 @@ import { withWaitingIndicator } from '../../ui/progress';
 import { runPromptSteps, type Step } from '../../ui/questions/ask';
 import { readStreamsOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
+import { resolveBackupPath } from '../options/pathOptions';
 import {
   checkOptionNames,
   invalidOptionError,
   readBooleanOption,
   readOptionalString,
   readRequiredString,
-  resolveBackupPath,
   type RawOptions,
 } from '../options/readOptions';
 import { promptForPrivateKey } from '../storage/encryptionPrompts';

@@ -16,7 +16,8 @@ import {
 } from '../../../engine';
 import { asOfTimeOf, CoalescingRunner, inParallel, isWithin, traitsOf } from '../../../engine/helpers';
 import { Disposables } from '../disposables';
-import { FolderWatch, mayAffectPath } from '../folderWatch';
+import { FolderWatch } from '../folderWatch';
+import { mayAffectPath } from '../mayAffectPath';
 import type { OpenedFolders } from './openedFolders';
 import type { RefreshRequests } from '../refreshRequests';
 import { createRemoteFolderError, type Settings } from '../settings';

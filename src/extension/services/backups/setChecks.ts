@@ -2,7 +2,8 @@ import { EventEmitter, type Disposable, type Event } from 'vscode';
 import type { SetReader } from '../../../engine';
 import { type SetChanges } from '../../../engine';
 import { CoalescingRunner } from '../../../engine/helpers';
-import { mayAffectPath, type FolderWatch } from '../folderWatch';
+import type { FolderWatch } from '../folderWatch';
+import { mayAffectPath } from '../mayAffectPath';
 
 /** Minimum interval before a set is checked again without a change event. The interval grows if checks are slow. */
 const recheckIntervalMs = 10_000;

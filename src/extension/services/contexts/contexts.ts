@@ -12,10 +12,11 @@ import { stringifyJson } from '../../../engine/helpers';
 import { t } from '../../ui/l10n';
 import type { Log } from '../../ui/log';
 import { completeWalkthroughStep } from '../../ui/walkthrough';
+import { mayAffectPath } from '../mayAffectPath';
 import type { ContextGuard } from './contextGuard';
 import type { ContextSecrets } from './secrets';
 import { Disposables } from '../disposables';
-import { FolderWatch, mayAffectPath } from '../folderWatch';
+import { FolderWatch } from '../folderWatch';
 import type { ProgramConsent } from './programConsent';
 
 /** All contexts as last read, and the name of the selected one. */

@@ -7,7 +7,8 @@ import { isSafetyBackup, type ListedBackup } from '../../services/backups/listed
 import { nameOfContextFolder } from '../../ui/texts/describeAccount';
 import { countOf, describeAge, describeTime, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import { buildTooltip, Row, type TooltipLine, type TooltipNote } from '../row';
+import { buildTooltip, type TooltipLine, type TooltipNote } from '../buildTooltip';
+import { Row } from '../row';
 import { ErrorRow } from '../noteRows';
 import { ConfigurationFolderRow, UndoFolderRow } from './configurationRows';
 import {

@@ -6,7 +6,8 @@ import { isSafetyBackup, type ListedBackup } from '../../services/backups/listed
 import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { nameOfContextFolder } from '../../ui/texts/describeAccount';
-import { buildTooltip, Row } from '../row';
+import { buildTooltip } from '../buildTooltip';
+import { Row } from '../row';
 import { buildBackupRows } from './backupRows';
 import { createTreeItem, icons } from './createTreeItem';
 

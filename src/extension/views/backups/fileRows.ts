@@ -5,8 +5,9 @@ import { formatBytes, joinPath } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
 import { fileUriOf } from '../../services/documents/remoteFiles';
 import { t } from '../../ui/l10n';
+import { buildTooltip } from '../buildTooltip';
 import { InfoRow } from '../noteRows';
-import { buildTooltip, Row } from '../row';
+import { Row } from '../row';
 import { createTreeItem, icons } from './createTreeItem';
 
 /**

@@ -7,8 +7,9 @@ import type { BackupFolder } from '../../services/backups/listedBackup';
 import type { RemoteLocation } from '../../services/storage/locationSetting';
 import { describeAge, describeTime } from '../../ui/format';
 import { t } from '../../ui/l10n';
+import { buildTooltip } from '../buildTooltip';
 import { ErrorRow, InfoRow } from '../noteRows';
-import { buildTooltip, Row } from '../row';
+import { Row } from '../row';
 import { buildLocationRows, type LocationInputs } from './contextGroupRow';
 import { createTreeItem, icons } from './createTreeItem';
 

@@ -5,7 +5,8 @@ import type { ListedBackup } from '../../services/backups/listedBackup';
 import { nameOfContextFolder } from '../../ui/texts/describeAccount';
 import { describeTime } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import { buildTooltip, Row } from '../row';
+import { buildTooltip } from '../buildTooltip';
+import { Row } from '../row';
 import { icons, createTreeItem } from './createTreeItem';
 
 /** A row for an incomplete backup set that is still being written, or whose writing process has exited. */

@@ -13,8 +13,9 @@ import { hasContent, targetOfRevision } from '../../services/buckets/revisionTar
 import { describeAge, countOf, formatFirstNames, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { countEntries, describeEntryContent, describeRevision } from '../../ui/texts/describeEntry';
+import { buildTooltip } from '../buildTooltip';
 import { ErrorRow, InfoRow } from '../noteRows';
-import { buildTooltip, Row } from '../row';
+import { Row } from '../row';
 import { buildRevisionLines, EntryRow, type EntryAction } from './entryRow';
 import { ShowMoreRow } from './showMoreRow';
 

@@ -6,8 +6,9 @@ import type { EntryList } from '../../services/buckets/entryList';
 import { hasContent } from '../../services/buckets/revisionTargets';
 import { joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
+import { buildTooltip } from '../buildTooltip';
 import { ErrorRow, InfoRow } from '../noteRows';
-import { buildTooltip, Row } from '../row';
+import { Row } from '../row';
 import { EntryRow, type EntryAction } from './entryRow';
 import { ShowMoreRow } from './showMoreRow';
 

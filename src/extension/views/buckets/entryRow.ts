@@ -3,7 +3,8 @@ import type { BucketEntry } from '../../../engine';
 import { commandId, type EntryTarget } from '../../ids';
 import { describeEntryContent } from '../../ui/texts/describeEntry';
 import { t } from '../../ui/l10n';
-import { buildTooltip, Row, type TooltipLine } from '../row';
+import { buildTooltip, type TooltipLine } from '../buildTooltip';
+import { Row } from '../row';
 
 /** A flag in a row's context value. Each enables commands in the menus of `package.json`. */
 export type EntryAction = 'open' | 'compare' | 'history' | 'restore';

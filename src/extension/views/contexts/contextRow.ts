@@ -21,9 +21,10 @@ import {
   buildScheduleTooltipLines,
   buildScheduleWarning,
 } from '../../ui/texts/scheduleText';
+import { buildTooltip, type TooltipLine } from '../buildTooltip';
 import { dataLossIcon, DataLossRow } from '../dataLossRow';
 import { ErrorRow } from '../noteRows';
-import { buildTooltip, Row, type TooltipLine } from '../row';
+import { Row } from '../row';
 import { AccountRows } from './accountRows';
 import { ConfigurationFilesRow } from './filesRow';
 import { maxIndividualRedraws, type RowServices } from './rowServices';

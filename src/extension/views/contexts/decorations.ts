@@ -6,7 +6,7 @@ import type { DriftState } from '../../services/configuration/contextDrift';
 import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { formatFieldValue } from '../../ui/texts/formatFieldValue';
-import type { TooltipLine, TooltipNote } from '../row';
+import type { TooltipLine, TooltipNote } from '../buildTooltip';
 
 const scheme = 'jetstream-row';
 

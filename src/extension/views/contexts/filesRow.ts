@@ -7,8 +7,9 @@ import type { DriftName, DriftReport, DriftState } from '../../services/configur
 import { parseDriftKey } from '../../services/configuration/contextDrift';
 import { countOf, formatFirstNames, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
+import { buildTooltip } from '../buildTooltip';
 import { InfoRow } from '../noteRows';
-import { buildTooltip, Row } from '../row';
+import { Row } from '../row';
 import {
   createMarkUri,
   driftMarkOf,

@@ -2,7 +2,8 @@ import { ThemeColor, ThemeIcon, TreeItem, TreeItemCollapsibleState, type Markdow
 import { findGroupReplicaProblem, type ClusterInfo, type ReplicaInfo, type ReplicaProblem } from '../../../engine';
 import { abbreviateCount, countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import { buildTooltip, Row } from '../row';
+import { buildTooltip } from '../buildTooltip';
+import { Row } from '../row';
 import { createMarkUri } from './decorations';
 import { buildReplicaTooltip } from './tooltips';
 

@@ -13,7 +13,7 @@ import type { UnreadLocation } from '../../services/backups/listedBackup';
 import { formatCountUsage, formatByteUsage, describeConsumer } from '../../ui/texts/describeAccount';
 import { countOf, describeAge, describeTime, withLocalTimes } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import { buildTooltip, type TooltipLine, type TooltipNote } from '../row';
+import { buildTooltip, type TooltipLine, type TooltipNote } from '../buildTooltip';
 import type { RowMark } from './decorations';
 
 /** Warnings and drift details that are shown at the top of a tooltip. */

@@ -2,7 +2,8 @@ import { ThemeColor, ThemeIcon, TreeItem, type Command, type MarkdownString } fr
 import type { RecoveryCondition, RecoveryVerdict, StreamRecovery } from '../../../engine';
 import { commandId, type CommandTarget } from '../../ids';
 import { t } from '../../ui/l10n';
-import { buildTooltip, Row } from '../row';
+import { buildTooltip } from '../buildTooltip';
+import { Row } from '../row';
 
 interface Detail {
   label: string;

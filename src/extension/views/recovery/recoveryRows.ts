@@ -21,9 +21,10 @@ import {
   describeOffline,
   safetyLabel,
 } from '../../ui/texts/recoveryTexts';
+import { buildTooltip } from '../buildTooltip';
 import { DataLossRow } from '../dataLossRow';
 import { ErrorRow, InfoRow } from '../noteRows';
-import { buildTooltip, Row } from '../row';
+import { Row } from '../row';
 import { createShowMapCommand, createStateIcon, DetailRow, recoveryStatusIcons } from './detailRow';
 import { StreamRow } from './streamRow';
 

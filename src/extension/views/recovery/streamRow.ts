@@ -20,7 +20,8 @@ import {
   newestBackupOf,
   safetyLabel,
 } from '../../ui/texts/recoveryTexts';
-import { buildTooltip, Row } from '../row';
+import { buildTooltip } from '../buildTooltip';
+import { Row } from '../row';
 import { createStateIcon, DetailRow, recoveryStatusIconOf, recoveryStatusIcons } from './detailRow';
 
 /** Short forms of the recovery statuses that do not fit next to a stream's name. */

@@ -1,0 +1,6 @@
+import type { ReviewSource } from './review/reviewRow';
+
+/** The streams that are restored from one backup. */
+export interface RestoreSource extends ReviewSource {
+  streams: string[];
+}
