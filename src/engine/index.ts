@@ -134,12 +134,8 @@ export type {
 export { findBucketByName } from './jobs/entries/bucketRun';
 export { mergeRevisions, type KnownRevision } from './jobs/entries/mergeRevisions';
 export { suggestEarlierBackup } from './jobs/entries/suggestEarlierBackup';
-export {
-  findOperations,
-  resolutionsOf,
-  type Resolution,
-  type UnfinishedOperation,
-} from './jobs/journal/findOperations';
+export { findOperations, type UnfinishedOperation } from './jobs/journal/findOperations';
+export { resolutionsOf, type Resolution } from './jobs/journal/resolutionsOf';
 export { describeOperation } from './jobs/journal/operationWarnings';
 export { BackupMessageReader, type BackedUpStream } from './jobs/messages/backupMessageReader';
 export { readLiveMessages } from './jobs/messages/liveMessages';

@@ -69,8 +69,7 @@ import { RollbackPrompts } from './rollBack/rollbackPrompts';
 import { createStorageCommands } from './storage/storageCommands';
 import { createShowBackupHistoryCommand } from './history/showBackupHistory';
 import { createShowRecoveryMapCommand } from './recovery/map/showRecoveryMap';
-import { createRunDrillCommand } from './verify/runDrill';
-import { createVerifyBackupCommand } from './verify/verifyBackup';
+import { createRunDrillCommand, createVerifyBackupCommand } from './verify/verifyCommands';
 
 /**
  * Creates all commands: those that accept an options object, and those that are available only on rows and documents.

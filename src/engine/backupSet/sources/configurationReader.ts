@@ -8,7 +8,7 @@ import { deduplicateConfigurations } from '../configuration/deduplicateConfigura
 import { readFileFingerprint } from '../../disk/readFileFingerprint';
 import { ifExists } from '../../disk/readJson';
 import type { StreamConfig } from '../../model';
-import { readFolderConfigurations } from './fromFolder';
+import { readFolderConfigurations } from './fromFiles';
 
 /** The configuration files in a folder and its subfolders. */
 export interface FolderConfigurations {

@@ -10,8 +10,7 @@ import type { CollectedConfigurations, ConfigurationSource } from '../configurat
 import { locationOf } from '../location/locationOf';
 import { awaitSource, classifySource, type ClassifiedSource } from '../read/classifySource';
 import { skippedFolderNames } from '../read/findBackups';
-import { readFileConfigurations, readSurroundingFiles } from './fromFile';
-import { readFolderConfigurations } from './fromFolder';
+import { readFileConfigurations, readFolderConfigurations, readSurroundingFiles } from './fromFiles';
 import { configFolder, dataFolder, isSystemFolderName, manifestName } from '../layout/layout';
 import { hasSetManifest, isEmptyFolder, isStreamFolder, listFolder, type FolderListing } from '../layout/listFolder';
 import { isStandaloneFile, deduplicateConfigurations } from '../configuration/deduplicateConfigurations';

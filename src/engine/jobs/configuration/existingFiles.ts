@@ -10,7 +10,7 @@ import {
   hashedStreamPartOf,
   streamFileName,
 } from '../../backupSet/layout/names';
-import { readFolderConfigurations } from '../../backupSet/sources/fromFolder';
+import { readFolderConfigurations } from '../../backupSet/sources/fromFiles';
 import { withFileErrors } from '../../disk/fileError';
 import { ifExists } from '../../disk/readJson';
 import { foldCase } from '../../util/text/foldCase';

@@ -1,7 +1,8 @@
 import { describeTemporaryValues } from '../../config/fields/temporaryValue';
 import type { StreamInfo } from '../../model';
 import type { Advice } from '../../nextStep';
-import { findInterruptedUploads, findOperations, resolutionsOf, type UnfinishedOperation } from './findOperations';
+import { findInterruptedUploads, findOperations, type UnfinishedOperation } from './findOperations';
+import { resolutionsOf } from './resolutionsOf';
 
 const operationNouns = { replace: 'replacement', merge: 'merge', delete: 'deletion', restore: 'restore' };
 

@@ -1,21 +1,26 @@
 import type { Catalog } from '../../catalog/catalog';
 import { selectPartialLoss } from '../../catalog/judgement/partialLosses';
-import { isDeleted, type StreamHistory } from '../../catalog/judgement/streamHistory';
+import { isDeleted, listRegularPoints, type StreamHistory } from '../../catalog/judgement/streamHistory';
 import { addLiveFindings, type LiveAccount } from '../../catalog/liveState';
-import { describeForeignSet } from '../../catalog/queries/describeServerChange';
-import { isDataRestorePoint, isSalvaged, toVerifiedBackup, type CatalogSet } from '../../catalog/restorePoint';
+import { describeForeignSet, describeServerChange } from '../../catalog/queries/describeServerChange';
+import {
+  isDataRestorePoint,
+  isSalvaged,
+  toVerifiedBackup,
+  type CatalogSet,
+  type DataRestorePoint,
+} from '../../catalog/restorePoint';
 import { hasLimitsRetention } from '../../catalog/streamSample';
 import { originStreamNamesOf } from '../../config/names/origins';
 import type { StreamConfig } from '../../model';
 import { compareNames } from '../../nats/api/jetstreamApi';
-import type { OpenLoss, StreamRepair } from '../../results/recoveryResults';
+import type { OpenLoss, RepairAction, RepairCaution, StreamRepair } from '../../results/recoveryResults';
 import { mapYielding } from '../../util/async/pacing';
 import { dayMs } from '../../util/dayMs';
 import { isStreamSelected, type StreamSelection } from '../../util/streamSelection';
 import { isUnusedStream } from '../server/emptyStreams';
 import { findMergeObstacle } from './findMergeObstacle';
-import { listCautions } from './listCautions';
-import { listOffers, selectRepairPoint } from './selectRepairPoint';
+import { listOffers, selectRepairPoint, type RepairChoice } from './selectRepairPoint';
 
 /** Age from which a loss counts as old if the stream is in use again. */
 const oldLossAgeMs = dayMs;
@@ -212,4 +217,46 @@ export async function findSetBeforeLoss(
     if (loss !== undefined || setsAfterLoss.some(isPassedOver)) candidates.add(set);
   }
   return catalog.regularSets.find((set) => candidates.has(set));
+}
+
+export const copyStoreAdvice =
+  "Copy the server's data directory before you restore: if the server skipped a stream at startup, its files may hold " +
+  'newer messages, and a restore can overwrite them.';
+
+/** Returns the facts that the user should know before an action uses the chosen restore point. */
+function listCautions(
+  catalog: Catalog,
+  history: StreamHistory,
+  { point, base }: RepairChoice,
+  { action, foreignSet }: { action: RepairAction; foreignSet: string | undefined },
+): RepairCaution[] {
+  if (point === undefined || base === undefined) return [];
+  const createsStream = action === 'restore' || action === 'replaceEmpty';
+  const serverChange = history.resets
+    .map(({ before, after }) => describeServerChange(before?.set, after?.set.verdict?.deployment))
+    .findLast((text) => text !== undefined);
+  const texts: [RepairCaution['kind'], string | false | undefined][] = [
+    ['copyStore', action === 'restore' && !point.sample.isInMemory && copyStoreAdvice],
+    ['otherServer', serverChange ?? foreignSet],
+    ['olderBackup', describeUnusableBackup(catalog, history, base, point)],
+    ['noConsumers', createsStream && point.consumers === undefined && 'The backup was taken without consumers.'],
+  ];
+  return texts.flatMap(([kind, text]) => (text ? { kind, text } : []));
+}
+
+/** Describes the newest backup from before the loss that has further messages, but cannot be used. */
+function describeUnusableBackup(
+  catalog: Catalog,
+  history: StreamHistory,
+  base: DataRestorePoint,
+  { sample: chosen }: DataRestorePoint,
+): string | undefined {
+  const lossTime = (history.resets.at(-1) ?? history.partialLosses.find(({ before }) => before === base))?.seenAt;
+  const unusable = listRegularPoints(history)
+    .filter(({ time }) => time > base.time && time < (lossTime ?? Infinity))
+    .filter(
+      ({ sample }) => sample.messages > 0 && !(Date.parse(sample.lastTime ?? '') <= Date.parse(chosen.lastTime ?? '')),
+    )
+    .findLast((point) => !point.isComplete || !catalog.isGood(point));
+  return unusable && `An older backup is used, because a newer one is damaged or incomplete: ${unusable.set.directory}`;
 }

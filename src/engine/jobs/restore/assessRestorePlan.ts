@@ -1,5 +1,5 @@
 import type { NextStep } from '../../nextStep';
-import { copyStoreAdvice } from '../repairPlan/listCautions';
+import { copyStoreAdvice } from '../repairPlan/planRepair';
 import type { RunStatus } from '../run/assessment';
 import { describeRestorePlan, statusOfRestorePlan, stepsOfRestorePlan } from './assessRestore';
 import { needsConfirmation, type RestorePlan } from './plan/restorePlan';

@@ -8,8 +8,14 @@ import type { ServerConnection } from '../../nats/connection/serverConnection';
 import { TemporaryConsumer } from '../../nats/stream/temporaryConsumer';
 import { appendRange, clipRanges, containsAllRanges, countSequences } from '../../util/sequenceRanges';
 import type { ReadStreamTask } from '../threads/incrementTasks';
-import { assertContinues, Declined, unlistableGapsReason } from './findAnchor';
-import { readsLeader, scanSequences, shouldScan } from './scanSequences';
+import {
+  assertContinues,
+  Declined,
+  readsLeader,
+  scanSequences,
+  shouldScan,
+  unlistableGapsReason,
+} from './scanSequences';
 
 /** Maximum number of attempts to find a moment whose messages have all been received. */
 const maxAttempts = 5;

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { AckPolicy, nanos, type JetStreamManager, type StreamConfig } from 'nats';
+import type { Resolution } from '../../../../src/engine/jobs/journal/resolutionsOf';
 import { copyStreams } from '../../../../src/engine/jobs/restore/copyStreams';
 import { planResolution } from '../../../../src/engine/jobs/recovery/interrupted/planResolution';
-import { findOperations, type Resolution } from '../../../../src/engine/jobs/journal/findOperations';
+import { findOperations } from '../../../../src/engine/jobs/journal/findOperations';
 import { resolveOperation } from '../../../../src/engine/jobs/recovery/interrupted/resolveOperation';
 import type { ReplaceRequest } from '../../../../src/engine/jobs/restore/replace/replaceStream';
 import { restore } from '../../../../src/engine/jobs/restore/restore';

@@ -7,13 +7,8 @@ import type { StreamConfig } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { withWorkers, type WorkerPool } from '../../../transfer/threads/workerPool';
 import { joinNames } from '../../../util/text/format';
-import {
-  listPausedStreams,
-  readInterruptedOperation,
-  resolutionsOf,
-  type Resolution,
-  type UnfinishedOperation,
-} from '../../journal/findOperations';
+import { listPausedStreams, readInterruptedOperation, type UnfinishedOperation } from '../../journal/findOperations';
+import { resolutionsOf, type Resolution } from '../../journal/resolutionsOf';
 import { chooseStreams } from '../../restore/plan/chooseStreams';
 import { planRestore } from '../../restore/plan/planRestore';
 import type { RestorePlan, RestoreRequest } from '../../restore/plan/restorePlan';

@@ -15,8 +15,13 @@ import type { BackupStatus, OpenFailure, StreamBackupState, StreamStatus } from 
 import { assessLocation, type LocationRecords } from '../status/readStatus';
 import { reportStatus } from '../status/reportStatus';
 import type { BackupHistory, HistoryEvent, HistoryRun, SetEvent } from './backupHistory';
-import { buildTimelines } from './buildTimelines';
-import { listDrillEvents, listRestoreEvents, listRunEvents, type LocationHistory } from './listRunEvents';
+import {
+  buildTimelines,
+  listDrillEvents,
+  listRestoreEvents,
+  listRunEvents,
+  type LocationHistory,
+} from './buildTimelines';
 
 export interface HistoryLocation {
   /** Absolute path or `s3://` address of the location, which contains the context's folder. */

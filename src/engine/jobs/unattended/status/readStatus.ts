@@ -24,7 +24,7 @@ import {
   type StreamSelection,
 } from '../../../util/streamSelection';
 import { countOf, joinNames } from '../../../util/text/format';
-import { copyStoreAdvice } from '../../repairPlan/listCautions';
+import { copyStoreAdvice } from '../../repairPlan/planRepair';
 import { assessStream } from './assessStream';
 import type { BackupStatus, StreamStatus, HeldSet } from './backupStatus';
 import { findOpenJobs } from './findOpenJobs';
