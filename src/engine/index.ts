@@ -170,9 +170,10 @@ export { toNextSteps } from './jobs/recovery/runbook/toNextSteps';
 export { assessSalvage } from './jobs/recovery/salvage/assessSalvage';
 export type { SalvageRequest } from './jobs/recovery/salvage/selectStoredStreams';
 export { simulateServerLoss } from './jobs/recovery/risks/simulateServerLoss';
-export { findSetBeforeLoss, planRepair } from './jobs/repairPlan/planRepair';
+export { planRepair } from './jobs/repairPlan/planRepair';
+export { findSetBeforeLoss } from './jobs/repairPlan/findSetBeforeLoss';
 export { isOvertaken } from './jobs/repairPlan/isOvertaken';
-export { listRepairOffers } from './jobs/repairPlan/selectRepairPoint';
+export { listRepairOffers } from './jobs/repairPlan/listOffers';
 export { assertCanRollBack } from './jobs/restore/assertCanRollBack';
 export {
   assessRestore,
@@ -204,7 +205,8 @@ export {
   type RestorePlan,
   type RestoreRequest,
 } from './jobs/restore/plan/restorePlan';
-export type { PointInTimePlan, RollBackRequest, RollBackResult } from './jobs/restore/rollBackToPoint';
+export type { RollBackRequest, RollBackResult } from './jobs/restore/rollBackToPoint';
+export type { PointInTimePlan } from './jobs/restore/planPointInTime';
 export type { AnnotatedPlan } from './jobs/restore/planSelectedStreams';
 export { autoNextSequence, parseNextSequence, parseNextSequenceOption } from './jobs/restore/rewrite/nextSequence';
 export { parseMessageFilter } from './jobs/restore/rewrite/parseMessageFilter';

@@ -1,15 +1,12 @@
 import { createHash } from 'node:crypto';
 import { adaptArchiveForServer } from '../archive/adaptArchiveForServer';
 import { convertToStoreTar } from '../archive/applyStreamChanges';
-import { writeBackupJson } from '../backupSet/read/backupJson';
-import { openArchiveFile } from '../backupSet/write/openArchiveFile';
 import { writeGzipFile } from '../disk/gzipFile';
 import { BackupError } from '../errors';
 import type { TransferProgress } from '../progress';
 import { writeStreamFolder } from '../serverStore/writeStreamFolder';
 import { openArchiveStream } from './archiveStream';
-import type { ExportTask, ExportTaskResult, ExtractTask } from './threads/transferTasks';
-import { transferVerify } from './transferVerify';
+import type { ExtractTask } from './threads/transferTasks';
 
 /**
  * Extracts the files of a verified archive in the calling thread, and hashes a stored archive again while reading it.
@@ -52,25 +49,5 @@ async function* withProgress(chunks: AsyncIterable<Uint8Array>, report: () => vo
   for await (const chunk of chunks) {
     report();
     yield chunk;
-  }
-}
-
-/**
- * Verifies an archive, and writes it without encryption into a stream's folder, with its `backup.json`.
- *
- * @throws BackupError like `transferVerify`; `diskFull`, `fileAccess`
- */
-export async function transferExport(
-  { archive, folder, config, state }: ExportTask,
-  emit: (progress: TransferProgress) => void,
-  signal: AbortSignal,
-): Promise<ExportTaskResult> {
-  const file = await openArchiveFile(folder);
-  try {
-    const report = (progress: TransferProgress) => emit({ ...progress, phase: 'copy' });
-    const { summary } = await transferVerify(archive, report, signal, { onChunk: (bytes) => file.write(bytes) });
-    return { summary, files: [await file.finish(summary.format), writeBackupJson(folder, { config, state })] };
-  } finally {
-    file.abort();
   }
 }

@@ -5,13 +5,13 @@ import { readMessages } from '../../../src/engine/archive/messages/readSections'
 import { inspectSource } from '../../../src/engine/backupSet/read/inspectSource';
 import { checkStreams } from '../../../src/engine/jobs/drill/checkStreams';
 import { planIsolatedRestore, runIsolatedRestore } from '../../../src/engine/jobs/drill/drill';
+import { classifyFindings } from '../../../src/engine/jobs/drill/drillRun';
 import { selectBackups } from '../../../src/engine/jobs/drill/selectBackups';
 import { withDrillServer } from '../../../src/engine/jobs/drill/server/drillServer';
-import { classifyFindings } from '../../../src/engine/jobs/drill/drillRun';
 import type { PlannedUpload } from '../../../src/engine/jobs/restore/plan/restorePlan';
+import { buildVerifyTask } from '../../../src/engine/jobs/sets/verify/archiveStatistics';
 import { LocalArchives } from '../../../src/engine/jobs/source/fetchArchives';
 import { openBackup } from '../../../src/engine/jobs/source/openBackup';
-import { buildVerifyTask } from '../../../src/engine/jobs/sets/verify/recordVerification';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import { connectServer } from '../../../src/engine/nats/connection/connect';
 import { compareMessages } from '../../../src/engine/transfer/drill/runDrillTask';

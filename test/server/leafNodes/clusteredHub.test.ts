@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { AckPolicy } from 'nats';
 import { connectForRun } from '../../../src/engine/jobs/server/connectForRun';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
-import { findFirstSequenceSince } from '../../../src/engine/nats/api/sourcePosition';
+import { findFirstSequenceSince } from '../../../src/engine/nats/api/streamIdentity';
 import { useTempDir } from '../../support/disk/tempDir';
 import { plainSettings } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { AckPolicy, headers, RetentionPolicy, type StreamConfig } from 'nats';
 import type { PlannedUpload } from '../../../src/engine/jobs/restore/plan/restorePlan';
 import { compareRestoredStream } from '../../../src/engine/jobs/restore/upload/compareRestoredStream';
-import { statisticsOfState } from '../../../src/engine/jobs/sets/verify/recordVerification';
+import { statisticsOfState } from '../../../src/engine/jobs/sets/verify/archiveStatistics';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import { connectServer } from '../../../src/engine/nats/connection/connect';
 import { useCleanUp } from '../../support/disk/cleanUp';

@@ -15,7 +15,8 @@ import { findConsumersAhead } from '../server/consumersAhead';
 import { hasNoConsumers } from '../server/hasNoConsumers';
 import { unavailableStreamError } from '../server/streamAvailability';
 import type { BackupRequest } from './backupRequest';
-import { mergeIntoErrorField, offlineConsumersError, type StreamBackup } from './buildBackupManifest';
+import type { StreamBackup } from './buildBackupManifest';
+import { mergeIntoErrorField, offlineConsumersError } from './incompleteBackup';
 
 export interface SelectedStreams {
   streams: StreamInfo[];

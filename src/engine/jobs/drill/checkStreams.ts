@@ -20,7 +20,7 @@ import { predictLimitRemovals } from '../restore/checks/limitRemovals';
 import { addedConsumersOf } from '../restore/plan/addOmittedConsumers';
 import type { PlannedUpload, RestorePlan } from '../restore/plan/restorePlan';
 import { RunMeter } from '../run/runMeter';
-import { buildVerifyTask } from '../sets/verify/recordVerification';
+import { buildVerifyTask } from '../sets/verify/archiveStatistics';
 import type { LocalArchives } from '../source/fetchArchives';
 import { createStreamResult, type DrillRun, type StreamFindings } from './drillRun';
 import { isBusySubject } from './isolatePlan';

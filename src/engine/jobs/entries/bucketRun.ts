@@ -9,7 +9,7 @@ import type { WriteOutput } from '../../transfer/threads/workerPool';
 import { bucketOf, streamNameOf } from '../../util/bucketNames';
 import { joinNames } from '../../util/text/format';
 import type { OperationContext } from '../run/operationContext';
-import { buildVerifyTask } from '../sets/verify/recordVerification';
+import { buildVerifyTask } from '../sets/verify/archiveStatistics';
 import type { OpenedBackup } from '../source/openBackup';
 import type { BackedUpBucket, BucketPlace, LiveBucket } from './bucketRequests';
 

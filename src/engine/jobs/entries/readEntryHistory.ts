@@ -11,7 +11,7 @@ import type { BackedUpRevision, EntryHistory } from '../../results/bucketResults
 import { traitsOf } from '../../storage/address';
 import { isStorageFailure } from '../../storage/storage';
 import { streamNameOf } from '../../util/bucketNames';
-import { buildVerifyTask } from '../sets/verify/recordVerification';
+import { buildVerifyTask } from '../sets/verify/archiveStatistics';
 import type { OpenedBackup } from '../source/openBackup';
 import { openBackup } from '../source/openBackup';
 import type { EntryHistoryRequest } from './bucketRequests';

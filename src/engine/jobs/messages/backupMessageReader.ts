@@ -5,7 +5,7 @@ import { readStoredFingerprint } from '../../storage/storedFiles';
 import type { MessagesTask, MessagesTaskResult } from '../../transfer/threads/transferTasks';
 import { reportProgress, type OperationContext } from '../run/operationContext';
 import { RunMeter } from '../run/runMeter';
-import { buildVerifyTask } from '../sets/verify/recordVerification';
+import { buildVerifyTask } from '../sets/verify/archiveStatistics';
 import type { OpenedBackup } from '../source/openBackup';
 import { IdleWorkerPool } from './idleWorkerPool';
 

@@ -1,15 +1,9 @@
 import type { Catalog } from '../../catalog/catalog';
 import { selectPartialLoss } from '../../catalog/judgement/partialLosses';
-import { isDeleted, listRegularPoints, type StreamHistory } from '../../catalog/judgement/streamHistory';
+import { listRegularPoints, type StreamHistory } from '../../catalog/judgement/streamHistory';
 import { addLiveFindings, type LiveAccount } from '../../catalog/liveState';
 import { describeForeignSet, describeServerChange } from '../../catalog/queries/describeServerChange';
-import {
-  isDataRestorePoint,
-  isSalvaged,
-  toVerifiedBackup,
-  type CatalogSet,
-  type DataRestorePoint,
-} from '../../catalog/restorePoint';
+import { isDataRestorePoint, isSalvaged, toVerifiedBackup, type DataRestorePoint } from '../../catalog/restorePoint';
 import { hasLimitsRetention } from '../../catalog/streamSample';
 import { originStreamNamesOf } from '../../config/names/origins';
 import type { StreamConfig } from '../../model';
@@ -20,7 +14,8 @@ import { dayMs } from '../../util/dayMs';
 import { isStreamSelected, type StreamSelection } from '../../util/streamSelection';
 import { isUnusedStream } from '../server/emptyStreams';
 import { findMergeObstacle } from './findMergeObstacle';
-import { listOffers, selectRepairPoint, type RepairChoice } from './selectRepairPoint';
+import { listOffers } from './listOffers';
+import { selectRepairPoint, type RepairChoice } from './selectRepairPoint';
 
 /** Age from which a loss counts as old if the stream is in use again. */
 const oldLossAgeMs = dayMs;
@@ -192,31 +187,6 @@ function chooseRemedy(presence: Presence, hasBackup: boolean): Remedy {
   if (mergeObstacle !== undefined)
     return { action: 'none', reason: 'unmergeable', why: `It cannot be merged, because ${mergeObstacle}.` };
   return { action: 'merge', reason: 'used', why: 'A merge keeps the messages that it has received since.' };
-}
-
-/**
- * Returns the set to preselect instead of the newest one, if that lacks messages because it was taken after a loss. This
- * also holds after the repair, until the next backup. An old or accepted loss does not count.
- *
- * @param streams The streams that matter. Default: all.
- */
-export async function findSetBeforeLoss(
-  catalog: Catalog,
-  streams?: readonly string[],
-): Promise<CatalogSet | undefined> {
-  const losses = new Map((await planRepair(catalog)).map(({ name, loss }) => [name, loss]));
-  const setsAfterLoss = catalog.regularSets.filter(({ isAfterLoss }) => isAfterLoss);
-  const candidates = new Set<CatalogSet>();
-  for (const [name, history] of catalog.histories) {
-    const loss = losses.get(name);
-    if (loss?.isOld || isDeleted(history) || streams?.includes(name) === false) continue;
-    const set = (loss === undefined ? history.latest : selectRepairPoint(history, true).base)?.set;
-    if (set === undefined) continue;
-    const isPassedOver = ({ started, scope, failures }: CatalogSet) =>
-      started > set.started && scope.data && isStreamSelected(name, scope) && !failures.has(name);
-    if (loss !== undefined || setsAfterLoss.some(isPassedOver)) candidates.add(set);
-  }
-  return catalog.regularSets.find((set) => candidates.has(set));
 }
 
 export const copyStoreAdvice =

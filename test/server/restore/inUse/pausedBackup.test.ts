@@ -8,9 +8,10 @@ import { createArchiveVerifier } from '../../../../src/engine/archive/open';
 import { removeFromStreams } from '../../../../src/engine/jobs/delete/removeFromStreams';
 import { findOperations } from '../../../../src/engine/jobs/journal/findOperations';
 import { resolutionsOf } from '../../../../src/engine/jobs/journal/resolutionsOf';
-import { planPointInTime, rollBackToPoint } from '../../../../src/engine/jobs/restore/rollBackToPoint';
+import { planPointInTime } from '../../../../src/engine/jobs/restore/planPointInTime';
 import { restore } from '../../../../src/engine/jobs/restore/restore';
 import { autoNextSequence } from '../../../../src/engine/jobs/restore/rewrite/nextSequence';
+import { rollBackToPoint } from '../../../../src/engine/jobs/restore/rollBackToPoint';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { finishRun } from '../../../support/engine/engineRun';
 import {

@@ -2,11 +2,8 @@ import assert from 'node:assert/strict';
 import { existsSync, readdirSync } from 'node:fs';
 import { readCatalog } from '../../../../src/engine';
 import { findOperations } from '../../../../src/engine/jobs/journal/findOperations';
-import {
-  planPointInTime,
-  rollBackToPoint,
-  type RollBackRequest,
-} from '../../../../src/engine/jobs/restore/rollBackToPoint';
+import { planPointInTime } from '../../../../src/engine/jobs/restore/planPointInTime';
+import { rollBackToPoint, type RollBackRequest } from '../../../../src/engine/jobs/restore/rollBackToPoint';
 import type { OperationContext } from '../../../../src/engine/jobs/run/operationContext';
 import { useTempDir } from '../../../support/disk/tempDir';
 import {

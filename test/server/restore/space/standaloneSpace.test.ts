@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
-import { planPointInTime } from '../../../../src/engine/jobs/restore/rollBackToPoint';
+import { planPointInTime } from '../../../../src/engine/jobs/restore/planPointInTime';
 import { isServerVersionAtLeast } from '../../../../src/engine/util/serverVersion';
 import {
   backupRequest,
@@ -12,10 +12,10 @@ import {
   runRestore,
 } from '../../../support/engine/engineRun';
 import { buildDeleteStreamRequest } from '../../../support/engine/replaceRun';
+import { assertRestored, countsArchive, mebibyte, smallStoreVersions } from '../../../support/engine/useSmallStore';
 import { hasArchiveV2 } from '../../../support/servers/tools';
 import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
 import { defineSpaceTests } from './defineSpaceTests';
-import { assertRestored, countsArchive, mebibyte, smallStoreVersions } from '../../../support/engine/useSmallStore';
 
 for (const version of smallStoreVersions) {
   describe(`a restore with little storage on nats-server ${version}`, () => {

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { acceptResets } from '../../../../src/engine/catalog/acceptResets';
 import { readCatalog } from '../../../../src/engine/catalog/catalogReader';
-import { fingerprintLosses } from '../../../../src/engine/catalog/queries/fingerprintLosses';
 import { toLiveAccount } from '../../../../src/engine/catalog/liveState';
+import { fingerprintLosses } from '../../../../src/engine/catalog/queries/fingerprintLosses';
 import { recordObservations } from '../../../../src/engine/catalog/recordObservations';
 import { encodeLiveSample } from '../../../../src/engine/catalog/streamSample';
-import { listRepairOffers } from '../../../../src/engine/jobs/repairPlan/selectRepairPoint';
+import { listRepairOffers } from '../../../../src/engine/jobs/repairPlan/listOffers';
 import { planRepair } from '../../../../src/engine/jobs/repairPlan/planRepair';
 import type { RepairOffer } from '../../../../src/engine/results/recoveryResults';
 import { useTempDir } from '../../../support/disk/tempDir';

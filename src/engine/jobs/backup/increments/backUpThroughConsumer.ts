@@ -17,13 +17,8 @@ import { describeRolledBackConsumers } from '../../source/describeRolledBackCons
 import { buildNotRestorableField } from '../../source/notRestorable';
 import type { DataBackupRun } from '../backupRequest';
 import { createArchiveResult, getDurableConsumerConfigs } from '../backupStreams';
-import {
-  findConsumersPastPending,
-  invalidAckFloorError,
-  mergeIntoErrorField,
-  type ListedStream,
-  type StreamBackup,
-} from '../buildBackupManifest';
+import type { ListedStream, StreamBackup } from '../buildBackupManifest';
+import { findConsumersPastPending, invalidAckFloorError, mergeIntoErrorField } from '../incompleteBackup';
 import { mayHaveLostMessages } from '../vanishedMessages';
 import { unlistedConsumersReason } from './planIncrement';
 

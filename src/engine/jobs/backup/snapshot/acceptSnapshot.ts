@@ -8,16 +8,15 @@ import { countOf, formatBytes } from '../../../util/text/format';
 import type { ServerWatch } from '../../server/serverWatch';
 import { buildNotRestorableField } from '../../source/notRestorable';
 import { getDurableConsumerConfigs, createArchiveResult } from '../backupStreams';
+import type { ListedStream, StreamBackup } from '../buildBackupManifest';
+import { describeComparison } from '../describeComparison';
 import {
   findConsumersPastPending,
   invalidAckFloorError,
   mergeIntoErrorField,
   offlineConsumersError,
   truncatedBlockError,
-  type ListedStream,
-  type StreamBackup,
-} from '../buildBackupManifest';
-import { describeComparison } from '../describeComparison';
+} from '../incompleteBackup';
 import { vanishedMessagesError } from '../vanishedMessages';
 import { compareWithServer, type SnapshotComparison } from './compareWithServer';
 import { describeLaggingConsumers, explainMissingMessages } from './completeness';

@@ -3,7 +3,7 @@ import type { StreamConfig } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { toStreamState } from '../../../nats/api/replies';
 import { poll } from '../../../util/async/retry';
-import { describeSkippedBlocks } from '../../source/notRestorable';
+import { describeSkippedBlocks } from '../../source/describeOmittedBlock';
 import type { Snapshot } from './completeSnapshot';
 
 const maxAttempts = 4;

@@ -10,7 +10,7 @@ import type { RestorePlan } from '../../restore/plan/restorePlan';
 import type { OperationContext } from '../../run/operationContext';
 import { deleteLostStream, type LossJustification } from '../../safety/deleteLostStream';
 import { withApi, type ServerTarget } from '../../server/withApi';
-import { statisticsOfState } from '../../sets/verify/recordVerification';
+import { statisticsOfState } from '../../sets/verify/archiveStatistics';
 import { indexAccountStreamsExcept, readMirrorStatus, type MirrorOnServer, type MirrorRequest } from './inspectMirror';
 import {
   assertPromotionPlanHolds,

@@ -13,8 +13,9 @@ import type {
 import { mapYielding } from '../../../util/async/pacing';
 import { countOf } from '../../../util/text/format';
 import { describeConsumersAhead } from '../../server/consumersAhead';
-import { assessRestartedOrigin, assessUnreachable, describeMirrorAhead, describeSalvage } from './assessUnreachable';
+import { assessRestartedOrigin, assessUnreachable, describeMirrorAhead } from './assessUnreachable';
 import { describeDamage, describeReset } from './describeResetBackups';
+import { describeSalvage } from './describeSalvage';
 import { evaluateSpareServer } from './evaluateSpareServer';
 import { formatServerNames, isOffline, quorumOf, type StreamVerdict } from './peerStates';
 import { describeRestoreLeftover } from './restoreLeftovers';

@@ -8,7 +8,7 @@ import type {
   VerifiedBackup,
 } from '../../../results/recoveryResults';
 import { countOf, groupDigits, joinNames } from '../../../util/text/format';
-import { describeSalvage } from '../risks/assessUnreachable';
+import { describeSalvage } from '../risks/describeSalvage';
 
 /** Kind of action that a step performs. */
 export type RunbookStepKind =

@@ -14,14 +14,17 @@ import {
   describeDeliveriesToStreams,
 } from '../../configuration/plan/commandChecks';
 import { describeMalformedMessages } from '../../sets/verify/compareArchive';
-import { describeOmittedBlock, findNotRestorableReason } from '../../source/notRestorable';
+import { describeOmittedBlock } from '../../source/describeOmittedBlock';
+import { findNotRestorableReason } from '../../source/notRestorable';
 import { buildReappearingMessageWarnings, checkArchive } from './archiveChecks';
+import { buildStateMismatchWarnings } from './buildStateMismatchWarnings';
 import { checkConfiguration } from './checkConfiguration';
+import { checkPlacement } from './checkPlacement';
 import { checkQuota } from './checkQuota';
 import { checkSubjects } from './checkSubjects';
-import { buildStateMismatchWarnings, describeLimitRemovals, predictLimitRemovals } from './limitRemovals';
+import { describeLimitRemovals, predictLimitRemovals } from './limitRemovals';
 import { describeRelaxedLimit, findRelaxedLimits, type UploadVariant } from './listUploadVariants';
-import { checkPlacement, type StreamToRestore, type TargetServer } from './targetServer';
+import type { StreamToRestore, TargetServer } from './targetServer';
 
 /**
  * Checks a stream for anything that the server would reject, possibly only after the entire upload, or would accept and

@@ -1,15 +1,10 @@
 import { tierNameOf } from '../../../config/verdict/server/accountRules';
 import { BackupError } from '../../../errors';
 import type { StreamConfig } from '../../../model';
-import { formatBytes } from '../../../util/text/format';
 import { serverCodes } from '../../../nats/api/apiRequest';
-import {
-  computeStoredBytes,
-  listUploadVariants,
-  reservedBytesOf,
-  type SizedStream,
-  type UploadVariant,
-} from './listUploadVariants';
+import { formatBytes } from '../../../util/text/format';
+import { listUploadVariants, reservedBytesOf, type UploadVariant } from './listUploadVariants';
+import { computeStoredBytes, type SizedStream } from './storedBytes';
 import type { TargetServer } from './targetServer';
 
 /** The account limit that applies to a stream. Byte counts include all replicas. */

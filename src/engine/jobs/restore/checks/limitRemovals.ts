@@ -1,10 +1,9 @@
 import { limitOf, type LimitField } from '../../../config/fields/streamLimits';
 import { BackupError } from '../../../errors';
-import type { ArchiveSummary, MessagePart, StreamConfig, StreamState } from '../../../model';
+import type { ArchiveSummary, MessagePart, StreamConfig } from '../../../model';
 import { textOf } from '../../../nats/api/replies';
 import type { ServerRules } from '../../../nats/api/serverRules';
 import { countOf, formatDuration, groupDigits } from '../../../util/text/format';
-import { hasLostLastSequence, countRemovedMessages } from '../../source/announcedState';
 
 export const keepExpiredAdvice = 'To keep them, restore the stream with a longer max_age, or with max_age 0.';
 
@@ -199,33 +198,4 @@ export function checkMaxAge(sent: StreamConfig, saved: StreamConfig, summary: Ar
     `Stream ${sent.name}: the server would delete all messages immediately, because max_age is ${formatDuration(sent.max_age ?? 0)} ` +
     `and the newest message is from ${lastTimeOf(summary)}. Restore it with a longer max_age, or with max_age 0.`;
   throw new BackupError('invalidOption', text, { option: 'config' });
-}
-
-/**
- * Returns warnings for an archive that is intact but does not reproduce the original stream exactly.
- *
- * @param announced The stream state that the server reported when it created the archive.
- * @param removals The messages that the stream's limits will remove again during the restore.
- */
-export function buildStateMismatchWarnings(
-  summary: ArchiveSummary,
-  announced: StreamState,
-  removals: readonly LimitRemoval[],
-): string[] {
-  const removed = removals.reduce((max, { messages }) => Math.max(max, messages), 0);
-  const reappearing = countRemovedMessages(summary, announced) - removed;
-  return [
-    ...(reappearing <= 0
-      ? []
-      : [
-          `${countOf(reappearing, 'message')} removed before the backup will reappear, because the original server did not ` +
-            `record which messages were removed.`,
-        ]),
-    ...(hasLostLastSequence(summary, announced)
-      ? [
-          `The stream was at sequence ${announced.lastSeq} but will continue after ${summary.lastSeq}, because the original ` +
-            `server did not save the sequences of its removed messages.`,
-        ]
-      : []),
-  ];
 }

@@ -1,13 +1,13 @@
 import type { TemporaryValue } from '../../../config/fields/temporaryValue';
 import { isSourcingConsumer } from '../../../config/names/serverOwned';
 import { defaultMaxConsumers } from '../../../config/verdict/consumers/consumerLimitRules';
-import { tierNameOf } from '../../../config/verdict/server/accountRules';
 import { reservationOf } from '../../../config/verdict/server/accountStreams';
-import type { StreamConfig, StreamState } from '../../../model';
+import type { StreamConfig } from '../../../model';
 import type { ServerRules } from '../../../nats/api/serverRules';
 import { countOf } from '../../../util/text/format';
-import { exceedsTotalBeforeSubjectLimit, mayIgnoreTtls, type ArchiveSize } from './limitRemovals';
-import type { StoredBytes, StreamToRestore } from './targetServer';
+import { exceedsTotalBeforeSubjectLimit, mayIgnoreTtls } from './limitRemovals';
+import { computeReplicaBytes, type SizedStream } from './storedBytes';
+import type { StreamToRestore } from './targetServer';
 
 /** One value of `max_bytes` with which a stream can be uploaded. Sizes are in bytes, for one replica. */
 export interface UploadVariant {
@@ -140,33 +140,4 @@ export function describeRelaxedLimit({ field, relaxed, planned, reason }: Relaxe
 /** Returns the next step after a failed upload that may have left a stream with a relaxed limit. */
 export function describeLimitToReset(stream: string, { field, relaxed, planned }: RelaxedLimit): string {
   return `If you keep stream ${stream}, set its ${field} to ${planned}. It was ${relaxed} for the upload.`;
-}
-
-/** A stream to restore, reduced to the facts that determine how much storage it needs. */
-export interface SizedStream {
-  config: StreamConfig;
-  summary: ArchiveSize;
-  /** The state that the server reported when it created the backup. */
-  state: Pick<StreamState, 'bytes'>;
-}
-
-/** Returns the size of the messages in one replica of a restored stream. */
-export function computeReplicaBytes({ config, summary, state }: SizedStream): number {
-  // The archive's byte count is for file storage, and a message needs a few bytes less in memory.
-  return config.storage === 'memory' && state.bytes > 0 ? Math.min(summary.bytes, state.bytes) : summary.bytes;
-}
-
-/** Returns the account storage that a restored stream uses, including all replicas. */
-export function computeStoredBytes(stream: SizedStream): StoredBytes {
-  const replicas = stream.config.num_replicas || 1;
-  const total = computeReplicaBytes(stream) * replicas;
-  const bytes = stream.config.storage === 'memory' ? { file: 0, memory: total } : { file: total, memory: 0 };
-  return { ...bytes, byTier: { [tierNameOf(replicas)]: bytes } };
-}
-
-export function addStoredBytes(a: StoredBytes, b: StoredBytes): StoredBytes {
-  const byTier = { ...a.byTier };
-  for (const [tier, { file, memory }] of Object.entries(b.byTier ?? {}))
-    byTier[tier] = { file: file + (byTier[tier]?.file ?? 0), memory: memory + (byTier[tier]?.memory ?? 0) };
-  return { file: a.file + b.file, memory: a.memory + b.memory, byTier };
 }

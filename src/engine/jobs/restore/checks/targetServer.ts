@@ -1,13 +1,12 @@
 import type { AccountStreams } from '../../../config/verdict/server/accountStreams';
 import type { AccountInfo, ArchiveSummary, ConsumerSnapshot, StreamConfig, StreamState } from '../../../model';
 import type { ServerRules } from '../../../nats/api/serverRules';
-import { countOf } from '../../../util/text/format';
 import type { ServerValidations } from '../../configuration/plan/validateOnServer';
 
 /**
  * Highest replica count of any stream, keyed by placement description. At least that many servers match the placement.
  */
-type ReplicasByPlacement = ReadonlyMap<string, number>;
+export type ReplicasByPlacement = ReadonlyMap<string, number>;
 
 /** Stream sizes in bytes, by storage type. */
 export interface StoredBytes {
@@ -55,42 +54,4 @@ export interface TargetServer {
   plannedBytes: StoredBytes;
   /** Current time on this machine. The server's time is unknown until it has restored a stream. */
   now: Date;
-}
-
-/**
- * Returns the highest replica count in use for each placement.
- *
- * @param streams The configurations of the existing streams.
- */
-export function replicasByPlacement(streams: readonly StreamConfig[]): ReplicasByPlacement {
-  const maxReplicas = new Map<string, number>();
-  for (const config of streams) {
-    const placementText = describeStreamPlacement(config);
-    maxReplicas.set(placementText, Math.max(maxReplicas.get(placementText) ?? 0, config.num_replicas ?? 1));
-  }
-  return maxReplicas;
-}
-
-/**
- * Returns a warning if no existing stream has this placement with at least as many replicas. A client cannot query
- * whether a cluster has enough matching servers.
- */
-export function checkPlacement(config: StreamConfig, { clustered, placements }: TargetServer): string[] {
-  const placementText = describeStreamPlacement(config);
-  const replicas = config.num_replicas ?? 1;
-  if (!clustered || placementText === '' || (placements.get(placementText) ?? 0) >= replicas) return [];
-  return [
-    `Cannot check in advance whether there ${replicas === 1 ? 'is a server' : `are ${countOf(replicas, 'server')}`}${placementText}. If not, the cluster ` +
-      `rejects the stream (10005) before any data is sent. In that case, restore it with other tags or to another cluster.`,
-  ];
-}
-
-/**
- * Describes a stream's placement, such as " in cluster east with tags ssd". Returns an empty string if placement is
- * unrestricted.
- */
-export function describeStreamPlacement({ placement }: StreamConfig): string {
-  const { cluster = '', tags } = placement ?? {};
-  const tagList = [...(tags ?? [])].sort().join(', ');
-  return `${cluster === '' ? '' : ` in cluster ${cluster}`}${tagList === '' ? '' : ` with tags ${tagList}`}`;
 }

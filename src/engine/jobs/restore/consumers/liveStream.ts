@@ -6,7 +6,7 @@ import { BackupError, toBackupError } from '../../../errors';
 import type { ConsumerConfig, ConsumerInfo } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { canReadMessages } from '../../../nats/api/leafNodeLimits';
-import { findFirstSequenceSince } from '../../../nats/api/sourcePosition';
+import { findFirstSequenceSince } from '../../../nats/api/streamIdentity';
 import { readLiveSequences, type LiveSequences } from '../../../nats/messages/readLiveSequences';
 import { readNextRawMessage } from '../../../nats/messages/storedMessages';
 import type { MessageRange } from '../../../results/recoveryResults';

@@ -1,7 +1,8 @@
 import { BackupError } from '../../../errors';
 import { serverCodes } from '../../../nats/api/apiRequest';
 import { describeLossEvidence, keptOfflineError, notKnownLostError } from '../../safety/deletionErrors';
-import { checkPlacement, type TargetServer } from '../checks/targetServer';
+import { checkPlacement } from '../checks/checkPlacement';
+import type { TargetServer } from '../checks/targetServer';
 import type { ListedAccount } from './listAfterElections';
 import { rejectPlannedStream, type PlannedStream, type RestoreRequest } from './restorePlan';
 

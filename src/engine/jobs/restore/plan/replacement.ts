@@ -6,7 +6,7 @@ import { optionName } from '../../../util/userTerms';
 import { planIntakeWarnings } from '../../safety/intakeWarnings';
 import { listConsumersInUse } from '../../server/clientRestart';
 import { checkClusterSize } from '../checks/checkClusterSize';
-import { describeStreamPlacement } from '../checks/targetServer';
+import { describeStreamPlacement } from '../checks/checkPlacement';
 import { describeReusedSequences, findReusedSequences } from '../rewrite/nextSequence';
 import { describeConsumerChanges } from './effects/consumerChanges';
 import { countOlderMessages, describeMessagesLost, findNewerMessages } from './effects/messagesLost';

@@ -23,9 +23,10 @@ import type { ConfigurationPlan } from '../../configuration/plan/plan';
 import type { StreamFingerprint } from '../../safety/streamFingerprint';
 import type { KnownServer } from '../../server/knownServer';
 import type { LossEvidence } from '../../server/streamAvailability';
-import { emptyStatistics } from '../../sets/verify/recordVerification';
+import { emptyStatistics } from '../../sets/verify/archiveStatistics';
 import type { OpenedBackup } from '../../source/openBackup';
-import type { SizedStream, UploadVariant } from '../checks/listUploadVariants';
+import type { UploadVariant } from '../checks/listUploadVariants';
+import type { SizedStream } from '../checks/storedBytes';
 import type { NextSequence } from '../rewrite/nextSequence';
 import type { RewrittenArchive } from '../rewrite/rewriteArchive';
 

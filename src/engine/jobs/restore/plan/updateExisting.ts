@@ -5,7 +5,7 @@ import type { StreamRestoreResult } from '../../../results/runResults';
 import type { ConfigurationPlan } from '../../configuration/plan/plan';
 import { planConfiguration } from '../../configuration/plan/planSource';
 import type { OperationContext } from '../../run/operationContext';
-import { statisticsOfState, emptyStatistics } from '../../sets/verify/recordVerification';
+import { statisticsOfState, emptyStatistics } from '../../sets/verify/archiveStatistics';
 import { type PlannedStream, type RestoreRequest } from './restorePlan';
 
 /**

@@ -5,7 +5,7 @@ import { toStreamState } from '../../../nats/api/replies';
 import { withWorkers } from '../../../transfer/threads/workerPool';
 import { reportProgress, type OperationContext } from '../../run/operationContext';
 import { RunMeter } from '../../run/runMeter';
-import { statisticsOfArchive } from '../../sets/verify/recordVerification';
+import { statisticsOfArchive } from '../../sets/verify/archiveStatistics';
 import { addedConsumersOf } from '../plan/addOmittedConsumers';
 import type { PlannedStream, PlannedUpload, RestorePlan } from '../plan/restorePlan';
 import { chooseLastSequence } from '../rewrite/nextSequence';

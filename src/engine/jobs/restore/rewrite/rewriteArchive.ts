@@ -4,7 +4,7 @@ import type { StreamConfig } from '../../../model';
 import type { TransferProgress } from '../../../progress';
 import type { ArchiveChanges, RewriteTaskResult } from '../../../transfer/threads/rewriteTask';
 import type { WorkerPool } from '../../../transfer/threads/workerPool';
-import { buildVerifyTask } from '../../sets/verify/recordVerification';
+import { buildVerifyTask } from '../../sets/verify/archiveStatistics';
 import type { OpenedBackup } from '../../source/openBackup';
 
 /** A temporary copy of an archive with the changes that a restore needs. */

@@ -7,7 +7,7 @@ import type { Difference, Explained, StreamFigures } from '../../../results/runR
 import { poll } from '../../../util/async/retry';
 import { countOf, groupDigits } from '../../../util/text/format';
 import { hasNoConsumers } from '../../server/hasNoConsumers';
-import { statisticsOfState } from '../../sets/verify/recordVerification';
+import { statisticsOfState } from '../../sets/verify/archiveStatistics';
 import { countRemovedMessages, hasLostLastSequence } from '../../source/announcedState';
 import { predictLimitRemovals } from '../checks/limitRemovals';
 import type { RelaxedLimit } from '../checks/listUploadVariants';

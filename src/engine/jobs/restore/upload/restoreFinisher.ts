@@ -7,7 +7,7 @@ import { poll } from '../../../util/async/retry';
 import { countOf } from '../../../util/text/format';
 import type { OperationContext } from '../../run/operationContext';
 import { retryRequest } from '../../server/retryRequest';
-import { statisticsOfState } from '../../sets/verify/recordVerification';
+import { statisticsOfState } from '../../sets/verify/archiveStatistics';
 import { predictLimitRemovals } from '../checks/limitRemovals';
 import { describeRelaxedLimit } from '../checks/listUploadVariants';
 import { withChangedConsumers } from '../plan/effects/consumerRecreation';

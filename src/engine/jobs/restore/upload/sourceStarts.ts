@@ -3,11 +3,8 @@ import type { ArchiveSummary, JsonObject } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { orDenial } from '../../../nats/api/orDenial';
 import { bigintOf, textOf } from '../../../nats/api/replies';
-import {
-  computeStreamIdentity,
-  findArchivedSourcePosition,
-  findFirstSequenceSince,
-} from '../../../nats/api/sourcePosition';
+import { findArchivedSourcePosition } from '../../../nats/api/sourcePosition';
+import { computeStreamIdentity, findFirstSequenceSince } from '../../../nats/api/streamIdentity';
 import type { Explained, StreamRestoreResult } from '../../../results/runResults';
 import { mayRecopySource } from '../plan/effects/restoredReaders';
 import type { PlannedStream, PlannedUpload } from '../plan/restorePlan';

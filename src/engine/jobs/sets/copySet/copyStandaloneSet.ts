@@ -20,7 +20,8 @@ import { reportProgress, type OperationContext } from '../../run/operationContex
 import { RunMeter } from '../../run/runMeter';
 import { chainBytesOf } from '../../source/fetchArchives';
 import { openBackup, type OpenedBackup } from '../../source/openBackup';
-import { buildVerifyTask, recordDecryptedStreams } from '../verify/recordVerification';
+import { buildVerifyTask } from '../verify/archiveStatistics';
+import { recordDecryptedStreams } from '../verify/recordVerification';
 import { verifyBackup } from '../verify/verify';
 import { copyCatalogRecords, readCopySource, type CopySetRequest } from './copySet';
 

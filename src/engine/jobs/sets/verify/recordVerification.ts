@@ -1,20 +1,19 @@
 import { dirname, posix, relative, sep } from 'node:path';
 import { encryptedSuffix } from '../../../backupSet/layout/layout';
-import type { ManifestStream } from '../../../backupSet/manifest/manifest';
 import { readManifest } from '../../../backupSet/manifest/manifestFile';
 import { backupSetFolderOf, type BackupSource, type SourceStream } from '../../../backupSet/read/source';
 import { recordDecryption } from '../../../catalog/logs/decryptionLog';
 import type { FileVerificationResult, VerificationLog } from '../../../catalog/logs/verificationLog';
 import { isDiskFull } from '../../../disk/fileError';
-import { BackupError, isDamageCode, messageOf } from '../../../errors';
-import type { ArchiveSummary, StreamState } from '../../../model';
-import { withoutBackupConsumers } from '../../../nats/connection/readOnly';
+import type { BackupError } from '../../../errors';
+import { isDamageCode, messageOf } from '../../../errors';
+import type { ArchiveSummary } from '../../../model';
 import type { Emit } from '../../../progress';
-import type { StreamFigures, VerifiedArchive, VerifyProblem, VerifyResult } from '../../../results/runResults';
+import type { VerifyProblem, VerifyResult } from '../../../results/runResults';
 import { isReadOnlyFailure } from '../../../storage/storage';
-import type { VerifyTask } from '../../../transfer/threads/transferTasks';
 import { isCommandLine } from '../../../util/userTerms';
-import { buildNotRestorableField, describeOmittedBlock } from '../../source/notRestorable';
+import { describeOmittedBlock } from '../../source/describeOmittedBlock';
+import { buildNotRestorableField } from '../../source/notRestorable';
 
 /**
  * Stores the outcome of verifying all or part of a set. An unreadable file is recorded as neither intact nor damaged.
@@ -133,54 +132,3 @@ export function warnIfUploadNotRecorded(error: unknown, emit: Emit): void {
 function toSetRelativePath(set: string, path: string): string {
   return relative(set, path).replaceAll(sep, '/');
 }
-
-/**
- * Builds the worker task that verifies a stream's archive to its last record. If no configuration accompanies the
- * archive, any stream name inside it is accepted.
- *
- * @throws BackupError if the stream has a known problem or no archive.
- */
-export function buildVerifyTask(stream: SourceStream): VerifyTask {
-  const { name, folder, archivePath, config, sha256, isIncrement, problem } = stream;
-  if (problem !== undefined) throw problem;
-  if (archivePath === undefined) {
-    throw new BackupError('notABackup', `${folder} does not contain a complete stream backup.`);
-  }
-  const anyStream = config === undefined;
-  return {
-    kind: 'verify',
-    archivePath,
-    stream: name,
-    anyStream,
-    ...(sha256 && { sha256 }),
-    ...(isIncrement && { isIncrement }),
-  };
-}
-
-/** Returns the expected statistics of a restored stream: the archive's contents plus the consumers that it omitted. */
-export function statisticsOfArchive(summary: ArchiveSummary, missingConsumers = 0): StreamFigures {
-  return {
-    messages: summary.messages,
-    bytes: summary.bytes,
-    firstSeq: String(summary.firstSeq),
-    lastSeq: String(summary.lastSeq),
-    consumers: withoutBackupConsumers(summary.consumers).length + missingConsumers,
-  };
-}
-
-/** Returns the statistics of a stream as reported by a server. */
-export function statisticsOfState(state: StreamState, consumers = state.consumerCount): StreamFigures {
-  const { messages, bytes, firstSeq, lastSeq } = state;
-  return { messages, bytes, firstSeq: String(firstSeq), lastSeq: String(lastSeq), consumers };
-}
-
-/** Returns the statistics of an archive that was not decrypted, as its manifest recorded them. */
-export function statisticsOfManifestEntry(
-  entry: ManifestStream,
-): Omit<VerifiedArchive, 'stream' | 'path' | 'problems'> {
-  const { format, messages, bytes, firstSeq, lastSeq, consumers, notRestorable } = entry;
-  const optional = { ...(format && { format }), ...(notRestorable !== undefined && { notRestorable }) };
-  return { ...optional, messages, bytes, firstSeq, lastSeq, consumers };
-}
-
-export const emptyStatistics: StreamFigures = { messages: 0, bytes: 0, firstSeq: '0', lastSeq: '0', consumers: 0 };

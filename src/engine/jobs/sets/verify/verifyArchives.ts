@@ -19,8 +19,10 @@ import { countOf, formatBytes } from '../../../util/text/format';
 import type { OperationContext } from '../../run/operationContext';
 import { RunMeter } from '../../run/runMeter';
 import { pathInSetOf, recordLinkFailure } from '../../source/combineChain';
+import { describeOmittedBlock } from '../../source/describeOmittedBlock';
 import { chainBytesOf } from '../../source/fetchArchives';
-import { buildNotRestorableField, describeOmittedBlock } from '../../source/notRestorable';
+import { buildNotRestorableField } from '../../source/notRestorable';
+import { buildVerifyTask, emptyStatistics, statisticsOfArchive, statisticsOfManifestEntry } from './archiveStatistics';
 import {
   checkAgainstDeclaredState,
   checkAgainstFileName,
@@ -29,14 +31,7 @@ import {
   checkMalformedMessages,
   describeEntireStream,
 } from './compareArchive';
-import {
-  buildVerifyTask,
-  emptyStatistics,
-  recordGap,
-  statisticsOfArchive,
-  statisticsOfManifestEntry,
-  warnIfDiskFull,
-} from './recordVerification';
+import { recordGap, warnIfDiskFull } from './recordVerification';
 import { scheduleVerification } from './scheduleVerification';
 import { fitToFreeSpace, VerificationDownloads } from './verificationDownloads';
 

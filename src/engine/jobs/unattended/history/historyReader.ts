@@ -10,7 +10,7 @@ import { readLocation } from '../../../catalog/readLocation';
 import { isCancelled, toPlainError } from '../../../errors';
 import { joinPath } from '../../../storage/address';
 import { EventLoopYielder, mapYielding } from '../../../util/async/pacing';
-import { findSetBeforeLoss } from '../../repairPlan/planRepair';
+import { findSetBeforeLoss } from '../../repairPlan/findSetBeforeLoss';
 import type { BackupStatus, OpenFailure, StreamBackupState, StreamStatus } from '../status/backupStatus';
 import { assessLocation, type LocationRecords } from '../status/readStatus';
 import { reportStatus } from '../status/reportStatus';

@@ -2,7 +2,9 @@ import { originStreamNamesOf } from '../../../../config/names/origins';
 import type { ArchiveSummary, JsonObject, StreamConfig } from '../../../../model';
 import { textOf } from '../../../../nats/api/replies';
 import type { ServerRules } from '../../../../nats/api/serverRules';
-import { computeStreamIdentity, findArchivedSourcePosition } from '../../../../nats/api/sourcePosition';
+import { findArchivedSourcePosition } from '../../../../nats/api/sourcePosition';
+import { computeStreamIdentity } from '../../../../nats/api/streamIdentity';
+import type { PlannedUpload } from '../restorePlan';
 import {
   describeMissingOrigin,
   describeExternalOrigin,
@@ -11,7 +13,6 @@ import {
   adviseResettingSourceAfterRestore,
   describeSourceResumeRisk,
 } from './dependentTexts';
-import type { PlannedUpload } from '../restorePlan';
 
 /**
  * Returns warnings about the messages that a restored mirror or sourcing stream will miss from an origin that is also

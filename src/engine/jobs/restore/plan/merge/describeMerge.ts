@@ -7,7 +7,7 @@ import type { MergeReport } from '../../../../results/runResults';
 import type { MergeTaskResult } from '../../../../transfer/threads/mergeTask';
 import { countSequences } from '../../../../util/sequenceRanges';
 import { countOf, groupDigits, joinFirstNames, joinNames } from '../../../../util/text/format';
-import { describeOmittedBlock } from '../../../source/notRestorable';
+import { describeOmittedBlock } from '../../../source/describeOmittedBlock';
 import type { PlannedMerge, PlanWarning } from '../restorePlan';
 
 const maxListedNames = 10;

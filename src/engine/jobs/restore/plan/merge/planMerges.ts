@@ -9,7 +9,7 @@ import { bucketOf, bucketSubjectsOf } from '../../../../util/bucketNames';
 import { findMergeObstacle } from '../../../repairPlan/findMergeObstacle';
 import type { OperationContext } from '../../../run/operationContext';
 import { canStopIntake } from '../../../safety/intakeWarnings';
-import { statisticsOfState } from '../../../sets/verify/recordVerification';
+import { statisticsOfState } from '../../../sets/verify/archiveStatistics';
 import { buildRestoreConfig } from '../../checks/buildRestoreConfig';
 import type { TargetServer } from '../../checks/targetServer';
 import {

@@ -13,7 +13,7 @@ import { minBigint } from '../../../../util/bigintBounds';
 import { optionName } from '../../../../util/userTerms';
 import { backup } from '../../../backup/backup';
 import { withoutMessages, type OperationContext } from '../../../run/operationContext';
-import { buildVerifyTask } from '../../../sets/verify/recordVerification';
+import { buildVerifyTask } from '../../../sets/verify/archiveStatistics';
 import { chooseLastSequence } from '../../rewrite/nextSequence';
 import type { RestoreRequest } from '../restorePlan';
 import { runMergeTask, type MergePlanning } from './mergePlanning';

@@ -8,13 +8,12 @@ import { formatBytes } from '../../../../util/text/format';
 import { isUnusedStream } from '../../../server/emptyStreams';
 import { checkQuota, storageTermsOf } from '../../checks/checkQuota';
 import {
-  computeReplicaBytes,
   describeRelaxedLimit,
   minPeakBytesOf,
   reservedBytesOf,
-  type SizedStream,
   type UploadVariant,
 } from '../../checks/listUploadVariants';
+import { computeReplicaBytes, type SizedStream } from '../../checks/storedBytes';
 import type { TargetServer } from '../../checks/targetServer';
 import { rejectPlannedStream, toSizedStream, uploadsOf, type PlannedStream, type RestoreRequest } from '../restorePlan';
 import { SpaceProbe, storageTypeOf } from './spaceProbe';

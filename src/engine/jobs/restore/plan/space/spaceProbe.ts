@@ -6,7 +6,7 @@ import { assertMayDelete, dryRunReservation } from '../../../../nats/api/dryRun'
 import type { JetStreamApi } from '../../../../nats/api/jetstreamApi';
 import { isTooLargeToPlace } from '../../../../nats/api/serverTexts';
 import { generateUnusedName } from '../../../../nats/connection/readOnly';
-import { describeStreamPlacement } from '../../checks/targetServer';
+import { describeStreamPlacement } from '../../checks/checkPlacement';
 
 /** Time until a cluster's placement reflects a deletion. A server reports its free storage at most once a second. */
 export const storageReportDelayMs = 1200;

@@ -1,0 +1,82 @@
+import type { Catalog } from '../../catalog/catalog';
+import { findLoss, hasMessageOf } from '../../catalog/judgement/compareStates';
+import { findPointWithNewerMessages } from '../../catalog/judgement/findPointWithNewerMessages';
+import type { StreamHistory } from '../../catalog/judgement/streamHistory';
+import { findNewerSafetyBackup } from '../../catalog/queries/findNewerSafetyBackup';
+import { isDataRestorePoint, toVerifiedBackup, type DataRestorePoint } from '../../catalog/restorePoint';
+import { toLiveSample } from '../../catalog/streamSample';
+import type { StreamInfo } from '../../model';
+import type { RepairOffer } from '../../results/recoveryResults';
+import { countOf } from '../../util/text/format';
+import type { RepairChoice } from './selectRepairPoint';
+
+/** Returns the other backups that the user may need if a stream is restored from the set in `directory`. */
+export function listRepairOffers(catalog: Catalog, stream: string, directory: string): RepairOffer[] {
+  const history = catalog.histories.get(stream);
+  const point = history?.points.filter(isDataRestorePoint).find(({ set }) => set.directory === directory);
+  return history === undefined || point === undefined ? [] : listOffers(catalog, history, { point, base: point });
+}
+
+/** Returns the backups that a choice passes over, starting with those from before the stream's other losses. */
+export function listOffers(
+  catalog: Catalog,
+  history: StreamHistory,
+  { point, base }: RepairChoice,
+  live?: StreamInfo,
+): RepairOffer[] {
+  const offers: RepairOffer[] = [];
+  const offer = (kind: RepairOffer['kind'], other: DataRestorePoint, text: string) =>
+    offers.push({ kind, backup: toVerifiedBackup(other), text });
+  if (base !== undefined) {
+    for (const other of listBeforeOtherLosses(history, base)) offer('otherLoss', other, describeOtherLoss(other, base));
+    const safety = findNewerSafetyBackup(catalog, history, base);
+    if (safety !== undefined && !isStillLive(safety, base, live, catalog.input.now))
+      offer('safety', safety, `The safety backup from ${describeNewerMessages(safety)}`);
+    if (base !== point) {
+      const text = `A salvaged set is used, because it continues the backup from ${toVerifiedBackup(base).startedAt}, which has only ${countMessages(base)}.`;
+      offer('regular', base, text);
+    }
+  }
+  const salvaged = findPointWithNewerMessages(history.salvaged, point);
+  if (salvaged !== undefined)
+    offer('salvaged', salvaged, `The set that was salvaged at ${describeNewerMessages(salvaged)}`);
+  return offers;
+}
+
+/** Returns whether a stream continues its safety backup instead of the lost state, as after a repair that was rolled back. */
+function isStillLive(
+  safety: DataRestorePoint,
+  lost: DataRestorePoint,
+  live: StreamInfo | undefined,
+  time: number,
+): boolean {
+  if (live === undefined) return false;
+  const sample = toLiveSample(live);
+  return !hasMessageOf(lost.sample, sample) && findLoss(safety.stream, safety.sample, { sample, time }) === undefined;
+}
+
+/** Returns the last good restore point before each loss that `chosen` does not repair, newest first. */
+function listBeforeOtherLosses({ resets, partialLosses }: StreamHistory, chosen: DataRestorePoint): DataRestorePoint[] {
+  const losses = [
+    ...resets.filter(({ earlierPoints }) => !earlierPoints.includes(chosen)),
+    ...partialLosses.filter(({ before, isEstimate }) => (isEstimate ? before !== chosen : before.time < chosen.time)),
+  ];
+  return [...new Set(losses.flatMap(({ before }) => before ?? []))]
+    .filter(({ sample }) => sample.messages > 0)
+    .sort((a, b) => b.time - a.time);
+}
+
+function describeOtherLoss(other: DataRestorePoint, chosen: DataRestorePoint): string {
+  const contents = `The backup from ${toVerifiedBackup(other).startedAt} has ${countMessages(other)} from before`;
+  return other.time < chosen.time
+    ? `The chosen backup has ${countMessages(chosen)}, and was itself taken after a loss. ${contents} that loss.`
+    : `${contents} a later loss.`;
+}
+
+function describeNewerMessages(point: DataRestorePoint): string {
+  return `${toVerifiedBackup(point).startedAt} has newer messages: ${countMessages(point)}, up to sequence ${point.sample.lastSeq}.`;
+}
+
+function countMessages({ sample }: DataRestorePoint): string {
+  return countOf(sample.messages, 'message');
+}
