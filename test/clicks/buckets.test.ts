@@ -10,8 +10,10 @@ import { acrossLeafNode } from '../support/servers/acrossLeafNode';
 import { startNatsServer } from '../support/servers/natsServer';
 import { natsServerVersions } from '../support/servers/tools';
 import { openWithContexts } from '../support/vscode/openWithContexts';
-import { anySetRow } from '../support/vscode/trees/rowText';
+import { retryInputUntil } from '../support/vscode/retryInputUntil';
 import type { VscodeOptions } from '../support/vscode/servedVscode';
+import { anySetRow } from '../support/vscode/trees/rowText';
+import { inputTimeoutMs } from '../support/vscode/vscodeWindow';
 
 const goodFlags = '{"checkout":true,"limit":100}';
 const badFlags = '{"checkout":false}';
@@ -111,7 +113,11 @@ describe('Keys and objects in the workbench', () => {
     await eventually(async () => assert.match(await input.inputValue(), /q3\.pdf$/));
     assert.notEqual(await input.inputValue(), path);
     await input.fill(path);
-    await vscode.quickInput.getByRole('button', { name: 'OK' }).click();
+    // VS Code's own dialog can lose the click while it lists the new folder.
+    await retryInputUntil(
+      () => vscode.quickInput.getByRole('button', { name: 'OK' }).click({ timeout: inputTimeoutMs }),
+      () => input.isHidden(),
+    );
     await vscode.waitForNotification(/Saved "reports\/q3\.pdf"/);
     assert.ok(readFileSync(path).equals(report));
   });

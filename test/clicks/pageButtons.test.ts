@@ -94,7 +94,9 @@ describe('the buttons and colors of text pages', () => {
   it('applies a diff with the server, and confirms the click if the plan has a warning', async () => {
     const expectFirstSuggestion = (text: string, title: RegExp) =>
       eventually(async () => assert.match((await vscode.findMatchingCommands(text))[0] ?? '', title));
-    for (const word of ['nats', 'JetStream']) await expectFirstSuggestion(word, /^NATS JetStream: Add Backup Location/);
+    await expectFirstSuggestion('nats', /^NATS JetStream: Add Backup Location/);
+    // VS Code generates this command from the title of the side bar.
+    await expectFirstSuggestion('JetStream', /^JetStream: Focus on Backups View/);
     for (const word of ['save', 'diff', 'apply'])
       await expectFirstSuggestion(`JetStream ${word}`, new RegExp(`^NATS JetStream: ${word} Configuration`, 'i'));
     await saveConfiguration();

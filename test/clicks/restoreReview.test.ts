@@ -26,7 +26,7 @@ describe('the restore review screen', () => {
   async function openReview(options: Pick<VscodeOptions, 'theme'> = {}) {
     const vscode = cleanUp(await openWithContexts(temp(), { shop: { url } }, options), (each) => each.close());
     await vscode.openContainer('JetStream');
-    await vscode.runContextMenuEntry('Backups', /:\d+ streams?/, 'Restore Streams…');
+    await vscode.runContextMenuEntry('Backups', /:[\d,]+ streams?/, 'Restore Streams…');
     return vscode;
   }
 

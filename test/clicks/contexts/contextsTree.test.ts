@@ -220,6 +220,8 @@ describe('Contexts view in the workbench', () => {
     await vscode.treeRow('Contexts', /^Account.*2,000 streams/);
     const selected = await vscode.treeRow('Contexts', /^S0000/);
     await selected.click();
+    // The click expands the row, which moves the rows below it.
+    await vscode.treeRow('Contexts', /^No consumers/);
     const tooltip = await vscode.hoverRow('Contexts', /^S0002/);
     await withClient(server.url, (nc) => nc.jetstream().publish('s0001', 'x'), shopUser);
     await vscode.treeRow('Contexts', /^S00011 message/);
