@@ -177,7 +177,7 @@ export { listRepairOffers } from './jobs/repairPlan/listOffers';
 export { assertCanRollBack } from './jobs/restore/assertCanRollBack';
 export {
   assessRestore,
-  describeExpiredMessages,
+  describeMissingMessages,
   describeRestorePlan,
   findOriginal,
 } from './jobs/restore/assessRestore';

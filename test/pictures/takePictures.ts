@@ -32,7 +32,7 @@ export async function takePictures(version: string, target: string): Promise<voi
     await showPlan(vscode, join(folder, 'workspace'));
     await saveScreenshot(vscode, join(target, 'plan.png'), '.part.editor', 470);
     await showRecovery(vscode, cluster);
-    await saveScreenshot(vscode, join(target, 'recovery.png'), '.part.editor', 640);
+    await saveScreenshot(vscode, join(target, 'recovery.png'), '.part.editor', 690);
     await showLoss(vscode, cluster);
     await saveScreenshot(vscode, join(target, 'loss.png'), '.monaco-workbench', 560);
     await showHistory(vscode, join(folder, 'workspace', 'jetstream-backups'));

@@ -1,4 +1,4 @@
-import { describeExpiredMessages, findOriginal, type StreamRestoreResult } from '../../engine';
+import { describeMissingMessages, findOriginal, type StreamRestoreResult } from '../../engine';
 import { mapYielding } from '../../engine/helpers';
 import type { RestoredStream } from '../services/documents/restoredStreams';
 import type { ResultPage } from '../services/documents/resultPages';
@@ -44,8 +44,9 @@ async function renderOverview({ streams, lacking }: ResultPage): Promise<PageLin
   );
   const setAsideCount = restored.reduce((sum, { replaced }) => sum + (replaced?.setAsideMessages ?? 0), 0);
   const setAside = t(
-    'The replace set aside up to {0} in the safety backups that are named below.',
+    'The replace set aside up to {0} of {1}. The section of each stream names its safety backup.',
     countOf(setAsideCount, 'message'),
+    namesOf(restored.filter(({ replaced }) => replaced?.setAsideMessages)),
   );
   const matchingCountText = formatStreamCount(restored.length - unmatchedStreams.length, totalCount);
   const success = restored.some(({ merged }) => merged !== undefined)
@@ -86,7 +87,7 @@ function renderComparison(result: StreamRestoreResult): PageLine[] {
     ...describeFilter(result),
     ...describeComparison(result),
     ...describeOriginal(result),
-    ...[...describeExpiredMessages(result), ...(result.nextSteps ?? [])].flatMap((step) => [
+    ...[...describeMissingMessages(result), ...(result.nextSteps ?? [])].flatMap((step) => [
       '',
       styled('warning', step),
     ]),

@@ -35,7 +35,7 @@ export function createTimeline(send: Send): Component<{ timeline: TimelineView; 
     const streamRows = streams.map((stream, row) => {
       const cells = events.map((event, column) => {
         const cell = stream.cells[column] ?? { text: '' };
-        const label = `${stream.name}, ${event.time}, ${cell.text || event.state}`;
+        const label = `${stream.name}, ${event.time}, ${cell.text}`;
         return createCell(`cell-${row + 1}-${column}`, label, event, stream.id, drawCell(cell));
       });
       return createRow(createHeader(stream), cells, stream.messages);

@@ -261,15 +261,19 @@ function findMergeEffects({ restoredAs: stream, outcome, merged, steps }: Stream
     ]),
     ...toFindings('warning', withName(describeRenumbering(merged))),
     ...toFindings(
-      omitted.filtered + omitted.superseded > 0 ? 'warning' : 'note',
+      omitted.filtered + omitted.superseded > 0 || merged.gap !== undefined ? 'warning' : 'note',
       withName(describeMergeOmissions(merged)),
       stepsFieldOf([{ steps }]),
     ),
   ];
 }
 
-/** Returns the sentences that state how many messages of a restored stream had expired, and how to keep them. */
-export function describeExpiredMessages({ restoredAs, expired }: StreamRestoreResult): string[] {
+/** Returns sentences about the messages that a restored stream lacks, although it matches its plan. */
+export function describeMissingMessages(result: StreamRestoreResult): string[] {
+  return [...describeExpiredMessages(result), ...(result.merged ? describeMergeOmissions(result.merged) : [])];
+}
+
+function describeExpiredMessages({ restoredAs, expired }: StreamRestoreResult): string[] {
   if (expired === undefined) return [];
   const count = `${expired.exact ? '' : 'up to '}${countOf(expired.messages, 'message')}`;
   return [`${restoredAs}: ${count} had expired. ${keepExpiredAdvice}`];

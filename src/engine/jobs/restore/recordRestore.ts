@@ -5,6 +5,7 @@ import { joinPath } from '../../storage/address';
 import { countOf } from '../../util/text/format';
 import { deploymentOf } from '../server/knownServer';
 import { assessRestore, findOriginal } from './assessRestore';
+import { describeMergeOmissions } from './plan/merge/describeMerge';
 import type { RestorePlan } from './plan/restorePlan';
 import type { ReplaceRequest } from './replace/replaceStream';
 
@@ -51,7 +52,8 @@ function describeEffect({ restoredAs, outcome, expected, merged, replaced }: Str
   const done = merged
     ? `Merged ${countOf(merged.returned, merged.unit)} into ${restoredAs}.`
     : `Restored ${restoredAs} with ${countOf(expected.messages, 'message')}.`;
-  return [outcome === 'restored' && done, replaced && findOriginal(restoredAs, replaced).text]
+  const omissions = merged ? describeMergeOmissions(merged) : [];
+  return [outcome === 'restored' && done, ...omissions, replaced && findOriginal(restoredAs, replaced).text]
     .filter(Boolean)
     .join(' ');
 }

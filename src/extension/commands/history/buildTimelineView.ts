@@ -71,7 +71,7 @@ function buildStreamView(stream: StreamTimeline, events: readonly HistoryEvent[]
     const count = countAt(event);
     if (point === undefined) {
       const isGap = event.kind === 'failure' || (event.kind === 'set' && event.safety === undefined);
-      return { text: describeAbsence(event), ...(isGap && { mark: 'absent' }) };
+      return { text: describeAbsence(event) || t('Not affected'), ...(isGap && { mark: 'absent' }) };
     }
     const mark = markOf(event, point);
     if (count === undefined) return { mark, text: labelOf(mark) };

@@ -176,7 +176,7 @@ async function confirmStreamReplacement(
   const formatPrompt = (name: string) => {
     if (isMerged(name))
       return t(
-        '{0} will be paused, backed up and recreated with all messages. Type its name to confirm.',
+        '{0} will be paused, backed up and recreated with the merged messages. Type its name to confirm.',
         escapeInvisible(name),
       );
     return lacksSafetyBackup(name)
@@ -199,10 +199,11 @@ async function confirmStreamReplacement(
         formatPrompt(name),
       ),
     isMergeOnly
-      ? t('{0} will be paused, backed up and recreated with all messages.', countOf(replaced.length, 'stream'))
+      ? t('{0} will be paused, backed up and recreated with the merged messages.', countOf(replaced.length, 'stream'))
       : withChangeNote(changed, t('{0} will be deleted and replaced.', countOf(replaced.length, 'stream'))),
   );
-  const title = isMergeOnly ? t('Merge streams in {0}', context) : t('Replace streams in {0}', context);
+  const mergeTitle = isMergeOnly ? t('Merge streams in {0}', context) : t('Merge and replace streams in {0}', context);
+  const title = replaced.some(isMerged) ? mergeTitle : t('Replace streams in {0}', context);
   return steps.length === 0 || (await runPromptSteps(title, () => steps));
 }
 

@@ -76,7 +76,7 @@ export function describeBackupOnlyStream({ lastVerifiedBackup: backup, repair }:
 }
 
 const labelsByReason: Readonly<Record<SafetyReason, string>> = {
-  replace: t('safety backup before a replacement'),
+  replace: t('safety backup before a replacement or merge'),
   delete: t('safety backup before a deletion'),
   purge: t('safety backup before a purge'),
   deleteMessage: t('safety backup before deleting a message'),

@@ -45,7 +45,7 @@ export function describeMergeOmissions({
     ),
     ...(gap
       ? [
-          `Sequences ${gap.first} to ${gap.last} are in neither the backup nor the stream, so any messages that they had do not return.`,
+          `Sequences ${gap.first} to ${gap.last} are in neither the backup nor the stream, so up to ${countOf(Number(gap.last) - Number(gap.first) + 1, 'message')} cannot return.`,
         ]
       : []),
   ];
