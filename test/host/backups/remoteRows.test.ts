@@ -6,10 +6,17 @@ import { backupRequest, plainSettings, runBackup } from '../../support/engine/en
 import { eventually } from '../../support/eventually';
 import { startRelay, type Relay } from '../../support/servers/network/relay';
 import { useS3Server } from '../../support/storage/s3Server';
-import { createTestBackupsTree } from '../../support/vscode/trees/backupsTree';
 import { setUserSetting } from '../../support/vscode/remoteLocation';
-import { accessibleLabelOf, anySetRow, readRows, readRowTexts, row } from '../../support/vscode/trees/rowText';
 import { useSampleContext } from '../../support/vscode/sampleContext';
+import { createTestBackupsTree } from '../../support/vscode/trees/backupsTree';
+import {
+  accessibleLabelOf,
+  anySetRow,
+  readRows,
+  readRowTexts,
+  row,
+  tooltipOf,
+} from '../../support/vscode/trees/rowText';
 
 const context = 'remote-rows';
 
@@ -17,7 +24,7 @@ describe('the rows of a remote location', () => {
   const s3 = useS3Server();
   const sample = useSampleContext(context);
   const temp = useTempDir();
-  const location = /127\.0\.0\.1/;
+  const location = /^backups\/test-/;
   const group = [location, /^remote-rows/];
   let disposables: Disposables;
   let relay: Relay;
@@ -53,7 +60,7 @@ describe('the rows of a remote location', () => {
     const sentBefore = relay.sent;
     const { tree, sets } = await createTestBackupsTree(disposables, temp());
     await sets.listAll();
-    await tree.getChildren();
+    assert.match(tooltipOf(row(await tree.getChildren(), location)), /127\.0\.0\.1/);
     assert.equal(relay.sent, sentBefore);
     const readEverything = async () => {
       await waitForRows(tree, /^ORDERS \| 500 messages.*\nmanifest\.json$/, ...group, anySetRow);
