@@ -173,7 +173,9 @@ describe('the configuration folders of staging and prod', () => {
     await vscode.runCommand('View: Close All Editors');
     await vscode.runCommand('Go to File...');
     await vscode.quickInput.locator('input.input').fill(name);
-    await vscode.pickQuickPick(name);
+    // A click can be lost when the search results replace the rows of the recent files.
+    await vscode.quickInput.locator('.monaco-list-row.focused').filter({ hasText: name }).waitFor();
+    await vscode.page.keyboard.press('Enter');
   }
 
   function write(path: string, content: object | string): void {
