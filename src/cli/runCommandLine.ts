@@ -177,10 +177,7 @@ function createKeyring(invocation: Invocation, threads: WorkerThreads, signal: A
   return {
     recipients: async () => (await load()).recipients,
     identities: async () => (await load()).identities,
-    ownRecipients: async () => {
-      const { identities } = await load();
-      return identities.length === 0 ? [] : await (ownRecipients ??= recipientsOf(threads, identities));
-    },
+    ownRecipients: () => (ownRecipients ??= load().then(({ identities }) => recipientsOf(threads, identities))),
     missingKeyHint: "Specify a matching private key with --identity. The set's manifest.json lists its public keys.",
   };
 }

@@ -43,16 +43,8 @@ export { stringifyRedacted } from './util/json/stringifyRedacted';
 export { isRfc3339Timestamp, isSequence, parseMessagePosition } from './util/parseMessagePosition';
 export { parseUserTime, toUtcTime } from './util/parseUserTime';
 export { isPlainVersion } from './util/serverVersion';
-export { isStreamPattern, isStreamSelected, onlyNamedStreamOf } from './util/streamSelection';
+export { isStreamSelected, onlyNamedStreamOf } from './util/streamSelection';
 export { isSubjectFilter } from './util/subjectFilter';
-export {
-  countOf,
-  formatBytes,
-  formatDuration,
-  groupDigits,
-  joinNames,
-  spellDuration,
-  withFinalPeriod,
-} from './util/text/format';
+export { countOf, formatBytes, formatDuration, groupDigits, joinNames, withFinalPeriod } from './util/text/format';
 export { escapeInvisible, escapeMarkdown } from './util/text/escape';
 export { withOptionNames } from './util/userTerms';

@@ -42,7 +42,7 @@ export {
   listBackupsBeforeResets,
   restorableBackupOf,
 } from './catalog/queries/recoveryBackups';
-export { readDefaultRestorePoints, selectDefaultRestorePoints } from './catalog/queries/selectDefaultRestorePoints';
+export { selectDefaultRestorePoints } from './catalog/queries/selectDefaultRestorePoints';
 export { hasNoSoundSet, readLocation } from './catalog/readLocation';
 export type { SetDrills } from './catalog/readSetDrills';
 export type { RetentionRule } from './catalog/retention/retentionSlots';
@@ -133,7 +133,7 @@ export type {
 } from './jobs/entries/bucketRequests';
 export { findBucketByName } from './jobs/entries/bucketRun';
 export { mergeRevisions, type KnownRevision } from './jobs/entries/mergeRevisions';
-export { suggestEarlierBackup } from './jobs/entries/suggestEarlierBackup';
+export { planSelectedEntries } from './jobs/entries/planSelectedEntries';
 export { findOperations, type UnfinishedOperation } from './jobs/journal/findOperations';
 export { resolutionsOf, type Resolution } from './jobs/journal/resolutionsOf';
 export { describeOperation } from './jobs/journal/operationWarnings';
@@ -183,16 +183,11 @@ export {
 } from './jobs/restore/assessRestore';
 export { assessRestorePlan } from './jobs/restore/assessRestorePlan';
 export {
+  assessConsumerPlan,
   assessConsumerRestore,
   describeConsumerMove,
-  describeOtherPosition,
 } from './jobs/restore/consumers/assessConsumerRestore';
-export {
-  countChangedConsumers,
-  mayDeleteMessages,
-  type ConsumerRestorePlan,
-  type ConsumerRestoreRequest,
-} from './jobs/restore/consumers/consumerRestorePlan';
+export type { ConsumerRestorePlan, ConsumerRestoreRequest } from './jobs/restore/consumers/consumerRestorePlan';
 export type { CopyStreamsRequest } from './jobs/restore/copyStreams';
 export { assessExtraction } from './jobs/restore/extract/assessExtraction';
 export type { ExportTgzRequest, ExtractToStoreRequest } from './jobs/restore/extract/extractRequest';
@@ -229,11 +224,11 @@ export { describeSkippedEmptyStream, isUnusedStream } from './jobs/server/emptyS
 export { hasNoConsumers } from './jobs/server/hasNoConsumers';
 export { describeKnownServer, identifyDeployment, readLiveAccount } from './jobs/server/knownServer';
 export { findSetNameProblem, resolveRenameTarget } from './jobs/sets/findSetNameProblem';
-export { assessPrune, describePruneExtent, describePrunePlan, reportPrunePlan } from './jobs/sets/prune/assessPrune';
+export { assessPrune } from './jobs/sets/prune/assessPrune';
 export { assessSetDeletion, deleteSet, deleteSets, type SetDeletionImpact } from './jobs/sets/prune/assessSetDeletion';
-export { createPrunePlan, planPruning, type PruneRequest } from './jobs/sets/prune/planPruning';
+export { planPruning, type PruneRequest } from './jobs/sets/prune/planPruning';
 export { pruneSets } from './jobs/sets/prune/pruneSets';
-export { removeLeftovers } from './jobs/sets/removeLeftovers';
+export { runPruneJob, runPrunePlan } from './jobs/sets/runPruneJob';
 export { testLocation, type LocationTestResult } from './jobs/sets/testLocation';
 export { assessVerification, findDamage } from './jobs/sets/verify/assessVerification';
 export { openBackup, OpenedBackup } from './jobs/source/openBackup';

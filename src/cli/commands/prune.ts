@@ -1,20 +1,8 @@
-import {
-  assessPrune,
-  CatalogReader,
-  contextFolderName,
-  createPrunePlan,
-  describePruneExtent,
-  describePrunePlan,
-  pruneSets,
-  removeLeftovers,
-  reportPrunePlan,
-  type OperationContext,
-  type RetentionRule,
-} from '../../engine';
-import { dayMs, joinPath } from '../../engine/helpers';
+import { runPruneJob, type OperationContext, type RetentionRule } from '../../engine';
+import { dayMs } from '../../engine/helpers';
 import { approvePlan } from '../approvePlan';
 import { findSafetyLocation } from '../locations';
-import { type Outcome } from '../output';
+import type { Outcome } from '../output';
 import { readDuration, readInteger, usageError, type Invocation } from '../readArguments';
 import { resolveBackupName } from '../resolveConnection';
 import { noBackupsError } from './list';
@@ -30,31 +18,21 @@ export async function runPrune(invocation: Invocation, ctx: OperationContext): P
   const { directory, flags } = invocation;
   const rule = readRetentionRule(invocation);
   const context = await resolveBackupName(invocation);
-  const folder = joinPath(directory, contextFolderName(context));
   const request = {
-    folders: [folder],
+    location: directory,
     context,
     rule,
     rehashes: flags.rehash === true,
     operationLocations: [findSafetyLocation(invocation)],
-    reader: new CatalogReader(),
     mayBlock: true,
+    isDryRun: flags['dry-run'] === true,
+    isPreapproved: flags.yes === true,
+    approve: (lines: string[], extent: string) =>
+      approvePlan(invocation, { lines, question: `Permanently delete ${extent}?` }, ctx.signal),
   };
-  const preview = await createPrunePlan(request, ctx.signal);
-  const { sets } = preview;
-  if (sets.length === 0) throw await noBackupsError(directory, context);
-  const approved = new Set(sets.filter(({ action }) => action === 'remove').map((set) => set.directory));
-  if (flags['dry-run']) return { ...reportPrunePlan(sets), result: { sets } };
-  if (approved.size === 0) {
-    if (flags.yes) await removeLeftovers(folder, ctx, request.reader.sets);
-    return { ...reportPrunePlan(sets), result: { sets } };
-  }
-  const question = `Permanently delete ${describePruneExtent(sets)}?`;
-  await approvePlan(invocation, { lines: describePrunePlan(sets), question }, ctx.signal);
-  await removeLeftovers(folder, ctx, request.reader.sets);
-  const isConfirmed = (set: string) => approved.has(set);
-  const result = await pruneSets({ ...request, isConfirmed, preview }, ctx);
-  return { ...assessPrune(result, approved), result };
+  const report = await runPruneJob(request, ctx);
+  if (report.result.sets.length === 0) throw await noBackupsError(directory, context);
+  return report;
 }
 
 function readRetentionRule({ flags }: Invocation): RetentionRule {

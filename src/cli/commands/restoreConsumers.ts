@@ -1,22 +1,17 @@
 import {
+  assessConsumerPlan,
   assessConsumerRestore,
   collectSteps,
-  countChangedConsumers,
-  describeConsumerMove,
-  describeKnownServer,
-  describeOtherPosition,
   identifySource,
-  mayDeleteMessages,
   parseMessageFilter,
   planConsumerRestore,
   restoreConsumers,
   undoFolderOf,
-  type ConsumerRestorePlan,
   type NextStep,
   type OperationContext,
   type RestoreConsumersResult,
 } from '../../engine';
-import { countOf, isStreamPattern } from '../../engine/helpers';
+import { countOf, onlyNamedStreamOf } from '../../engine/helpers';
 import { readBeforeTime } from '../applyAsOf';
 import { approvePlan } from '../approvePlan';
 import { assertUsableSafetyLocation, createKnownBackups, findSafetyLocation } from '../locations';
@@ -31,7 +26,9 @@ export async function runConsumerRestore(
   ctx: OperationContext,
 ): Promise<Outcome> {
   const { flags, source } = invocation;
-  const stream = readSingleStream(invocation);
+  const stream = onlyNamedStreamOf(invocation);
+  if (stream === undefined)
+    throw usageError('--consumer needs the name of exactly one stream. Specify it with --stream.');
   const until = parseMessageFilter(flags.until, undefined, { until: '--until', subjects: '--subject' })?.until;
   const before = readBeforeTime(invocation);
   const identified = source === undefined ? undefined : await identifySource(source);
@@ -56,8 +53,7 @@ export async function runConsumerRestore(
   const plan = await planConsumerRestore(request, ctx);
 
   const { preview } = plan;
-  const lines = describePlan(plan);
-  const count = countChangedConsumers(preview);
+  const { lines, count, destroyed } = assessConsumerPlan(plan);
   if (flags['dry-run']) {
     const summary = `Dry run: ${countOf(count, 'consumer')} would be restored. Nothing was changed.`;
     return { status: assessConsumerRestore(preview).status, details: lines, summary, result: preview };
@@ -66,7 +62,6 @@ export async function runConsumerRestore(
   const location = findSafetyLocation(invocation, identified);
   if (preview.consumers.some(({ previousSeq }) => previousSeq !== undefined))
     await assertUsableSafetyLocation(invocation, { location, context: settings.context }, true);
-  const destroyed = mayDeleteMessages(preview) ? [preview.stream] : [];
   await approvePlan(
     invocation,
     { lines, question: `Restore ${countOf(count, 'consumer')} in ${plan.context}?`, destroyed },
@@ -92,27 +87,6 @@ export async function runConsumerRestore(
     nextSteps: saved,
     steps: collectSteps([report, { steps: listUndoSteps(result, flags['start-sequence'] === true) }]),
   };
-}
-
-function readSingleStream({ streams = [] }: Invocation): string {
-  const [stream] = streams;
-  if (stream === undefined || streams.length > 1 || isStreamPattern(stream))
-    throw usageError('--consumer needs the name of exactly one stream. Specify it with --stream.');
-  return stream;
-}
-
-function describePlan({
-  context,
-  server,
-  preview: { stream, source, consumers, notes, otherPositions = [] },
-}: ConsumerRestorePlan): string[] {
-  return [
-    `Plan for the consumers of stream ${stream} in ${context} (${describeKnownServer(server)}):`,
-    ...(source === undefined ? [] : [`Backup: ${source}`]),
-    ...consumers.flatMap((move) => describeConsumerMove(move).map((text, at) => `${at === 0 ? '  ' : '    '}${text}`)),
-    ...notes,
-    ...otherPositions.map(describeOtherPosition),
-  ];
 }
 
 /** Returns the steps that move consumers back to where they were. */

@@ -1,21 +1,17 @@
 import {
   assessEntryRestore,
-  BackupError,
   BucketClient,
   describeKnownServer,
   describePlannedEntries,
   identifySource,
   isEntryWrite,
+  planSelectedEntries,
   predictEntryRestore,
-  readDefaultRestorePoints,
-  readLocation,
-  suggestEarlierBackup,
   type Bucket,
-  type Catalog,
   type EntryRestorePlan,
   type OperationContext,
 } from '../../engine';
-import { bucketOf, countOf, entryNounOf, onlyNamedStreamOf, streamNameOf } from '../../engine/helpers';
+import { bucketOf, countOf, entryNounOf, onlyNamedStreamOf } from '../../engine/helpers';
 import { readBeforeTime } from '../applyAsOf';
 import { approvePlan } from '../approvePlan';
 import { assertUsableSafetyLocation, findSafetyLocation } from '../locations';
@@ -26,33 +22,26 @@ import { readRevision } from './get';
 
 /** Runs `restore --key`. */
 export async function runEntryRestore(invocation: Invocation, ctx: OperationContext): Promise<Outcome> {
-  const { flags } = invocation;
+  const { flags, source, directory: location } = invocation;
   const bucket = readBucket(invocation);
   const revision = flags.revision === undefined ? undefined : readRevision(flags.revision);
-  const identified = invocation.source === undefined ? undefined : await identifySource(invocation.source);
+  const identified = source === undefined ? undefined : await identifySource(source);
   const settings = await resolveWritableSettings(
     invocation,
     ctx.signal,
     identified && (identified.set?.context ?? unnamedServer),
   );
-  const { source, cautions, catalog } = await chooseBackup(invocation, streamNameOf(bucket), ctx.signal);
+  const before = readBeforeTime(invocation);
+  const from = source ?? { location, context: await resolveBackupName(invocation), before };
   const client = new BucketClient();
   try {
-    const matching = await client.findMatching({ source, bucket }, flags.key ?? [], ctx);
-    const { names, notes } = matching;
-    if (revision !== undefined && names.length > 1)
-      throw usageError('--revision needs exactly one key or object. Name it with --key.');
-    const entries = names.map((name) => ({ name, ...(revision !== undefined && { revision }) }));
-    const plan = await client.planRestore({ settings, source, bucket, entries }, ctx);
-    const warnings = [...cautions, ...notes, ...plan.warnings];
-    const outcome = await runPlan(
-      invocation,
+    const selected = await planSelectedEntries(
       client,
-      { ...plan, warnings },
-      findSafetyLocation(invocation, identified),
+      { settings, bucket, from, keys: flags.key ?? [], revision },
       ctx,
     );
-    const steps = [...(catalog ? suggestEarlierBackup(catalog, plan, matching) : []), ...(outcome.steps ?? [])];
+    const outcome = await runPlan(invocation, client, selected.plan, findSafetyLocation(invocation, identified), ctx);
+    const steps = [...selected.steps, ...(outcome.steps ?? [])];
     return { ...outcome, ...(steps.length > 0 && { steps }) };
   } finally {
     await client.dispose();
@@ -65,27 +54,6 @@ function readBucket(invocation: Invocation): Bucket {
   if (bucket !== undefined) return bucket;
   const advice = `Specify --stream KV_${stream} for a KV bucket, or --stream OBJ_${stream} for an object store.`;
   throw usageError(`--key needs the stream of exactly one bucket. ${advice}`);
-}
-
-/** Returns the source, or else the backup that a restore of the whole stream would use, with what that choice omits. */
-async function chooseBackup(
-  invocation: Invocation,
-  stream: string,
-  signal: AbortSignal,
-): Promise<{ source: string; cautions: string[]; catalog?: Catalog }> {
-  const { source, directory } = invocation;
-  const before = readBeforeTime(invocation);
-  if (source !== undefined) return { source, cautions: [] };
-  const name = await resolveBackupName(invocation);
-  const { points, omissions, gaps, unavailable, catalog } = await readDefaultRestorePoints(
-    (options) => readLocation(directory, name, options),
-    { streams: [stream], before },
-    signal,
-  );
-  const point = points.get(stream);
-  if (point === undefined)
-    throw unavailable.get(stream) ?? new BackupError('internal', `No backup of stream ${stream} was selected.`);
-  return { source: point.directory, cautions: [...omissions, ...gaps], catalog };
 }
 
 /** Prints a plan, and runs it if the user approves. */

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { BackupError, parseDuration } from '../../engine';
-import { dayMs, parseAddress, parseUserTime, spellDuration, toUtcTime } from '../../engine/helpers';
+import { dayMs, formatDuration, parseAddress, parseUserTime, toUtcTime } from '../../engine/helpers';
 import { quote } from '../formatFlags';
 import { addPlanNote, printLog, warnOfResult } from '../output';
 import type { Invocation } from '../readArguments';
@@ -83,4 +83,13 @@ function explainDurations(invocation: Invocation): void {
   if (kept >= BigInt(dayMs) * 1_000_000n && !/y ?\d+m\b/i.test(keepDeleted)) return addPlanNote(meaning);
   const risk = 'After that time, the only backup of a deleted stream can be deleted.';
   warnOfResult(invocation, `${meaning} ${risk} The unit m means minutes; six months is 180d.`);
+}
+
+const unitNames: Record<string, string> = { d: 'day', h: 'hour', min: 'minute', s: 'second', ms: 'millisecond' };
+
+/** Formats nanoseconds with unabbreviated units: `6 minutes`, `7 days 1 hour`. */
+function spellDuration(nanoseconds: bigint): string {
+  return formatDuration(nanoseconds).replace(/(\S+) (\S+)/g, (part, count: string, unit: string) =>
+    unit in unitNames ? `${count} ${unitNames[unit]}${count === '1' ? '' : 's'}` : part,
+  );
 }

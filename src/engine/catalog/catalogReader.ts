@@ -1,17 +1,16 @@
 import { basename, dirname } from 'node:path';
 import { noChanges } from '../backupSet/check/detectSetChanges';
 import { dataFolder } from '../backupSet/layout/layout';
-import { contextFolderName } from '../backupSet/layout/names';
+import { contextFolderIn } from '../backupSet/layout/names';
 import type { ScanOptions } from '../backupSet/location/location';
-import { joinPath } from '../storage/address';
 import { inParallel } from '../util/async/pacing';
 import { groupBy } from '../util/groupBy';
 import { Catalog } from './catalog';
+import type { HistoryLog } from './judgement/records';
 import { ignoreUnreadable } from './logs/catalogFolder';
 import { readDecryptions } from './logs/decryptionLog';
 import { readDrillFailures } from './logs/drillLog';
 import { mergeHistoryLogs, readHistory } from './logs/historyLog';
-import type { HistoryLog } from './judgement/records';
 import type { CatalogSet, RestorePoint } from './restorePoint';
 import { mapSets } from './setCache';
 import { assessSet } from './setHealth';
@@ -36,7 +35,7 @@ export interface CatalogOptions extends ScanOptions {
 
 /** Reads the catalog of a context from one location, without caching. Throws like {@link CatalogReader}. */
 export async function readCatalog(location: string, context: string, options?: CatalogOptions): Promise<Catalog> {
-  return await new CatalogReader().read([joinPath(location, contextFolderName(context))], context, options);
+  return await new CatalogReader().read([contextFolderIn(location, context)], context, options);
 }
 
 /**

@@ -1,12 +1,11 @@
-import { contextFolderName } from '../backupSet/layout/names';
+import { contextFolderIn } from '../backupSet/layout/names';
 import { locationOf } from '../backupSet/location/locationOf';
 import { readManifest } from '../backupSet/manifest/manifestFile';
 import { listContextSets } from '../backupSet/read/listContextSets';
 import { toBackupError } from '../errors';
-import { joinPath } from '../storage/address';
 import type { Catalog } from './catalog';
-import { folderExists, ignoreUnreadable } from './logs/catalogFolder';
 import { CatalogReader, type CatalogOptions } from './catalogReader';
+import { folderExists, ignoreUnreadable } from './logs/catalogFolder';
 import type { CatalogSet } from './restorePoint';
 import { mapSets } from './setCache';
 import { describeThawing } from './setHealth';
@@ -41,7 +40,7 @@ export async function readLocation(
   options: CatalogOptions,
   reader = new CatalogReader(),
 ): Promise<ContextBackups> {
-  const contextFolder = joinPath(location, contextFolderName(context));
+  const contextFolder = contextFolderIn(location, context);
   const catalog = await reader.read([contextFolder], context, options);
   const known = new Set(catalog.input.sets.map(({ directory }) => directory));
   const others = await listContextSets(location, context, known);

@@ -1,8 +1,7 @@
-import { contextFolderName } from '../backupSet/layout/names';
+import { contextFolderIn } from '../backupSet/layout/names';
 import type { StreamInfo } from '../model';
-import { joinPath } from '../storage/address';
-import { appendToHistory } from './logs/historyLog';
 import type { StreamObservation } from './judgement/records';
+import { appendToHistory } from './logs/historyLog';
 import { encodeLiveSample } from './streamSample';
 
 /**
@@ -34,8 +33,6 @@ export async function recordObservations(
   observations: StreamObservation[],
 ): Promise<void> {
   for (const location of new Set(locations)) {
-    await appendToHistory(joinPath(location, contextFolderName(context)), context, { observations }).catch(
-      () => undefined,
-    );
+    await appendToHistory(contextFolderIn(location, context), context, { observations }).catch(() => undefined);
   }
 }

@@ -3,17 +3,14 @@ import {
   assessBackup,
   assessDrift,
   assessDrill,
-  assessPrune,
   assessVerification,
   BackupError,
   checkStatus,
   configurationFolderOf,
   contextFolderName,
-  describePruneExtent,
-  describePrunePlan,
   findNewestSet,
   parseDuration,
-  reportPrunePlan,
+  runPrunePlan,
   type RunReport,
 } from '../../engine';
 import { joinPath, resolvePath, traitsOf } from '../../engine/helpers';
@@ -55,9 +52,8 @@ export const taskActions = ['backup', 'verify', 'drift', 'prune', 'status', 'dri
  */
 export async function runTask(definition: RawOptions, run: TaskRun): Promise<RunReport> {
   const action = taskActions.find((each) => each === definition['action']);
-  if (action === 'prune') return await runPruneTask(definition, resolveBackupFolder(definition, run), run);
-  if (action === 'status') return await runStatusTask(definition, resolveBackupFolder(definition, run), run);
-  if (action !== undefined) return await { backup: backUp, verify, drill, drift: checkDrift }[action](definition, run);
+  const actions = { backup: backUp, verify, drill, drift: checkDrift, prune: runPruneTask, status: runStatusTask };
+  if (action !== undefined) return await actions[action](definition, run);
   const message = t('The option "action" must be one of: {0}.', taskActions.join(', '));
   throw new BackupError('invalidOption', message, { option: 'action' });
 }
@@ -137,38 +133,35 @@ async function confirmConnection(context: string, { contexts }: TaskRun): Promis
   throw new BackupError('cancelled', t('The task was canceled because it was not allowed to connect to {0}.', context));
 }
 
-interface LocationTaskRun {
-  verbs: JetStreamVerbs;
-  print: (line: string) => void;
-  token: CancellationToken;
-}
-
 /**
  * Prints the plan of a prune, and carries it out once the user or the option `yes` has approved it.
  *
  * @throws BackupError `invalidOption`, `notABackup`; `cancelled` if the user declines.
  */
-async function runPruneTask(definition: RawOptions, location: string, run: LocationTaskRun): Promise<RunReport> {
+async function runPruneTask(definition: RawOptions, run: TaskRun): Promise<RunReport> {
+  const location = resolveBackupFolder(definition, run);
   const context = readRequiredString(definition, 'context');
   const folder = joinPath(location, contextFolderName(context));
   const rehash = readBooleanOption(definition, 'rehash', false);
   const options = { folder, context, ...readRetentionRule(definition), rehash, token: run.token };
-  const [isDryRun, isApproved] = ['dryRun', 'yes'].map((option) => readBooleanOption(definition, option, false));
+  const isDryRun = readBooleanOption(definition, 'dryRun', false);
+  const isApproved = readBooleanOption(definition, 'yes', false);
   const { sets } = await run.verbs.pruneBackups({ ...options, dryRun: true });
   if (sets.length === 0)
     throw new BackupError('notABackup', t('{0} has no backup set. Check "directory" and "context".', folder));
-  const approved = sets.filter(({ action }) => action === 'remove').map(({ directory }) => directory);
-  if (isDryRun || approved.length === 0) return reportPrunePlan(sets);
-  for (const line of describePrunePlan(sets)) run.print(line);
-  const question = t('Delete {0} of {1}?', describePruneExtent(sets), context);
-  const detail = traitsOf(folder).isOnDisk
-    ? t("The task's terminal shows the plan. If there is no trash, the sets are deleted permanently.")
-    : t("The task's terminal shows the plan. A bucket has no trash, so the sets are deleted permanently.");
-  const warning = describeReleasedStreams(sets);
-  if (!isApproved && !(await confirm(question, warning === undefined ? detail : `${warning} ${detail}`, t('Delete'))))
-    throw new BackupError('cancelled', t('The task was canceled. Nothing was deleted.'));
-  const result = await run.verbs.pruneBackups({ ...options, confirm: approved, forGood: true });
-  return assessPrune(result, new Set(approved));
+  const approve = async (lines: string[], extent: string) => {
+    for (const line of lines) run.print(line);
+    const question = t('Delete {0} of {1}?', extent, context);
+    const detail = traitsOf(folder).isOnDisk
+      ? t("The task's terminal shows the plan. If there is no trash, the sets are deleted permanently.")
+      : t("The task's terminal shows the plan. A bucket has no trash, so the sets are deleted permanently.");
+    const warning = describeReleasedStreams(sets);
+    if (!isApproved && !(await confirm(question, warning === undefined ? detail : `${warning} ${detail}`, t('Delete'))))
+      throw new BackupError('cancelled', t('The task was canceled. Nothing was deleted.'));
+  };
+  return await runPrunePlan(sets, { isDryRun, approve }, (approved) =>
+    run.verbs.pruneBackups({ ...options, confirm: [...approved], forGood: true }),
+  );
 }
 
 /**
@@ -176,7 +169,8 @@ async function runPruneTask(definition: RawOptions, location: string, run: Locat
  *
  * @throws BackupError `invalidOption`
  */
-async function runStatusTask(definition: RawOptions, location: string, run: LocationTaskRun): Promise<RunReport> {
+async function runStatusTask(definition: RawOptions, run: TaskRun): Promise<RunReport> {
+  const location = resolveBackupFolder(definition, run);
   const context = readRequiredString(definition, 'context');
   const maxAge = readOptionalString(definition, 'maxAge');
   const maxAgeMs = maxAge === undefined ? Infinity : Number(parseDuration(maxAge)) / 1_000_000;

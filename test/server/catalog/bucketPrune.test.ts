@@ -5,7 +5,6 @@ import {
   BackupError,
   checkStatus,
   deleteSet,
-  describePruneExtent,
   listBackups,
   planPruning,
   resolveRenameTarget,
@@ -15,6 +14,7 @@ import { readUploadMarker, writeUploadMarker } from '../../../src/engine/backupS
 import { VerificationLog } from '../../../src/engine/catalog/logs/verificationLog';
 import { serializeRecord } from '../../../src/engine/jobs/journal/operationRecord';
 import { recordFileName } from '../../../src/engine/jobs/journal/recordedOperation';
+import { describePruneExtent } from '../../../src/engine/jobs/sets/prune/assessPrune';
 import { useTempDir } from '../../support/disk/tempDir';
 import { deletedSetDirectories, readRestorePoints, runPrune } from '../../support/engine/catalogRun';
 import { refuseDeletes, useFaultyProxy, type FaultHook, type ProxiedRequest } from '../../support/storage/faultyProxy';

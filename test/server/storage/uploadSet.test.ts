@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, renameSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { copySet, removeLeftovers, verifyBackup, type BackupRequest } from '../../../src/engine';
+import { copySet, verifyBackup, type BackupRequest } from '../../../src/engine';
 import { readCatalog } from '../../../src/engine/catalog/catalogReader';
+import { removeLeftovers } from '../../../src/engine/jobs/sets/removeLeftovers';
 import { flipBit } from '../../support/disk/flipBit';
 import { useTempDir } from '../../support/disk/tempDir';
 import { backupRequest, createContext, finishRun, plainSettings, runBackup } from '../../support/engine/engineRun';

@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { joinPath } from '../../storage/address';
 import { foldCase } from '../../util/text/foldCase';
 
 /**
@@ -76,6 +77,11 @@ function matchesName(part: string, name: string, escape: (name: string) => strin
 export function contextFolderName(context: string): string {
   const escaped = escapeName(context);
   return Buffer.byteLength(escaped) <= maxPartBytes ? escaped : appendHash(context, escaped, 8);
+}
+
+/** Returns the path or address of a context's folder in a location. */
+export function contextFolderIn(location: string, context: string): string {
+  return joinPath(location, contextFolderName(context));
 }
 
 /** Returns whether a name is valid on every file system without escaping and has no invisible characters. */

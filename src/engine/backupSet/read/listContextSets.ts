@@ -1,16 +1,16 @@
 import { basename, dirname } from 'node:path';
 import { BackupError } from '../../errors';
 import { asOfTimeOf, joinPath, parentOf, traitsOf } from '../../storage/address';
+import { assertNotBrokenLink, realPathOf, toFileProblem } from '../../storage/storedFiles';
+import { inParallel } from '../../util/async/pacing';
+import { groupBy } from '../../util/groupBy';
 import { joinNames } from '../../util/text/format';
+import { isCommandLine } from '../../util/userTerms';
 import { compareNewestFirst, formatSetFolderName, isSetFolderName } from '../layout/layout';
 import { listFolderIfExists, listSubfolders, resolveFolderLinks, type FolderListing } from '../layout/listFolder';
-import { contextFolderName } from '../layout/names';
-import { assertNotBrokenLink, realPathOf, toFileProblem } from '../../storage/storedFiles';
-import { groupBy } from '../../util/groupBy';
-import { inParallel } from '../../util/async/pacing';
+import { contextFolderIn } from '../layout/names';
 import { locationOf } from '../location/locationOf';
 import { readManifest } from '../manifest/manifestFile';
-import { isCommandLine } from '../../util/userTerms';
 
 const maxConcurrentRequests = 16;
 
@@ -33,7 +33,7 @@ export async function listContextSets(
 }
 
 async function listSetFolders(backupFolder: string, context: string): Promise<string[]> {
-  const listing = await listFolderIfExists(joinPath(backupFolder, contextFolderName(context)));
+  const listing = await listFolderIfExists(contextFolderIn(backupFolder, context));
   if (listing === undefined) return [];
   if ('problem' in listing) throw listing.problem;
   const now = formatSetFolderName(new Date());
@@ -91,7 +91,7 @@ export async function findNewestSet(backupFolder: string, context: string): Prom
     const newest = await pickNewest(await keepExistingSets(folders));
     if (newest !== undefined) return newest;
   }
-  const contextFolder = joinPath(backupFolder, contextFolderName(context));
+  const contextFolder = contextFolderIn(backupFolder, context);
   await assertNotBrokenLink(contextFolder);
   // A listing shows a broken link as a file.
   for (const name of (await listIfReadable(contextFolder))?.files.filter(isSetFolderName) ?? [])

@@ -1,5 +1,5 @@
-import { contextFolderName } from '../../backupSet/layout/names';
-import { joinPath, traitsOf } from '../../storage/address';
+import { contextFolderIn } from '../../backupSet/layout/names';
+import { traitsOf } from '../../storage/address';
 import { storageOf } from '../../storage/storageOf';
 import { catalogPath, listCatalogFolder, readCatalogFile, writeCatalogFile } from '../logs/catalogFolder';
 import { diskFullSummary, listDiskFullMarkers, recordRun, scheduleMarkerKey } from './diskFullMarkers';
@@ -29,7 +29,7 @@ const maxRecordBytes = 64 * 1024;
  * may have caused the failure.
  */
 export async function recordFailedRun(location: ScheduleLocation, { ended, problem }: FailedRun): Promise<void> {
-  const folder = contextFolderOf(location);
+  const folder = contextFolderIn(location.directory, location.context);
   const time = new Date(ended).toISOString();
   try {
     const name = traitsOf(folder).hasLocks ? `${time.replaceAll(':', '-')}.json` : remoteRecordName;
@@ -58,20 +58,17 @@ export async function readLastFailedRun(location: ScheduleLocation, after: numbe
  * @throws BackupError `storageDenied`, `storageUnavailable`
  */
 export async function* readFailedRuns(location: ScheduleLocation): AsyncGenerator<FailedRun, void> {
+  const folder = contextFolderIn(location.directory, location.context);
   // A marker is newer than every record, because writing a record removes it.
-  for (const { key, ended } of await listDiskFullMarkers(contextFolderOf(location)))
+  for (const { key, ended } of await listDiskFullMarkers(folder))
     if (key === scheduleMarkerKey && ended <= Date.now()) yield { ended, problem: diskFullSummary };
-  for (const path of (await listNewestFirst(contextFolderOf(location))).slice(0, maxFailedRuns)) {
+  for (const path of (await listNewestFirst(folder)).slice(0, maxFailedRuns)) {
     const record = await readCatalogFile(path, maxRecordBytes);
     const { context, ended: time, problem } = record ?? {};
     if (context !== location.context || typeof time !== 'string' || typeof problem !== 'string') continue;
     const ended = Date.parse(time);
     if (ended <= Date.now()) yield { ended, problem };
   }
-}
-
-function contextFolderOf({ directory, context }: ScheduleLocation): string {
-  return joinPath(directory, contextFolderName(context));
 }
 
 async function listNewestFirst(contextFolder: string): Promise<string[]> {

@@ -1,12 +1,12 @@
-import { contextFolderName } from '../../backupSet/layout/names';
+import { contextFolderIn } from '../../backupSet/layout/names';
 import type { BackupSetWriter } from '../../backupSet/write/writeSet';
 import type { CatalogReader } from '../../catalog/catalogReader';
 import type { Encryption } from '../../encryption/fileKeys';
 import type { ConnectionSettings, StreamConfig } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
-import { type Emit } from '../../progress';
+import type { Emit } from '../../progress';
 import type { SafetyReason } from '../../results/recoveryResults';
-import { joinPath, resolvePath } from '../../storage/address';
+import { resolvePath } from '../../storage/address';
 import type { WorkerPool } from '../../transfer/threads/workerPool';
 import type { RunMeter } from '../run/runMeter';
 import type { ServerWatch } from '../server/serverWatch';
@@ -69,7 +69,7 @@ export interface StartedBackupRequest extends BackupRequest {
 
 /** Returns the folder in which a backup creates its set. */
 export function contextFolderOf({ backupFolder, settings }: BackupRequest): string {
-  return resolvePath(joinPath(backupFolder, contextFolderName(settings.context)));
+  return resolvePath(contextFolderIn(backupFolder, settings.context));
 }
 
 /** The values that all data transfers of a backup share. */

@@ -1,5 +1,5 @@
 import { basename, dirname } from 'node:path';
-import { contextFolderName } from '../../backupSet/layout/names';
+import { contextFolderIn } from '../../backupSet/layout/names';
 import { serverVersionOf } from '../../backupSet/manifest/serverVersionOf';
 import { appendDrillRecord, updateDrillFailures } from '../../catalog/logs/drillLog';
 import { readFreeDiskBytes } from '../../disk/freeSpace';
@@ -7,7 +7,6 @@ import { BackupError, messageOf, toPlainError } from '../../errors';
 import { compareNames } from '../../nats/api/jetstreamApi';
 import type { DrilledBackup, DrillResult, StreamDrillResult } from '../../results/drillResults';
 import type { StreamRestoreResult } from '../../results/runResults';
-import { joinPath } from '../../storage/address';
 import { countOf, formatBytes } from '../../util/text/format';
 import { planRestore } from '../restore/plan/planRestore';
 import { discardRestorePlan, type RestorePlan, type RestoreRequest } from '../restore/plan/restorePlan';
@@ -142,7 +141,7 @@ async function recordDrill(
   const owner =
     typeof source === 'string'
       ? first && { folder: dirname(first.setFolder), context: first.manifest.context }
-      : { folder: joinPath(source.location, contextFolderName(source.context)), context: source.context };
+      : { folder: contextFolderIn(source.location, source.context), context: source.context };
   const { status, summary } = assessDrill(result);
   try {
     for (const { source, setFolder, manifest } of sets) {

@@ -1,4 +1,4 @@
-import { contextFolderName } from '../../backupSet/layout/names';
+import { contextFolderIn } from '../../backupSet/layout/names';
 import type { Manifest } from '../../backupSet/manifest/manifest';
 import { suggestAsOf } from '../../backupSet/read/listContextSets';
 import { backupSetFolderOf, type SourceStream } from '../../backupSet/read/source';
@@ -7,13 +7,11 @@ import { selectDefaultRestorePoints } from '../../catalog/queries/selectDefaultR
 import { hasNoSoundSet, readLocation } from '../../catalog/readLocation';
 import { BackupError, toPlainError } from '../../errors';
 import type { StreamDrillResult } from '../../results/drillResults';
-import { joinPath } from '../../storage/address';
 import { groupBy } from '../../util/groupBy';
 import { describeUnmatchedPatterns, isStreamSelected, type StreamSelection } from '../../util/streamSelection';
 import type { OperationContext } from '../run/operationContext';
 import { reportUnmatchedSelection } from '../run/reportUnmatchedSelection';
-import type { OpenedBackup } from '../source/openBackup';
-import { openBackup } from '../source/openBackup';
+import { openBackup, type OpenedBackup } from '../source/openBackup';
 import { createStreamResult, type DrillRequest } from './drillRun';
 
 /** The selected streams of one backup. */
@@ -54,7 +52,7 @@ export async function selectBackups(
   reportUnmatchedSelection({ exclude: request.exclude }, known, emit);
   const streams = backups.flatMap((backup) => backup.streams);
   if (streams.length === 0 && unavailable.every(({ outcome }) => outcome === 'skipped')) {
-    const place = 'path' in source ? source.path : joinPath(source.location, contextFolderName(source.context));
+    const place = 'path' in source ? source.path : contextFolderIn(source.location, source.context);
     const reasons = [...unavailable.map(({ error }) => error?.message), ...gaps, ...notes];
     const text = [`There is nothing to drill: ${place} has no messages of the selected streams.`, ...reasons].join(' ');
     throw new BackupError(unavailable[0]?.error?.code ?? 'notABackup', text);

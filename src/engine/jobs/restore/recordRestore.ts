@@ -1,7 +1,6 @@
-import { contextFolderName } from '../../backupSet/layout/names';
+import { contextFolderIn } from '../../backupSet/layout/names';
 import { appendRestoreRecord } from '../../catalog/logs/restoreLog';
 import type { RestoreResult, StreamRestoreResult } from '../../results/runResults';
-import { joinPath } from '../../storage/address';
 import { countOf } from '../../util/text/format';
 import { deploymentOf } from '../server/knownServer';
 import { assessRestore, findOriginal } from './assessRestore';
@@ -43,7 +42,7 @@ export async function recordRestore(
   const record = { time: Date.now(), summary, target: deploymentOf(plan.server), streams };
   const origin = await plan.backups[0]?.findBackedUpContext().catch(() => undefined);
   const folders = [safetyFolder, ...otherLocations].flatMap((location) =>
-    [context, origin ?? context].map((each) => joinPath(location, contextFolderName(each))),
+    [context, origin ?? context].map((each) => contextFolderIn(location, each)),
   );
   for (const folder of new Set(folders)) await appendRestoreRecord(folder, record).catch(() => undefined);
 }

@@ -41,7 +41,7 @@ export async function createKeyFile(threads: WorkerThreads, path: string): Promi
 
 /** Returns the public key of each private key, in the same order. */
 export async function recipientsOf(threads: WorkerThreads, identities: readonly string[]): Promise<string[]> {
-  return await runInWorker(threads, { kind: 'deriveRecipients', stream, identities });
+  return identities.length === 0 ? [] : await runInWorker(threads, { kind: 'deriveRecipients', stream, identities });
 }
 
 /**

@@ -62,15 +62,6 @@ export function formatDuration(nanoseconds: Integer): string {
   return words.join(' ');
 }
 
-const unitNames: Record<string, string> = { d: 'day', h: 'hour', min: 'minute', s: 'second', ms: 'millisecond' };
-
-/** Formats nanoseconds with unabbreviated units: `6 minutes`, `7 days 1 hour`. */
-export function spellDuration(nanoseconds: Integer): string {
-  return formatDuration(nanoseconds).replace(/(\S+) (\S+)/g, (part, count: string, unit: string) =>
-    unit in unitNames ? `${count} ${unitNames[unit]}${count === '1' ? '' : 's'}` : part,
-  );
-}
-
 function formatBelowMinute(nanoseconds: bigint): string {
   for (const [unit, length] of smallUnits) if (nanoseconds >= length) return formatDecimal(nanoseconds, length, unit);
   return '0 s';

@@ -1,8 +1,8 @@
 import { workspace } from 'vscode';
 import {
+  assessConsumerPlan,
   assessConsumerRestore,
   BackupError,
-  countChangedConsumers,
   describeConsumerMove,
   describeKnownServer,
   findConsumerBackups,
@@ -10,7 +10,6 @@ import {
   identifySource,
   isAheadOfStream,
   isUsersDurableConsumer,
-  mayDeleteMessages,
   type ConsumerBackup,
   type ConsumerInfo,
   type ConsumerMove,
@@ -150,20 +149,18 @@ export class ConsumerPrompts {
     const { context } = choice;
     const plan = await withOptionNames(optionLabels, () => this.createPlan(choice));
     const { preview } = plan;
-    if (countChangedConsumers(preview) === 0) return this.report(choice, preview);
+    const { count, destroyed: confirmed } = assessConsumerPlan(plan);
+    if (count === 0) return this.report(choice, preview);
     const stream = escapeInvisible(preview.stream);
     const [first, second] = preview.consumers;
     const subject =
-      first !== undefined && second === undefined
-        ? escapeInvisible(first.name)
-        : countOf(countChangedConsumers(preview), 'consumer');
+      first !== undefined && second === undefined ? escapeInvisible(first.name) : countOf(count, 'consumer');
     const changesConfiguration = preview.consumers.some(({ action }) => action.endsWith('WithStart'));
     const button = changesConfiguration ? t('Use a Start Sequence') : t('Restore');
     if (!(await confirm(t('Restore {0} of {1} in {2}?', subject, stream, context), describePlan(plan), button))) return;
     const title = t('Restore Consumer');
     const permit = await this.writes.requestPermit(context, title);
     if (permit === undefined) return;
-    const confirmed = mayDeleteMessages(preview) ? [preview.stream] : [];
     const prompt = t('{0} can delete the skipped messages. Type its name to confirm.', stream);
     if (!(await runPromptSteps(title, () => confirmed.map((name) => createTypedConfirmationStep(name, prompt)))))
       return;
@@ -175,7 +172,7 @@ export class ConsumerPrompts {
     const plan = await this.restores.plan(choice);
     const { consumers } = plan.preview;
     const needsStart =
-      countChangedConsumers(plan.preview) === 0 && consumers.some(({ error }) => error?.option === 'startSequence');
+      assessConsumerPlan(plan).count === 0 && consumers.some(({ error }) => error?.option === 'startSequence');
     return needsStart ? await this.restores.plan({ ...choice, startSequence: true }) : plan;
   }
 

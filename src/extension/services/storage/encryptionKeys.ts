@@ -63,7 +63,7 @@ export class EncryptionKeys implements Keyring {
 
   /** Returns the public key of each private key, in the same order. */
   async recipientsOf(identities: readonly string[]): Promise<string[]> {
-    return identities.length === 0 ? [] : await recipientsOf(this.threads, identities);
+    return await recipientsOf(this.threads, identities);
   }
 
   /** Writes a new key to a file, and returns its public key. */

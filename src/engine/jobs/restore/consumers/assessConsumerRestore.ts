@@ -1,6 +1,8 @@
 import type { ConsumerMove, OtherPosition, RestoreConsumersResult } from '../../../results/consumerResults';
 import { countOf } from '../../../util/text/format';
 import { createAssessment, toFindings, type Assessment, type Finding, type RunStatus } from '../../run/assessment';
+import { describeKnownServer } from '../../server/knownServer';
+import { mayDeleteMessages, type ConsumerRestorePlan } from './consumerRestorePlan';
 
 /** Assesses a restore of consumers, or its plan. The status is `ok` only if every selected consumer gets to its position. */
 export function assessConsumerRestore({
@@ -30,7 +32,7 @@ export function assessConsumerRestore({
       : done.length > 0
         ? 'incomplete'
         : 'failed';
-  const changed = done.filter(({ action }) => action !== 'unchanged').length;
+  const changed = countChangedConsumers(consumers);
   const unchanged = changed === done.length ? '' : ` Already in position: ${done.length - changed}.`;
   const count =
     changed === consumers.length
@@ -41,6 +43,23 @@ export function assessConsumerRestore({
       ? `Nothing was changed, because no message of ${stream} would be delivered again or skipped.`
       : `Restored ${count} of stream ${stream}.${unchanged}`;
   return createAssessment(status, summary, findings);
+}
+
+/** Returns a plan's text, the number of consumers that it changes, and the stream if the user must confirm its name. */
+export function assessConsumerPlan(plan: ConsumerRestorePlan): { lines: string[]; count: number; destroyed: string[] } {
+  const { stream, source, consumers, notes, otherPositions = [] } = plan.preview;
+  const lines = [
+    `Plan for the consumers of stream ${stream} in ${plan.context} (${describeKnownServer(plan.server)}):`,
+    ...(source === undefined ? [] : [`Backup: ${source}`]),
+    ...consumers.flatMap((move) => describeConsumerMove(move).map((text, at) => `${at === 0 ? '  ' : '    '}${text}`)),
+    ...notes,
+    ...otherPositions.map(describeOtherPosition),
+  ];
+  return { lines, count: countChangedConsumers(consumers), destroyed: mayDeleteMessages(plan.preview) ? [stream] : [] };
+}
+
+function countChangedConsumers(consumers: readonly ConsumerMove[]): number {
+  return consumers.filter(({ action, error }) => action !== 'unchanged' && error === undefined).length;
 }
 
 function findOtherPosition(stream: string, position: OtherPosition): Finding {
@@ -54,7 +73,7 @@ function findOtherPosition(stream: string, position: OtherPosition): Finding {
   };
 }
 
-export function describeOtherPosition({ name, nextSeq, source }: OtherPosition): string {
+function describeOtherPosition({ name, nextSeq, source }: OtherPosition): string {
   return `Consumer ${name} is at sequence ${nextSeq} in another backup: ${source}`;
 }
 

@@ -48,7 +48,3 @@ export interface ConsumerRestorePlan {
 export function mayDeleteMessages({ consumers }: RestoreConsumersResult): boolean {
   return consumers.some(({ deletesMessages, error }) => deletesMessages && error === undefined);
 }
-
-export function countChangedConsumers({ consumers }: RestoreConsumersResult): number {
-  return consumers.filter(({ action, error }) => action !== 'unchanged' && error === undefined).length;
-}

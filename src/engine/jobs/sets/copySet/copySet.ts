@@ -4,7 +4,7 @@ import { assertOutsideSets } from '../../../backupSet/check/assertOutsideSets';
 import { checkFiles } from '../../../backupSet/check/checkFiles';
 import { detectSetChanges } from '../../../backupSet/check/detectSetChanges';
 import { formatSetFolderName, gitFileNames, manifestName } from '../../../backupSet/layout/layout';
-import { contextFolderName } from '../../../backupSet/layout/names';
+import { contextFolderIn, contextFolderName } from '../../../backupSet/layout/names';
 import type { CopiedFile, SetCopy } from '../../../backupSet/location/location';
 import { locationOf, withReadLock } from '../../../backupSet/location/locationOf';
 import { manifestVersionOf, type Manifest } from '../../../backupSet/manifest/manifest';
@@ -57,8 +57,7 @@ export async function copySet(request: CopySetRequest, ctx: OperationContext): P
 async function copyWithAncestors(request: CopySetRequest, ctx: OperationContext): Promise<CopyBackupResult> {
   const { source, target } = request;
   const manifest = await readCopySource(request);
-  const findMissing = () =>
-    findMissingAncestors(source, manifest, joinPath(target, contextFolderName(manifest.context)));
+  const findMissing = () => findMissingAncestors(source, manifest, contextFolderIn(target, manifest.context));
   const ancestors: string[] = [];
   for (const ancestor of await findMissing()) {
     const ancestorRequest = { ...request, source: ancestor, acceptsExistingCopy: true };

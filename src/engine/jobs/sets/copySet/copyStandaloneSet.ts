@@ -1,6 +1,6 @@
 import { formatSetFolderName, isSetFolderName } from '../../../backupSet/layout/layout';
 import { listOptionalFolder } from '../../../backupSet/layout/listFolder';
-import { contextFolderName } from '../../../backupSet/layout/names';
+import { contextFolderIn } from '../../../backupSet/layout/names';
 import { locationOf, withReadLock } from '../../../backupSet/location/locationOf';
 import { manifestVersionOf, type Manifest, type ManifestStream } from '../../../backupSet/manifest/manifest';
 import { readManifest } from '../../../backupSet/manifest/manifestFile';
@@ -48,7 +48,7 @@ async function copy(request: CopySetRequest, ctx: OperationContext): Promise<Cop
   };
   const manifest = await readCopySource(request);
   const { context, started, streams } = manifest;
-  const existing = await findSetOfSameRun(joinPath(target, contextFolderName(context)), manifest);
+  const existing = await findSetOfSameRun(contextFolderIn(target, context), manifest);
   if (existing !== undefined) {
     const { directory, isStandalone } = existing;
     if (!acceptsExistingCopy || !isStandalone || directory === source) throw alreadyExistsError(directory);

@@ -2,7 +2,7 @@ import { basename } from 'node:path';
 import type { PruneBackupsResult, PrunedSet } from '../../../results/runResults';
 import { traitsOf } from '../../../storage/address';
 import { countOf, formatBytes } from '../../../util/text/format';
-import { createAssessment, type Assessment, type Finding, type RunReport } from '../../run/assessment';
+import { createAssessment, type Assessment, type Finding } from '../../run/assessment';
 
 /**
  * Assesses a prune, with one finding for each set that it deleted, failed to delete or held back.
@@ -47,14 +47,6 @@ export function describePrunePlan(sets: readonly PrunedSet[]): string[] {
   });
   const width = rows.reduce((max, { name }) => Math.max(max, name.length), 0);
   return rows.map(({ action, name, size, why }) => `${action}  ${name.padEnd(width)}  ${size.padStart(9)}  ${why}`);
-}
-
-/** Summarizes the plan of a prune that was not carried out, because it is a dry run or has nothing to delete. */
-export function reportPrunePlan(sets: readonly PrunedSet[]): RunReport {
-  const summary = sets.some(({ action }) => action === 'remove')
-    ? `Would delete ${describePruneExtent(sets)}. Nothing was changed.`
-    : `Nothing to prune. Kept ${countOf(sets.length, 'backup set')}.`;
-  return { status: 'ok', details: describePrunePlan(sets), summary };
 }
 
 /**

@@ -1,5 +1,5 @@
 import { dirname } from 'node:path';
-import { contextFolderName } from '../../../backupSet/layout/names';
+import { contextFolderIn } from '../../../backupSet/layout/names';
 import { Catalog } from '../../../catalog/catalog';
 import { CatalogReader, type CatalogOptions } from '../../../catalog/catalogReader';
 import { readFailedRuns, type FailedRun } from '../../../catalog/jobs/failedRuns';
@@ -8,7 +8,6 @@ import { readDrillRecords } from '../../../catalog/logs/drillLog';
 import { readRestoreRecords } from '../../../catalog/logs/restoreLog';
 import { readLocation } from '../../../catalog/readLocation';
 import { isCancelled, toPlainError } from '../../../errors';
-import { joinPath } from '../../../storage/address';
 import { EventLoopYielder, mapYielding } from '../../../util/async/pacing';
 import { findSetBeforeLoss } from '../../repairPlan/findSetBeforeLoss';
 import type { BackupStatus, OpenFailure, StreamBackupState, StreamStatus } from '../status/backupStatus';
@@ -73,7 +72,7 @@ export class HistoryReader {
     const reads = locations.map((each) => this.readCached(each, options).catch(recordFailure(each.path)));
     const histories = (await Promise.all(reads)).flat();
     const known = new Set(histories.flatMap(({ catalog }) => catalog.input.sets.map(({ directory }) => directory)));
-    const unreadFolders = new Set(unread.map(({ path }) => joinPath(path, contextFolderName(this.context))));
+    const unreadFolders = new Set(unread.map(({ path }) => contextFolderIn(path, this.context)));
     const remaining = otherSets.filter((set) => !known.has(set) && !unreadFolders.has(dirname(set)));
     for (const folder of new Set(remaining.map((set) => dirname(set)))) {
       const sets = remaining.filter((set) => dirname(set) === folder);
@@ -97,7 +96,7 @@ export class HistoryReader {
   private async readLocation(location: string, options: CatalogOptions): Promise<LocationHistory> {
     const { context } = this;
     // Read the jobs first, so that the set of a run that ends in between does not appear to be lost.
-    const jobs = await readJobs(joinPath(location, contextFolderName(context)), context);
+    const jobs = await readJobs(contextFolderIn(location, context), context);
     const backups = await readLocation(location, context, options, this.catalogs);
     const scheduled: FailedRun[] = [];
     for await (const run of readFailedRuns({ directory: location, context })) scheduled.push(run);

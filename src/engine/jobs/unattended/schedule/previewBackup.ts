@@ -1,9 +1,9 @@
-import { contextFolderName } from '../../../backupSet/layout/names';
+import { contextFolderIn } from '../../../backupSet/layout/names';
 import { canWriteToFolder } from '../../../disk/canWriteToFolder';
 import type { PlainError } from '../../../errors';
 import type { ConnectionSettings, StreamInfo } from '../../../model';
 import { JetStreamApi } from '../../../nats/api/jetstreamApi';
-import { assertNotAsOf, joinPath, traitsOf } from '../../../storage/address';
+import { assertNotAsOf, traitsOf } from '../../../storage/address';
 import { hasPatternsOrExclusions } from '../../../util/streamSelection';
 import { countOf, formatBytes } from '../../../util/text/format';
 import { optionName } from '../../../util/userTerms';
@@ -54,7 +54,7 @@ export async function previewBackup(request: PreviewRequest, ctx: OperationConte
       plan.push({ name, saves: 'nothing', messages: 0, bytes: 0, consumers: 0, error });
     const server = describeKnownServer({ ...identifyServer(api, []), isUnlisted: true });
     const details = [`Plan for a backup of ${settings.context} (${server}):`, ...plan.map(describeStream)];
-    const folder = joinPath(backupFolder, contextFolderName(settings.context));
+    const folder = contextFolderIn(backupFolder, settings.context);
     return { ...(await summarize(plan, folder)), details, result: { plan } };
   } finally {
     await connection.close();

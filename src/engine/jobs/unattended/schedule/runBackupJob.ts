@@ -1,4 +1,4 @@
-import { contextFolderName } from '../../../backupSet/layout/names';
+import { contextFolderIn } from '../../../backupSet/layout/names';
 import type { BackupScope } from '../../../catalog/backupScope';
 import { recordJobRun, type JobRecord, type JobRun } from '../../../catalog/jobs/jobLog';
 import { markRunInProgress } from '../../../catalog/jobs/runMarkers';
@@ -6,10 +6,10 @@ import { folderExists } from '../../../catalog/logs/catalogFolder';
 import { messageOf, toPlainError, type PlainError } from '../../../errors';
 import type { ConnectionSettings } from '../../../model';
 import type { BackupResult, StreamBackupResult } from '../../../results/runResults';
-import { assertNotAsOf, joinPath } from '../../../storage/address';
+import { assertNotAsOf } from '../../../storage/address';
 import { raceWithAbort, settledWithin } from '../../../util/async/abort';
 import { hasPatternsOrExclusions } from '../../../util/streamSelection';
-import { isCompleteBackup, assessBackup } from '../../backup/assessBackup';
+import { assessBackup, isCompleteBackup } from '../../backup/assessBackup';
 import { backup } from '../../backup/backup';
 import type { BackupRequest } from '../../backup/backupRequest';
 import { exitCodes, reportError, toStoredSummary, type RunReport } from '../../run/assessment';
@@ -44,7 +44,7 @@ export async function runBackupJob(request: BackupJobRequest, ctx: OperationCont
   const startTime = performance.now();
   const { context, streams, exclude, data, consumers, metricsFile } = request;
   const scope = { ...(streams && { streams }), ...(exclude && { exclude }), data, consumers };
-  const contextFolder = joinPath(request.backupFolder, contextFolderName(context));
+  const contextFolder = contextFolderIn(request.backupFolder, context);
   let marked: Promise<(() => Promise<void>) | undefined> | undefined;
   let outcome: BackupJobOutcome;
   let isReadOnly = true;

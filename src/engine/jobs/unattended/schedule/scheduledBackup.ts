@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
-import { contextFolderName } from '../../../backupSet/layout/names';
+import { contextFolderIn } from '../../../backupSet/layout/names';
 import { CatalogReader } from '../../../catalog/catalogReader';
 import { removeDiskFullMarkers, scheduleMarkerKey } from '../../../catalog/jobs/diskFullMarkers';
 import { readLastFailedRun, recordFailedRun } from '../../../catalog/jobs/failedRuns';
@@ -10,7 +10,7 @@ import { overwriteIfDiskFull } from '../../../disk/overwriteIfDiskFull';
 import { readJsonObject } from '../../../disk/readJson';
 import { replaceFile } from '../../../disk/replaceFile';
 import type { BackupResult, PruneBackupsResult } from '../../../results/runResults';
-import { joinPath, traitsOf } from '../../../storage/address';
+import { traitsOf } from '../../../storage/address';
 import { localStorage } from '../../../storage/localStorage';
 import { throwIfAborted } from '../../../util/async/abort';
 import { assessBackup } from '../../backup/assessBackup';
@@ -200,7 +200,7 @@ class LocationStateReader {
     private readonly schedule: BackupSchedule,
     private readonly cacheFile: string,
   ) {
-    this.contextFolder = joinPath(schedule.directory, contextFolderName(schedule.context));
+    this.contextFolder = contextFolderIn(schedule.directory, schedule.context);
   }
 
   /** Returns a recent state or, if the location cannot be read, the last known one. Never throws. */

@@ -1,6 +1,6 @@
 import { basename } from 'node:path';
 import { formatSetFolderName } from '../../../backupSet/layout/layout';
-import { contextFolderName } from '../../../backupSet/layout/names';
+import { contextFolderIn } from '../../../backupSet/layout/names';
 import { suggestAsOf } from '../../../backupSet/read/listContextSets';
 import { acceptResets } from '../../../catalog/acceptResets';
 import type { Catalog } from '../../../catalog/catalog';
@@ -14,7 +14,7 @@ import type { CatalogSet } from '../../../catalog/restorePoint';
 import { applyRetention, type KeepReason } from '../../../catalog/retention/applyRetention';
 import { BackupError } from '../../../errors';
 import type { DrillRecord } from '../../../results/drillResults';
-import { asOfTimeOf, assertNotAsOf, joinPath } from '../../../storage/address';
+import { asOfTimeOf, assertNotAsOf } from '../../../storage/address';
 import { mapYielding } from '../../../util/async/pacing';
 import {
   describeUnmatchedExclusions,
@@ -24,11 +24,11 @@ import {
   type StreamSelection,
 } from '../../../util/streamSelection';
 import { countOf, joinNames } from '../../../util/text/format';
+import { isCommandLine } from '../../../util/userTerms';
 import { copyStoreAdvice } from '../../repairPlan/planRepair';
 import { assessStream } from './assessStream';
-import type { BackupStatus, StreamStatus, HeldSet } from './backupStatus';
+import type { BackupStatus, HeldSet, StreamStatus } from './backupStatus';
 import { findOpenJobs } from './findOpenJobs';
-import { isCommandLine } from '../../../util/userTerms';
 
 const deletedRule = isCommandLine() ? '--keep-deleted' : 'a custom rule that includes "deleted"';
 const resolveReset = 'Restore the lost messages or accept the loss.';
@@ -72,7 +72,7 @@ export interface LocationRecords extends ContextBackups {
 export async function readStatus(request: StatusRequest, signal?: AbortSignal): Promise<BackupStatus> {
   const { location, context } = request;
   const notes = await acceptRequestedResets(request, signal);
-  const jobs = await readJobs(joinPath(location, contextFolderName(context)), context);
+  const jobs = await readJobs(contextFolderIn(location, context), context);
   const backups = await readLocation(location, context, { signal });
   const scheduledFailure = await readLastFailedRun({ directory: location, context }, 0);
   const drills = await readDrillRecords(backups.contextFolder, context);

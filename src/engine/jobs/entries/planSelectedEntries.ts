@@ -1,0 +1,82 @@
+import type { Catalog } from '../../catalog/catalog';
+import { readDefaultRestorePoints, selectPoint } from '../../catalog/queries/selectDefaultRestorePoints';
+import { readLocation } from '../../catalog/readLocation';
+import { BackupError } from '../../errors';
+import type { NextStep } from '../../nextStep';
+import { streamNameOf } from '../../util/bucketNames';
+import type { OperationContext } from '../run/operationContext';
+import { BucketClient } from './bucketClient';
+import type { EntryRestorePlan, LiveBucket, MatchingEntries } from './bucketRequests';
+
+/** Maximum number of entries that a step names. For more, it repeats the user's selection. */
+const maxNamedEntries = 10;
+
+interface EntrySelection extends LiveBucket {
+  /** Path of a backup, or the location to choose one from. `before` is in milliseconds since 1970. */
+  from: string | { location: string; context: string; before: number | undefined };
+  /** Names and patterns. */
+  keys: readonly string[];
+  revision: bigint | undefined;
+}
+
+/** Plans the restore of the entries that match a selection, and suggests an earlier backup if one may suit better. */
+export async function planSelectedEntries(
+  client: BucketClient,
+  { from, keys, revision, ...target }: EntrySelection,
+  ctx: OperationContext,
+): Promise<{ plan: EntryRestorePlan; steps: NextStep[] }> {
+  const { source, cautions, catalog } = await chooseBackup(from, streamNameOf(target.bucket), ctx.signal);
+  const matching = await client.findMatching({ source, bucket: target.bucket }, keys, ctx);
+  if (revision !== undefined && matching.names.length > 1)
+    throw new BackupError(
+      'invalidOption',
+      '--revision needs exactly one key or object. Name it with --key. See --help.',
+    );
+  const entries = matching.names.map((name) => ({ name, ...(revision !== undefined && { revision }) }));
+  const plan = await client.planRestore({ ...target, source, entries }, ctx);
+  const warnings = [...cautions, ...matching.notes, ...plan.warnings];
+  return { plan: { ...plan, warnings }, steps: catalog ? suggestEarlierBackup(catalog, plan, matching) : [] };
+}
+
+/** Returns the source, or else the backup that a restore of the whole stream would use, with what that choice omits. */
+async function chooseBackup(
+  from: EntrySelection['from'],
+  stream: string,
+  signal: AbortSignal,
+): Promise<{ source: string; cautions: string[]; catalog?: Catalog }> {
+  if (typeof from === 'string') return { source: from, cautions: [] };
+  const { points, omissions, gaps, unavailable, catalog } = await readDefaultRestorePoints(
+    (options) => readLocation(from.location, from.context, options),
+    { streams: [stream], before: from.before },
+    signal,
+  );
+  const point = points.get(stream);
+  if (point === undefined)
+    throw unavailable.get(stream) ?? new BackupError('internal', `No backup of stream ${stream} was selected.`);
+  return { source: point.directory, cautions: [...omissions, ...gaps], catalog };
+}
+
+/**
+ * Returns the restore to try if a plan's backup may have been taken after the damage: it has only the deletion of a selected
+ * entry, or it would change nothing. The step uses the last backup before the newest of those revisions, if there is one.
+ */
+function suggestEarlierBackup(
+  catalog: Catalog,
+  { request, entries }: EntryRestorePlan,
+  { selection, deleted }: MatchingEntries,
+): NextStep[] {
+  const stream = streamNameOf(request.bucket);
+  const saved = entries.flatMap(({ backup }) => backup ?? []);
+  const isUnchanged = entries.every(({ action }) => action === 'none');
+  const suspects = [...saved.filter(({ state }) => isUnchanged || state !== 'present'), ...deleted];
+  const changedAt = suspects.reduce((newest, { time }) => Math.max(newest, Date.parse(time)), 0);
+  const history = catalog.histories.get(stream);
+  // A revision can be newer than the start of the backup that has it.
+  const used = history?.points.find(({ set }) => set.directory === request.source);
+  const point = history && selectPoint(catalog, history, Math.min(changedAt, used?.time ?? Infinity));
+  if (point === undefined) return [];
+  const names = suspects.filter(({ time }) => Date.parse(time) > point.time).map(({ name }) => name);
+  const keys = names.length > maxNamedEntries ? [...selection] : names;
+  const goal = `try the last backup before the latest ${isUnchanged ? 'change' : 'deletion'}`;
+  return [{ kind: 'restoreEntries', goal, stream, source: point.set.directory, keys }];
+}
