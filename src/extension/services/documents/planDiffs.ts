@@ -35,15 +35,14 @@ export async function openPlanDiffs({ uri, plan }: ShownPlan): Promise<void> {
   );
 }
 
-/** Opens the diffs of a plan next to the plan document, which keeps the focus. */
-export async function openPlanDiffsBeside(page: ShownPlan, show: () => Promise<void>): Promise<void> {
+/** Opens the diffs of a plan in the editor group to the right of the active one. */
+export async function openPlanDiffsBeside(page: ShownPlan): Promise<void> {
   const { activeTabGroup, all } = window.tabGroups;
   const hasGroupToRight = all.some(({ viewColumn }) => viewColumn > activeTabGroup.viewColumn);
   await commands.executeCommand(
     hasGroupToRight ? 'workbench.action.focusRightGroup' : 'workbench.action.newGroupRight',
   );
   await openPlanDiffs(page);
-  await show();
 }
 
 /** Returns whether the plan has any diffs to show. */

@@ -4,11 +4,11 @@ import {
   languages,
   TabInputText,
   Uri,
-  ViewColumn,
   window,
   workspace,
   type Disposable,
   type Event,
+  type ViewColumn,
 } from 'vscode';
 import { withUpdateStreams, type ConfigurationPlan, type RestoreConfigurationResult } from '../../../engine';
 import { contextKeys, uriSchemes } from '../../ids';
@@ -77,18 +77,21 @@ export class PlanPages implements Disposable {
     page.plan = plan;
     page.warning = warning;
     const decision = this.reopen(page);
-    await this.show(page);
-    if (hasDiffs(page)) await openPlanDiffsBeside(page, () => this.show(page));
+    if (earlier !== undefined) await this.show(page);
+    const column = columnOf(page.uri);
+    // The diffs come first. They open in whichever group is active, so an early click on the plan would put them over it.
+    if (hasDiffs(page)) await openPlanDiffsBeside(page);
+    await this.show(page, column);
     if (plan.items.some(({ change }) => change.action !== 'unchanged')) completeWalkthroughStep('review');
     return { page, decision };
   }
 
-  async show(page: PlanPage): Promise<void> {
+  async show(page: PlanPage, viewColumn: ViewColumn = columnOf(page.uri)): Promise<void> {
     // Register the plan again, because a notification can link to a plan that has since been evicted.
     this.pages.set(page.uri.query, page);
     const document = await workspace.openTextDocument(page.uri);
     await languages.setTextDocumentLanguage(document, 'jetstream-plan');
-    await window.showTextDocument(document, { preview: false, viewColumn: columnOf(page.uri) });
+    await window.showTextDocument(document, { preview: false, viewColumn });
   }
 
   /** Turns updates to existing streams on or off for this plan only. */
@@ -194,7 +197,7 @@ export class PlanPages implements Disposable {
 /** Returns the column in which the document is already open, or the active column. */
 function columnOf(uri: Uri): ViewColumn {
   const [tab] = tabsOf(uri);
-  return tab?.group.viewColumn ?? ViewColumn.Active;
+  return (tab?.group ?? window.tabGroups.activeTabGroup).viewColumn;
 }
 
 function isApplicable({ plan }: PlanPage): boolean {
