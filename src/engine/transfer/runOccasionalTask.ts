@@ -26,7 +26,7 @@ type OccasionalTask = Exclude<TransferTask, { kind: 'backup' | 'readStream' | 'v
 /** The thread's reader, which keeps the indexes of archives between tasks. */
 const messages = new MessageReader();
 
-/** Runs a task that an ordinary backup or restore does not need. Only `runTransfer` imports this file, lazily. */
+/** Runs a task that an ordinary backup or restore does not need. Only `serveTransfers.ts` imports this file, lazily. */
 export async function runOccasionalTask(
   task: OccasionalTask,
   emit: (progress: TransferProgress) => void,

@@ -1,3 +1,5 @@
+import { optionName } from './userTerms';
+
 /** Streams that a user selected by name or pattern. `*` matches any text; no stream name contains it. */
 export interface StreamSelection {
   /** Names and patterns of the streams to include. Default: all streams. */
@@ -43,14 +45,14 @@ export function restrictNames({ streams, exclude }: StreamSelection, kept: reado
 export function describeUnmatchedPatterns({ streams = [] }: StreamSelection, selected: readonly string[]): string[] {
   return streams
     .filter((pattern) => isStreamPattern(pattern) && !selected.some((name) => matchesPattern(name, pattern)))
-    .map((pattern) => `--stream ${pattern} selects no stream.`);
+    .map((pattern) => `${optionName('streams')} ${pattern} selects no stream.`);
 }
 
 /** Returns a warning for each exclusion that matches none of the available streams. */
 export function describeUnmatchedExclusions({ exclude = [] }: StreamSelection, available: readonly string[]): string[] {
   return exclude
     .filter((pattern) => !available.some((name) => matchesPattern(name, pattern)))
-    .map((pattern) => `--exclude ${pattern} matches no stream, so it excludes nothing.`);
+    .map((pattern) => `${optionName('exclude')} ${pattern} matches no stream, so it excludes nothing.`);
 }
 
 /** Returns whether a name matches a pattern in which `*` stands for any text. */

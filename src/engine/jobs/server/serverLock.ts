@@ -40,7 +40,7 @@ export interface ServerLockHandle {
 
 /**
  * Serializes conflicting operations on one server across all runs on this machine. A standalone server can crash if a
- * stream is created or deleted while another is being restored (`ServerRules.restoresAlone`). The lock has no effect on
+ * stream is created or deleted while another is being restored (`ServerRules.requiresExclusiveRestore`). The lock has no effect on
  * other clients.
  */
 export class ServerLock {

@@ -106,17 +106,15 @@ async function createLockFolder(set: string): Promise<() => Promise<void>> {
   }
 }
 
-/**
- * The read lock of a set on a full disk, where nothing can be created. The reader keeps the modification time of the
- * set's folder one day ahead, which needs neither a block nor an inode.
- */
-
 /** Lead of a mark over the current time. It is large enough to distinguish a mark from a clock that is wrong. */
 const markLeadMs = 24 * 60 * 60_000;
 /** Time after which a mark that was not refreshed expires. It also allows for clock skew between machines. */
 const markTimeoutMs = 2 * 60_000;
 
-/** One reader's mark on a set. Its methods never throw. */
+/**
+ * The read lock of a set on a full disk, where nothing can be created. The reader keeps the modification time of the
+ * set's folder one day ahead, which needs neither a block nor an inode. Its methods never throw.
+ */
 class ReadMark {
   /** The modification time that this reader wrote last. */
   private ownTime: number | undefined;
