@@ -5,7 +5,7 @@ import { BackupError } from '../../errors';
 import type { NextStep } from '../../nextStep';
 import { streamNameOf } from '../../util/bucketNames';
 import type { OperationContext } from '../run/operationContext';
-import { BucketClient } from './bucketClient';
+import type { BucketClient } from './bucketClient';
 import type { EntryRestorePlan, LiveBucket, MatchingEntries } from './bucketRequests';
 
 /** Maximum number of entries that a step names. For more, it repeats the user's selection. */
