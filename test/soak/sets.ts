@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { catalogFolderName } from '../../src/engine/backupSet/layout/layout';
-import { findAbandonedSets } from '../../src/engine/backupSet/read/abandonedSets';
+import { findAbandonedSets } from '../support/disk/findAbandonedSets';
 import { eventually } from '../support/eventually';
 import type { Finding } from './finding';
 

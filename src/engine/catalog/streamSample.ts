@@ -1,15 +1,8 @@
-import type {
-  ArchiveSummary,
-  BucketEntries,
-  ConsumerInfo,
-  JsonObject,
-  JsonValue,
-  SequenceOutline,
-  StreamInfo,
-} from '../model';
+import type { ArchiveSummary, BucketEntries, ConsumerInfo, JsonObject, SequenceOutline, StreamInfo } from '../model';
 import { listOf, numberOf, objectOf, textOf } from '../nats/api/replies';
 import type { HeldMessages, MessageRange } from '../results/recoveryResults';
 import { maxBigint, minBigint } from '../util/bigintBounds';
+import { integerOrZero } from '../util/json/integers';
 
 /** The state of a stream at one moment, reduced to what is needed to detect a reset. */
 export interface StreamSample extends MessageRange {
@@ -90,7 +83,7 @@ export function encodeArchiveSample(
   listed: readonly Pick<ConsumerInfo, 'name' | 'created'>[] = [],
 ): JsonObject {
   const { messages, lastSeq, expiring = 0, entries, consumers, outline } = archive;
-  const hasLaterMessages = lastSeq > sequenceOf(state['last_seq']);
+  const hasLaterMessages = lastSeq > integerOrZero(state['last_seq']);
   return {
     ...encodeSample(config, state),
     ...(hasLaterMessages && { archive_last_seq: lastSeq }),
@@ -272,10 +265,10 @@ export function toLiveSample(info: StreamInfo): StreamSample {
  * it reads the stream, so the archive can start and end later.
  */
 export function decodeSample(stored: JsonObject, archived?: HeldMessages & { bytes: number }): StreamSample {
-  const announcedFirstSeq = sequenceOf(stored['first_seq']);
-  const announcedLastSeq = sequenceOf(stored['last_seq']);
+  const announcedFirstSeq = integerOrZero(stored['first_seq']);
+  const announcedLastSeq = integerOrZero(stored['last_seq']);
   const firstSeq = maxBigint(announcedFirstSeq, BigInt(archived?.firstSeq ?? 0));
-  const lastSeq = maxBigint(announcedLastSeq, BigInt(archived?.lastSeq ?? sequenceOf(stored['archive_last_seq'])));
+  const lastSeq = maxBigint(announcedLastSeq, BigInt(archived?.lastSeq ?? integerOrZero(stored['archive_last_seq'])));
   const hasFirstTime = numberOf(stored['messages']) > 0 && firstSeq === announcedFirstSeq;
   const firstTime = textOf(stored['first_ts']);
   const lastTime = textOf(stored['last_ts']);
@@ -304,8 +297,4 @@ export function decodeSample(stored: JsonObject, archived?: HeldMessages & { byt
 /** Returns whether a timestamp is set. Servers report an unknown time as the year 1 or 1970. */
 export function isKnownTime(time: string | undefined): time is string {
   return time !== undefined && time > '1971';
-}
-
-function sequenceOf(value: JsonValue | undefined): bigint {
-  return typeof value === 'bigint' || Number.isInteger(value) ? BigInt(value as bigint | number) : 0n;
 }

@@ -64,8 +64,8 @@ async function resolveStorePath(directory: string): Promise<string> {
 }
 
 /** Lists subfolders, except those whose name starts with a dot, which the server removes at startup. */
-async function listSubfolders(path: string): Promise<string[]> {
-  const entries = await withFileErrors('list the folder', path, () => readdir(path, { withFileTypes: true }));
+async function listSubfolders(path: string, action = 'list the folder'): Promise<string[]> {
+  const entries = await withFileErrors(action, path, () => readdir(path, { withFileTypes: true }));
   return entries.flatMap((each) => (each.isDirectory() && !each.name.startsWith('.') ? [each.name] : []));
 }
 
@@ -110,8 +110,7 @@ export async function readAccount(store: ServerStore, account: string): Promise<
   const folder = join(store.path, account, streamsFolder);
   assertAccount(store, account);
   if (!store.accounts.includes(account)) return { folder, streams: [], encrypted: false };
-  const entries = await withFileErrors('list the streams', folder, () => readdir(folder, { withFileTypes: true }));
-  const names = entries.flatMap((each) => (each.isDirectory() && !each.name.startsWith('.') ? [each.name] : []));
+  const names = await listSubfolders(folder, 'list the streams');
   const storedStreams = await inParallel(names, maxConcurrentStreams, (name) => readStream(join(folder, name)));
   const versions = storedStreams.flatMap(({ indexVersion }) => indexVersion ?? []);
   return {

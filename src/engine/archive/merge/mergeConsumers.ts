@@ -1,11 +1,11 @@
 import { filterSubjectsOf } from '../../config/fields/consumerSettings';
 import { isUsersDurableConsumer } from '../../config/names/serverOwned';
-import { subjectsOverlap } from '../../config/names/subjects';
+import { filtersOverlap } from '../../config/names/subjects';
 import type { BackupError } from '../../errors';
 import type { SequencePair, StreamConfig } from '../../model';
 import { minBigint } from '../../util/bigintBounds';
 import { countOf, joinNames } from '../../util/text/format';
-import { type MessageRecord, sequenceOf } from '../messages/messageSource';
+import { sequenceOf, type MessageRecord } from '../messages/messageSource';
 import {
   createAcknowledgmentTest,
   createConsumerFilter,
@@ -101,9 +101,7 @@ function createInterestTest(consumers: readonly InputConsumer[]): (message: Mess
 
 /** Returns whether a work queue would reject one of two consumers. */
 function haveCommonSubjects(one: InputConsumer, other: InputConsumer): boolean {
-  const first = filterSubjectsOf(one.config);
-  const second = filterSubjectsOf(other.config);
-  return first.length === 0 || second.length === 0 || first.some((a) => second.some((b) => subjectsOverlap(a, b)));
+  return filtersOverlap(filterSubjectsOf(one.config), filterSubjectsOf(other.config));
 }
 
 /** Keeps a saved consumer that had passed the end of its archive from skipping the newer messages. */

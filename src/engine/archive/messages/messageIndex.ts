@@ -1,5 +1,6 @@
 import { BackupError } from '../../errors';
 import type { ArchiveFormat, ArchiveSummary } from '../../model';
+import { maxBigint, minBigint } from '../../util/bigintBounds';
 import { archiveDamagedError } from '../bytes/archiveErrors';
 import { isUint64Greater, uint64FromHalves } from '../bytes/integers';
 import type { LiveRecords, MessageObserver } from '../bytes/messageObserver';
@@ -155,8 +156,8 @@ function trimSectionsToLiveMessages(
   const sections = allSections.flatMap((section) => {
     const bounds = blocks === undefined ? section : blocks.get(section.block);
     if (bounds === undefined) return [];
-    const firstSeq = bounds.firstSeq > section.firstSeq ? bounds.firstSeq : section.firstSeq;
-    const lastSeq = bounds.lastSeq < section.lastSeq ? bounds.lastSeq : section.lastSeq;
+    const firstSeq = maxBigint(bounds.firstSeq, section.firstSeq);
+    const lastSeq = minBigint(bounds.lastSeq, section.lastSeq);
     const count = firstSeq > lastSeq ? 0 : sequences.countRange(firstSeq, lastSeq);
     total += count;
     const isDense = section.isDense && BigInt(count) === section.lastSeq - section.firstSeq + 1n;

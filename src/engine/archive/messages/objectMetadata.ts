@@ -1,6 +1,7 @@
 import type { JsonObject, JsonValue } from '../../model';
 import type { ObjectLink } from '../../results/bucketResults';
 import { isObject } from '../../util/isObject';
+import { isCount } from '../../util/json/integers';
 // eslint-disable-next-line no-restricted-syntax -- clients accept repeated properties, so they are not damage
 import { parseReplyJson } from '../../util/json/losslessJson';
 import { findTokenProblem } from '../../util/token';
@@ -67,8 +68,4 @@ function parseLink({ options }: JsonObject): ObjectLink | undefined {
 
 function textOf(value: JsonValue | undefined): string {
   return typeof value === 'string' ? value : '';
-}
-
-function isCount(value: unknown): value is number {
-  return typeof value === 'number' && Number.isSafeInteger(value) && value >= 0;
 }

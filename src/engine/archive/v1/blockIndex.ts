@@ -1,3 +1,4 @@
+import { maxBigint } from '../../util/bigintBounds';
 import { archiveDamagedError } from '../bytes/archiveErrors';
 import { VarintReader } from '../bytes/integers';
 import { highestSequence } from '../bytes/limits';
@@ -47,7 +48,7 @@ export class BlockIndex {
    * Checks whether the index marks all sequences from `first` to `last` as deleted. Returns true for an empty range.
    */
   isRangeDeleted(first: bigint, last: bigint): boolean {
-    const begin = first > this.firstSeq ? first : this.firstSeq;
+    const begin = maxBigint(first, this.firstSeq);
     return last < begin || BigInt(this.deleted.countRange(begin, last)) === last - begin + 1n;
   }
 

@@ -7,7 +7,9 @@ import type {
   ReplacedFile,
   SequencePair,
 } from '../../model';
+import { maxBigint, minBigint } from '../../util/bigintBounds';
 import { describeInvalidName } from '../../util/existingName';
+import { isInteger } from '../../util/json/integers';
 import { archiveDamagedError } from '../bytes/archiveErrors';
 import { hashKeys } from '../bytes/highwayHash';
 import { splitIntoHalves, VarintReader } from '../bytes/integers';
@@ -106,9 +108,8 @@ export class ConsumerFileReader {
   private maxDeliveredSeq(consumer: JsonObject = {}): bigint {
     const { restoredLastSeq } = this.contents;
     const { deliver_policy: policy, opt_start_seq: start } = consumer;
-    const isInteger = typeof start === 'bigint' || (typeof start === 'number' && Number.isInteger(start));
-    const seqBeforeStart = policy === 'by_start_sequence' && isInteger ? BigInt(start) - 1n : 0n;
-    return seqBeforeStart > restoredLastSeq ? seqBeforeStart : restoredLastSeq;
+    const seqBeforeStart = policy === 'by_start_sequence' && isInteger(start) ? BigInt(start) - 1n : 0n;
+    return maxBigint(seqBeforeStart, restoredLastSeq);
   }
 
   private finishConsumer(name: string, { meta, position, state }: ConsumerFiles): ConsumerSnapshot {
@@ -212,5 +213,5 @@ export function truncateConsumerState(
     : undefined;
   if (stateWithAdvancedFloor !== undefined && stateWithAdvancedFloor.bytes.length <= bytes.length)
     return stateWithAdvancedFloor;
-  return write({ ...ackFloor, stream: ackFloor.stream < lastSeq ? ackFloor.stream : lastSeq });
+  return write({ ...ackFloor, stream: minBigint(ackFloor.stream, lastSeq) });
 }

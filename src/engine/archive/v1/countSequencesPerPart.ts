@@ -1,3 +1,4 @@
+import { minBigint } from '../../util/bigintBounds';
 import type { SequenceSet } from '../bytes/sequenceSet';
 
 /** An inclusive range of sequences. */
@@ -23,7 +24,7 @@ export function countSequencesPerPart(
     let from = firstSeq;
     while (part < partLastSequences.length && from <= lastSeq) {
       const end = partLastSequences[part]!;
-      const to = end < lastSeq ? end : lastSeq;
+      const to = minBigint(end, lastSeq);
       if (from <= to) {
         counts[part]! += liveSequences.countRange(from, to);
         from = to + 1n;

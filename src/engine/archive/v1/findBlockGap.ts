@@ -1,4 +1,5 @@
 import type { BlockGap } from '../../model';
+import { maxBigint } from '../../util/bigintBounds';
 import type { ScannedBlock } from './messageBlock';
 import { countBlockMessages, type StreamIndex } from './streamIndex';
 
@@ -23,7 +24,7 @@ export function findBlockGap(
   const hasUncheckedGap = index === undefined && last.index - first.index >= blocks.length;
   if (omitted === undefined && !hasRepeatedBlock && !hasUncheckedGap) return undefined;
   const blockEnds = blocks.map(({ lastSeq }) => lastSeq);
-  const lastSeq = blockEnds.reduce((highest, end) => (end > highest ? end : highest));
+  const lastSeq = blockEnds.reduce(maxBigint);
   return {
     blockEnds,
     ...(omitted && { omitted }),

@@ -1,6 +1,7 @@
 import { BackupError } from '../../errors';
 import type { ConsumerPosition, JsonObject, JsonValue, SequencePair } from '../../model';
 import { isObject } from '../../util/isObject';
+import { integerOrZero, isInteger } from '../../util/json/integers';
 import { archiveDamagedError } from '../bytes/archiveErrors';
 import type { ConsumerState } from '../bytes/consumerState';
 
@@ -48,7 +49,7 @@ function keysOf(value: JsonValue | undefined, description: string): string[] {
 
 /** Converts a JSON value to an unsigned 64-bit integer. */
 export function parseUint64(value: JsonValue | undefined, description: string): bigint {
-  if (typeof value === 'bigint' || (typeof value === 'number' && Number.isInteger(value))) {
+  if (isInteger(value)) {
     const exact = BigInt(value);
     if (exact >= 0n && exact < 1n << 64n) return exact;
   }
@@ -60,11 +61,15 @@ export function decodeConsumerStateJson(state: JsonObject, { delivered, ackFloor
   const entriesOf = (value: JsonValue | undefined) => Object.entries(isObject(value) ? value : {});
   const pending = entriesOf(state.pending).map(([seq, entry]) => {
     const fields = isObject(entry) ? entry : {};
-    return { seq: BigInt(seq), consumerSeq: integerOf(fields.Sequence), nanoseconds: integerOf(fields.Timestamp) };
+    return {
+      seq: BigInt(seq),
+      consumerSeq: integerOrZero(fields.Sequence),
+      nanoseconds: integerOrZero(fields.Timestamp),
+    };
   });
   const redelivered = entriesOf(state.redelivered)
     .filter(([seq]) => /^\d{1,20}$/.test(seq))
-    .map(([seq, count]) => ({ seq: BigInt(seq), count: integerOf(count) }));
+    .map(([seq, count]) => ({ seq: BigInt(seq), count: integerOrZero(count) }));
   return { delivered, ackFloor, pending, redelivered };
 }
 
@@ -81,9 +86,4 @@ export function encodeConsumerStateJson({ delivered, ackFloor, pending, redelive
     ...(pending.length > 0 && { pending: Object.fromEntries(pendingBySeq) }),
     ...(redelivered.length > 0 && { redelivered: Object.fromEntries(countsBySeq) }),
   };
-}
-
-/** Returns an integer as a bigint, and 0 for any other value. */
-function integerOf(value: JsonValue | undefined): bigint {
-  return typeof value === 'bigint' || (typeof value === 'number' && Number.isInteger(value)) ? BigInt(value) : 0n;
 }

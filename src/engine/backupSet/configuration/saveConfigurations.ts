@@ -23,9 +23,8 @@ export function undoFolderOf(backupFolder: string, context: string): string {
 export async function saveConfigurations(
   undoFolder: string,
   saved: { streams: StreamConfig[]; consumers: ReadonlyMap<string, ConsumerConfig[]> },
-  now = new Date(),
 ): Promise<string> {
-  const folder = await createUndoFolder(undoFolder, formatSetFolderName(now));
+  const folder = await createUndoFolder(undoFolder, formatSetFolderName(new Date()));
   const files = new ConfigurationFiles(saved.streams.map(({ name }) => name));
   for (const config of saved.streams) {
     for (const file of files.generateFiles(config, saved.consumers.get(config.name) ?? [])) {

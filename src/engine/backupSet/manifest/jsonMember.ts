@@ -1,11 +1,12 @@
 import { setImmediate } from 'node:timers/promises';
 import { findMisspelling } from '../../config/fields/fieldSpelling';
 import { withoutNullFields } from '../../config/fields/withoutNullFields';
-import type { ConfigurationKind } from '../../results/configurationResults';
 import { BackupError } from '../../errors';
 import type { JsonObject, JsonValue } from '../../model';
+import type { ConfigurationKind } from '../../results/configurationResults';
 import { describeInvalidName } from '../../util/existingName';
 import { isObject } from '../../util/isObject';
+import { isCount } from '../../util/json/integers';
 
 /**
  * Matches paths that could escape their folder: an empty, `.` or `..` segment, a NUL, or a Windows backslash, drive or
@@ -93,10 +94,7 @@ export class JsonMember {
 
   /** Returns a nonnegative safe integer. */
   count(): number {
-    const count = this.value;
-    return typeof count === 'number' && Number.isSafeInteger(count) && count >= 0
-      ? count
-      : this.fail('is not a nonnegative integer');
+    return isCount(this.value) ? this.value : this.fail('is not a nonnegative integer');
   }
 
   /** Parses a decimal string as an unsigned 64-bit integer. */

@@ -1,20 +1,10 @@
 import { lstat } from 'node:fs/promises';
 import { basename } from 'node:path';
-import { BackupError } from '../../errors';
 import { withFileErrors } from '../../disk/fileError';
-import { findBackups } from './findBackups';
-import { isPartialFolderName } from '../layout/layout';
-import { isAbandoned } from '../../disk/owner';
 import { removeHiddenFolder } from '../../disk/gitIgnore';
-
-/** Finds the partial sets in a backup folder whose owning process has exited. */
-export async function findAbandonedSets(backupFolder: string): Promise<string[]> {
-  const abandoned: string[] = [];
-  for await (const found of findBackups(backupFolder, { depth: 2 })) {
-    if (found.kind === 'partial' && found.abandoned) abandoned.push(found.path);
-  }
-  return abandoned;
-}
+import { isAbandoned } from '../../disk/owner';
+import { BackupError } from '../../errors';
+import { isPartialFolderName } from '../layout/layout';
 
 /**
  * Removes an abandoned partial set after checking again that it has no live owner.

@@ -1,5 +1,5 @@
 import type { ConsumerConfig, ConsumerSnapshot, JsonObject, SequencePair } from '../../model';
-import { minBigint } from '../../util/bigintBounds';
+import { maxBigint, minBigint } from '../../util/bigintBounds';
 import { isServerVersionAtLeast } from '../../util/serverVersion';
 
 /** The threshold of an ephemeral consumer that specifies none, in milliseconds. */
@@ -40,7 +40,7 @@ export function resumeAfterSequence({ config, position }: ConsumerSnapshot): big
   // An unused consumer with deliver policy `all` starts at the stream's current first message.
   if (isUnused && (config['deliver_policy'] ?? 'all') === 'all') return 0n;
   const beforeStart = configuredStartSequence(config) - 1n;
-  const lastProcessedSeq = beforeStart > ackFloor.stream ? beforeStart : ackFloor.stream;
+  const lastProcessedSeq = maxBigint(beforeStart, ackFloor.stream);
   return isUnused || lastProcessedSeq > delivered.stream ? delivered.stream : lastProcessedSeq;
 }
 
@@ -53,9 +53,9 @@ export function resumeAfterSequence({ config, position }: ConsumerSnapshot): big
 export function firstUnacknowledgedSequence(consumer: ConsumerSnapshot, lastSeq: bigint): bigint {
   const { delivered } = consumer.position;
   const processed = delivered.consumer === 0n ? delivered.stream : resumeAfterSequence(consumer);
-  const next = (processed < lastSeq ? processed : lastSeq) + 1n;
+  const next = minBigint(processed, lastSeq) + 1n;
   const start = configuredStartSequence(consumer.config);
-  return next > start ? next : start;
+  return maxBigint(next, start);
 }
 
 /**

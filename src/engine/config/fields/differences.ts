@@ -1,6 +1,7 @@
 import type { JsonObject, JsonValue } from '../../model';
-import { stringifyJson } from '../../util/json/losslessJson';
 import { isObject } from '../../util/isObject';
+import { isInteger } from '../../util/json/integers';
+import { stringifyJson } from '../../util/json/losslessJson';
 
 /** A field that differs between two configurations. */
 export interface FieldDifference {
@@ -41,10 +42,6 @@ export function isSameValue(name: string, a: JsonValue | undefined, b: JsonValue
   if (isObject(a) && isObject(b)) return diffConfigurations(a, b).length === 0;
   if (isInteger(a) && isInteger(b)) return BigInt(a) === BigInt(b);
   return a === b;
-}
-
-function isInteger(value: JsonValue | undefined): value is number | bigint {
-  return typeof value === 'bigint' || (typeof value === 'number' && Number.isInteger(value));
 }
 
 function sortByJson(values: JsonValue[]): JsonValue[] {

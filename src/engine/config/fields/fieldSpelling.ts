@@ -1,8 +1,7 @@
+import type { JsonObject } from '../../model';
 import type { ConfigurationKind } from '../../results/configurationResults';
-import type { JsonObject, JsonValue } from '../../model';
 import { foldName } from '../../util/json/repeatedName';
-import { fieldsOf, memberFields } from './knownFields';
-import { isObject } from '../../util/isObject';
+import { fieldsOf, findInMembers } from './knownFields';
 
 /**
  * A property whose name differs only in case from a known field or an earlier property. The server treats the two as
@@ -40,19 +39,8 @@ function findMisspelledMember(object: JsonObject, fields: Readonly<Record<string
       };
     }
     seen.set(folded, name);
-    const nestedMisspelling = findNestedMisspelling(name, value);
-    if (nestedMisspelling !== undefined) return { ...nestedMisspelling, path: [name, ...nestedMisspelling.path] };
-  }
-  return undefined;
-}
-
-function findNestedMisspelling(name: string, value: JsonValue | undefined): Misspelling | undefined {
-  const members = Object.hasOwn(memberFields, name) ? memberFields[name] : undefined;
-  if (members === undefined) return undefined;
-  if (isObject(value)) return findMisspelledMember(value, members);
-  for (const [index, element] of (Array.isArray(value) ? value : []).entries()) {
-    const found = isObject(element) ? findMisspelledMember(element, members) : undefined;
-    if (found !== undefined) return { ...found, path: [index, ...found.path] };
+    const nestedMisspelling = findInMembers(name, value, findMisspelledMember);
+    if (nestedMisspelling !== undefined) return nestedMisspelling;
   }
   return undefined;
 }

@@ -1,6 +1,7 @@
 import type { JsonValue } from '../../model';
-import { isServerVersionAtLeast } from '../../util/serverVersion';
 import { isObject } from '../../util/isObject';
+import { isInteger } from '../../util/json/integers';
+import { isServerVersionAtLeast } from '../../util/serverVersion';
 
 /** The Go type that the server decodes a field's JSON into. */
 export type FieldType =
@@ -121,7 +122,7 @@ function isText(value: JsonValue): boolean {
 }
 
 function isBetween(value: JsonValue, min: bigint, max: bigint): boolean {
-  if (typeof value !== 'bigint' && !(typeof value === 'number' && Number.isInteger(value))) return false;
+  if (!isInteger(value)) return false;
   return BigInt(value) >= min && BigInt(value) <= max;
 }
 

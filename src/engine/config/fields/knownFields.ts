@@ -1,5 +1,6 @@
+import type { JsonObject, JsonValue } from '../../model';
 import type { ConfigurationKind } from '../../results/configurationResults';
-import type { JsonValue } from '../../model';
+import { isObject } from '../../util/isObject';
 import { declaredFields } from './declaredFields';
 import { fieldMeanings } from './fieldMeanings';
 import type { DeclaredField, Field, FieldMeaning, FieldType } from './fieldTypes';
@@ -65,6 +66,25 @@ export const memberFields: Readonly<Record<string, FieldTable>> = Object.fromEnt
     .flatMap((fields) => Object.entries(fields))
     .flatMap(([name, { members }]) => (members === undefined ? [] : [[name, structFields[members] ?? {}]])),
 );
+
+/**
+ * Searches the object, or each object of the array, that a field with nested fields holds. Returns the first finding, with
+ * a path that starts at the field's name.
+ */
+export function findInMembers<T extends { path: (string | number)[] }>(
+  name: string,
+  value: JsonValue | undefined,
+  find: (object: JsonObject, fields: FieldTable) => T | undefined,
+): T | undefined {
+  const members = Object.hasOwn(memberFields, name) ? memberFields[name] : undefined;
+  if (members === undefined) return undefined;
+  const isArray = Array.isArray(value);
+  for (const [index, element] of (isArray ? value : [value]).entries()) {
+    const found = isObject(element) ? find(element, members) : undefined;
+    if (found !== undefined) return { ...found, path: [name, ...(isArray ? [index] : []), ...found.path] };
+  }
+  return undefined;
+}
 
 /** Returns the field at a dotted path such as `mirror.opt_start_seq`. The path can lead through arrays. */
 export function fieldAt(kind: ConfigurationKind, path: string): Field | undefined {

@@ -1,5 +1,6 @@
 import type { Integer } from '../../model';
 import { isObject } from '../../util/isObject';
+import { isInteger } from '../../util/json/integers';
 
 const numericFields = ['max_msg_size', 'max_consumers', 'max_age', 'max_msgs', 'max_bytes'] as const;
 
@@ -16,8 +17,7 @@ export function isTemporaryValue(value: unknown): value is TemporaryValue {
   if (!isObject(value)) return false;
   const { field, relaxed, planned } = value;
   if (field === 'discard') return relaxed === 'new' && planned === 'old';
-  const isPlannedValid = typeof planned === 'bigint' || Number.isInteger(planned);
-  return numericFields.some((each) => each === field) && Number.isInteger(relaxed) && isPlannedValid;
+  return numericFields.some((each) => each === field) && Number.isInteger(relaxed) && isInteger(planned);
 }
 
 /** Returns a phrase that continues "set", such as "max_bytes to 1024 and discard to old". */

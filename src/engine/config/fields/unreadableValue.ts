@@ -1,8 +1,7 @@
-import type { ConfigurationKind } from '../../results/configurationResults';
 import type { JsonObject, JsonValue } from '../../model';
-import { isObject } from '../../util/isObject';
+import type { ConfigurationKind } from '../../results/configurationResults';
 import { checkFieldType, type Field } from './fieldTypes';
-import { fieldsOf, memberFields } from './knownFields';
+import { fieldsOf, findInMembers } from './knownFields';
 import { newestKnownVersion } from './serverFields';
 
 /** Syntax of the enum values that servers write. */
@@ -61,8 +60,10 @@ function findUnreadableMember(
     if (field === undefined || value === undefined) continue;
     const isDecodable = checkFieldType(field.type, value, newestKnownVersion) === undefined;
     if (!isDecodable && !(allowUnknownEnums && mayBeNewEnumValue(field, value))) return { path: [name], field, value };
-    const nested = findUnreadableNested(name, value, allowUnknownEnums);
-    if (nested !== undefined) return { ...nested, path: [name, ...nested.path] };
+    const nested = findInMembers(name, value, (member, members) =>
+      findUnreadableMember(member, members, allowUnknownEnums),
+    );
+    if (nested !== undefined) return nested;
   }
   return undefined;
 }
@@ -70,15 +71,4 @@ function findUnreadableMember(
 function mayBeNewEnumValue(field: Field, value: JsonValue): boolean {
   const hasEnumSyntax = typeof field.type === 'object' && typeof value === 'string' && enumValuePattern.test(value);
   return hasEnumSyntax && findIntendedChoice(field, value) === undefined;
-}
-
-function findUnreadableNested(name: string, value: JsonValue, allowUnknownEnums: boolean): UnreadableValue | undefined {
-  const members = Object.hasOwn(memberFields, name) ? memberFields[name] : undefined;
-  if (members === undefined) return undefined;
-  if (isObject(value)) return findUnreadableMember(value, members, allowUnknownEnums);
-  for (const [index, each] of (Array.isArray(value) ? value : []).entries()) {
-    const found = isObject(each) ? findUnreadableMember(each, members, allowUnknownEnums) : undefined;
-    if (found !== undefined) return { ...found, path: [index, ...found.path] };
-  }
-  return undefined;
 }

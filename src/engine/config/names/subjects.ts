@@ -48,3 +48,8 @@ export function effectiveSubjects(config: SubjectConfig): string[] {
   const hasMirrorOrSources = config.mirror !== undefined || (config.sources?.length ?? 0) > 0;
   return hasMirrorOrSources ? [] : [config.name];
 }
+
+/** Returns whether a subject can match both lists of filters. An empty list matches every subject. */
+export function filtersOverlap(one: readonly string[], other: readonly string[]): boolean {
+  return one.length === 0 || other.length === 0 || one.some((a) => other.some((b) => subjectsOverlap(a, b)));
+}

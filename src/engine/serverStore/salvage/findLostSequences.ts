@@ -1,6 +1,6 @@
 import type { SequenceBounds } from '../../archive/messages/messageSource';
 import type { StreamConfig } from '../../model';
-import { maxBigint } from '../../util/bigintBounds';
+import { maxBigint, minBigint } from '../../util/bigintBounds';
 import { limitsOf } from './applyLimits';
 import type { StoreIndexes } from './readIndexes';
 import type { BlockSurvey } from './surveyBlocks';
@@ -123,8 +123,8 @@ function intersect(some: readonly SequenceBounds[], others: readonly SequenceBou
   for (let i = 0, j = 0; i < some.length && j < others.length;) {
     const one = some[i]!;
     const other = others[j]!;
-    const firstSeq = one.firstSeq > other.firstSeq ? one.firstSeq : other.firstSeq;
-    const lastSeq = one.lastSeq < other.lastSeq ? one.lastSeq : other.lastSeq;
+    const firstSeq = maxBigint(one.firstSeq, other.firstSeq);
+    const lastSeq = minBigint(one.lastSeq, other.lastSeq);
     if (firstSeq <= lastSeq) common.push({ firstSeq, lastSeq });
     if (lastSeq === one.lastSeq) i += 1;
     else j += 1;

@@ -7,6 +7,7 @@ import type { StreamContent } from '../../archive/write/streamContent';
 import { BackupError } from '../../errors';
 import type { StreamConfig } from '../../model';
 import type { SalvageFindings } from '../../results/salvageResults';
+import { maxBigint } from '../../util/bigintBounds';
 import { countOf } from '../../util/text/format';
 import { optionName } from '../../util/userTerms';
 import { applyLimits, limitsOf, removeAcknowledged, type StreamLimits } from './applyLimits';
@@ -106,7 +107,7 @@ function findLastSequence(
   const positions = consumers.flatMap(({ state: { delivered } }) =>
     delivered.consumer > 0n && delivered.stream <= highestSequence && !isEndIndexed ? delivered.stream : [],
   );
-  return [indexes.lastSeq, ...positions].reduce((highest, seq) => (seq > highest ? seq : highest), last.seq);
+  return [indexes.lastSeq, ...positions].reduce(maxBigint, last.seq);
 }
 
 /** Notes the blocks that an index lists with lost messages, but that have no file or too short a one. */

@@ -151,14 +151,10 @@ export class Peers {
   }
 
   /** Waits until the replicas of the streams are current. */
-  async awaitReplicas(
-    context: string,
-    streams: readonly string[],
-    token?: CancellationToken,
-  ): Promise<ScaleReplicasResult> {
+  async awaitReplicas(context: string, streams: readonly string[]): Promise<ScaleReplicasResult> {
     const request = { settings: await this.resolve(context), streams };
     const title = t('Waiting for replicas in {0}', context);
-    return await this.runner.run(title, (ctx) => awaitReplicas(request, ctx), token);
+    return await this.runner.run(title, (ctx) => awaitReplicas(request, ctx));
   }
 
   /**

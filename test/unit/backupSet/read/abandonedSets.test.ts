@@ -3,8 +3,9 @@ import { once } from 'node:events';
 import { spawn } from 'node:child_process';
 import { existsSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { findAbandonedSets, removeAbandonedSet } from '../../../../src/engine/backupSet/read/abandonedSets';
+import { removeAbandonedSet } from '../../../../src/engine/backupSet/read/abandonedSets';
 import { claimFolder, isAbandoned } from '../../../../src/engine/disk/owner';
+import { findAbandonedSets } from '../../../support/disk/findAbandonedSets';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { startSampleSet, writeStreamData } from '../sampleSet';
 

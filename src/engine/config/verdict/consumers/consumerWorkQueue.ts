@@ -1,8 +1,8 @@
-import { filterSubjectsOf } from '../../fields/consumerSettings';
-import { subjectsOverlap } from '../../names/subjects';
 import { isServerPatchAtLeast, isServerVersionAtLeast } from '../../../util/serverVersion';
+import { filterSubjectsOf } from '../../fields/consumerSettings';
+import { filtersOverlap } from '../../names/subjects';
+import { stringArrayField, stringField } from '../server/normalForm';
 import { createViolation, type RuleInput, type RuleViolation } from '../server/ruleContext';
-import { stringField, stringArrayField } from '../server/normalForm';
 
 /**
  * Checks a new consumer of a work queue stream: its acknowledgment policy, its deliver policy, and that its filters do
@@ -51,12 +51,7 @@ function checkFilterOverlap(
   const desiredFilters = filterSubjectsOf(desired);
   for (const other of consumers) {
     if (isExemptFromStreamRules(other)) continue;
-    const otherFilters = filterSubjectsOf(other);
-    const hasOverlap =
-      desiredFilters.length === 0 ||
-      otherFilters.length === 0 ||
-      desiredFilters.some((a) => otherFilters.some((b) => subjectsOverlap(a, b)));
-    if (!hasOverlap) continue;
+    if (!filtersOverlap(desiredFilters, filterSubjectsOf(other))) continue;
     const name = stringField(other, 'durable_name') || stringField(other, 'name');
     return createViolation(
       stringArrayField(desired, 'filter_subjects').length > 0 ? 'filter_subjects' : 'filter_subject',

@@ -1,10 +1,11 @@
-import type { ConfigurationKind } from '../../../results/configurationResults';
 import type { JsonObject, JsonValue } from '../../../model';
-import { withoutServerMetadata } from '../../text/canonicalJson';
+import type { ConfigurationKind } from '../../../results/configurationResults';
+import { isObject } from '../../../util/isObject';
+import { integerOrZero } from '../../../util/json/integers';
 import type { Field } from '../../fields/fieldTypes';
 import { fieldsOf, memberFields } from '../../fields/knownFields';
 import { isZeroTime } from '../../fields/serverFields';
-import { isObject } from '../../../util/isObject';
+import { withoutServerMetadata } from '../../text/canonicalJson';
 
 /**
  * Returns a configuration's normal form: every known field is present, omitted fields have their server default, and
@@ -90,10 +91,7 @@ function isEmpty(object: JsonObject): boolean {
 
 /** Returns an integer field, or 0 if the value is not an integer. */
 export function integerField(config: JsonObject, field: string): bigint {
-  const rawValue = config[field];
-  return typeof rawValue === 'bigint' || (typeof rawValue === 'number' && Number.isInteger(rawValue))
-    ? BigInt(rawValue)
-    : 0n;
+  return integerOrZero(config[field]);
 }
 
 export function stringField(config: JsonObject, field: string): string {

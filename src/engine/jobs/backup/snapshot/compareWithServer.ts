@@ -13,6 +13,7 @@ import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { toStreamState } from '../../../nats/api/replies';
 import type { ComparedArchive } from '../../../results/runResults';
 import type { BackupTaskResult } from '../../../transfer/threads/transferTasks';
+import { minBigint } from '../../../util/bigintBounds';
 import { countOf } from '../../../util/text/format';
 import type { ServerWatch } from '../../server/serverWatch';
 import { countRemovedMessages, hasLostLastSequence } from '../../source/announcedState';
@@ -162,7 +163,7 @@ async function findOmittedConsumers(
 function clampPosition(lastSeq: bigint, position: ConsumerPosition): ConsumerPosition {
   const clampPair = (pair: SequencePair): SequencePair => ({
     ...pair,
-    stream: pair.stream < lastSeq ? pair.stream : lastSeq,
+    stream: minBigint(pair.stream, lastSeq),
   });
   return { ...position, delivered: clampPair(position.delivered), ackFloor: clampPair(position.ackFloor) };
 }

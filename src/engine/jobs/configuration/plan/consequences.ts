@@ -1,7 +1,7 @@
 import { filterSubjectsOf } from '../../../config/fields/consumerSettings';
 import { isSameValue } from '../../../config/fields/differences';
 import { mirrorAndSourcesOf } from '../../../config/names/origins';
-import { subjectsOverlap } from '../../../config/names/subjects';
+import { filtersOverlap } from '../../../config/names/subjects';
 import {
   integerField,
   objectArrayField,
@@ -170,5 +170,5 @@ function filtersOf(source: JsonObject): string[] {
 }
 
 function shareSubjects(a: JsonObject, b: JsonObject): boolean {
-  return filtersOf(a).some((filter) => filtersOf(b).some((other) => subjectsOverlap(filter, other)));
+  return filtersOverlap(filtersOf(a), filtersOf(b));
 }

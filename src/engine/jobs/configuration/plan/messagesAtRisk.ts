@@ -1,17 +1,18 @@
 import { AccountStreams } from '../../../config/verdict/server/accountStreams';
 import { integerField, stringField } from '../../../config/verdict/server/normalForm';
-import { withStreamDefaults, predictStoredStream } from '../../../config/verdict/streams/storedStream';
-import type { MessagesAtStake } from '../../../results/configurationResults';
-import { isBackupError, messageOf } from '../../../errors';
+import { predictStoredStream, withStreamDefaults } from '../../../config/verdict/streams/storedStream';
+import { isCancelled, messageOf } from '../../../errors';
 import type { JsonObject, StreamConfig, StreamInfo } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
-import { listDeletedSequences, findFirstMessageFrom, countMessagesBySubject } from '../../../nats/api/streamDetails';
+import { countMessagesBySubject, findFirstMessageFrom, listDeletedSequences } from '../../../nats/api/streamDetails';
+import type { MessagesAtStake } from '../../../results/configurationResults';
 import { throwIfAborted } from '../../../util/async/abort';
-import { countOf, formatBytes, formatDuration, groupDigits } from '../../../util/text/format';
 import { EventLoopYielder, inParallel } from '../../../util/async/pacing';
+import { minBigint } from '../../../util/bigintBounds';
 import { isServerVersionAtLeast } from '../../../util/serverVersion';
-import { StreamInterest, findInterestLoss } from './streamInterest';
+import { countOf, formatBytes, formatDuration, groupDigits } from '../../../util/text/format';
 import type { PlannedConfiguration } from './plan';
+import { findInterestLoss, StreamInterest } from './streamInterest';
 
 /** Maximum number of streams queried for details concurrently. */
 const maxConcurrentStreams = 4;
@@ -119,7 +120,7 @@ async function countOrAssumeAll(
   try {
     return await count();
   } catch (error) {
-    if (isBackupError(error) && error.code === 'cancelled') throw error;
+    if (isCancelled(error)) throw error;
     const reason = `up to ${countOf(all, 'message')} (the entire stream) may be deleted; counting failed: ${messageOf(error)}`;
     return { messages: all, exact: false, reason };
   }
@@ -270,7 +271,7 @@ async function countRemovedByInterest({
   }
   const consumers = await api.listConsumers(info.config.name);
   const floors = consumers.map(({ position }) => position.ackFloor.stream);
-  const floor = floors.reduce((a, b) => (b < a ? b : a), info.state.lastSeq);
+  const floor = floors.reduce(minBigint, info.state.lastSeq);
   const { messages: acknowledged } = await countMessagesBelow(api, info, floor + 1n);
   if (acknowledged === 0) return undefined;
   const reason = 'with retention "interest", messages that all consumers have acknowledged are deleted';

@@ -1,4 +1,5 @@
 import type { ConsumerInfo, ConsumerListing, ConsumerPosition, ConsumerSnapshot } from '../../../../model';
+import { minBigint } from '../../../../util/bigintBounds';
 import { countOf } from '../../../../util/text/format';
 import type { PlannedUpload, PlanWarning } from '../restorePlan';
 
@@ -117,7 +118,7 @@ function describeConsumerReset(
 
 /** Returns an upper bound for the archive's messages with a sequence above `after` and up to `last`. */
 function countMessagesBetween({ messages, firstSeq, lastSeq }: Archive, after: bigint, last: bigint): number {
-  const range = (last < lastSeq ? last : lastSeq) - (after < firstSeq ? firstSeq - 1n : after);
+  const range = minBigint(last, lastSeq) - (after < firstSeq ? firstSeq - 1n : after);
   return Math.max(0, Math.min(messages, Number(range)));
 }
 

@@ -4,9 +4,9 @@ import type { JetStreamApi } from '../../../../nats/api/jetstreamApi';
 import { canReadMessages } from '../../../../nats/api/leafNodeLimits';
 import { toStreamState } from '../../../../nats/api/replies';
 import { readNextMessage } from '../../../../nats/messages/storedMessages';
-import { minBigint } from '../../../../util/bigintBounds';
-import { countOf } from '../../../../util/text/format';
+import { maxBigint, minBigint } from '../../../../util/bigintBounds';
 import { isServerTime, parseTimeToNanoseconds } from '../../../../util/serverTime';
+import { countOf } from '../../../../util/text/format';
 import type { PlannedUpload, PlanWarning } from '../restorePlan';
 
 /** How an existing stream relates to the backup that replaces it. */
@@ -34,7 +34,7 @@ export async function findNewerMessages(
   const state = toStreamState(originalState);
   const announced = state.lastSeq > summary.lastSeq ? 0n : parseTimeOrZero(state.lastTime);
   const archived = parseTimeOrZero(summary.lastTime);
-  const backupEnd = announced > archived ? announced : archived;
+  const backupEnd = maxBigint(announced, archived);
   const liveEnd = parseTimeOrZero(lastTime);
   // A stream that was restored from this backup ends at the same time, even if it then skipped sequences.
   if (liveEnd <= backupEnd)
