@@ -1,7 +1,14 @@
 import { statSync } from 'node:fs';
 import { basename, sep } from 'node:path';
-import { BackupError, configRoot, ContextStore, findContextNameProblem, messageOf, readContextFile } from '../engine';
-import type { ContextFile } from '../engine';
+import {
+  BackupError,
+  configRoot,
+  ContextStore,
+  findContextNameProblem,
+  messageOf,
+  readContextFile,
+  type ContextFile,
+} from '../engine';
 import { resolveLocalPath, usageError, type Invocation } from './readArguments';
 
 /** A context of the NATS CLI, or a context file anywhere else. */

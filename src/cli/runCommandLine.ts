@@ -6,20 +6,13 @@ import {
   contextFolderName,
   exitCodes,
   isSetFolderName,
-  parseRecipients,
-  readIdentityFile,
-  readRecipientsFile,
-  recipientsOf,
   reportError,
   runOperation,
   toPlainError,
-  type Keyring,
   type OperationContext,
-  type S3Settings,
-  type StorageAccess,
   type WorkerThreads,
 } from '../engine';
-import { isServerSideEncryption, joinPath } from '../engine/helpers';
+import { joinPath } from '../engine/helpers';
 import { applyAsOf } from './applyAsOf';
 import { runApply } from './commands/apply';
 import { runAssess } from './commands/assess';
@@ -36,10 +29,11 @@ import { runSalvage } from './commands/salvage';
 import { runStatus } from './commands/status';
 import { runVerify } from './commands/verify';
 import type { CommandName } from './commandTable';
+import { createKeyring } from './createKeyring';
+import { createStorageAccess } from './createStorageAccess';
 import { withCommandLines } from './formatNextStep';
-import { workerFile } from './installation';
 import { createEventLogger, printOutcome, type Outcome } from './output';
-import { readArguments, resolveLocalPath, usageError, type Invocation } from './readArguments';
+import { readArguments, type Invocation } from './readArguments';
 import { resolveBackupName } from './resolveConnection';
 import { needsRelaunch } from './startup/needsRelaunch';
 import { relaunch } from './startup/relaunch';
@@ -127,75 +121,4 @@ async function resolveSetName(invocation: Invocation): Promise<Invocation> {
   if (name === 'latest' && ['restore', 'verify', 'drill'].includes(command))
     throw new BackupError('fileAccess', `${source} does not exist. To ${command} the latest backup, omit the source.`);
   return invocation;
-}
-
-/**
- * Returns the access to object storage that the flags describe. It applies to every bucket of the command.
- *
- * @throws BackupError `invalidOption`
- */
-function createStorageAccess({ flags, allowPrograms }: Invocation): StorageAccess {
-  if (flags['s3-path-style'] && flags['no-s3-path-style'])
-    throw usageError('Use either --s3-path-style or --no-s3-path-style.');
-  const { 's3-sse': serverSideEncryption, 's3-sse-kms-key-id': kmsKeyId } = flags;
-  if (serverSideEncryption !== undefined && !isServerSideEncryption(serverSideEncryption))
-    throw usageError('--s3-sse must be AES256 or aws:kms.');
-  if (serverSideEncryption === 'AES256' && kmsKeyId !== undefined)
-    throw usageError('--s3-sse-kms-key-id needs --s3-sse aws:kms, not AES256.');
-  const settings: S3Settings = {
-    endpoint: flags['s3-endpoint'],
-    region: flags['s3-region'],
-    profile: flags['s3-profile'],
-    pathStyle: flags['no-s3-path-style'] ? false : flags['s3-path-style'],
-    usesInstanceMetadata: flags['s3-instance-metadata'],
-    serverSideEncryption,
-    kmsKeyId,
-  };
-  // The command is not quoted, because its arguments may contain secrets.
-  const refusal = 'The AWS profile gets its credentials from a program. To allow it, pass --allow-programs.';
-  return {
-    workerFile,
-    settingsOf: () => Promise.resolve(settings),
-    approveProgram: () =>
-      allowPrograms ? Promise.resolve() : Promise.reject(new BackupError('storageDenied', refusal)),
-  };
-}
-
-interface Keys {
-  identities: string[];
-  recipients: string[];
-}
-
-/**
- * Creates the keyring that the flags specify. Its first use reads all key files, and fails if any is unreadable. No file
- * is read again, so each can be a pipe.
- */
-function createKeyring(invocation: Invocation, threads: WorkerThreads, signal: AbortSignal): Keyring {
-  let keys: Promise<Keys> | undefined;
-  let ownRecipients: Promise<string[]> | undefined;
-  const load = () => (keys ??= readKeys(invocation, signal));
-  return {
-    recipients: async () => (await load()).recipients,
-    identities: async () => (await load()).identities,
-    ownRecipients: () => (ownRecipients ??= load().then(({ identities }) => recipientsOf(threads, identities))),
-    missingKeyHint: "Specify a matching private key with --identity. The set's manifest.json lists its public keys.",
-  };
-}
-
-/** @throws BackupError `invalidOption`, `fileAccess`, `limitExceeded`, `cancelled` */
-async function readKeys({ flags }: Invocation, signal: AbortSignal): Promise<Keys> {
-  const readFiles = async (flag: 'identity' | 'recipients-file', read: typeof readIdentityFile) => {
-    const keys: string[][] = [];
-    // One at a time, so that a pipe that is still open cannot keep the process alive after another file has failed.
-    for (const path of flags[flag] ?? [])
-      keys.push(await read(resolveLocalPath(path, 'read', `--${flag}`), { allowPipes: true, signal }));
-    return keys.flat();
-  };
-  return {
-    identities: await readFiles('identity', readIdentityFile),
-    recipients: [
-      ...(flags.recipient ?? []).flatMap((text) => parseRecipients(text, '--recipient')),
-      ...(await readFiles('recipients-file', readRecipientsFile)),
-    ],
-  };
 }

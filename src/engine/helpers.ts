@@ -28,7 +28,8 @@ export {
 export { isServerSideEncryption } from './storage/s3Settings';
 export { onAbort } from './util/async/abort';
 export { CoalescingRunner } from './util/async/coalescingRunner';
-export { EventLoopYielder, inParallel, mapYielding } from './util/async/pacing';
+export { inParallel } from './util/async/inParallel';
+export { EventLoopYielder, mapYielding } from './util/async/eventLoopYielder';
 export { bucketOf, bucketSubjectsOf, entryNounOf, streamNameOf } from './util/bucketNames';
 export { dayMs } from './util/dayMs';
 export { areStreamPatterns, checkStreamNames } from './util/existingName';

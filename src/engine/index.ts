@@ -99,7 +99,8 @@ export { assessDrift } from './jobs/configuration/assessDrift';
 export type { BackupConfigurationRequest } from './jobs/configuration/backupConfiguration';
 export type { BackupComparison, CompareBackupsRequest } from './jobs/configuration/compare/compareBackups';
 export type { CompareConfigurationRequest, LiveComparison } from './jobs/configuration/compare/compareLive';
-export { readServerDefaults, type NamedConfiguration } from './jobs/configuration/compare/comparison';
+export type { NamedConfiguration } from './jobs/configuration/compare/comparison';
+export { readServerDefaults } from './jobs/configuration/compare/readServerDefaults';
 export {
   createsEmptyStream,
   withUpdateStreams,
@@ -148,7 +149,7 @@ export type { ResolutionResult } from './jobs/recovery/interrupted/resolveOperat
 export { listOtherContextsAtRisk } from './jobs/recovery/peers/listOtherContextsAtRisk';
 export { planStreamRemoval, type StreamRemoval } from './jobs/recovery/peers/planStreamRemoval';
 export { readServerAccounts } from './jobs/recovery/peers/readServerAccounts';
-export { removeServer } from './jobs/recovery/peers/removePeer';
+export { removeServer } from './jobs/recovery/peers/removeServer';
 export { stepDown, type StepDownRequest } from './jobs/recovery/peers/stepDown';
 export { serverLabelOf } from './jobs/recovery/risks/peerStates';
 export type { MirrorOnServer } from './jobs/recovery/promote/inspectMirror';
@@ -207,7 +208,6 @@ export { autoNextSequence, parseNextSequence, parseNextSequenceOption } from './
 export { parseMessageFilter } from './jobs/restore/rewrite/parseMessageFilter';
 export { consumeTemporaryBackup, temporaryBackupOptions } from './jobs/restore/temporaryBackup';
 export {
-  exitCodes,
   needsAttention,
   reportError,
   reportReadError,
@@ -215,8 +215,8 @@ export {
   type Finding,
   type Judgement,
   type RunReport,
-  type RunStatus,
 } from './jobs/run/assessment';
+export { exitCodes, type RunStatus } from './jobs/run/exitCodes';
 export { runOperation, type OperationContext } from './jobs/run/operationContext';
 export { createKeyFile, proveKey, recipientsOf } from './jobs/safety/keys';
 export { describeClientRestart } from './jobs/server/clientRestart';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { StorageType } from 'nats';
 import { commands } from 'vscode';
 import type { BackupResult, RestoreResult, VerifyResult } from '../../src/extension/api';
-import { inParallel } from '../../src/engine/util/async/pacing';
+import { inParallel } from '../../src/engine/util/async/inParallel';
 import { Disposables } from '../../src/extension/services/disposables';
 import type { Row } from '../../src/extension/views/row';
 import { createBigStream } from '../support/streams/bigStream';

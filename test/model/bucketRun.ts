@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { headers } from 'nats';
-import { inParallel } from '../../src/engine/util/async/pacing';
+import { inParallel } from '../../src/engine/util/async/inParallel';
 import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../support/engine/engineRun';
 import type { NatsServer } from '../support/servers/natsServer';
 import type { ModelReport } from './modelRun';

@@ -1,4 +1,4 @@
-import { inParallel } from '../../src/engine/util/async/pacing';
+import { inParallel } from '../../src/engine/util/async/inParallel';
 import type { PlainClient } from './plainClient';
 
 /** Maximum width of a stream whose sequences are each requested. */

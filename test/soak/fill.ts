@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { AckPolicy, RetentionPolicy, StorageType, type JetStreamManager, type NatsConnection } from 'nats';
-import { inParallel } from '../../src/engine/util/async/pacing';
+import { inParallel } from '../../src/engine/util/async/inParallel';
 import { waitTimeoutMs } from '../support/waitTimeout';
 import { withClient } from '../support/streams/sampleStreams';
 import type { PlannedStream } from './scenario';

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { NatsError, type ConsumerInfo, type JetStreamManager, type NatsConnection } from 'nats';
-import { inParallel } from '../../src/engine/util/async/pacing';
+import { inParallel } from '../../src/engine/util/async/inParallel';
 import { withClient } from '../support/streams/sampleStreams';
 
 /** The contents of a stream, as read by an independent client. */

@@ -1,11 +1,16 @@
 import { dirname } from 'node:path';
 import { selectParentFolders } from '../backupSet/read/ancestorFinder';
 import type { StreamReset, VerifiedBackup } from '../results/recoveryResults';
-import { mapYielding } from '../util/async/pacing';
+import { mapYielding } from '../util/async/eventLoopYielder';
 import { clockSkewMs } from '../util/serverTime';
 import { Chains } from './chains';
-import { mergeHistoryLogs } from './logs/historyLog';
+import { Evidence, wouldContainStream } from './judgement/evidence';
+import { explainEndings } from './judgement/explainEndings';
+import { findPointWithNewerMessages } from './judgement/findPointWithNewerMessages';
 import type { HistoryLog } from './judgement/records';
+import { buildHistory, isDeleted, selectReset, type StreamHistory } from './judgement/streamHistory';
+import { StreamReplay, type Ending, type Step } from './judgement/streamReplay';
+import { mergeHistoryLogs } from './logs/historyLog';
 import {
   isDataRestorePoint,
   messageRangeOf,
@@ -13,11 +18,6 @@ import {
   type CatalogSet,
   type RestorePoint,
 } from './restorePoint';
-import { findPointWithNewerMessages } from './judgement/findPointWithNewerMessages';
-import { Evidence, wouldContainStream } from './judgement/evidence';
-import { explainEndings } from './judgement/explainEndings';
-import { buildHistory, isDeleted, selectReset, type StreamHistory } from './judgement/streamHistory';
-import { StreamReplay, type Ending, type Step } from './judgement/streamReplay';
 
 /** Input data from which the catalog is built. */
 interface CatalogInput {

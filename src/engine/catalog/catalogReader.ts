@@ -3,7 +3,7 @@ import { noChanges } from '../backupSet/check/detectSetChanges';
 import { dataFolder } from '../backupSet/layout/layout';
 import { contextFolderIn } from '../backupSet/layout/names';
 import type { ScanOptions } from '../backupSet/location/location';
-import { inParallel } from '../util/async/pacing';
+import { inParallel } from '../util/async/inParallel';
 import { groupBy } from '../util/groupBy';
 import { Catalog } from './catalog';
 import type { HistoryLog } from './judgement/records';

@@ -1,6 +1,6 @@
 import { dirname } from 'node:path';
 import { parentKeyOf, selectParentFolders } from '../backupSet/read/ancestorFinder';
-import { EventLoopYielder } from '../util/async/pacing';
+import { EventLoopYielder } from '../util/async/eventLoopYielder';
 import { groupBy } from '../util/groupBy';
 import type { CatalogSet, RestorePoint } from './restorePoint';
 

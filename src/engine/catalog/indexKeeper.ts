@@ -1,6 +1,6 @@
 import { isSetFolderName } from '../backupSet/layout/layout';
 import { joinPath, traitsOf } from '../storage/address';
-import { EventLoopYielder } from '../util/async/pacing';
+import { EventLoopYielder } from '../util/async/eventLoopYielder';
 import type { CatalogSet } from './restorePoint';
 import { encodeCatalogSet, readSetIndex, writeSetIndex, type IndexEntry } from './setIndex';
 

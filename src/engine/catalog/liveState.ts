@@ -1,7 +1,7 @@
 /** Passes the live state of streams to the judgement that backups use, without storing it. */
 import type { StreamInfo, StreamListing } from '../model';
 import type { VerifiedBackup } from '../results/recoveryResults';
-import { mapYielding } from '../util/async/pacing';
+import { mapYielding } from '../util/async/eventLoopYielder';
 import { isLeaderless } from '../util/isLeaderless';
 import { isStreamSelected } from '../util/streamSelection';
 import { Catalog, selectBackup } from './catalog';

@@ -5,11 +5,12 @@ import { readBackupJson } from '../backupSet/read/backupJson';
 import type { JsonObject } from '../model';
 import type { SalvageFindings } from '../results/salvageResults';
 import { joinPath } from '../storage/address';
-import { inParallel, mapYielding } from '../util/async/pacing';
+import { mapYielding } from '../util/async/eventLoopYielder';
+import { inParallel } from '../util/async/inParallel';
 import { decodeScope } from './backupScope';
+import { decodeSetVerdict, decodeStreamVerdict } from './judgement/records';
 import { ignoreUnreadable } from './logs/catalogFolder';
 import { recipientsIdOf } from './logs/decryptionLog';
-import { decodeSetVerdict, decodeStreamVerdict } from './judgement/records';
 import type { CatalogSet, RestorePoint } from './restorePoint';
 import { decodeSample, encodeSample } from './streamSample';
 

@@ -7,7 +7,7 @@ import { isCancelled, type PlainError } from '../errors';
 import { traitsOf } from '../storage/address';
 import { storageOf } from '../storage/storageOf';
 import { pathExists } from '../storage/storedFiles';
-import { EventLoopYielder, mapYielding } from '../util/async/pacing';
+import { EventLoopYielder, mapYielding } from '../util/async/eventLoopYielder';
 import { parseReplyJson, stringifyJson } from '../util/json/losslessJson';
 import { catalogPath } from './logs/catalogFolder';
 import type { CatalogSet, RestorePoint } from './restorePoint';

@@ -5,14 +5,14 @@ import { readManifest } from '../backupSet/manifest/manifestFile';
 import { type SetSummary } from '../backupSet/manifest/summarizeManifest';
 import { AncestorFinder } from '../backupSet/read/ancestorFinder';
 import { type FoundBackup } from '../backupSet/read/findBackups';
-import { toFileProblem } from '../storage/storedFiles';
 import { traitsOf } from '../storage/address';
-import { inParallel } from '../util/async/pacing';
+import { toFileProblem } from '../storage/storedFiles';
+import { inParallel } from '../util/async/inParallel';
 import type { Gap } from './logs/gapLog';
+import { VerificationLog, type Verification } from './logs/verificationLog';
 import { readSetDrills, type SetDrills } from './readSetDrills';
 import { SetCache, type SearchOptions } from './setCache';
 import { assessSet, type SetHealth } from './setHealth';
-import { VerificationLog, type Verification } from './logs/verificationLog';
 
 const maxConcurrentSets = 8;
 

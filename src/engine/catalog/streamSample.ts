@@ -2,7 +2,7 @@ import type { ArchiveSummary, BucketEntries, ConsumerInfo, JsonObject, SequenceO
 import { listOf, numberOf, objectOf, textOf } from '../nats/api/replies';
 import type { HeldMessages, MessageRange } from '../results/recoveryResults';
 import { maxBigint, minBigint } from '../util/bigintBounds';
-import { integerOrZero } from '../util/json/integers';
+import { integerOrZero } from '../util/json/isInteger';
 
 /** The state of a stream at one moment, reduced to what is needed to detect a reset. */
 export interface StreamSample extends MessageRange {

@@ -1,13 +1,13 @@
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { removeWithRetry, withFileErrors } from '../disk/fileError';
+import { withFileErrors } from '../disk/fileError';
 import { createPrivateFolder } from '../disk/privateFile';
 import { ifExists } from '../disk/readJson';
 import { replaceFile } from '../disk/replaceFile';
+import { removeWithRetry } from '../disk/retryWhileFileBusy';
 import { missingHomeFolder } from '../disk/userFolders';
 import { BackupError, isBackupError } from '../errors';
 import { decodeTextLeniently } from '../util/text/decodeText';
-import { checkContextName, findContextNameProblem } from './contextName';
 import { checkContextFile } from './checkContextFile';
 import { configRoot } from './configRoot';
 import {
@@ -17,6 +17,7 @@ import {
   serializeContextFile,
   type ContextFile,
 } from './contextFile';
+import { checkContextName, findContextNameProblem } from './contextName';
 import { registerContextSecrets } from './registerContextSecrets';
 
 /** A context on disk, with its contents or the error that prevented reading it. */

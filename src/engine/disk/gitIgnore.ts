@@ -1,9 +1,9 @@
 import { readdirSync, rmSync } from 'node:fs';
 import { lstat, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { removeWithRetry } from './fileError';
 import { writePrivateFile } from './privateFile';
 import { ifExists, readSmallFile } from './readJson';
+import { removeWithRetry } from './retryWhileFileBusy';
 
 export const gitIgnoreName = '.gitignore';
 

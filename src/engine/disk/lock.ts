@@ -2,10 +2,11 @@ import { mkdir, rm, rmdir, stat, utimes, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { throwIfAborted } from '../util/async/abort';
-import { ignoreDiskFull, removeWithRetry, systemErrorCodeOf, withFileErrors } from './fileError';
+import { ignoreDiskFull, systemErrorCodeOf, withFileErrors } from './fileError';
 import { claimFolder, isAbandoned, ownerFile, startHeartbeat, type Heartbeat } from './owner';
 import { createPrivateFolder, privateFileMode, privateFolderMode } from './privateFile';
 import { ifExists } from './readJson';
+import { removeWithRetry } from './retryWhileFileBusy';
 
 /** Interval between attempts to acquire the lock. */
 const pollIntervalMs = 200;

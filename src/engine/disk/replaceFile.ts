@@ -2,10 +2,11 @@ import { randomBytes } from 'node:crypto';
 import { lstat, open, readdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { foldCase } from '../util/text/foldCase';
-import { removeWithRetry, renameWithRetry, withFileErrors } from './fileError';
+import { withFileErrors } from './fileError';
 import { exclusiveCreateFlags, flush, privateFileMode } from './privateFile';
 import { ifExists } from './readJson';
 import { resolveLinks } from './resolveLinks';
+import { removeWithRetry, renameWithRetry } from './retryWhileFileBusy';
 
 /**
  * Atomically creates or replaces a file, by default with owner-only permissions. The content is written to a temporary file in the

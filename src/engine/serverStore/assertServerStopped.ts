@@ -2,7 +2,7 @@ import { readdir, readFile, readlink, stat } from 'node:fs/promises';
 import { sep } from 'node:path';
 import { withFileErrors } from '../disk/fileError';
 import { BackupError } from '../errors';
-import { inParallel } from '../util/async/pacing';
+import { inParallel } from '../util/async/inParallel';
 import { optionName } from '../util/userTerms';
 
 const maxConcurrentProcesses = 16;

@@ -6,7 +6,7 @@ import { ifExists, readJsonObject } from '../disk/readJson';
 import { resolveLinks } from '../disk/resolveLinks';
 import { BackupError } from '../errors';
 import type { StreamConfig } from '../model';
-import { inParallel } from '../util/async/pacing';
+import { inParallel } from '../util/async/inParallel';
 
 /** Folder name that the server appends to its `store_dir`. */
 const storeFolderName = 'jetstream';

@@ -3,11 +3,12 @@ import type { Stats } from 'node:fs';
 import { open, readdir, stat } from 'node:fs/promises';
 import { basename, dirname, join, sep } from 'node:path';
 import { readChunks } from '../disk/archiveFile';
-import { removeWithRetry, renameWithRetry, withFileErrors } from '../disk/fileError';
+import { withFileErrors } from '../disk/fileError';
 import { createPrivateFolder, exclusiveCreateFlags, privateFileMode } from '../disk/privateFile';
 import { ifExists, readSmallFile } from '../disk/readJson';
 import { replaceFile } from '../disk/replaceFile';
-import { inParallel } from '../util/async/pacing';
+import { removeWithRetry, renameWithRetry } from '../disk/retryWhileFileBusy';
+import { inParallel } from '../util/async/inParallel';
 import {
   type FileState,
   type FileTransferOptions,

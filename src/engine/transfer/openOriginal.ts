@@ -9,7 +9,7 @@ import { findReusableBlocks, type ReusableBlock } from '../archive/messages/reus
 import { readFileIdentity } from '../disk/archiveFile';
 import type { TransferProgress } from '../progress';
 import { throwIfAborted } from '../util/async/abort';
-import { EventLoopYielder } from '../util/async/pacing';
+import { EventLoopYielder } from '../util/async/eventLoopYielder';
 import { openArchiveBytes } from './archiveStream';
 import type { IndexedArchive, MergedArchive } from './threads/mergeTask';
 import type { VerifyTask } from './threads/transferTasks';

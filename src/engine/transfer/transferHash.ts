@@ -6,7 +6,7 @@ import type { ManifestFileEntry } from '../backupSet/manifest/manifest';
 import { toPlainError } from '../errors';
 import type { TransferProgress } from '../progress';
 import { throwIfAborted } from '../util/async/abort';
-import { mapYielding } from '../util/async/pacing';
+import { mapYielding } from '../util/async/eventLoopYielder';
 import type { HashTask, HashTaskResult } from './threads/transferTasks';
 
 const maxQuickCheckBytes = 256 * 1024;

@@ -1,6 +1,21 @@
 import type { Services } from '../createServices';
 import type { RowCommandName } from '../ids';
 import { ContextEditor } from '../services/contexts/contextEditor';
+import {
+  createBackupAccountCommand,
+  createBackupAccountConfigurationCommand,
+  createBackupConfigurationCommand,
+  createBackupStreamCommand,
+} from './backup/backupCommands';
+import { BackupPrompts } from './backup/backupPrompts';
+import { ConfigurationBackupPrompts } from './backup/configurationBackupPrompts';
+import { createOpenBackupFolderCommand } from './backup/openBackupFolder';
+import { createBackupRowCommands } from './backup/rowCommands';
+import { createBucketCommands } from './buckets/bucketCommands';
+import { createCompareBackupsCommand, createCompareWithLiveCommand } from './compare/compareCommands';
+import { ComparisonPrompts } from './compare/comparisonPrompts';
+import { FolderPrompts } from './configurationFiles/folderPrompts';
+import { TargetPrompts } from './configurationFiles/targetPrompts';
 import { createRestoreConsumersCommand } from './consumers/restoreConsumers';
 import {
   createAllowProgramCommand,
@@ -9,67 +24,53 @@ import {
   createSelectContextCommand,
   createTestContextCommand,
 } from './contexts/contextCommands';
-import {
-  createBackupAccountCommand,
-  createBackupAccountConfigurationCommand,
-  createBackupConfigurationCommand,
-  createBackupStreamCommand,
-} from './backup/backupCommands';
-import { BackupPrompts } from './backup/backupPrompts';
-import { createBackupRowCommands } from './backup/rowCommands';
-import { createBucketCommands } from './buckets/bucketCommands';
-import { createRepairCommand, createRestoreStreamCommand } from './restore/restoreCommands';
-import { createRestoreLostStreamsCommand } from './restore/restoreLostStreams';
-import { RestorePrompts } from './restore/restorePrompts';
-import { ReviewScreen } from './restore/review/reviewScreen';
-import { createCopyBackupCommand } from './sets/copyBackup';
-import { createDeleteBackupCommand } from './sets/deleteBackup';
-import { createPruneBackupsCommand } from './sets/pruneBackups';
-import { createRenameBackupCommand } from './sets/renameBackup';
-import { createCancelCommand, createRefreshCommand, createShowLogCommand } from './windowCommands';
-import { createChangeStreamsCommand, createPlanChangeCommand, createStreamChangePlanner } from './plan/changeStreams';
-import type { CommandTable, RowCommand } from './options/command';
-import { createCompareBackupsCommand, createCompareWithLiveCommand } from './compare/compareCommands';
-import { ComparisonPrompts } from './compare/comparisonPrompts';
-import { ConfigurationBackupPrompts } from './backup/configurationBackupPrompts';
-import { ConfigurationSources } from './plan/configurationSources';
-import { ConfigurationPrompts } from './plan/configurationPrompts';
+import { ContextConnectionPrompts } from './contexts/contextConnection';
+import { ContextPrompts } from './contexts/contextPrompts';
+import { createAddContextCommand, createEditContextCommand } from './contexts/saveContext';
+import { createShowConfigurationCommand, createShowInformationCommand } from './contexts/showLive';
+import { WritePrompts } from './contexts/writePrompts';
 import { CopyPrompts } from './copy/copyPrompts';
 import { createCopyStreamCommand } from './copy/copyStream';
 import { createPromoteMirrorCommand } from './copy/promoteMirror';
 import { PromotionPrompts } from './copy/promotionPrompts';
-import { ContextConnectionPrompts } from './contexts/contextConnection';
-import { FolderPrompts } from './configurationFiles/folderPrompts';
-import { TargetPrompts } from './configurationFiles/targetPrompts';
-import { ContextPrompts, WritePrompts } from './contexts/contextPrompts';
 import { createDeleteCommands } from './delete/deleteCommands';
 import { DeletePrompts } from './delete/deletePrompts';
-import { MessageLossPrompts } from './plan/messageLossPrompts';
-import { createExportTgzCommand, createExtractToStoreCommand } from './restore/extractCommands';
-import { createOpenBackupFolderCommand } from './backup/openBackupFolder';
+import { createShowBackupHistoryCommand } from './history/showBackupHistory';
 import { createMessagesCommands } from './messages/messagesCommands';
 import { createShowMessagesCommand } from './messages/showMessages';
+import type { CommandTable, RowCommand } from './options/command';
+import { createChangeStreamsCommand, createPlanChangeCommand, createStreamChangePlanner } from './plan/changeStreams';
+import { ConfigurationPrompts } from './plan/configurationPrompts';
+import { ConfigurationSources } from './plan/configurationSources';
+import { MessageLossPrompts } from './plan/messageLossPrompts';
 import { createPlanCommands } from './plan/planCommands';
-import { createCleanUpRestoreCommand } from './recovery/cleanUpRestore';
+import { createRestoreConfigurationCommand } from './plan/restoreConfiguration';
 import { createAcceptResetCommand } from './recovery/acceptReset';
 import { createAssessRecoveryCommand } from './recovery/assessRecovery';
+import { createCleanUpRestoreCommand } from './recovery/cleanUpRestore';
+import { createShowRecoveryMapCommand } from './recovery/map/showRecoveryMap';
 import { createOpenRunbookCommand } from './recovery/openRunbook';
+import { PeerRemovalPrompts } from './recovery/peerRemovalPrompts';
 import { createRecoveryRowCommands } from './recovery/recoveryRowCommands';
 import { createRemovePeerCommand } from './recovery/removePeer';
-import { PeerRemovalPrompts } from './recovery/peerRemovalPrompts';
 import { createScaleReplicasCommand, createStepDownCommand } from './recovery/replicaCommands';
 import { SystemContexts } from './recovery/systemContexts';
-import { createRestoreConfigurationCommand } from './plan/restoreConfiguration';
-import { createSalvageStoreCommand } from './salvage/salvageStore';
-import { createAddContextCommand, createEditContextCommand } from './contexts/saveContext';
-import { createScheduleBackupsCommand } from './schedules/scheduleBackups';
-import { createShowConfigurationCommand, createShowInformationCommand } from './contexts/showLive';
-import { createRollBackStreamCommand } from './rollBack/rollBackStream';
+import { createExportTgzCommand, createExtractToStoreCommand } from './restore/extractCommands';
+import { createRepairCommand, createRestoreStreamCommand } from './restore/restoreCommands';
+import { createRestoreLostStreamsCommand } from './restore/restoreLostStreams';
+import { RestorePrompts } from './restore/restorePrompts';
+import { ReviewScreen } from './restore/review/reviewScreen';
 import { RollbackPrompts } from './rollBack/rollbackPrompts';
+import { createRollBackStreamCommand } from './rollBack/rollBackStream';
+import { createSalvageStoreCommand } from './salvage/salvageStore';
+import { createScheduleBackupsCommand } from './schedules/scheduleBackups';
+import { createCopyBackupCommand } from './sets/copyBackup';
+import { createDeleteBackupCommand } from './sets/deleteBackup';
+import { createPruneBackupsCommand } from './sets/pruneBackups';
+import { createRenameBackupCommand } from './sets/renameBackup';
 import { createStorageCommands } from './storage/storageCommands';
-import { createShowBackupHistoryCommand } from './history/showBackupHistory';
-import { createShowRecoveryMapCommand } from './recovery/map/showRecoveryMap';
 import { createRunDrillCommand, createVerifyBackupCommand } from './verify/verifyCommands';
+import { createCancelCommand, createRefreshCommand, createShowLogCommand } from './windowCommands';
 
 /**
  * Creates all commands: those that accept an options object, and those that are available only on rows and documents.

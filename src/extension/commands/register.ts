@@ -1,5 +1,4 @@
-import type { Disposable } from 'vscode';
-import { commands } from 'vscode';
+import { commands, type Disposable } from 'vscode';
 import { toBackupError } from '../../engine';
 import type { JetStreamVerbs } from '../api';
 import { commandNames, commandSpecs, type CommandName, type CommandNameIn } from '../commandSpecs';

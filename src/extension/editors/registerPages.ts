@@ -1,31 +1,20 @@
-import { Disposable, workspace } from 'vscode';
-import {
-  collectSteps,
-  withUpdateStreams,
-  type ConfigurationPlan,
-  type PlanAction,
-  type PlannedChange,
-} from '../../engine';
-import { bucketOf, escapeInvisible, redact } from '../../engine/helpers';
+import { Disposable } from 'vscode';
+import { bucketOf, redact } from '../../engine/helpers';
 import type { CommandNameIn } from '../commandSpecs';
 import type { Services } from '../createServices';
 import { commandId, uriSchemes } from '../ids';
 import type { MessagePages, ShownMessages } from '../services/documents/messagePages';
-import { renderPlannedConfiguration, hasDiffs } from '../services/documents/planDiffs';
-import type { PlanPage, PlanPages } from '../services/documents/planPages';
 import type { ResultPages } from '../services/documents/resultPages';
 import type { Runbooks } from '../services/recovery/runbooks';
 import { createCommandTarget } from '../ui/commandTarget';
-import { countOf } from '../ui/format';
 import { t } from '../ui/l10n';
 import { toStepButtons } from '../ui/stepButtons';
-import { sumLossesByStream } from '../ui/texts/sumLossesByStream';
+import { createPlanProvider } from './createPlanProvider';
 import { renderMessagesDocument, type MessageButtons } from './messagesText';
 import { registerPageButtons } from './page/pageButtons';
 import { registerPageDecorations } from './page/pageDecorations';
 import { arrangeButtons, type PageButton } from './page/pageLine';
 import { PageTexts, type PageProvider } from './page/pageTexts';
-import { renderPlan } from './planText';
 import { renderResultPage } from './resultText';
 import { renderRunbook } from './runbookText';
 
@@ -113,98 +102,4 @@ function createRunbookProvider(runbooks: Runbooks): PageProvider {
 function createReopenButton(context: string): PageButton {
   const title = t('Open the Runbook for {0}', context);
   return { title, command: commandId('openRunbook'), targets: [createCommandTarget({ context })], isPrimary: true };
-}
-
-const maxAdviceButtons = 5;
-
-/** Creates the provider that shows plans, and the planned configurations that have no file. */
-function createPlanProvider(pages: PlanPages): PageProvider {
-  return {
-    onDidChange: pages.onDidChange,
-    render: (uri) => {
-      const page = pages.find(uri);
-      if (page === undefined)
-        return [t('This plan is no longer available. Only recent plans from the current window are kept.')];
-      const buttonGroups = [buildDecisionButtons(page), buildReviewButtons(page), buildAdviceButtons(page)];
-      return (
-        renderPlannedConfiguration(page, uri) ??
-        renderPlan(page, (path) => workspace.asRelativePath(path), buttonGroups)
-      );
-    },
-  };
-}
-
-/** Builds the buttons that apply, cancel or undo a plan. */
-function buildDecisionButtons(page: PlanPage): PageButton[] {
-  const { plan, state, result } = page;
-  if (state === 'applied' && result?.saved !== undefined) {
-    const hasCreations = result.applied.some(({ action }) => action === 'create');
-    return [createButton(page, hasCreations ? t('Undo Updates') : t('Undo'), 'undoPlan')];
-  }
-  if (state !== 'open') return [];
-  const updates = listChanges(plan, 'update');
-  const changes = [...listChanges(plan, 'create'), ...updates];
-  const creations = listChanges(withUpdateStreams(plan, false), 'create');
-  const apply: PageButton = {
-    ...createButton(page, t('Apply ({0})', changes.length), 'applyPlan'),
-    isPrimary: true,
-    // A plan that deletes messages has its own, stricter confirmation.
-    ...(sumLossesByStream(updates).length > 0 ? {} : buildClickConfirmation(page, changes)),
-  };
-  const createOnly: PageButton = {
-    ...createButton(page, t('Create Only ({0})', creations.length), 'applyPlanCreations'),
-    ...buildClickConfirmation(page, creations),
-  };
-  return [
-    ...(changes.length > 0 ? [apply] : []),
-    ...(creations.length > 0 && updates.length > 0 ? [createOnly] : []),
-    createButton(page, t('Cancel'), 'cancelPlan'),
-  ];
-}
-
-/** Builds the dialog for changes that have warnings. For harmless changes, the click is the confirmation. */
-function buildClickConfirmation(
-  { plan: { context }, warning }: PlanPage,
-  changes: readonly PlannedChange[],
-): Pick<PageButton, 'clickConfirmation'> {
-  const warnings = changes.flatMap(({ stream, consumer, warnings }) =>
-    warnings.map((text) => escapeInvisible(`${consumer ?? stream}: ${text}`)),
-  );
-  if (warning !== undefined) warnings.unshift(escapeInvisible(warning));
-  const [first] = warnings;
-  if (first === undefined) return {};
-  const question = t('Apply {0} to context {1}?', countOf(changes.length, 'change'), escapeInvisible(context));
-  const detail =
-    warnings.length === 1
-      ? first
-      : `${first}\n\n${t('The plan has {0}.', countOf(warnings.length - 1, 'more warning'))}`;
-  return { clickConfirmation: { question, detail, button: t('Apply') } };
-}
-
-/** Builds the buttons that change what the plan shows. */
-function buildReviewButtons(page: PlanPage): PageButton[] {
-  const { plan, state } = page;
-  const canToggle = state === 'open' && listChanges(plan, 'update', 'differs').length > 0;
-  const toggleTitle = plan.updateStreams
-    ? t('Update Existing Streams: On (Turn Off)')
-    : t('Update Existing Streams: Off (Turn On)');
-  return [
-    ...(canToggle ? [createButton(page, toggleTitle, 'togglePlanUpdates')] : []),
-    ...(hasDiffs(page) ? [createButton(page, t('Show Differences'), 'showPlanDifferences')] : []),
-  ];
-}
-
-/** Builds the buttons for the first steps that the plan's warnings and problems advise. */
-function buildAdviceButtons({ plan, state }: PlanPage): PageButton[] {
-  if (state !== 'open') return [];
-  const steps = collectSteps([...listChanges(plan, 'create'), ...plan.problems]);
-  return toStepButtons(steps.slice(0, maxAdviceButtons), plan.context);
-}
-
-function createButton({ uri }: PlanPage, title: string, commandName: CommandNameIn<'plan'>): PageButton {
-  return { title, command: commandId(commandName), targets: [createCommandTarget({ plan: uri.toString() })] };
-}
-
-function listChanges({ items }: ConfigurationPlan, ...actions: PlanAction[]): PlannedChange[] {
-  return items.map(({ change }) => change).filter(({ action }) => actions.includes(action));
 }

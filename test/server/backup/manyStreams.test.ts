@@ -9,7 +9,7 @@ import { serverRules } from '../../../src/engine/nats/api/serverRules';
 import { connectServer } from '../../../src/engine/nats/connection/connect';
 import { takeSnapshot } from '../../../src/engine/nats/stream/snapshot';
 import { InMemoryArchiveSink } from '../../../src/engine/transfer/backup/backupReceiver';
-import { inParallel } from '../../../src/engine/util/async/pacing';
+import { inParallel } from '../../../src/engine/util/async/inParallel';
 import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';
 import { withNatsServer } from '../../support/servers/natsServer';

@@ -7,7 +7,7 @@ import { applyConfiguration } from '../../../src/engine/jobs/configuration/apply
 import { backupConfiguration } from '../../../src/engine/jobs/configuration/backupConfiguration';
 import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
 import type { OperationContext } from '../../../src/engine/jobs/run/operationContext';
-import { inParallel } from '../../../src/engine/util/async/pacing';
+import { inParallel } from '../../../src/engine/util/async/inParallel';
 import { eachServer } from '../../support/servers/eachServer';
 import { finishRun, plainSettings } from '../../support/engine/engineRun';
 import { withClient } from '../../support/streams/sampleStreams';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { AckPolicy } from 'nats';
 import { connectServer } from '../../../src/engine/nats/connection/connect';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
-import { inParallel } from '../../../src/engine/util/async/pacing';
+import { inParallel } from '../../../src/engine/util/async/inParallel';
 import { plainSettings } from '../../support/engine/engineRun';
 import { withNatsServer } from '../../support/servers/natsServer';
 import { startRelay } from '../../support/servers/network/relay';

@@ -14,7 +14,7 @@ import { LocalArchives } from '../../../src/engine/jobs/source/fetchArchives';
 import { openBackup } from '../../../src/engine/jobs/source/openBackup';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import { connectServer } from '../../../src/engine/nats/connection/connect';
-import { compareMessages } from '../../../src/engine/transfer/drill/runDrillTask';
+import { compareMessages } from '../../../src/engine/transfer/drill/compareMessages';
 import { StreamReader } from '../../../src/engine/transfer/drill/streamReader';
 import { MessageReader } from '../../../src/engine/transfer/messageReader';
 import { useSuiteTempDir } from '../../support/disk/tempDir';

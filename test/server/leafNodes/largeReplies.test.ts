@@ -8,7 +8,7 @@ import { inspectMirror } from '../../../src/engine/jobs/recovery/promote/inspect
 import { findRollup } from '../../../src/engine/jobs/restore/upload/messageCauses';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import { connectForRun } from '../../../src/engine/jobs/server/connectForRun';
-import { inParallel } from '../../../src/engine/util/async/pacing';
+import { inParallel } from '../../../src/engine/util/async/inParallel';
 import { useTempDir } from '../../support/disk/tempDir';
 import {
   backupRequest,

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { planStreamRemoval } from '../../../src/engine/jobs/recovery/peers/planStreamRemoval';
-import { removePeer, removeServer } from '../../../src/engine/jobs/recovery/peers/removePeer';
+import { removePeer } from '../../../src/engine/jobs/recovery/peers/removePeer';
+import { removeServer } from '../../../src/engine/jobs/recovery/peers/removeServer';
 import type { RecoveryReport } from '../../../src/engine/results/recoveryResults';
 import { finishRun } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { AckPolicy } from 'nats';
 import { planStreamRemoval } from '../../../src/engine/jobs/recovery/peers/planStreamRemoval';
-import { removePeer, removeServer } from '../../../src/engine/jobs/recovery/peers/removePeer';
+import { removePeer } from '../../../src/engine/jobs/recovery/peers/removePeer';
+import { removeServer } from '../../../src/engine/jobs/recovery/peers/removeServer';
 import { stepDown } from '../../../src/engine/jobs/recovery/peers/stepDown';
 import { serverRules } from '../../../src/engine/nats/api/serverRules';
 import { finishRun } from '../../support/engine/engineRun';

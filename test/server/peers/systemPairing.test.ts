@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { planStreamRemoval } from '../../../src/engine/jobs/recovery/peers/planStreamRemoval';
-import { removePeer, removeServer } from '../../../src/engine/jobs/recovery/peers/removePeer';
+import { removePeer } from '../../../src/engine/jobs/recovery/peers/removePeer';
+import { removeServer } from '../../../src/engine/jobs/recovery/peers/removeServer';
 import { stepDown } from '../../../src/engine/jobs/recovery/peers/stepDown';
 import { assessRecovery } from '../../../src/engine/jobs/recovery/risks/assessRecovery';
 import type { ConnectionSettings } from '../../../src/engine/model';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { assessRecovery } from '../../../src/engine/jobs/recovery/risks/assessRecovery';
-import { inParallel } from '../../../src/engine/util/async/pacing';
+import { inParallel } from '../../../src/engine/util/async/inParallel';
 import { finishRun, plainSettings } from '../../support/engine/engineRun';
 import { withNatsServer } from '../../support/servers/natsServer';
 import { natsServerVersions } from '../../support/servers/tools';

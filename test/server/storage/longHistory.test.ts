@@ -6,7 +6,7 @@ import type { BackupResult } from '../../../src/engine';
 import { generateKey } from '../../../src/engine/jobs/safety/keys';
 import type { BackupListing } from '../../../src/engine/jobs/unattended/status/listBackups';
 import type { PruneBackupsResult } from '../../../src/engine/results/runResults';
-import { inParallel } from '../../../src/engine/util/async/pacing';
+import { inParallel } from '../../../src/engine/util/async/inParallel';
 import { runtime } from '../../support/engine/engineRun';
 import { withClient } from '../../support/streams/sampleStreams';
 import { countRequestsWithTls, writeLongHistory } from '../../support/storage/longHistory';

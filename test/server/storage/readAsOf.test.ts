@@ -6,7 +6,7 @@ import { sha256Of } from '../../../src/engine/disk/privateFile';
 import { parseS3Address, withAsOf } from '../../../src/engine/storage/address';
 import type { S3Settings } from '../../../src/engine/storage/s3Settings';
 import { configureStorage, storageOf } from '../../../src/engine/storage/storageOf';
-import { inParallel } from '../../../src/engine/util/async/pacing';
+import { inParallel } from '../../../src/engine/util/async/inParallel';
 import { useTempDir } from '../../support/disk/tempDir';
 import { workerFile } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';

@@ -6,7 +6,7 @@ import { sha256Of } from '../../../src/engine/disk/privateFile';
 import { testLocation } from '../../../src/engine/jobs/sets/testLocation';
 import { isRemote, joinPath } from '../../../src/engine/storage/address';
 import { storageOf } from '../../../src/engine/storage/storageOf';
-import { inParallel } from '../../../src/engine/util/async/pacing';
+import { inParallel } from '../../../src/engine/util/async/inParallel';
 import { useTempDir } from '../../support/disk/tempDir';
 import { startGarage } from '../../support/storage/garage';
 import { minioKmsKey, startMinio } from '../../support/storage/minio';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { posix } from 'node:path';
 import { StorageType } from 'nats';
 import type { BackupResult } from '../../../src/engine';
-import { inParallel } from '../../../src/engine/util/async/pacing';
+import { inParallel } from '../../../src/engine/util/async/inParallel';
 import { withNatsServer } from '../../support/servers/natsServer';
 import { useS3Tool } from '../../support/storage/useS3Tool';
 import { readStream, withClient } from '../../support/streams/sampleStreams';

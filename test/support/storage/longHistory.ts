@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative, sep } from 'node:path';
 import { formatSetFolderName } from '../../../src/engine/backupSet/layout/layout';
-import { inParallel } from '../../../src/engine/util/async/pacing';
+import { inParallel } from '../../../src/engine/util/async/inParallel';
 import type { ProxiedRequest } from './faultyProxy';
 
 const hourMs = 60 * 60_000;

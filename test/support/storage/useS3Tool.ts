@@ -5,7 +5,7 @@ import { mkdtempSync } from 'node:fs';
 import { text } from 'node:stream/consumers';
 import { sha256Of } from '../../../src/engine/disk/privateFile';
 import type { S3Credentials } from '../../../src/engine/storage/s3Settings';
-import { inParallel } from '../../../src/engine/util/async/pacing';
+import { inParallel } from '../../../src/engine/util/async/inParallel';
 import { useSuiteTempDir } from '../disk/tempDir';
 import { toolFile } from '../engine/useTool';
 import { startNatsServer, type NatsServer } from '../servers/natsServer';

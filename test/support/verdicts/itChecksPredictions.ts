@@ -6,7 +6,7 @@ import type { ConfigurationKind } from '../../../src/engine/results/configuratio
 import { connectForRun } from '../../../src/engine/jobs/server/connectForRun';
 import type { ConnectionSettings } from '../../../src/engine/model';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
-import { inParallel } from '../../../src/engine/util/async/pacing';
+import { inParallel } from '../../../src/engine/util/async/inParallel';
 import { consumerCases } from './consumerCases';
 import { doesServerReply, findUnexpectedMismatches } from './knownDifferences';
 import { PredictionChecker, type Mismatch } from './predictionChecker';

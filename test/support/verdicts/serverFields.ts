@@ -3,7 +3,7 @@ import type { ConfigurationKind } from '../../../src/engine/results/configuratio
 import { isBackupError } from '../../../src/engine/errors';
 import { apiRequest } from '../../../src/engine/nats/api/apiRequest';
 import type { ServerConnection } from '../../../src/engine/nats/connection/serverConnection';
-import { inParallel } from '../../../src/engine/util/async/pacing';
+import { inParallel } from '../../../src/engine/util/async/inParallel';
 import { natsServerPath } from '../servers/tools';
 
 /** Request fields that appear alongside the stream configuration fields but are not part of the configuration. */

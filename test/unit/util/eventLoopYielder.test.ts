@@ -1,4 +1,5 @@
-import { EventLoopYielder, inParallel } from '../../../src/engine/util/async/pacing';
+import { EventLoopYielder } from '../../../src/engine/util/async/eventLoopYielder';
+import { inParallel } from '../../../src/engine/util/async/inParallel';
 import { assertNonBlocking } from '../../support/vscode/threadLoad';
 
 describe('EventLoopYielder', () => {

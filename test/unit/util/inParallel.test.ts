@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { inParallel } from '../../../src/engine/util/async/pacing';
+import { inParallel } from '../../../src/engine/util/async/inParallel';
 
 describe('inParallel', () => {
   it('respects the concurrency limit and returns results in order', async () => {

@@ -1,8 +1,7 @@
 import type { BackupError } from '../../errors';
 import { sequenceOf, timestampOf, type MessageBatches, type MessageRecord } from '../messages/messageSource';
 import { compareHistories, type HistoryComparison } from './compareHistories';
-import type { MessageSelection } from './mergeInput';
-import { mergeRefusedError, type MergeInput } from './mergeInput';
+import { mergeRefusedError, type MergeInput, type MessageSelection } from './mergeInput';
 import { pairMessages } from './pairMessages';
 
 /** The sequences that the messages of a merge get. At most one of the two shifts is above 0. */

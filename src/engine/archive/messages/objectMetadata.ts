@@ -1,7 +1,7 @@
 import type { JsonObject, JsonValue } from '../../model';
 import type { ObjectLink } from '../../results/bucketResults';
 import { isObject } from '../../util/isObject';
-import { isCount } from '../../util/json/integers';
+import { isCount } from '../../util/json/isInteger';
 // eslint-disable-next-line no-restricted-syntax -- clients accept repeated properties, so they are not damage
 import { parseReplyJson } from '../../util/json/losslessJson';
 import { findTokenProblem } from '../../util/token';

@@ -9,7 +9,7 @@ import type {
 } from '../../model';
 import { maxBigint, minBigint } from '../../util/bigintBounds';
 import { describeInvalidName } from '../../util/existingName';
-import { isInteger } from '../../util/json/integers';
+import { isInteger } from '../../util/json/isInteger';
 import { archiveDamagedError } from '../bytes/archiveErrors';
 import { hashKeys } from '../bytes/highwayHash';
 import { splitIntoHalves, VarintReader } from '../bytes/integers';

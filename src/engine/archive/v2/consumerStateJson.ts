@@ -1,7 +1,7 @@
 import { BackupError } from '../../errors';
 import type { ConsumerPosition, JsonObject, JsonValue, SequencePair } from '../../model';
 import { isObject } from '../../util/isObject';
-import { integerOrZero, isInteger } from '../../util/json/integers';
+import { integerOrZero, isInteger } from '../../util/json/isInteger';
 import { archiveDamagedError } from '../bytes/archiveErrors';
 import type { ConsumerState } from '../bytes/consumerState';
 

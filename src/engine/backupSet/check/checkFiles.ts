@@ -1,10 +1,10 @@
 import { toBackupError, type BackupError, type ErrorCode } from '../../errors';
-import { inParallel } from '../../util/async/pacing';
+import { toFileProblem } from '../../storage/storedFiles';
+import { inParallel } from '../../util/async/inParallel';
 import type { CheckFileOptions } from '../location/location';
 import { locationOf } from '../location/locationOf';
-import { collapseMissingFiles } from './collapseMissingFiles';
 import type { Manifest, ManifestFileEntry } from '../manifest/manifest';
-import { toFileProblem } from '../../storage/storedFiles';
+import { collapseMissingFiles } from './collapseMissingFiles';
 
 /** Codes of the errors that end a check, because they are not the problem of a file. */
 const fatalCodes: readonly ErrorCode[] = ['cancelled', 'outOfResources', 'diskFull', 'changedMeanwhile'];

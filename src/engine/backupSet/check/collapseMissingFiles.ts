@@ -1,10 +1,10 @@
 import { BackupError } from '../../errors';
-import { EventLoopYielder } from '../../util/async/pacing';
-import { groupDigits } from '../../util/text/format';
-import { listFolderIfExists } from '../layout/listFolder';
-import { manifestName } from '../layout/layout';
-import { createStreamLookup, type Manifest, type ManifestFileEntry } from '../manifest/manifest';
 import { joinPath } from '../../storage/address';
+import { EventLoopYielder } from '../../util/async/eventLoopYielder';
+import { groupDigits } from '../../util/text/format';
+import { manifestName } from '../layout/layout';
+import { listFolderIfExists } from '../layout/listFolder';
+import { createStreamLookup, type Manifest, type ManifestFileEntry } from '../manifest/manifest';
 
 /** Number of missing files that are reported individually. After that, one is reported for each further stream. */
 const maxReportedMissingFiles = 1000;

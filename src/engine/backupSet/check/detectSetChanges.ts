@@ -1,15 +1,15 @@
 import { createHash } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
 import { BackupError } from '../../errors';
-import { mapYielding, EventLoopYielder } from '../../util/async/pacing';
+import { joinPath } from '../../storage/address';
+import { mapYielding, EventLoopYielder } from '../../util/async/eventLoopYielder';
+import { groupBy } from '../../util/groupBy';
 import { dataFolder, isSystemFolderName, manifestName } from '../layout/layout';
 import type { FileStates } from '../location/location';
 import { locationOf } from '../location/locationOf';
+import { createStreamLookup, type Manifest, type ManifestFileEntry } from '../manifest/manifest';
 import { ManifestCache } from '../manifest/manifestCache';
 import { checkFiles, type FileProblem } from './checkFiles';
-import { createStreamLookup, type Manifest, type ManifestFileEntry } from '../manifest/manifest';
-import { groupBy } from '../../util/groupBy';
-import { joinPath } from '../../storage/address';
 
 /** Maximum size of a modified file that is hashed to check its content. Most archives are larger. */
 const maxHashedFileBytes = 1024 * 1024;

@@ -1,9 +1,9 @@
 import { dirname } from 'node:path';
-import { ConfigurationError } from '../../config/text/configurationError';
 import { diffConfigurations } from '../../config/fields/differences';
 import { entityKey } from '../../config/names/entityKey';
+import { ConfigurationError } from '../../config/text/configurationError';
+import { EventLoopYielder } from '../../util/async/eventLoopYielder';
 import type { ConfigurationProblem, FoundConfiguration, SourceConfiguration } from './configurationSource';
-import { EventLoopYielder } from '../../util/async/pacing';
 
 /**
  * Selects one configuration per stream and consumer, sorted by stream name with each stream before its consumers. A

@@ -1,7 +1,7 @@
 import { basename } from 'node:path';
 import type { ConsumerConfig, StreamConfig } from '../../model';
 import { parentOf } from '../../storage/address';
-import { mapYielding } from '../../util/async/pacing';
+import { mapYielding } from '../../util/async/eventLoopYielder';
 import { consumerStreamOptionName } from '../../util/userTerms';
 import type { CollectedFiles, ConfigurationProblem, StreamInference } from './configurationSource';
 import { KnownStreams } from './knownStreams';

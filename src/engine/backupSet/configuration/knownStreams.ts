@@ -3,7 +3,7 @@ import { filterSubjectsOf } from '../../config/fields/consumerSettings';
 import { effectiveSubjects, subjectsOverlap } from '../../config/names/subjects';
 import type { ConsumerConfig, StreamConfig } from '../../model';
 import { parentOf } from '../../storage/address';
-import { mapYielding } from '../../util/async/pacing';
+import { mapYielding } from '../../util/async/eventLoopYielder';
 import { foldCase } from '../../util/text/foldCase';
 import { listStreamFileNameParts } from '../layout/names';
 import type { CollectedFiles } from './configurationSource';

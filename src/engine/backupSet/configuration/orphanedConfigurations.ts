@@ -1,10 +1,12 @@
 import { join } from 'node:path';
 import { canonicalConsumerConfig, canonicalStreamConfig, matchesCanonicalText } from '../../config/text/canonicalJson';
 import { parseConfiguration } from '../../config/text/parseConfiguration';
-import type { GoneFile } from '../../results/configurationResults';
-import { inParallel } from '../../util/async/pacing';
-import { removeWithRetry, withFileErrors } from '../../disk/fileError';
+import { withFileErrors } from '../../disk/fileError';
 import { sha256Of } from '../../disk/privateFile';
+import { readSmallFile } from '../../disk/readJson';
+import { removeWithRetry } from '../../disk/retryWhileFileBusy';
+import type { GoneFile } from '../../results/configurationResults';
+import { inParallel } from '../../util/async/inParallel';
 import { listConfigurationFileNames } from '../layout/listFolder';
 import {
   assignStreamFileNameParts,
@@ -13,7 +15,6 @@ import {
   parseConfigurationFileName,
 } from '../layout/names';
 import { decodeConfiguration, maxConfigurationBytes } from './readConfigurationFile';
-import { readSmallFile } from '../../disk/readJson';
 
 const maxConcurrentReads = 16;
 

@@ -1,5 +1,7 @@
 import { join } from 'node:path';
+import { withFileErrors } from '../../disk/fileError';
 import { isRenameTargetTaken } from '../../disk/replaceFile';
+import { renameWithRetry } from '../../disk/retryWhileFileBusy';
 import { listConfigurationFileNames } from '../layout/listFolder';
 import {
   assignConsumerFileNameParts,
@@ -9,7 +11,6 @@ import {
   parseConfigurationFileName,
   streamFileName,
 } from '../layout/names';
-import { renameWithRetry, withFileErrors } from '../../disk/fileError';
 import { readConfigurationFile } from './readConfigurationFile';
 
 /**

@@ -1,6 +1,7 @@
 import { basename, dirname } from 'node:path';
-import type { ConfigurationProblem, FoundConfiguration } from './configurationSource';
 import { ConfigurationError } from '../../config/text/configurationError';
+import { EventLoopYielder } from '../../util/async/eventLoopYielder';
+import { findExistingNameProblem } from '../../util/existingName';
 import { isSetFolderName, undoFolderName } from '../layout/layout';
 import {
   isConsumerPart,
@@ -9,9 +10,8 @@ import {
   parseConfigurationFileName,
   unescapeStreamName,
 } from '../layout/names';
+import type { ConfigurationProblem, FoundConfiguration } from './configurationSource';
 import type { ConfigurationReadResult } from './readConfigurationFile';
-import { findExistingNameProblem } from '../../util/existingName';
-import { EventLoopYielder } from '../../util/async/pacing';
 
 type ParsedFile = Extract<ConfigurationReadResult, { parsed: unknown }>;
 

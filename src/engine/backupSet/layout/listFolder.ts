@@ -6,7 +6,7 @@ import { joinPath } from '../../storage/address';
 import { listFolderEntries, type FolderEntries } from '../../storage/listFolderEntries';
 import { isStorageFailure } from '../../storage/storage';
 import { pathExists, readStoredSize, realPathOf } from '../../storage/storedFiles';
-import { inParallel } from '../../util/async/pacing';
+import { inParallel } from '../../util/async/inParallel';
 import { findExistingNameProblem } from '../../util/existingName';
 import {
   archiveFileNames,

@@ -2,11 +2,11 @@ import { isRemote } from '../../storage/address';
 import { raceWithAbort, settledWithin } from '../../util/async/abort';
 import { folderLocation } from './folder/folderLocation';
 import type { Location } from './location';
-import { bucketLocation } from './s3/s3Location';
+import { s3Location } from './s3/s3Location';
 
 /** Returns the handling of the sets at a path. */
 export function locationOf(path: string): Location {
-  return isRemote(path) ? bucketLocation : folderLocation;
+  return isRemote(path) ? s3Location : folderLocation;
 }
 
 /**

@@ -6,7 +6,7 @@ import type { JsonObject, JsonValue } from '../../model';
 import type { ConfigurationKind } from '../../results/configurationResults';
 import { describeInvalidName } from '../../util/existingName';
 import { isObject } from '../../util/isObject';
-import { isCount } from '../../util/json/integers';
+import { isCount } from '../../util/json/isInteger';
 
 /**
  * Matches paths that could escape their folder: an empty, `.` or `..` segment, a NUL, or a Windows backslash, drive or

@@ -1,15 +1,15 @@
 import { join } from 'node:path';
+import { writePrivateFile } from '../../disk/privateFile';
 import { toBackupError } from '../../errors';
 import type { JsonObject } from '../../model';
-import { stringifyJsonInSlices } from '../../util/json/jsonInSlices';
-import { mapYielding } from '../../util/async/pacing';
-import { checkManifest } from './checkManifest';
-import { manifestName } from '../layout/layout';
-import { manifestKind, manifestVersionOf, type Manifest, type ManifestStream } from './manifest';
-import { manifestLimits, unreadableManifestError } from './manifestLimits';
-import { writePrivateFile } from '../../disk/privateFile';
 import { joinPath } from '../../storage/address';
 import { readStoredJson } from '../../storage/storageOf';
+import { mapYielding } from '../../util/async/eventLoopYielder';
+import { stringifyJsonInSlices } from '../../util/json/jsonInSlices';
+import { manifestName } from '../layout/layout';
+import { checkManifest } from './checkManifest';
+import { manifestKind, manifestVersionOf, type Manifest, type ManifestStream } from './manifest';
+import { manifestLimits, unreadableManifestError } from './manifestLimits';
 
 /**
  * Writes the manifest into a set's folder and reads it back, so that no backup succeeds with a manifest that cannot be

@@ -1,8 +1,8 @@
-import { inParallel } from '../../util/async/pacing';
-import type { StreamFile } from './listStreamFiles';
+import { joinPath } from '../../storage/address';
+import { inParallel } from '../../util/async/inParallel';
 import { compareNewestFirst, isConfigurationFileName, isSetFolderName } from '../layout/layout';
 import { listFolder, readListedSize, type FolderListing } from '../layout/listFolder';
-import { joinPath } from '../../storage/address';
+import type { StreamFile } from './listStreamFiles';
 
 /** Counts the stream and consumer configuration files in a folder, by file name. */
 export function countConfigurations({ files }: Pick<FolderListing, 'files'>): { streams: number; consumers: number } {

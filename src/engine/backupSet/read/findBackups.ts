@@ -1,13 +1,11 @@
 import { access } from 'node:fs/promises';
 import { basename, relative } from 'node:path';
+import { isAbandoned } from '../../disk/owner';
 import { BackupError } from '../../errors';
 import { joinPath, resolvePath, traitsOf } from '../../storage/address';
+import { realPathOf, toFileProblem } from '../../storage/storedFiles';
 import { throwIfAborted } from '../../util/async/abort';
-import { inParallel } from '../../util/async/pacing';
-import { locationOf } from '../location/locationOf';
-import { readManifest } from '../manifest/manifestFile';
-import { countConfigurations, listUndoSubfolders } from './configurationFiles';
-import { countFlatFolderArchives } from './flatFolder';
+import { inParallel } from '../../util/async/inParallel';
 import {
   catalogFolderName,
   isConfigurationFileName,
@@ -28,10 +26,12 @@ import {
   type FolderListing,
   type FolderListingResult,
 } from '../layout/listFolder';
-import { isAbandoned } from '../../disk/owner';
-import { readStreamFolder } from './readNatsCliFolder';
+import { locationOf } from '../location/locationOf';
+import { readManifest } from '../manifest/manifestFile';
 import { summarizeManifest, type SetSummary } from '../manifest/summarizeManifest';
-import { realPathOf, toFileProblem } from '../../storage/storedFiles';
+import { countConfigurations, listUndoSubfolders } from './configurationFiles';
+import { countFlatFolderArchives } from './flatFolder';
+import { readStreamFolder } from './readNatsCliFolder';
 
 /**
  * A result of a search for backups. `inspectSource` returns the details of a set or a stream, account or flat folder.

@@ -1,19 +1,19 @@
 import { basename, join } from 'node:path';
 import { stat } from 'node:fs/promises';
+import { readCompressionFormat } from '../../disk/compressionFormat';
 import { assertInsideFolder } from '../../disk/resolveLinks';
 import { BackupError, toBackupError } from '../../errors';
 import { traitsOf } from '../../storage/address';
-import { inParallel } from '../../util/async/pacing';
-import type { FoundConfiguration } from '../configuration/configurationSource';
-import { isConfigurationFileName, streamNameOfStandaloneArchive, withoutDecryptedCopies } from '../layout/layout';
-import { streamFileName } from '../layout/names';
-import { isStreamFolder, listFolder, type FolderListing } from '../layout/listFolder';
-import { readCompressionFormat } from '../../disk/compressionFormat';
-import { resolveConsumerStreams } from '../configuration/resolveConsumerStreams';
-import { markDuplicateStreams, readStreamFolder } from './readNatsCliFolder';
-import { readConfigurationFile, type ConfigurationReadResult } from '../configuration/readConfigurationFile';
-import type { BackupSource, SourceStream } from './source';
 import { localOnlyError } from '../../storage/storedFiles';
+import { inParallel } from '../../util/async/inParallel';
+import type { FoundConfiguration } from '../configuration/configurationSource';
+import { readConfigurationFile, type ConfigurationReadResult } from '../configuration/readConfigurationFile';
+import { resolveConsumerStreams } from '../configuration/resolveConsumerStreams';
+import { isConfigurationFileName, streamNameOfStandaloneArchive, withoutDecryptedCopies } from '../layout/layout';
+import { isStreamFolder, listFolder, type FolderListing } from '../layout/listFolder';
+import { streamFileName } from '../layout/names';
+import { markDuplicateStreams, readStreamFolder } from './readNatsCliFolder';
+import type { BackupSource, SourceStream } from './source';
 
 const maxConcurrentFiles = 16;
 

@@ -2,7 +2,7 @@ import { basename, dirname } from 'node:path';
 import { BackupError } from '../../errors';
 import { asOfTimeOf, joinPath, parentOf, traitsOf } from '../../storage/address';
 import { assertNotBrokenLink, realPathOf, toFileProblem } from '../../storage/storedFiles';
-import { inParallel } from '../../util/async/pacing';
+import { inParallel } from '../../util/async/inParallel';
 import { groupBy } from '../../util/groupBy';
 import { joinNames } from '../../util/text/format';
 import { isCommandLine } from '../../util/userTerms';

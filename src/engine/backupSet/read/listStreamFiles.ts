@@ -1,6 +1,7 @@
 import { basename } from 'node:path';
+import { joinPath } from '../../storage/address';
 import { readStoredSize } from '../../storage/storedFiles';
-import { inParallel } from '../../util/async/pacing';
+import { inParallel } from '../../util/async/inParallel';
 import {
   archiveFileNames,
   backupJsonName,
@@ -10,10 +11,9 @@ import {
   streamNameOfStandaloneArchive,
 } from '../layout/layout';
 import { listFolder } from '../layout/listFolder';
-import type { Manifest } from '../manifest/manifest';
 import { assignStreamFileNameParts, consumerFileName, streamFileName } from '../layout/names';
+import type { Manifest } from '../manifest/manifest';
 import type { BackupSource } from './source';
-import { joinPath } from '../../storage/address';
 
 type StreamFileKind = 'archive' | 'backupJson' | 'streamConfiguration' | 'consumerConfiguration' | 'other';
 

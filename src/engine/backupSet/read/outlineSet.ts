@@ -1,9 +1,9 @@
-import { mapYielding } from '../../util/async/pacing';
+import { joinPath } from '../../storage/address';
+import { mapYielding } from '../../util/async/eventLoopYielder';
 import { dataFolder } from '../layout/layout';
 import { dataFilesOf } from '../manifest/manifest';
 import { readManifest } from '../manifest/manifestFile';
 import type { BackupSource, SourceStream } from './source';
-import { joinPath } from '../../storage/address';
 
 /**
  * Lists the streams of a set from its manifest alone. No stream's files are checked, so the result is only for display:

@@ -4,7 +4,8 @@ import { statRegularFile } from '../../disk/readJson';
 import { BackupError } from '../../errors';
 import { joinPath } from '../../storage/address';
 import { assertNoLinkOutside, toFileProblem } from '../../storage/storedFiles';
-import { inParallel, mapYielding } from '../../util/async/pacing';
+import { mapYielding } from '../../util/async/eventLoopYielder';
+import { inParallel } from '../../util/async/inParallel';
 import {
   archiveFileNameOf,
   archiveFileNames,

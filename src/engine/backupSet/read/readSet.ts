@@ -1,17 +1,18 @@
 import { basename, dirname } from 'node:path';
 import { BackupError, toBackupError } from '../../errors';
-import { inParallel, mapYielding } from '../../util/async/pacing';
+import { joinPath } from '../../storage/address';
+import { toFileProblem } from '../../storage/storedFiles';
+import { mapYielding } from '../../util/async/eventLoopYielder';
+import { inParallel } from '../../util/async/inParallel';
 import { backupJsonName, dataFolder, incrementJsonName } from '../layout/layout';
 import { listFolder } from '../layout/listFolder';
+import { sizeMismatchError } from '../layout/mismatchErrors';
 import { locationOf } from '../location/locationOf';
 import type { Manifest, ManifestFileEntry, ManifestStream } from '../manifest/manifest';
 import { ManifestCache } from '../manifest/manifestCache';
 import { AncestorFinder } from './ancestorFinder';
 import { readAccountFolder, readStreamFolder } from './readNatsCliFolder';
 import { withUnreadableManifest, type BackupSource, type SourceStream } from './source';
-import { joinPath } from '../../storage/address';
-import { toFileProblem } from '../../storage/storedFiles';
-import { sizeMismatchError } from '../layout/mismatchErrors';
 
 const maxConcurrentFolders = 16;
 

@@ -5,7 +5,7 @@ import { readCompressionFormat } from '../../disk/compressionFormat';
 import { BackupError } from '../../errors';
 import { joinPath, parentOf, traitsOf } from '../../storage/address';
 import { localOnlyError, pathExists, realPathOf } from '../../storage/storedFiles';
-import { inParallel } from '../../util/async/pacing';
+import { inParallel } from '../../util/async/inParallel';
 import { isInsideFolder } from '../../util/paths';
 import {
   mergeCollectedConfigurations,

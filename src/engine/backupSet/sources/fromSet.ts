@@ -1,12 +1,16 @@
 import { BackupError } from '../../errors';
 import { joinPath, traitsOf } from '../../storage/address';
-import { mapYielding } from '../../util/async/pacing';
+import { toFileProblem } from '../../storage/storedFiles';
+import { mapYielding } from '../../util/async/eventLoopYielder';
+import { collapseMissingFiles } from '../check/collapseMissingFiles';
 import type {
   CollectedConfigurations,
   ConfigurationArchive,
   ConfigurationProblem,
   FoundConfiguration,
 } from '../configuration/configurationSource';
+import { toConfigurationProblem, type ConfigurationReadResult } from '../configuration/readConfigurationFile';
+import { resolveConsumerStreams } from '../configuration/resolveConsumerStreams';
 import {
   backupJsonName,
   configFolder,
@@ -16,17 +20,13 @@ import {
   manifestName,
 } from '../layout/layout';
 import { listFolder } from '../layout/listFolder';
-import { collapseMissingFiles } from '../check/collapseMissingFiles';
+import { consumerFileName, streamFileName } from '../layout/names';
 import { locationOf } from '../location/locationOf';
 import type { Manifest } from '../manifest/manifest';
 import { readManifest } from '../manifest/manifestFile';
-import { resolveConsumerStreams } from '../configuration/resolveConsumerStreams';
-import { consumerFileName, streamFileName } from '../layout/names';
-import { toConfigurationProblem, type ConfigurationReadResult } from '../configuration/readConfigurationFile';
 import { readListedStreams, readSet } from '../read/readSet';
-import { readConfigurationFiles, readIfConfiguration } from './readConfigurationFiles';
 import type { SourceStream } from '../read/source';
-import { toFileProblem } from '../../storage/storedFiles';
+import { readConfigurationFiles, readIfConfiguration } from './readConfigurationFiles';
 
 /** The configurations in a backup set and, if its manifest is readable, the context it was created from. */
 export type SetConfigurations = CollectedConfigurations & { context?: string };

@@ -1,8 +1,12 @@
 import { basename } from 'node:path';
 import { ConfigurationError } from '../../config/text/configurationError';
+import { findForeignFormat } from '../../config/text/findForeignFormat';
 import { looksLikeConfiguration } from '../../config/text/looksLikeConfiguration';
+import { joinPath } from '../../storage/address';
+import { isStorageFailure } from '../../storage/storage';
+import { assertNoLinkOutside, readStoredStart } from '../../storage/storedFiles';
+import { inParallel } from '../../util/async/inParallel';
 import { decodeTextLeniently } from '../../util/text/decodeText';
-import { inParallel } from '../../util/async/pacing';
 import {
   maxConfigurationBytes,
   readConfigurationFile,
@@ -11,10 +15,6 @@ import {
 } from '../configuration/readConfigurationFile';
 import { backupJsonName, isConfigurationFileName } from '../layout/layout';
 import type { FolderListing } from '../layout/listFolder';
-import { joinPath } from '../../storage/address';
-import { assertNoLinkOutside, readStoredStart } from '../../storage/storedFiles';
-import { isStorageFailure } from '../../storage/storage';
-import { findForeignFormat } from '../../config/text/findForeignFormat';
 
 const maxConcurrentReads = 16;
 

@@ -1,8 +1,9 @@
 import { lstat, rename, rmdir } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { retryWhileFileBusy, systemErrorCodeOf, withFileErrors } from '../../disk/fileError';
+import { systemErrorCodeOf, withFileErrors } from '../../disk/fileError';
 import { removeHiddenFolder } from '../../disk/gitIgnore';
 import { ifExists } from '../../disk/readJson';
+import { retryWhileFileBusy } from '../../disk/retryWhileFileBusy';
 import { BackupError } from '../../errors';
 import { isInsideFolder } from '../../util/paths';
 

@@ -3,10 +3,11 @@ import { closeSync, existsSync, fsyncSync, openSync, readdirSync, rmSync } from 
 import { join } from 'node:path';
 import type { FileKey } from '../../archive/age/ageHeader';
 import { AgeEncryptor } from '../../archive/age/agePayload';
-import { BackupError } from '../../errors';
-import { renameWithRetry, withFileErrors, withFileErrorsSync } from '../../disk/fileError';
-import { archiveFileNameOf, archiveFileNames, type ArchiveKind } from '../layout/layout';
+import { withFileErrors, withFileErrorsSync } from '../../disk/fileError';
 import { exclusiveCreateFlags, privateFileMode, writeAllSync, type WrittenFile } from '../../disk/privateFile';
+import { renameWithRetry } from '../../disk/retryWhileFileBusy';
+import { BackupError } from '../../errors';
+import { archiveFileNameOf, archiveFileNames, type ArchiveKind } from '../layout/layout';
 
 const partialSuffix = '.partial';
 

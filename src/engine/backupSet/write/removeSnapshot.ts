@@ -1,5 +1,6 @@
 import { dirname, join } from 'node:path';
-import { removeWithRetry, withFileErrors } from '../../disk/fileError';
+import { withFileErrors } from '../../disk/fileError';
+import { removeWithRetry } from '../../disk/retryWhileFileBusy';
 import { backupJsonName } from '../layout/layout';
 
 /**

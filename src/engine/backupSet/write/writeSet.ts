@@ -2,10 +2,15 @@ import { randomBytes } from 'node:crypto';
 import { rmdir } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
 import { canonicalConsumerConfig, canonicalStreamConfig } from '../../config/text/canonicalJson';
+import { withFileErrors } from '../../disk/fileError';
+import { hideFromGit } from '../../disk/gitIgnore';
+import { claimFolder, ownerFile, type Heartbeat } from '../../disk/owner';
+import { flush, createPrivateFolder, writePrivateFile, type WrittenFile } from '../../disk/privateFile';
+import { removeWithRetry, renameWithRetry, retryWhileFileBusy } from '../../disk/retryWhileFileBusy';
 import { BackupError } from '../../errors';
 import type { ConsumerConfig, StreamConfig } from '../../model';
-import { inParallel, mapYielding } from '../../util/async/pacing';
-import { removeWithRetry, renameWithRetry, retryWhileFileBusy, withFileErrors } from '../../disk/fileError';
+import { mapYielding } from '../../util/async/eventLoopYielder';
+import { inParallel } from '../../util/async/inParallel';
 import {
   configFolder,
   dataFolder,
@@ -15,9 +20,6 @@ import {
   partialFolderName,
   formatSetFolderName,
 } from '../layout/layout';
-import type { Manifest, ManifestFileEntry, ManifestStream } from '../manifest/manifest';
-import { writeManifest } from '../manifest/manifestFile';
-import { moveIntoPlace, removeWithEmptyParents } from './moveIntoPlace';
 import {
   assignConsumerFileNameParts,
   assignStreamFileNameParts,
@@ -25,9 +27,9 @@ import {
   contextFolderName,
   streamFileName,
 } from '../layout/names';
-import { claimFolder, ownerFile, type Heartbeat } from '../../disk/owner';
-import { flush, createPrivateFolder, writePrivateFile, type WrittenFile } from '../../disk/privateFile';
-import { hideFromGit } from '../../disk/gitIgnore';
+import type { Manifest, ManifestFileEntry, ManifestStream } from '../manifest/manifest';
+import { writeManifest } from '../manifest/manifestFile';
+import { moveIntoPlace, removeWithEmptyParents } from './moveIntoPlace';
 
 export interface CreateSetOptions {
   /** Absolute path of the backup location, which is created if necessary. */

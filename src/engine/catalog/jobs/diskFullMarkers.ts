@@ -4,8 +4,9 @@
  */
 import { readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { isDiskFull, renameWithRetry } from '../../disk/fileError';
+import { isDiskFull } from '../../disk/fileError';
 import { privateFileMode } from '../../disk/privateFile';
+import { renameWithRetry } from '../../disk/retryWhileFileBusy';
 import { traitsOf } from '../../storage/address';
 
 interface DiskFullMarker {

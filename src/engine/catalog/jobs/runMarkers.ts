@@ -1,7 +1,7 @@
 /** Markers of the backup runs in progress, which show later that a run was killed. */
 import { randomBytes } from 'node:crypto';
-import { removeWithRetry } from '../../disk/fileError';
 import { claimFolder, isAbandoned, mayOwnerBeSuspended } from '../../disk/owner';
+import { removeWithRetry } from '../../disk/retryWhileFileBusy';
 import { numberOf, objectOf } from '../../nats/api/replies';
 import { joinPath, traitsOf } from '../../storage/address';
 import { decodeScope, type BackupScope } from '../backupScope';

@@ -1,4 +1,4 @@
-import { EventLoopYielder } from '../../util/async/pacing';
+import { EventLoopYielder } from '../../util/async/eventLoopYielder';
 import { groupBy } from '../../util/groupBy';
 import { isStreamSelected } from '../../util/streamSelection';
 import { isSalvaged, type CatalogSet, type RestorePoint } from '../restorePoint';

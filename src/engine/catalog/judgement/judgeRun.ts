@@ -1,4 +1,4 @@
-import { mapYielding } from '../../util/async/pacing';
+import { mapYielding } from '../../util/async/eventLoopYielder';
 import { isStreamSelected, type StreamSelection } from '../../util/streamSelection';
 import type { Deployment } from './deployment';
 import type { Evidence } from './evidence';

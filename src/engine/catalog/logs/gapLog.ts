@@ -2,10 +2,10 @@ import { createHash } from 'node:crypto';
 import { dirname } from 'node:path';
 import type { PlainError } from '../../errors';
 import { numberOf, textOf } from '../../nats/api/replies';
+import { inParallel } from '../../util/async/inParallel';
 import { groupBy } from '../../util/groupBy';
-import { inParallel } from '../../util/async/pacing';
-import { catalogPath, listCatalogFolder, readCatalogFile, writeCatalogFile } from './catalogFolder';
 import type { CatalogSet } from '../restorePoint';
+import { catalogPath, listCatalogFolder, readCatalogFile, writeCatalogFile } from './catalogFolder';
 
 /** The fields that identify a backup, also after its set was renamed or copied. */
 type BackupIdentity = Pick<CatalogSet, 'context' | 'started'>;

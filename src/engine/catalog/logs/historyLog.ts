@@ -1,9 +1,9 @@
 import { randomBytes } from 'node:crypto';
 import { storageOf } from '../../storage/storageOf';
-import { inParallel } from '../../util/async/pacing';
+import { inParallel } from '../../util/async/inParallel';
 import { stringifyJson } from '../../util/json/losslessJson';
-import { catalogPath, folderExists, listCatalogFolder, readCatalogFile, writeCatalogFile } from './catalogFolder';
 import { decodeAcceptances, decodeFindings, decodeObservations, type HistoryLog } from '../judgement/records';
+import { catalogPath, folderExists, listCatalogFolder, readCatalogFile, writeCatalogFile } from './catalogFolder';
 
 const folderName = 'history';
 const maxConcurrentReads = 8;

@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { listOf, numberOf, objectOf, textOf } from '../../nats/api/replies';
 import { storageOf } from '../../storage/storageOf';
-import { inParallel } from '../../util/async/pacing';
+import { inParallel } from '../../util/async/inParallel';
 import { decodeDeployment, type Deployment } from '../judgement/deployment';
 import { catalogPath, folderExists, listCatalogFolder, readCatalogFile, writeCatalogFile } from './catalogFolder';
 

@@ -1,13 +1,13 @@
 import { basename, dirname } from 'node:path';
 import { locationOf } from '../../backupSet/location/locationOf';
+import { renameWithRetry } from '../../disk/retryWhileFileBusy';
 import type { JsonObject } from '../../model';
 import { listOf, numberOf, objectOf, textOf } from '../../nats/api/replies';
 import { joinPath, traitsOf } from '../../storage/address';
 import { storageOf } from '../../storage/storageOf';
-import { inParallel } from '../../util/async/pacing';
+import { inParallel } from '../../util/async/inParallel';
 import { catalogPath, listCatalogFolder, readCatalogFile, writeCatalogFile } from './catalogFolder';
 import { GapLog } from './gapLog';
-import { renameWithRetry } from '../../disk/fileError';
 
 /** Result of verifying one file of a backup set. */
 export interface FileVerificationResult {

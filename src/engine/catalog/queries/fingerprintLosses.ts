@@ -1,4 +1,4 @@
-import { mapYielding } from '../../util/async/pacing';
+import { mapYielding } from '../../util/async/eventLoopYielder';
 import type { Catalog } from '../catalog';
 import { isDeleted } from '../judgement/streamHistory';
 import { judgeLiveStream, type LiveAccount } from '../liveState';

@@ -1,14 +1,14 @@
 import { basename } from 'node:path';
 import { isSetFolderName } from '../../backupSet/layout/layout';
-import { countOf, joinNames } from '../../util/text/format';
+import { mapYielding } from '../../util/async/eventLoopYielder';
 import { dayMs } from '../../util/dayMs';
-import { mapYielding } from '../../util/async/pacing';
+import { countOf, joinNames } from '../../util/text/format';
 import { Catalog } from '../catalog';
 import { findLegacyLoss } from '../judgement/findLegacyLoss';
-import { findPointsBeforeKeyChange } from './keyChanges';
-import { isDataRestorePoint, isSalvaged, type CatalogSet, type RestorePoint } from '../restorePoint';
-import { RetentionSlots, type RetentionRule, type SlotReason } from './retentionSlots';
 import { groupCompetingPoints, isDeleted, type StreamHistory } from '../judgement/streamHistory';
+import { isDataRestorePoint, isSalvaged, type CatalogSet, type RestorePoint } from '../restorePoint';
+import { findPointsBeforeKeyChange } from './keyChanges';
+import { RetentionSlots, type RetentionRule, type SlotReason } from './retentionSlots';
 
 const minSafetyAgeMs = 30 * dayMs;
 

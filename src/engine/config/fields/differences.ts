@@ -1,6 +1,6 @@
 import type { JsonObject, JsonValue } from '../../model';
 import { isObject } from '../../util/isObject';
-import { isInteger } from '../../util/json/integers';
+import { isInteger } from '../../util/json/isInteger';
 import { stringifyJson } from '../../util/json/losslessJson';
 
 /** A field that differs between two configurations. */

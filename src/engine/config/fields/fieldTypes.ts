@@ -1,6 +1,6 @@
 import type { JsonValue } from '../../model';
 import { isObject } from '../../util/isObject';
-import { isInteger } from '../../util/json/integers';
+import { isInteger } from '../../util/json/isInteger';
 import { isServerVersionAtLeast } from '../../util/serverVersion';
 
 /** The Go type that the server decodes a field's JSON into. */

@@ -1,6 +1,6 @@
 import type { Integer } from '../../model';
 import { isObject } from '../../util/isObject';
-import { isInteger } from '../../util/json/integers';
+import { isInteger } from '../../util/json/isInteger';
 
 const numericFields = ['max_msg_size', 'max_consumers', 'max_age', 'max_msgs', 'max_bytes'] as const;
 

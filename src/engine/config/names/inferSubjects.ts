@@ -1,4 +1,4 @@
-import { mapYielding, EventLoopYielder } from '../../util/async/pacing';
+import { mapYielding, EventLoopYielder } from '../../util/async/eventLoopYielder';
 
 /**
  * Infers a stream's subjects from the subjects of its messages, using the widest wildcards that do not overlap other

@@ -14,7 +14,7 @@ import { isCancelled, messageOf } from '../../errors';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import type { BackupResult, DeletedConsumers, FoundReset } from '../../results/runResults';
 import { raceWithAbort } from '../../util/async/abort';
-import { EventLoopYielder, mapYielding } from '../../util/async/pacing';
+import { EventLoopYielder, mapYielding } from '../../util/async/eventLoopYielder';
 import type { StreamSelection } from '../../util/streamSelection';
 import { identifyDeployment } from '../server/knownServer';
 import { contextFolderOf, type StartedBackupRequest } from './backupRequest';

@@ -1,6 +1,6 @@
 import { originStreamNamesOf } from '../../config/names/origins';
 import type { StreamConfig } from '../../model';
-import { mapYielding } from '../../util/async/pacing';
+import { mapYielding } from '../../util/async/eventLoopYielder';
 import { runInDependencyOrder } from '../run/runInDependencyOrder';
 
 /**

@@ -8,7 +8,7 @@ import { JetStreamApi, maxConcurrentApiRequests } from '../../nats/api/jetstream
 import { assertWritable } from '../../nats/connection/readOnly';
 import type { AppliedChange, FailedChange, RestoreConfigurationResult } from '../../results/configurationResults';
 import { throwIfAborted } from '../../util/async/abort';
-import { inParallel } from '../../util/async/pacing';
+import { inParallel } from '../../util/async/inParallel';
 import { reportProgress, type OperationContext } from '../run/operationContext';
 import { StreamCountMeter } from '../run/runMeter';
 import { assertSameServer } from '../server/knownServer';

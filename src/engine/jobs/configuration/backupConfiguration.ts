@@ -24,13 +24,13 @@ import type { BackupConfigurationResult, GoneFile } from '../../results/configur
 import type { StreamBackupResult } from '../../results/runResults';
 import { isWithin } from '../../storage/address';
 import { throwIfAborted } from '../../util/async/abort';
-import { inParallel } from '../../util/async/pacing';
+import { inParallel } from '../../util/async/inParallel';
 import { checkStreamNames } from '../../util/existingName';
 import { readSelectedStreams } from '../backup/backupStreams';
 import { reportProgress, type OperationContext } from '../run/operationContext';
 import { StreamCountMeter } from '../run/runMeter';
+import { unavailableConsumerError } from '../server/findAssignedStream';
 import { ServerWatch } from '../server/serverWatch';
-import { unavailableConsumerError } from '../server/streamAvailability';
 import { ExistingFiles } from './existingFiles';
 import { createStreamHints } from './read/createStreamHints';
 import { readConsumers, type LiveStream } from './read/readConsumers';

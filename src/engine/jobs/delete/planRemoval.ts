@@ -1,5 +1,5 @@
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jetstreamApi';
-import { inParallel } from '../../util/async/pacing';
+import { inParallel } from '../../util/async/inParallel';
 import { findOperationWarnings } from '../journal/operationWarnings';
 import { describeMqttDeletion } from '../restore/plan/effects/mqttWarnings';
 import { planIntakeWarnings } from '../safety/intakeWarnings';

@@ -1,7 +1,8 @@
 import type { DrillOutcome, DrillResult, ExpiredMessages, StreamDrillResult } from '../../results/drillResults';
 import type { Difference } from '../../results/runResults';
 import { countOf, formatAge, joinNames, withFinalPeriod } from '../../util/text/format';
-import { createAssessment, toFindings, type Assessment, type RunStatus } from '../run/assessment';
+import { createAssessment, toFindings, type Assessment } from '../run/assessment';
+import type { RunStatus } from '../run/exitCodes';
 
 export const drillOutcomeLabels: Readonly<Record<DrillOutcome, string>> = {
   failed: 'failed',

@@ -13,7 +13,7 @@ import type { Difference, StreamFigures, StreamRestoreResult } from '../../resul
 import type { DrillTask, DrillTaskResult, UnmatchedMessages } from '../../transfer/threads/drillTask';
 import type { VerifyTask } from '../../transfer/threads/transferTasks';
 import { withWorkers } from '../../transfer/threads/workerPool';
-import { inParallel } from '../../util/async/pacing';
+import { inParallel } from '../../util/async/inParallel';
 import { poll } from '../../util/async/retry';
 import { countOf, formatBytes } from '../../util/text/format';
 import { predictLimitRemovals } from '../restore/checks/limitRemovals';

@@ -11,7 +11,7 @@ import { countOf, formatBytes } from '../../util/text/format';
 import { planRestore } from '../restore/plan/planRestore';
 import { discardRestorePlan, type RestorePlan, type RestoreRequest } from '../restore/plan/restorePlan';
 import { uploadStreams } from '../restore/upload/uploadStreams';
-import { exitCodes } from '../run/assessment';
+import { exitCodes } from '../run/exitCodes';
 import { withoutMessages, type OperationContext } from '../run/operationContext';
 import { openBackup } from '../source/openBackup';
 import { assessDrill, describeDrillProblem } from './assessDrill';

@@ -3,7 +3,8 @@ import type { BucketEntry, EntryRestoreResult, PlannedEntry, RestoredEntry } fro
 import { entryNounOf, streamNameOf } from '../../util/bucketNames';
 import { groupBy } from '../../util/groupBy';
 import { countOf, formatBytes, joinFirstNames } from '../../util/text/format';
-import { createAssessment, toFindings, type Assessment, type Finding, type RunStatus } from '../run/assessment';
+import { createAssessment, toFindings, type Assessment, type Finding } from '../run/assessment';
+import type { RunStatus } from '../run/exitCodes';
 
 /** Maximum number of entries that a plan lists for each action. The others are counted. */
 const maxListedEntries = 50;

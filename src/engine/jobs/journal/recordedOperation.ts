@@ -1,10 +1,11 @@
 import { randomBytes } from 'node:crypto';
 import { dirname, join } from 'node:path';
 import { formatSetFolderName, operationsFolderName } from '../../backupSet/layout/layout';
-import { removeWithRetry, withFileErrors } from '../../disk/fileError';
+import { withFileErrors } from '../../disk/fileError';
 import { claimFolder, type Heartbeat } from '../../disk/owner';
 import { flush, createPrivateFolder, writePrivateFile } from '../../disk/privateFile';
 import { replaceFile } from '../../disk/replaceFile';
+import { removeWithRetry } from '../../disk/retryWhileFileBusy';
 import { serializeRecord, type OperationRecord, type Replacement } from './operationRecord';
 
 export const recordFileName = 'operation.json';

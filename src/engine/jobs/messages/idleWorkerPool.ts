@@ -1,6 +1,5 @@
 import { WorkerPool, type Runtime } from '../../transfer/threads/workerPool';
-import type { OpenedBackup } from '../source/openBackup';
-import { openBackup } from '../source/openBackup';
+import { openBackup, type OpenedBackup } from '../source/openBackup';
 
 /** Idle time after the last use before the workers are stopped and their indexes are discarded. */
 const idleTimeoutMs = 15 * 60_000;

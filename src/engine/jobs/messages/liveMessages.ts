@@ -1,10 +1,10 @@
 import { BackupError } from '../../errors';
-import { shownOfBody, type MessagePage, type MessageQuery, type StoredMessage } from '../../results/messageResults';
 import type { StreamState } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { canReadMessages, describeUnreadable, safeReplyBytes } from '../../nats/api/leafNodeLimits';
 import { readNextMessage } from '../../nats/messages/storedMessages';
-import { inParallel } from '../../util/async/pacing';
+import { shownOfBody, type MessagePage, type MessageQuery, type StoredMessage } from '../../results/messageResults';
+import { inParallel } from '../../util/async/inParallel';
 import { maxBigint, minBigint } from '../../util/bigintBounds';
 import { parseTimeToNanoseconds } from '../../util/serverTime';
 

@@ -11,7 +11,8 @@ import {
   listRepairSteps,
 } from '../repairPlan/listRepairSteps';
 import { assessRestore } from '../restore/assessRestore';
-import { createAssessment, toFindings, type Assessment, type Finding, type RunStatus } from '../run/assessment';
+import { createAssessment, toFindings, type Assessment, type Finding } from '../run/assessment';
+import type { RunStatus } from '../run/exitCodes';
 
 const maxListedStreams = 10;
 

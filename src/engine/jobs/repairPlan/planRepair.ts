@@ -9,7 +9,7 @@ import { originStreamNamesOf } from '../../config/names/origins';
 import type { StreamConfig } from '../../model';
 import { compareNames } from '../../nats/api/jetstreamApi';
 import type { OpenLoss, RepairAction, RepairCaution, StreamRepair } from '../../results/recoveryResults';
-import { mapYielding } from '../../util/async/pacing';
+import { mapYielding } from '../../util/async/eventLoopYielder';
 import { dayMs } from '../../util/dayMs';
 import { isStreamSelected, type StreamSelection } from '../../util/streamSelection';
 import { isUnusedStream } from '../server/emptyStreams';

@@ -1,6 +1,6 @@
 import type { NextStep } from '../../nextStep';
 import { copyStoreAdvice } from '../repairPlan/planRepair';
-import type { RunStatus } from '../run/assessment';
+import type { RunStatus } from '../run/exitCodes';
 import { describeRestorePlan, statusOfRestorePlan, stepsOfRestorePlan } from './assessRestore';
 import { needsConfirmation, type RestorePlan } from './plan/restorePlan';
 import type { AnnotatedPlan } from './planSelectedStreams';

@@ -1,6 +1,7 @@
 import { isDamageCode, toPlainError, type PlainError } from '../../errors';
 import { stepsFieldOf, type NextStep } from '../../nextStep';
 import { redact } from '../../redact';
+import type { RunStatus } from './exitCodes';
 
 /**
  * How much a finding matters, most severe first. `urgent`: data is at risk until the user acts. `error`: part of the
@@ -66,32 +67,6 @@ export function sortBySeverity(findings: readonly Finding[]): Finding[] {
 export function judgeByErrors(errors: readonly string[], others: Judgement['findings'] = []): Judgement {
   return { status: errors.length > 0 ? 'incomplete' : 'ok', findings: [...toFindings('error', errors), ...others] };
 }
-
-/** Exit codes for scripts. Node.js exits with 1 when it crashes, so 1 never represents a finding. */
-export const exitCodes = {
-  /** The run completed and found no problems. */
-  ok: 0,
-  /** The run produced no result. */
-  failed: 1,
-  /** An option is missing, unknown or invalid. */
-  invalid: 2,
-  /** Part of the requested work is missing or unverified. */
-  incomplete: 3,
-  damaged: 4,
-  drifted: 5,
-  /** A stream has no good backup, or none that is recent enough. */
-  overdue: 6,
-  /** A stream lost messages, and the loss was neither restored nor accepted. */
-  reset: 7,
-  /** A stream on the server is lost or needs an action. */
-  degraded: 8,
-  /** A drill failed on another server version than the one that wrote the backup. */
-  incompatible: 9,
-  cancelled: 130,
-} as const;
-
-/** The name of an exit code. */
-export type RunStatus = keyof typeof exitCodes;
 
 /**
  * Status and human-readable text of a result, shared by the command-line tool, tasks and schedules. The text is not yet

@@ -6,7 +6,7 @@ import type { StreamConfig, StreamInfo } from '../../model';
 import { serverCodes } from '../../nats/api/apiRequest';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { poll } from '../../util/async/retry';
-import { findAssignedStream, leaderlessStreamError } from '../server/streamAvailability';
+import { findAssignedStream, leaderlessStreamError } from '../server/findAssignedStream';
 import { acceptsPublishes, buildCopiedMessageWarnings, describeSubjectSwapRejection } from './intakeWarnings';
 
 /**

@@ -5,11 +5,11 @@ import { BackupError, isBackupError } from '../../errors';
 import type { ConnectionSettings, Credentials, StreamInfo } from '../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jetstreamApi';
 import { orDenial } from '../../nats/api/orDenial';
-import { inParallel } from '../../util/async/pacing';
 import { listRoutes } from '../../nats/connection/listRoutes';
 import { accountOfJwt, userOfJwt } from '../../nats/connection/userJwt';
-import { assignedStreamsOf } from './streamAvailability';
+import { inParallel } from '../../util/async/inParallel';
 import { countOf, joinFirstNames } from '../../util/text/format';
+import { assignedStreamsOf } from './findAssignedStream';
 
 const accountPrefix = 'account ';
 

@@ -17,7 +17,7 @@ import type { Phase, TransferProgress } from '../../progress';
 import { traitsOf } from '../../storage/address';
 import { readStoredFingerprint } from '../../storage/storedFiles';
 import { WorkerPool } from '../../transfer/threads/workerPool';
-import { inParallel } from '../../util/async/pacing';
+import { inParallel } from '../../util/async/inParallel';
 import { Semaphore } from '../../util/async/semaphore';
 import { maxSmallStreamBytes } from '../run/inFlightLimiter';
 import { reportProgress, type OperationContext } from '../run/operationContext';

@@ -1,6 +1,6 @@
 import { isBackupError } from '../../errors';
 import type { JsonObject, StreamInfo } from '../../model';
-import { inParallel } from '../../util/async/pacing';
+import { inParallel } from '../../util/async/inParallel';
 import { isServerVersionAtLeast, olderVersionOf } from '../../util/serverVersion';
 import { generateUnusedName } from '../connection/readOnly';
 import type { ServerConnection, ServerFacts } from '../connection/serverConnection';

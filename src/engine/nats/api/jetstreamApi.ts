@@ -9,12 +9,13 @@ import type {
   StreamInfo,
   StreamListing,
 } from '../../model';
-import { EventLoopYielder, inParallel } from '../../util/async/pacing';
-import { ApiServer, isClusterExtension } from './apiServer';
-import { readBoundedPages, readNames, readPages, type PagedListing } from './pages';
-import { apiRequest, sendChangeRequest, serverCodes } from './apiRequest';
+import { EventLoopYielder } from '../../util/async/eventLoopYielder';
+import { inParallel } from '../../util/async/inParallel';
 import { isBackupConsumerName, withoutBackupConsumers } from '../connection/readOnly';
 import type { ServerConnection, ServerFacts } from '../connection/serverConnection';
+import { apiRequest, sendChangeRequest, serverCodes } from './apiRequest';
+import { ApiServer, isClusterExtension } from './apiServer';
+import { readBoundedPages, readNames, readPages, type PagedListing } from './pages';
 import { listOf, numberOf, objectOf, textOf, toAccountInfo, toConsumerInfo, toStreamInfo } from './replies';
 import { serverRules, type ServerRules } from './serverRules';
 

@@ -1,6 +1,6 @@
 import { isBackupError } from '../../errors';
 import type { JsonObject } from '../../model';
-import { inParallel } from '../../util/async/pacing';
+import { inParallel } from '../../util/async/inParallel';
 import type { ServerConnection } from '../connection/serverConnection';
 import { apiRequest, serverCodes } from './apiRequest';
 import { measureReplyBytes } from './measureReplyBytes';

@@ -1,12 +1,12 @@
 import { isBackupError } from '../../errors';
 import type { JsonObject, ReplicaInfo } from '../../model';
-import { inParallel } from '../../util/async/pacing';
+import { inParallel } from '../../util/async/inParallel';
 import { isServerVersionAtLeast } from '../../util/serverVersion';
+import { collectReplies } from '../api/collectReplies';
+import { listOf, objectOf, textOf } from '../api/replies';
 import type { ServerConnection } from '../connection/serverConnection';
 import { appendSubjectTokens, parseSubject } from '../connection/subject';
-import { collectReplies } from '../api/collectReplies';
 import { isUnresponsiveReplica } from './replicaHealth';
-import { listOf, objectOf, textOf } from '../api/replies';
 import { toServerReport, type ServerReport } from './serverReports';
 
 const reportSubject = '$SYS.REQ.SERVER.PING.JSZ';

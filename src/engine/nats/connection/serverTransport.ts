@@ -6,7 +6,7 @@ import { hasPlatformStore } from '../../disk/authorities/platformAuthorities';
 import { getSystemAuthorities } from '../../disk/authorities/systemAuthorities';
 import type { SocksProxy, TlsSettings } from '../../model';
 import { onAbort } from '../../util/async/abort';
-import { mapYielding } from '../../util/async/pacing';
+import { mapYielding } from '../../util/async/eventLoopYielder';
 import { createClientTlsContext } from '../../util/createClientTlsContext';
 import { NoGreetingError } from './connectErrors';
 import { MessageInterceptor } from './messageInterceptor';

@@ -5,7 +5,7 @@ import {
   ListMultipartUploadsCommand,
 } from '@aws-sdk/client-s3';
 import { BackupError } from '../../errors';
-import { inParallel } from '../../util/async/pacing';
+import { inParallel } from '../../util/async/inParallel';
 import type { FolderRemoval } from '../storage';
 import { captureHeaders, withMd5Checksum } from './commandHeaders';
 import { serviceCodeOf, statusOf } from './diagnoseFailure';

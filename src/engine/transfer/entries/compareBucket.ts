@@ -2,7 +2,7 @@ import { readSections } from '../../archive/messages/readSections';
 import { compareNames } from '../../nats/api/jetstreamApi';
 import { listDeletedSequences } from '../../nats/api/streamDetails';
 import type { BucketComparison, EntryDifference } from '../../results/bucketResults';
-import { inParallel } from '../../util/async/pacing';
+import { inParallel } from '../../util/async/inParallel';
 import { parseTimeToNanoseconds } from '../../util/serverTime';
 import type { ArchivedBucket } from './archivedBucket';
 import { createEntryFilter } from './entryFilter';

@@ -1,10 +1,11 @@
 import { randomBytes } from 'node:crypto';
 import { stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { removeWithRetry, renameWithRetry, withFileErrors } from '../../disk/fileError';
+import { withFileErrors } from '../../disk/fileError';
 import { flush, privateFileMode } from '../../disk/privateFile';
 import { ifExists } from '../../disk/readJson';
 import { resolveLinks } from '../../disk/resolveLinks';
+import { removeWithRetry, renameWithRetry } from '../../disk/retryWhileFileBusy';
 import { BackupError } from '../../errors';
 import type { BucketEntry, EntrySelector } from '../../results/bucketResults';
 import { raceWithAbort } from '../../util/async/abort';

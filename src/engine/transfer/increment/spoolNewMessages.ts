@@ -3,19 +3,13 @@ import { MessageRecord, type MessageFields } from '../../archive/messages/messag
 import { EntryWriter } from '../../archive/write/entryWriter';
 import type { ArchiveSink } from '../../backupSet/write/openArchiveFile';
 import type { Checkpoint, SequenceRange } from '../../model';
-import { readLiveSequences, type LiveSequences } from '../../nats/messages/readLiveSequences';
 import type { ServerConnection } from '../../nats/connection/serverConnection';
+import { readLiveSequences, type LiveSequences } from '../../nats/messages/readLiveSequences';
 import { TemporaryConsumer } from '../../nats/stream/temporaryConsumer';
 import { appendRange, clipRanges, containsAllRanges, countSequences } from '../../util/sequenceRanges';
 import type { ReadStreamTask } from '../threads/incrementTasks';
-import {
-  assertContinues,
-  Declined,
-  readsLeader,
-  scanSequences,
-  shouldScan,
-  unlistableGapsReason,
-} from './scanSequences';
+import { assertContinues, Declined, unlistableGapsReason } from './findAnchor';
+import { readsLeader, scanSequences, shouldScan } from './scanSequences';
 
 /** Maximum number of attempts to find a moment whose messages have all been received. */
 const maxAttempts = 5;

@@ -21,7 +21,8 @@ import type { TransferProgress } from '../../progress';
 import { clipRanges, containsRange, countSequences } from '../../util/sequenceRanges';
 import type { ReadStreamTask, ReadStreamTaskResult, StreamArchiveWritten } from '../threads/incrementTasks';
 import type { TransferConnectionPool } from '../threads/transferConnectionPool';
-import { assertContinues, Declined, findAnchor, scanSequences, shouldScan } from './scanSequences';
+import { assertContinues, Declined, findAnchor } from './findAnchor';
+import { scanSequences, shouldScan } from './scanSequences';
 import { spoolNewMessages, type Moment } from './spoolNewMessages';
 
 type Emit = (progress: TransferProgress) => void;

@@ -1,11 +1,11 @@
 import type { Worker } from 'node:worker_threads';
-import type { Keyring } from '../../encryption/keyring';
 import { readKeys } from '../../encryption/keyRequests';
+import type { Keyring } from '../../encryption/keyring';
 import { BackupError, fromPlainError, toBackupError, toPlainError } from '../../errors';
 import type { ConnectionSettings } from '../../model';
 import type { TransferProgress } from '../../progress';
 import { onAbort, settledWithin } from '../../util/async/abort';
-import { EventLoopYielder } from '../../util/async/pacing';
+import { EventLoopYielder } from '../../util/async/eventLoopYielder';
 import { startThread } from '../../util/startThread';
 import type { TransferResult, TransferTask } from './transferTasks';
 import type { FromWorkerMessage, ToWorkerMessage } from './workerProtocol';

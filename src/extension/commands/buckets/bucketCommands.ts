@@ -11,7 +11,8 @@ import { decodeEntryText } from '../../services/buckets/readEntryContent';
 import type { ContextGuard } from '../../services/contexts/contextGuard';
 import { t } from '../../ui/l10n';
 import type { Log } from '../../ui/log';
-import type { ContextPrompts, WritePrompts } from '../contexts/contextPrompts';
+import type { ContextPrompts } from '../contexts/contextPrompts';
+import type { WritePrompts } from '../contexts/writePrompts';
 import { readToken } from '../options/backupOptions';
 import {
   readBucketOrigin,
@@ -33,8 +34,9 @@ import {
 } from '../options/readOptions';
 import type { Selection } from '../options/selection';
 import { BucketPrompts, promptForFilter, withLeafNodeConsent } from './bucketPrompts';
-import { EntryActions, LiveRestorePrompts, restoreStreams, type EntryServices } from './entryActions';
+import { EntryActions, type EntryServices } from './entryActions';
 import { EntryRestorePrompts, hasValueToRestore } from './entryRestorePrompts';
+import { LiveRestorePrompts, restoreStreams } from './liveRestorePrompts';
 
 /**
  * Creates the commands for keys and objects. The commands in `table` prompt for an entry, and those in `rows` act on the

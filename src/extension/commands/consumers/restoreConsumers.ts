@@ -1,6 +1,9 @@
 import type { ContextGuard } from '../../services/contexts/contextGuard';
-import type { ContextPrompts, WritePrompts } from '../contexts/contextPrompts';
+import { t } from '../../ui/l10n';
+import type { ContextPrompts } from '../contexts/contextPrompts';
+import type { WritePrompts } from '../contexts/writePrompts';
 import { readStreamNamesOption, readToken } from '../options/backupOptions';
+import type { Command } from '../options/command';
 import { resolveBackupPath } from '../options/pathOptions';
 import {
   checkOptionNames,
@@ -15,8 +18,6 @@ import {
 import { readFilterOptions } from '../options/restoreOptions';
 import { ConsumerPrompts, type ConsumerServices } from './consumerPrompts';
 import { ConsumerRestores, type ConsumerChoice, type RestoreServices } from './consumerRestores';
-import { t } from '../../ui/l10n';
-import type { Command } from '../options/command';
 
 /** Creates the command that puts consumers at a position without changing their stream. */
 export function createRestoreConsumersCommand(

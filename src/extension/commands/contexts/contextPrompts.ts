@@ -1,13 +1,11 @@
 import { ThemeIcon } from 'vscode';
 import { BackupError, isBackupError, type StreamInfo, type StreamListing } from '../../../engine';
 import { formatBytes, escapeInvisible } from '../../../engine/helpers';
-import type { ContextGuard, WritePermit } from '../../services/contexts/contextGuard';
 import type { ContextAccess, KnownContext } from '../../services/runs/contextAccess';
 import { countOf, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { withWaitingIndicator } from '../../ui/progress';
-import { pickMany, pickOne, promptForText, runPromptSteps, type Choice } from '../../ui/questions/ask';
-import { createTypedConfirmationStep } from '../../ui/questions/typedName';
+import { pickMany, pickOne, promptForText, type Choice } from '../../ui/questions/ask';
 import type { ContextConnectionPrompts } from './contextConnection';
 
 /** Prompts for the contexts and streams that the tree selection does not specify. */
@@ -161,34 +159,4 @@ function unusableReasonOf({ address, connection }: KnownContext): string | undef
   if (address === undefined) return t('damaged file');
   if (connection === 'failed') return t('not connected');
   return connection === 'disconnected' ? t('connection lost') : undefined;
-}
-
-/** Prompts that precede a write to a context. */
-export class WritePrompts {
-  constructor(private readonly guard: ContextGuard) {}
-
-  /**
-   * Rejects a read-only context immediately, before the user answers any other prompt.
-   *
-   * @throws BackupError `readOnlyContext`
-   */
-  assertWritable(context: string): void {
-    if (this.guard.protectionOf(context) === 'readOnly') this.guard.permit(context);
-  }
-
-  /**
-   * Obtains a permit to write to a context. For a protected context, the user must type its name.
-   *
-   * @param operationTitle Description of the operation, such as `Restore 3 streams`.
-   * @returns Undefined if the user cancels.
-   * @throws BackupError `readOnlyContext`
-   */
-  async requestPermit(context: string, operationTitle: string): Promise<WritePermit | undefined> {
-    if (this.guard.protectionOf(context) !== 'protected') return this.guard.permit(context);
-    const prompt = t('Context {0} is protected. Type its name to confirm.', context);
-    const isConfirmed = await runPromptSteps(t('{0} in {1}', operationTitle, context), () => [
-      createTypedConfirmationStep(context, prompt),
-    ]);
-    return isConfirmed ? this.guard.permit(context, context) : undefined;
-  }
 }

@@ -1,10 +1,11 @@
 import { BackupError, consumeTemporaryBackup, temporaryBackupOptions, type RestoreResult } from '../../../engine';
 import type { Services } from '../../createServices';
+import { formatStreamNameOrCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import type { ContextPrompts, WritePrompts } from '../contexts/contextPrompts';
+import type { ContextPrompts } from '../contexts/contextPrompts';
+import type { WritePrompts } from '../contexts/writePrompts';
 import type { SelectedContext, Selection } from '../options/selection';
 import type { RestorePrompts } from '../restore/restorePrompts';
-import { formatStreamNameOrCount } from '../../ui/format';
 import type { RestoreSource } from '../restore/restoreSource';
 
 /** Prompts that precede copying streams. The plan, its confirmations and the result are the same as for a restore. */

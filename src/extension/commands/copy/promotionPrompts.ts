@@ -13,12 +13,13 @@ import {
 } from '../../../engine';
 import type { WritePermit } from '../../services/contexts/contextGuard';
 import type { PastPromotion, Promotions } from '../../services/runs/promotions';
-import { pickOne, runPromptSteps, type Choice, type Step } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
+import { pickOne, runPromptSteps, type Choice, type Step } from '../../ui/questions/ask';
 import { createTypedConfirmationStep } from '../../ui/questions/typedName';
 import type { BackupPrompts } from '../backup/backupPrompts';
-import type { ContextPrompts, WritePrompts } from '../contexts/contextPrompts';
+import type { ContextPrompts } from '../contexts/contextPrompts';
+import type { WritePrompts } from '../contexts/writePrompts';
 import { getSingleContext, type Selection } from '../options/selection';
 import type { ConfigurationPrompts } from '../plan/configurationPrompts';
 import { confirmAssumedLost } from '../restore/confirmAssumedLost';

@@ -16,7 +16,7 @@ import { t } from '../../ui/l10n';
 import { createCommandAction, createStepActions, type Notifier } from '../../ui/notify';
 import { pickOne, runPromptSteps, type TextStep } from '../../ui/questions/ask';
 import { createTypedConfirmationSteps } from '../../ui/questions/typedName';
-import type { WritePrompts } from '../contexts/contextPrompts';
+import type { WritePrompts } from '../contexts/writePrompts';
 import { listPlanWarnings, titleOfRemoval, describePendingRemoval, summarizeRemoval } from './removalTexts';
 
 /** A deletion that the user requested. */

@@ -14,10 +14,10 @@ import type { Operations } from '../../services/runs/operations';
 import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { createCommandAction, type Notifier } from '../../ui/notify';
+import { confirm, pickOne, runPromptSteps } from '../../ui/questions/ask';
 import { createTypedConfirmationStep } from '../../ui/questions/typedName';
 import { operationLabel } from '../../ui/texts/operationLabel';
-import { confirm, pickOne, runPromptSteps } from '../../ui/questions/ask';
-import { WritePrompts } from '../contexts/contextPrompts';
+import { WritePrompts } from '../contexts/writePrompts';
 import type { Selection } from '../options/selection';
 import { summarizeResolution } from './summarizeResolution';
 

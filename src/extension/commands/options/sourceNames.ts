@@ -1,6 +1,5 @@
 import { workspace } from 'vscode';
-import type { OpenedBackup } from '../../../engine';
-import { BackupError, openBackup } from '../../../engine';
+import { BackupError, openBackup, type OpenedBackup } from '../../../engine';
 import { describeSource } from '../../ui/texts/describeSource';
 import { appendOmittedCount } from '../../ui/format';
 import { t } from '../../ui/l10n';

@@ -13,19 +13,19 @@ import type { Services } from '../../createServices';
 import type { Configurations } from '../../services/configuration/configurations';
 import type { WritePermit } from '../../services/contexts/contextGuard';
 import type { PlanPage } from '../../services/documents/planPages';
-import { chooseFolder } from '../../ui/questions/dialogs';
-import { describeSources } from '../../ui/texts/describeSource';
-import { countOf } from '../../ui/format';
+import type { ContextRequest } from '../../services/runs/runner';
 import { summarizeJudgement, type Summary } from '../../ui/describeFindings';
+import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { NotificationAction } from '../../ui/notify';
-import type { ConfigurationSources } from './configurationSources';
+import { chooseFolder } from '../../ui/questions/dialogs';
+import { describeSources } from '../../ui/texts/describeSource';
 import type { TargetPrompts } from '../configurationFiles/targetPrompts';
 import { offerToRecordStreams, withConsumerStreams } from '../configurationFiles/withConsumerStreams';
-import type { WritePrompts } from '../contexts/contextPrompts';
-import type { MessageLossPrompts } from './messageLossPrompts';
+import type { WritePrompts } from '../contexts/writePrompts';
 import { emptySelection, getSingleContext, type SelectedSource, type Selection } from '../options/selection';
-import type { ContextRequest } from '../../services/runs/runner';
+import type { ConfigurationSources } from './configurationSources';
+import type { MessageLossPrompts } from './messageLossPrompts';
 
 /** Prompts the user while configuration files are applied to a server, and reports the result. */
 export class ConfigurationPrompts {

@@ -6,7 +6,8 @@ import { t } from '../../ui/l10n';
 import { createCommandAction, type Notifier } from '../../ui/notify';
 import { confirm, pickOne, runPromptSteps } from '../../ui/questions/ask';
 import { createTypedConfirmationStep } from '../../ui/questions/typedName';
-import type { ContextPrompts, WritePrompts } from '../contexts/contextPrompts';
+import type { ContextPrompts } from '../contexts/contextPrompts';
+import type { WritePrompts } from '../contexts/writePrompts';
 import { readStreamNamesOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import {

@@ -1,11 +1,11 @@
 import { basename, dirname } from 'node:path';
-import type { SetReader } from '../../../engine';
 import {
   backupSetFolderOf,
   type AssessedBackup,
   type BackupSource,
   type Gap,
   type SetHealth,
+  type SetReader,
   type SetSummary,
   type SourceStream,
 } from '../../../engine';

@@ -1,6 +1,5 @@
 import { EventEmitter, type Disposable, type Event } from 'vscode';
-import type { SetReader } from '../../../engine';
-import { type SetChanges } from '../../../engine';
+import type { SetChanges, SetReader } from '../../../engine';
 import { CoalescingRunner } from '../../../engine/helpers';
 import type { FolderWatch } from '../folderWatch';
 import { mayAffectPath } from '../mayAffectPath';

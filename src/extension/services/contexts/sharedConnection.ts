@@ -1,9 +1,9 @@
-import type { BackupError } from '../../../engine';
 import {
   connectServer,
   isCancelled,
   JetStreamApi,
   toBackupError,
+  type BackupError,
   type ConnectionSettings,
   type ConnectionStatus,
   type ServerConnection,

@@ -1,5 +1,4 @@
-import type { Uri } from 'vscode';
-import { workspace } from 'vscode';
+import { workspace, type Uri } from 'vscode';
 import {
   formatConfiguration,
   formatToMatch,

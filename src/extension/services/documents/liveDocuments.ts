@@ -1,5 +1,4 @@
-import type { Uri } from 'vscode';
-import { Disposable, EventEmitter, RelativePattern, window, workspace, type Event } from 'vscode';
+import { Disposable, EventEmitter, RelativePattern, window, workspace, type Event, type Uri } from 'vscode';
 import { posix } from 'node:path';
 import {
   formatToMatch,

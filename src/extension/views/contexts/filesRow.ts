@@ -3,8 +3,12 @@ import { Range, ThemeColor, ThemeIcon, TreeItem, TreeItemCollapsibleState, Uri, 
 import type { ConfigurationProblem, StreamRepair, SourceConfiguration } from '../../../engine';
 import { groupDigits, isWithin } from '../../../engine/helpers';
 import { commandId } from '../../ids';
-import type { DriftName, DriftReport, DriftState } from '../../services/configuration/contextDrift';
-import { parseDriftKey } from '../../services/configuration/contextDrift';
+import {
+  parseDriftKey,
+  type DriftName,
+  type DriftReport,
+  type DriftState,
+} from '../../services/configuration/contextDrift';
 import { countOf, formatFirstNames, joinWithDots } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { buildTooltip } from '../buildTooltip';

@@ -3,7 +3,7 @@ import { planRestore } from '../../../../src/engine/jobs/restore/plan/planRestor
 import { uploadStreams } from '../../../../src/engine/jobs/restore/upload/uploadStreams';
 import type { RunEvent } from '../../../../src/engine/progress';
 import type { RestoreResult } from '../../../../src/engine/results/runResults';
-import { inParallel } from '../../../../src/engine/util/async/pacing';
+import { inParallel } from '../../../../src/engine/util/async/inParallel';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { backupRequest, finishRun, plainSettings, restoreRequest, runBackup } from '../../../support/engine/engineRun';
 import { eachServer } from '../../../support/servers/eachServer';

@@ -12,7 +12,7 @@ import { uploadStreams } from '../../../../src/engine/jobs/restore/upload/upload
 import type { RestorePlan } from '../../../../src/engine/jobs/restore/plan/restorePlan';
 import type { OperationContext } from '../../../../src/engine/jobs/run/operationContext';
 import { ServerWatch } from '../../../../src/engine/jobs/server/serverWatch';
-import { inParallel } from '../../../../src/engine/util/async/pacing';
+import { inParallel } from '../../../../src/engine/util/async/inParallel';
 import { backupRequest, finishRun, plainSettings, restoreRequest, runBackup } from '../../../support/engine/engineRun';
 import { startNatsServer, withNatsServer, type NatsServer } from '../../../support/servers/natsServer';
 import { natsServerVersions } from '../../../support/servers/tools';

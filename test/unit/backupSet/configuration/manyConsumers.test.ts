@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { ConfigurationFiles } from '../../../../src/engine/backupSet/configuration/configurationFolder';
 import { findOrphanedConfigurations } from '../../../../src/engine/backupSet/configuration/orphanedConfigurations';
 import { readConfigurations } from '../../../../src/engine/backupSet/sources/readConfigurations';
-import { EventLoopYielder } from '../../../../src/engine/util/async/pacing';
+import { EventLoopYielder } from '../../../../src/engine/util/async/eventLoopYielder';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { assertNonBlocking } from '../../../support/vscode/threadLoad';
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { isPeerOnline } from '../../../../src/engine/jobs/recovery/peers/removePeer';
+import { isPeerOnline } from '../../../../src/engine/jobs/recovery/peers/removeServer';
 import type { ServerReport } from '../../../../src/engine/nats/cluster/serverReports';
 import { idleServer } from '../recovery/pictures';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { BackupError } from '../../../../src/engine/errors';
 import { restoreOriginalSubjects } from '../../../../src/engine/jobs/safety/intakePause';
-import { findAssignedStream, findLiveStream } from '../../../../src/engine/jobs/server/streamAvailability';
+import { findAssignedStream, findLiveStream } from '../../../../src/engine/jobs/server/findAssignedStream';
 import type { JetStreamApi } from '../../../../src/engine/nats/api/jetstreamApi';
 
 /** Returns an API that replies "not found" for every stream, and replies to a request for the stream names with `names`. */

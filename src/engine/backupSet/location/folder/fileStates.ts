@@ -6,7 +6,7 @@ import { ifExists } from '../../../disk/readJson';
 import { toFileState } from '../../../storage/localStorage';
 import type { FileState } from '../../../storage/storage';
 import { throwIfAborted } from '../../../util/async/abort';
-import { inParallel } from '../../../util/async/pacing';
+import { inParallel } from '../../../util/async/inParallel';
 import { isSystemFolderName, manifestName } from '../../layout/layout';
 import { listFolder } from '../../layout/listFolder';
 import { type FileStates, type ScanOptions, type SetPresence } from '../location';

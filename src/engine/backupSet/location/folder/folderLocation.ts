@@ -2,13 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { lstat, readdir, rmdir } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { hashFile } from '../../../disk/archiveFile';
-import {
-  ignoreDiskFull,
-  removeWithRetry,
-  renameWithRetry,
-  systemErrorCodeOf,
-  withFileErrors,
-} from '../../../disk/fileError';
+import { ignoreDiskFull, systemErrorCodeOf, withFileErrors } from '../../../disk/fileError';
 import { readFreeDiskBytes } from '../../../disk/freeSpace';
 import { gitIgnoreName, hideFromGit, ignoreAllText, removeHiddenFolder } from '../../../disk/gitIgnore';
 import { acquireLock, tryAcquireLock } from '../../../disk/lock';
@@ -17,6 +11,7 @@ import { createPrivateFolder, flush } from '../../../disk/privateFile';
 import { ifExists, statRegularFile } from '../../../disk/readJson';
 import { replaceFile } from '../../../disk/replaceFile';
 import { assertInsideFolder } from '../../../disk/resolveLinks';
+import { removeWithRetry, renameWithRetry } from '../../../disk/retryWhileFileBusy';
 import { isConvertedText } from '../../../disk/sha256OfText';
 import { BackupError, messageOf } from '../../../errors';
 import { joinPath } from '../../../storage/address';

@@ -1,10 +1,11 @@
 import { randomBytes } from 'node:crypto';
 import { mkdir, readdir, rm, rmdir, stat, utimes } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { isDiskFull, removeWithRetry } from '../../../disk/fileError';
+import { isDiskFull } from '../../../disk/fileError';
 import { gitIgnoreName, hideFromGit } from '../../../disk/gitIgnore';
 import { claimFolder, heartbeatIntervalMs, isAbandoned, ownerFile } from '../../../disk/owner';
 import { privateFolderMode } from '../../../disk/privateFile';
+import { removeWithRetry } from '../../../disk/retryWhileFileBusy';
 import { BackupError } from '../../../errors';
 import { isDriveRoot } from '../../../util/paths';
 import { isReadLockName, readLockPathOf } from '../../layout/layout';

@@ -2,7 +2,7 @@ import { isCancelled, toBackupError } from '../../../errors';
 import { joinPath } from '../../../storage/address';
 import { type FolderRemoval, type RequestOptions } from '../../../storage/storage';
 import { storageOf } from '../../../storage/storageOf';
-import { inParallel } from '../../../util/async/pacing';
+import { inParallel } from '../../../util/async/inParallel';
 import { claimNamePrefix, manifestName, uploadMarkerName } from '../../layout/layout';
 import { type FileStates, type Leftover, type SurveyOptions } from '../location';
 import { listPrefixes } from './listPrefixes';

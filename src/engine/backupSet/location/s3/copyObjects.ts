@@ -1,14 +1,14 @@
 /** Copies of sets into and out of object storage. */
 import { randomBytes, randomUUID } from 'node:crypto';
 import { dirname, extname, join } from 'node:path';
-import { removeWithRetry } from '../../../disk/fileError';
 import { createPrivateFolder, flush, sha256Of } from '../../../disk/privateFile';
+import { removeWithRetry } from '../../../disk/retryWhileFileBusy';
 import { createTemporaryFolder } from '../../../disk/temporary/temporaryFolder';
 import { BackupError } from '../../../errors';
 import { joinPath } from '../../../storage/address';
 import type { FileTransferOptions } from '../../../storage/storage';
 import { storageOf } from '../../../storage/storageOf';
-import { inParallel } from '../../../util/async/pacing';
+import { inParallel } from '../../../util/async/inParallel';
 import { Semaphore } from '../../../util/async/semaphore';
 import { claimNamePrefix, manifestName } from '../../layout/layout';
 import { assertCopyMatches } from '../../layout/mismatchErrors';

@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { readFileIdentity, type FileIdentity } from '../../../disk/archiveFile';
-import { removeWithRetry } from '../../../disk/fileError';
 import { readFreeDiskBytes } from '../../../disk/freeSpace';
+import { removeWithRetry } from '../../../disk/retryWhileFileBusy';
 import { isConvertedText } from '../../../disk/sha256OfText';
 import { createTemporaryFile, type TemporaryEntry } from '../../../disk/temporary/temporaryFolder';
 import { temporaryFolderVariable } from '../../../disk/temporaryPath';

@@ -4,7 +4,7 @@ import { isConvertedContent, maxConvertedBytesOf } from '../../../disk/sha256OfT
 import { BackupError, toBackupError } from '../../../errors';
 import { joinPath, resolvePath } from '../../../storage/address';
 import { storageOf } from '../../../storage/storageOf';
-import { mapYielding } from '../../../util/async/pacing';
+import { mapYielding } from '../../../util/async/eventLoopYielder';
 import { isSetFolderName, listPossibleSets, manifestName, uploadMarkerName } from '../../layout/layout';
 import { isStreamFolder, resemblesSet } from '../../layout/listFolder';
 import { hashMismatchError, sizeMismatchError } from '../../layout/mismatchErrors';
@@ -34,7 +34,7 @@ const maxConcurrentFileBytes = 16 * 1024 * 1024;
  * Sets in object storage. A bucket has neither locks nor atomic renames, so a reader can find a set that is only partly
  * there. The manifest is therefore stored last and deleted first, and a marker records whether the set was complete.
  */
-export const bucketLocation: Location = {
+export const s3Location: Location = {
   createSet: createRemoteSet,
   surveySets,
   hasSet: hasManifestObject,

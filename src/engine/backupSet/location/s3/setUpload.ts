@@ -2,7 +2,7 @@ import { BackupError, toBackupError } from '../../../errors';
 import { joinPath } from '../../../storage/address';
 import type { FileTransferOptions, RequestOptions, Storage, TransferredFile } from '../../../storage/storage';
 import { storageOf } from '../../../storage/storageOf';
-import { inParallel } from '../../../util/async/pacing';
+import { inParallel } from '../../../util/async/inParallel';
 import { Semaphore } from '../../../util/async/semaphore';
 import { manifestName, uploadMarkerName } from '../../layout/layout';
 import { markerRefreshIntervalMs, writeUploadMarker, type RecordedObject } from './uploadMarker';

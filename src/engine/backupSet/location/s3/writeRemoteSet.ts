@@ -1,7 +1,8 @@
 import { randomInt } from 'node:crypto';
 import { join } from 'node:path';
-import { removeWithRetry, withFileErrors } from '../../../disk/fileError';
+import { withFileErrors } from '../../../disk/fileError';
 import type { WrittenFile } from '../../../disk/privateFile';
+import { removeWithRetry } from '../../../disk/retryWhileFileBusy';
 import { createTemporaryFolder, type TemporaryFolder } from '../../../disk/temporary/temporaryFolder';
 import { BackupError, toBackupError } from '../../../errors';
 import type { ConsumerConfig, StreamConfig } from '../../../model';
@@ -9,14 +10,14 @@ import { joinPath } from '../../../storage/address';
 import { isStorageFailure, type FileTransferOptions, type RequestOptions } from '../../../storage/storage';
 import { storageOf } from '../../../storage/storageOf';
 import { onAbort } from '../../../util/async/abort';
-import { inParallel } from '../../../util/async/pacing';
+import { inParallel } from '../../../util/async/inParallel';
 import { dataFolder, formatSetFolderName, gitFileNames, manifestName } from '../../layout/layout';
 import { contextFolderName } from '../../layout/names';
 import type { ManifestFileEntry } from '../../manifest/manifest';
 import { readManifest } from '../../manifest/manifestFile';
+import { createSet, type BackupSetWriter, type CreateSetOptions, type ManifestContent } from '../../write/writeSet';
 import { removeUnfinishedUpload } from './abandonedUploads';
 import { maxConcurrentUploads, SetUpload } from './setUpload';
-import { createSet, type BackupSetWriter, type CreateSetOptions, type ManifestContent } from '../../write/writeSet';
 
 /** Time limit in milliseconds for completing a set after a cancellation. Kubernetes kills a pod after 30 seconds. */
 const finishAfterAbortTimeoutMs = 15_000;

@@ -1,7 +1,7 @@
 import type { JsonObject, StreamConfig } from '../../../model';
-import { EventLoopYielder } from '../../../util/async/pacing';
-import { integerField, objectField, objectArrayField, stringField, stringArrayField } from './normalForm';
+import { EventLoopYielder } from '../../../util/async/eventLoopYielder';
 import { effectiveSubjects, type SubjectConfig } from '../../names/subjects';
+import { integerField, objectField, objectArrayField, stringField, stringArrayField } from './normalForm';
 
 /** A node in a trie of subject tokens. `taken` maps each stream whose subject ends at this node to that subject. */
 interface SubjectTrieNode {

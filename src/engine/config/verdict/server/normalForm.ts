@@ -1,7 +1,7 @@
 import type { JsonObject, JsonValue } from '../../../model';
 import type { ConfigurationKind } from '../../../results/configurationResults';
 import { isObject } from '../../../util/isObject';
-import { integerOrZero } from '../../../util/json/integers';
+import { integerOrZero } from '../../../util/json/isInteger';
 import type { Field } from '../../fields/fieldTypes';
 import { fieldsOf, memberFields } from '../../fields/knownFields';
 import { isZeroTime } from '../../fields/serverFields';

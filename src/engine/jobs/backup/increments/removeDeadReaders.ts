@@ -2,7 +2,7 @@ import { isBackupError, messageOf } from '../../../errors';
 import { serverCodes } from '../../../nats/api/apiRequest';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { deleteTemporaryConsumer } from '../../../nats/stream/temporaryConsumer';
-import { inParallel } from '../../../util/async/pacing';
+import { inParallel } from '../../../util/async/inParallel';
 import type { DataBackupRun } from '../backupRequest';
 import type { ListedStream } from '../buildBackupManifest';
 import { findAccessObstacle } from './planIncrement';

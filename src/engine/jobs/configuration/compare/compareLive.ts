@@ -7,11 +7,11 @@ import type { ConnectionSettings, JsonObject, StreamConfig, StreamInfo } from '.
 import { JetStreamApi, maxConcurrentApiRequests } from '../../../nats/api/jetstreamApi';
 import type { ComparisonProblem, LiveState } from '../../../results/configurationResults';
 import { throwIfAborted } from '../../../util/async/abort';
-import { inParallel } from '../../../util/async/pacing';
+import { inParallel } from '../../../util/async/inParallel';
 import { reportProgress, type OperationContext } from '../../run/operationContext';
 import { StreamCountMeter } from '../../run/runMeter';
+import { unavailableStreamError, unavailableConsumerError } from '../../server/findAssignedStream';
 import { ServerWatch } from '../../server/serverWatch';
-import { unavailableStreamError, unavailableConsumerError } from '../../server/streamAvailability';
 import { readConsumers } from '../read/readConsumers';
 import {
   readConfigurationSource,
@@ -19,14 +19,9 @@ import {
   toSourceProblem,
   type ConfigurationSourceRequest,
 } from '../read/readSource';
-import {
-  compareSides,
-  readServerDefaults,
-  type ComparedPair,
-  type NamedConfiguration,
-  type StateNames,
-} from './comparison';
+import { compareSides, type ComparedPair, type NamedConfiguration, type StateNames } from './comparison';
 import { createDamageCheck, mayAffectStreams } from './coverage';
+import { readServerDefaults } from './readServerDefaults';
 
 export interface CompareConfigurationRequest extends ConfigurationSourceRequest {
   settings: ConnectionSettings;

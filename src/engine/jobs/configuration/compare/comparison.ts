@@ -3,9 +3,9 @@ import { entityKey } from '../../../config/names/entityKey';
 import { relatedStreamName } from '../../../config/names/origins';
 import { findEffectiveChanges, type ServerDefaults } from '../../../config/verdict/formatToMatch';
 import type { ConsumerConfig, StreamConfig } from '../../../model';
-import { compareNames, type JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { compareNames } from '../../../nats/api/jetstreamApi';
 import type { ComparedConfiguration, ComparedField } from '../../../results/configurationResults';
-import { EventLoopYielder } from '../../../util/async/pacing';
+import { EventLoopYielder } from '../../../util/async/eventLoopYielder';
 
 /** The configuration of a stream or consumer on the server. */
 export type NamedConfiguration =
@@ -93,22 +93,4 @@ function compareFields(left: SourceConfiguration, right: NamedConfiguration, ser
 
 function indexByEntityKey<T extends NamedConfiguration>(all: readonly T[]): Map<string, T> {
   return new Map(all.map((each) => [entityKey(each), each]));
-}
-
-/**
- * Reads the server properties that determine the defaults of a live configuration. Anything that the user is not
- * permitted to read is omitted, so a value inherited from it appears to be set explicitly.
- */
-export async function readServerDefaults(api: JetStreamApi, live?: NamedConfiguration): Promise<ServerDefaults> {
-  const name = live && relatedStreamName(live);
-  const [account, related] = await Promise.all([
-    live?.kind === 'consumer' ? api.accountInfo().catch(() => undefined) : undefined,
-    name === undefined ? undefined : api.findStream(name).catch(() => undefined),
-  ]);
-  return {
-    version: api.rules.version,
-    clustered: api.clustered,
-    ...(account === undefined ? {} : { account }),
-    ...(related === undefined ? {} : { related: related.config }),
-  };
 }

@@ -11,7 +11,7 @@ import {
   leaderlessStreamError,
   unavailableStreamError,
   unavailableConsumerError,
-} from '../../server/streamAvailability';
+} from '../../server/findAssignedStream';
 import { readConsumers } from '../read/readConsumers';
 
 /** The server state that a plan is compared with. */

@@ -6,9 +6,9 @@ import type { ConnectionSettings, JsonObject, StreamConfig } from '../../../mode
 import { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { checkStreamNames } from '../../../util/existingName';
 import type { OperationContext } from '../../run/operationContext';
+import { assignedStreamsOf } from '../../server/findAssignedStream';
 import { identifyServer } from '../../server/knownServer';
 import { ServerWatch } from '../../server/serverWatch';
-import { assignedStreamsOf } from '../../server/streamAvailability';
 import { readLivePlanState } from './livePlanState';
 import type { ConfigurationPlan, PlannedConfiguration } from './plan';
 import { createRejectedItem } from './planner';

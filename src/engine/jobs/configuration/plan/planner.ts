@@ -1,5 +1,7 @@
 import type { SourceConfiguration } from '../../../backupSet/configuration/configurationSource';
-import type { AccountStreams } from '../../../config/verdict/server/accountStreams';
+import { entityKey } from '../../../config/names/entityKey';
+import { originStreamNamesOf, relatedStreamName } from '../../../config/names/origins';
+import { defaultConsumerLimitWarning } from '../../../config/verdict/consumers/consumerLimitRules';
 import {
   configurationToSend,
   evaluateConsumerUpdate,
@@ -7,23 +9,21 @@ import {
   evaluateStreamUpdate,
   type RuleContext,
 } from '../../../config/verdict/evaluateConfiguration';
-import { defaultConsumerLimitWarning } from '../../../config/verdict/consumers/consumerLimitRules';
+import { newestServerDefaults, type ServerDefaults } from '../../../config/verdict/formatToMatch';
+import type { AccountStreams } from '../../../config/verdict/server/accountStreams';
 import { findConsumerCommand, findStreamCommand } from '../../../config/verdict/server/publishedCommands';
-import type { FieldChange, JudgedBy, PlanAction } from '../../../results/configurationResults';
 import { BackupError, toPlainError } from '../../../errors';
 import type { ConsumerConfig, JsonObject, StreamConfig } from '../../../model';
-import { isServerVersionAtLeast } from '../../../util/serverVersion';
+import type { FieldChange, JudgedBy, PlanAction } from '../../../results/configurationResults';
 import { throwIfAborted } from '../../../util/async/abort';
-import { EventLoopYielder } from '../../../util/async/pacing';
+import { EventLoopYielder } from '../../../util/async/eventLoopYielder';
+import { isServerVersionAtLeast } from '../../../util/serverVersion';
 import { publishedCommandError } from './commandChecks';
 import { describeConsequences } from './consequences';
-import type { ServerValidations } from './validateOnServer';
-import type { PlannedConfiguration } from './plan';
-import { entityKey } from '../../../config/names/entityKey';
-import { originStreamNamesOf, relatedStreamName } from '../../../config/names/origins';
-import { newestServerDefaults, type ServerDefaults } from '../../../config/verdict/formatToMatch';
 import type { LivePlanState } from './livePlanState';
+import type { PlannedConfiguration } from './plan';
 import { sortIntoSendingOrder, type OutgoingConfiguration } from './sendingOrder';
+import type { ServerValidations } from './validateOnServer';
 
 /** The server state that a planner uses. `apiPrefix` comes from the context. */
 export type PlannedServer = RuleContext & { streams: AccountStreams; apiPrefix: string };

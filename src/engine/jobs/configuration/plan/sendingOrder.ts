@@ -1,9 +1,9 @@
+import { filterSubjectsOf } from '../../../config/fields/consumerSettings';
 import { entityKey } from '../../../config/names/entityKey';
 import { sortByDependencies, originStreamNamesOf } from '../../../config/names/origins';
-import { filterSubjectsOf } from '../../../config/fields/consumerSettings';
 import { AccountStreams, reservationOf } from '../../../config/verdict/server/accountStreams';
 import type { JsonObject, StreamConfig } from '../../../model';
-import { EventLoopYielder } from '../../../util/async/pacing';
+import { EventLoopYielder } from '../../../util/async/eventLoopYielder';
 
 /** A stream or consumer, with its live configuration and the configuration to send. */
 export interface OutgoingConfiguration {

@@ -1,15 +1,15 @@
-import { subjectsOverlap } from '../../../config/names/subjects';
 import { filterSubjectsOf } from '../../../config/fields/consumerSettings';
+import { subjectsOverlap } from '../../../config/names/subjects';
 import { predictStoredConsumer } from '../../../config/verdict/consumers/storedConsumer';
 import { AccountStreams } from '../../../config/verdict/server/accountStreams';
 import { integerField } from '../../../config/verdict/server/normalForm';
-import type { MessagesAtStake } from '../../../results/configurationResults';
 import type { ConsumerConfig, ConsumerInfo, JsonObject, StreamConfig, StreamInfo } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { countMessagesBySubject } from '../../../nats/api/streamDetails';
-import { formatDuration } from '../../../util/text/format';
+import type { MessagesAtStake } from '../../../results/configurationResults';
+import { EventLoopYielder } from '../../../util/async/eventLoopYielder';
 import { isServerVersionAtLeast } from '../../../util/serverVersion';
-import { EventLoopYielder } from '../../../util/async/pacing';
+import { formatDuration } from '../../../util/text/format';
 
 /** The subjects whose messages a consumer no longer retains in an interest stream after the consumer is updated. */
 interface InterestLoss {

@@ -1,17 +1,18 @@
+import { entityKey } from '../../../config/names/entityKey';
+import { withoutServerMetadata } from '../../../config/text/canonicalJson';
 import {
   configurationToSend,
   isDecodableByServer,
   type ServerValidation,
 } from '../../../config/verdict/evaluateConfiguration';
-import { withoutServerMetadata } from '../../../config/text/canonicalJson';
-import { entityKey } from '../../../config/names/entityKey';
-import type { ConfigurationKind } from '../../../results/configurationResults';
 import { isBackupError, messageOf } from '../../../errors';
 import type { JsonObject, StreamConfig } from '../../../model';
 import { dryRunConsumer, dryRunStream, type DryRunResult } from '../../../nats/api/dryRun';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import type { ConfigurationKind } from '../../../results/configurationResults';
 import { throwIfAborted } from '../../../util/async/abort';
-import { EventLoopYielder, inParallel } from '../../../util/async/pacing';
+import { EventLoopYielder } from '../../../util/async/eventLoopYielder';
+import { inParallel } from '../../../util/async/inParallel';
 import type { ValidationSummary, PlannedConfiguration } from './plan';
 
 /**

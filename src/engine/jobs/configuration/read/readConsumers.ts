@@ -3,7 +3,7 @@ import { toBackupError, type BackupError } from '../../../errors';
 import type { ConsumerInfo, ConsumerListing, StreamInfo } from '../../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { throwIfAborted } from '../../../util/async/abort';
-import { inParallel } from '../../../util/async/pacing';
+import { inParallel } from '../../../util/async/inParallel';
 import { hasNoConsumers } from '../../server/hasNoConsumers';
 
 /** A live stream with the user's durable consumers. */

@@ -13,11 +13,10 @@ import type { ArchiveSummary } from '../../../model';
 import type { SourceProblem } from '../../../results/configurationResults';
 import { isWithin, parentOf } from '../../../storage/address';
 import { WorkerPool } from '../../../transfer/threads/workerPool';
-import { inParallel } from '../../../util/async/pacing';
+import { inParallel } from '../../../util/async/inParallel';
 import { reportProgress, type OperationContext } from '../../run/operationContext';
 import { RunMeter } from '../../run/runMeter';
-import type { OpenedBackup } from '../../source/openBackup';
-import { openBackup } from '../../source/openBackup';
+import { openBackup, type OpenedBackup } from '../../source/openBackup';
 import { createStreamHints, type StreamHintRequest } from './createStreamHints';
 
 /** A configuration source and the streams to read from it. */

@@ -1,9 +1,10 @@
 import { createHash, randomBytes } from 'node:crypto';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { removeWithRetry, renameWithRetry, withFileErrors } from '../../../disk/fileError';
+import { withFileErrors } from '../../../disk/fileError';
 import { readTarEntries } from '../../../disk/packed/readTarEntries';
 import { createPrivateFolder, flush } from '../../../disk/privateFile';
+import { removeWithRetry, renameWithRetry } from '../../../disk/retryWhileFileBusy';
 import { createTemporaryFile } from '../../../disk/temporary/temporaryFolder';
 import { BackupError, isBackupError, messageOf } from '../../../errors';
 import { throwIfAborted } from '../../../util/async/abort';

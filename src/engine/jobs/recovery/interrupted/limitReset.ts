@@ -4,8 +4,8 @@ import { BackupError } from '../../../errors';
 import type { StreamInfo } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import type { OperationRecord } from '../../journal/operationRecord';
+import { findAssignedStream } from '../../server/findAssignedStream';
 import { assertSameServer, omitStreamFromIdentity } from '../../server/knownServer';
-import { findAssignedStream } from '../../server/streamAvailability';
 
 /** The update that resolves an interrupted upload with temporary limits. */
 export interface LimitReset {

@@ -4,7 +4,8 @@ import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/j
 import type { RunProgress } from '../../../progress';
 import type { ReplicaOutcome } from '../../../results/peerResults';
 import type { RecoveryPeer } from '../../../results/recoveryResults';
-import { inParallel, mapYielding } from '../../../util/async/pacing';
+import { mapYielding } from '../../../util/async/eventLoopYielder';
+import { inParallel } from '../../../util/async/inParallel';
 import { poll } from '../../../util/async/retry';
 import { countOf } from '../../../util/text/format';
 import { reportProgress, type OperationContext } from '../../run/operationContext';

@@ -2,7 +2,7 @@ import type { ConnectionSettings } from '../../../model';
 import { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import type { ServerConnection } from '../../../nats/connection/serverConnection';
 import { connectForRun } from '../../server/connectForRun';
-import { verifyPairing, type SystemPairing } from '../risks/systemAccount';
+import { verifyPairing, type SystemPairing } from '../risks/verifyPairing';
 
 /** Connection settings of a context and of the system account context for the same servers. */
 export interface PairedSettings {

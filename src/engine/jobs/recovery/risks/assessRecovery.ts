@@ -13,13 +13,13 @@ import type {
   VerifiedBackup,
 } from '../../../results/recoveryResults';
 import { throwIfAborted } from '../../../util/async/abort';
-import { mapYielding } from '../../../util/async/pacing';
+import { mapYielding } from '../../../util/async/eventLoopYielder';
 import { countOf, joinNames } from '../../../util/text/format';
 import { planRepair } from '../../repairPlan/planRepair';
 import type { OperationContext } from '../../run/operationContext';
+import { assignedStreamsOf } from '../../server/findAssignedStream';
 import { identifyDeployment } from '../../server/knownServer';
 import { ServerWatch } from '../../server/serverWatch';
-import { assignedStreamsOf } from '../../server/streamAvailability';
 import { assessStreams } from './assessStreams';
 import { awaitElections, awaitMetaLeader } from './awaitElections';
 import { buildObservedStreams, selectCurrentStates } from './buildObservedStreams';
@@ -30,7 +30,8 @@ import { evaluateMetaQuorum, findUnmatchedServers, selectOwnAccount } from './me
 import type { RecoveryRequest } from './recoveryRequest';
 import { findRestoreLeftovers, type AccountObservation } from './restoreLeftovers';
 import { ServerStatusTracker } from './serverStatusTracker';
-import { addressedDomainOf, querySystemAccount, type SystemAccount } from './systemAccount';
+import { querySystemAccount, type SystemAccount } from './systemAccount';
+import { addressedDomainOf } from './verifyPairing';
 
 interface AssessmentRun {
   request: RecoveryRequest;

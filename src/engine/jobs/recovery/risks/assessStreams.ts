@@ -10,7 +10,7 @@ import type {
   SeenStream,
   StreamRecovery,
 } from '../../../results/recoveryResults';
-import { mapYielding } from '../../../util/async/pacing';
+import { mapYielding } from '../../../util/async/eventLoopYielder';
 import { countOf } from '../../../util/text/format';
 import { describeConsumersAhead } from '../../server/consumersAhead';
 import { assessRestartedOrigin, assessUnreachable, describeMirrorAhead } from './assessUnreachable';

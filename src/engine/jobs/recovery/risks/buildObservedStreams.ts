@@ -10,7 +10,7 @@ import type {
   StreamExtent,
   VerifiedBackup,
 } from '../../../results/recoveryResults';
-import { mapYielding } from '../../../util/async/pacing';
+import { mapYielding } from '../../../util/async/eventLoopYielder';
 import type { ServerStatusTracker } from './serverStatusTracker';
 
 /** All information collected about the streams of an account. */

@@ -5,8 +5,8 @@ import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/j
 import { toStreamInfo } from '../../../nats/api/replies';
 import type { ServerReport } from '../../../nats/cluster/serverReports';
 import { throwIfAborted } from '../../../util/async/abort';
-import { inParallel } from '../../../util/async/pacing';
-import { assignedStreamsOf, isMetaLeaderMissing } from '../../server/streamAvailability';
+import { inParallel } from '../../../util/async/inParallel';
+import { assignedStreamsOf, isMetaLeaderMissing } from '../../server/findAssignedStream';
 
 /** Number of timeouts after which no further stream is queried individually. More would take minutes. */
 const maxTimeouts = 64;

@@ -6,7 +6,7 @@ import type { ServerReport } from '../../../nats/cluster/serverReports';
 import { listenForRestores } from '../../../nats/stream/restoreMonitor';
 import type { FailedRestore, LeftByRestore } from '../../../results/recoveryResults';
 import { raceWithAbort } from '../../../util/async/abort';
-import { inParallel } from '../../../util/async/pacing';
+import { inParallel } from '../../../util/async/inParallel';
 import { countOf } from '../../../util/text/format';
 import { queryReplica } from './discoverStreams';
 import { ServerStatusTracker, serverNameOf } from './serverStatusTracker';

@@ -1,6 +1,6 @@
 import { BackupError } from '../../../errors';
 import type { RecoveryPeer, RecoveryReport, SeenStream, StreamRecovery } from '../../../results/recoveryResults';
-import { mapYielding } from '../../../util/async/pacing';
+import { mapYielding } from '../../../util/async/eventLoopYielder';
 import { assessStreams } from './assessStreams';
 import { isOffline } from './peerStates';
 

@@ -3,9 +3,9 @@ import type { StreamRecovery } from '../../../results/recoveryResults';
 import { countOf } from '../../../util/text/format';
 import { describeMirrorAhead, findMirrorAhead } from '../risks/assessUnreachable';
 import { hasQuorum } from '../risks/peerStates';
+import { buildShellCommand } from './buildShellCommand';
 import {
   buildRepairCommands,
-  buildShellCommand,
   describeAvailable,
   describeBackupTimes,
   describeResetCaveats,

@@ -1,8 +1,8 @@
 import { replacementBackupOf } from '../../../catalog/queries/recoveryBackups';
 import type { RecoveryReport, VerifiedBackup } from '../../../results/recoveryResults';
 import { clientRestartAdvice } from '../../server/clientRestart';
+import { buildShellCommand } from './buildShellCommand';
 import {
-  buildShellCommand,
   describeBackupTimes,
   describeResetCaveats,
   describeSalvagedSets,

@@ -1,7 +1,7 @@
 import { findOpenResets } from '../../../catalog/queries/recoveryBackups';
 import { serverRules } from '../../../nats/api/serverRules';
 import type { RecoveryReport, RecoveryServer, StreamRecovery } from '../../../results/recoveryResults';
-import { EventLoopYielder } from '../../../util/async/pacing';
+import { EventLoopYielder } from '../../../util/async/eventLoopYielder';
 import { groupBy } from '../../../util/groupBy';
 import { clientRestartAdvice } from '../../server/clientRestart';
 import { describeConsumersAhead } from '../../server/consumersAhead';

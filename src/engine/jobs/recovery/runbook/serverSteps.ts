@@ -1,8 +1,9 @@
 import { restorableBackupOf } from '../../../catalog/queries/recoveryBackups';
 import type { RecoveryReport } from '../../../results/recoveryResults';
 import { isOffline } from '../risks/peerStates';
+import { buildShellCommand } from './buildShellCommand';
 import { findStreamsAwaitingServerRemoval } from './replicaSteps';
-import { buildShellCommand, formatNamesOrCount, singularOrPlural, type RunbookState, type StepRule } from './step';
+import { formatNamesOrCount, singularOrPlural, type RunbookState, type StepRule } from './step';
 
 /** Placeholder for offline servers whose names are unknown. A lost quorum implies that some are offline. */
 export const unknownServersPlaceholder = 'each unresponsive server';

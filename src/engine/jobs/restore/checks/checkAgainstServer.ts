@@ -22,8 +22,9 @@ import { checkConfiguration } from './checkConfiguration';
 import { checkPlacement } from './checkPlacement';
 import { checkQuota } from './checkQuota';
 import { checkSubjects } from './checkSubjects';
+import { describeRelaxedLimit, findRelaxedLimits } from './findRelaxedLimits';
 import { describeLimitRemovals, predictLimitRemovals } from './limitRemovals';
-import { describeRelaxedLimit, findRelaxedLimits, type UploadVariant } from './listUploadVariants';
+import type { UploadVariant } from './listUploadVariants';
 import type { StreamToRestore, TargetServer } from './targetServer';
 
 /**

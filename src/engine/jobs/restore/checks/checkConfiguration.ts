@@ -3,13 +3,13 @@ import { splitUnknownFields } from '../../../config/fields/serverFields';
 import { originStreamNamesOf } from '../../../config/names/origins';
 import { configurationToSend, evaluateRestore } from '../../../config/verdict/evaluateConfiguration';
 import { checkMaxWaitingCrash } from '../../../config/verdict/server/serverCrashRules';
-import type { FieldChange } from '../../../results/configurationResults';
 import { BackupError } from '../../../errors';
 import type { ConsumerConfig, StreamConfig } from '../../../model';
+import type { FieldChange } from '../../../results/configurationResults';
+import { EventLoopYielder } from '../../../util/async/eventLoopYielder';
 import { countOf } from '../../../util/text/format';
-import { EventLoopYielder } from '../../../util/async/pacing';
 import { optionName } from '../../../util/userTerms';
-import { findRelaxedLimits, withRelaxedLimits } from './listUploadVariants';
+import { findRelaxedLimits, withRelaxedLimits } from './findRelaxedLimits';
 import type { StreamToRestore, TargetServer } from './targetServer';
 
 /**

@@ -1,6 +1,7 @@
 import type { ConsumerMove, OtherPosition, RestoreConsumersResult } from '../../../results/consumerResults';
 import { countOf } from '../../../util/text/format';
-import { createAssessment, toFindings, type Assessment, type Finding, type RunStatus } from '../../run/assessment';
+import { createAssessment, toFindings, type Assessment, type Finding } from '../../run/assessment';
+import type { RunStatus } from '../../run/exitCodes';
 import { describeKnownServer } from '../../server/knownServer';
 import { mayDeleteMessages, type ConsumerRestorePlan } from './consumerRestorePlan';
 

@@ -8,14 +8,14 @@ import type { ConsumerSnapshot, MessageFilter, StreamInfo } from '../../../model
 import { compareNames, maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
 import type { ConsumerMove, OtherPosition } from '../../../results/consumerResults';
 import { throwIfAborted } from '../../../util/async/abort';
-import { inParallel } from '../../../util/async/pacing';
+import { inParallel } from '../../../util/async/inParallel';
 import { clockSkewMs } from '../../../util/serverTime';
 import { isStreamPattern, isStreamSelected } from '../../../util/streamSelection';
 import { joinFirstNames } from '../../../util/text/format';
 import { optionName } from '../../../util/userTerms';
 import type { OperationContext } from '../../run/operationContext';
+import { findLiveStream } from '../../server/findAssignedStream';
 import { identifyServer } from '../../server/knownServer';
-import { findLiveStream } from '../../server/streamAvailability';
 import { withApi } from '../../server/withApi';
 import type { ConsumerRestorePlan, ConsumerRestoreRequest } from './consumerRestorePlan';
 import { LiveStream } from './liveStream';

@@ -9,7 +9,7 @@ import { maxConcurrentApiRequests } from '../../../nats/api/jetstreamApi';
 import { assertWritable } from '../../../nats/connection/readOnly';
 import type { ConsumerAction, RestoreConsumersResult } from '../../../results/consumerResults';
 import { throwIfAborted } from '../../../util/async/abort';
-import { inParallel } from '../../../util/async/pacing';
+import { inParallel } from '../../../util/async/inParallel';
 import { optionName } from '../../../util/userTerms';
 import type { ApplyRequest } from '../../configuration/plan/plan';
 import { withoutCancellation, type OperationContext } from '../../run/operationContext';

@@ -3,9 +3,9 @@ import { adaptConsumer, findProcessedSequences, startsAfterPosition } from '../.
 import { withoutServerMetadata } from '../../../config/text/canonicalJson';
 import { evaluateRestore } from '../../../config/verdict/evaluateConfiguration';
 import type { ConsumerSnapshot } from '../../../model';
-import { EventLoopYielder } from '../../../util/async/pacing';
+import { EventLoopYielder } from '../../../util/async/eventLoopYielder';
 import { stringifyJson } from '../../../util/json/losslessJson';
-import { findRelaxedLimits, withRelaxedLimits } from '../checks/listUploadVariants';
+import { findRelaxedLimits, withRelaxedLimits } from '../checks/findRelaxedLimits';
 import type { TargetServer } from '../checks/targetServer';
 import { maySkipOnReplica } from './effects/consumerRecreation';
 import type { PlannedUpload } from './restorePlan';

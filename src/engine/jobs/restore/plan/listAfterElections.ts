@@ -1,13 +1,12 @@
 import type { AccountInfo, StreamListing } from '../../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
-import { inParallel } from '../../../util/async/pacing';
+import { inParallel } from '../../../util/async/inParallel';
 import { retry } from '../../../util/async/retry';
+import { isMetaLeaderMissing, leaderlessStreamError } from '../../server/findAssignedStream';
 import {
   awaitStreamLeader,
   electionTimeoutMs,
-  isMetaLeaderMissing,
   isUnreachable,
-  leaderlessStreamError,
   type UnreachableStream,
 } from '../../server/streamAvailability';
 

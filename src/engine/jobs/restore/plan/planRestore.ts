@@ -10,7 +10,8 @@ import { toStreamState } from '../../../nats/api/replies';
 import { connectServer } from '../../../nats/connection/connect';
 import { stepsFieldOf } from '../../../nextStep';
 import { withWorkers, type WorkerPool } from '../../../transfer/threads/workerPool';
-import { EventLoopYielder, inParallel, mapYielding } from '../../../util/async/pacing';
+import { EventLoopYielder, mapYielding } from '../../../util/async/eventLoopYielder';
+import { inParallel } from '../../../util/async/inParallel';
 import {
   canValidateOnServer,
   validateAllOnServer,
@@ -19,8 +20,8 @@ import {
 import { findOperationWarnings } from '../../journal/operationWarnings';
 import type { OperationContext } from '../../run/operationContext';
 import { describeSkippedEmptyStream, isUnusedStream } from '../../server/emptyStreams';
+import { assignedStreamsOf } from '../../server/findAssignedStream';
 import { identifyServer } from '../../server/knownServer';
-import { assignedStreamsOf } from '../../server/streamAvailability';
 import { statisticsOfArchive } from '../../sets/verify/archiveStatistics';
 import { openBackup, type OpenedBackup } from '../../source/openBackup';
 import { checkAgainstServer } from '../checks/checkAgainstServer';

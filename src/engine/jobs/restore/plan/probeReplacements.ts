@@ -5,7 +5,7 @@ import { dryRunConsumer, findDeniedRestoreSubject } from '../../../nats/api/dryR
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { orDenial } from '../../../nats/api/orDenial';
 import { numberOf, objectOf } from '../../../nats/api/replies';
-import { inParallel } from '../../../util/async/pacing';
+import { inParallel } from '../../../util/async/inParallel';
 import { rejectPlannedStream, type PlannedStream, type RestoreRequest } from './restorePlan';
 
 /**

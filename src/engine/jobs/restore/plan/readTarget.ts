@@ -2,7 +2,7 @@ import { isBackupError, type BackupError } from '../../../errors';
 import type { AccountInfo, StreamListing } from '../../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { orDenial } from '../../../nats/api/orDenial';
-import { inParallel } from '../../../util/async/pacing';
+import { inParallel } from '../../../util/async/inParallel';
 import { listAfterElections, type ListedAccount } from './listAfterElections';
 
 /** The state of the account that a restore plan is checked against. */

@@ -12,8 +12,9 @@ import { deleteStream, deleteStreamIfUnchanged, withDeleteLock } from '../../saf
 import { IntakePause, restoreOriginalSubjects } from '../../safety/intakePause';
 import { SafeDeletion } from '../../safety/safeDeletion';
 import { readFingerprint, type StreamFingerprint } from '../../safety/streamFingerprint';
+import { unavailableStreamError } from '../../server/findAssignedStream';
 import type { KnownServer } from '../../server/knownServer';
-import { awaitStreamLeader, unavailableStreamError } from '../../server/streamAvailability';
+import { awaitStreamLeader } from '../../server/streamAvailability';
 import { withApi, type ServerTarget } from '../../server/withApi';
 import { describeMqttRestart } from '../plan/effects/mqttWarnings';
 import type { EmptyOriginal, PlannedStream, PlannedUpload } from '../plan/restorePlan';

@@ -3,8 +3,8 @@ import type { StreamInfo } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import type { LeftBehind } from '../../../results/runResults';
 import type { RestoreTaskFailure } from '../../../transfer/threads/transferTasks';
+import { isAssignedInCluster } from '../../server/findAssignedStream';
 import { retryRequest } from '../../server/retryRequest';
-import { isAssignedInCluster } from '../../server/streamAvailability';
 import type { PlannedUpload } from '../plan/restorePlan';
 import { holdsOnlyArchiveData, isLoadedFromExistingFiles, type PossibleLeftover } from './classifyLeftover';
 

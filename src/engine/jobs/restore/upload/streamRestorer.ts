@@ -18,17 +18,17 @@ import { countOf, formatBytes, withFinalPeriod } from '../../../util/text/format
 import { reportProgress, type OperationContext } from '../../run/operationContext';
 import type { RunMeter } from '../../run/runMeter';
 import { stopCreatorAdvice } from '../../server/emptyStreams';
+import { findLiveStream } from '../../server/findAssignedStream';
 import type { KnownServer } from '../../server/knownServer';
 import { retryRequest } from '../../server/retryRequest';
 import type { ServerLockHandle } from '../../server/serverLock';
-import { findLiveStream } from '../../server/streamAvailability';
 import {
   describeLimitToReset,
   findRelaxedLimits,
   withRelaxedLimits,
   type RelaxedLimit,
-  type UploadVariant,
-} from '../checks/listUploadVariants';
+} from '../checks/findRelaxedLimits';
+import type { UploadVariant } from '../checks/listUploadVariants';
 import { buildAddedConsumers } from '../plan/addOmittedConsumers';
 import {
   createNotRestoredResult,

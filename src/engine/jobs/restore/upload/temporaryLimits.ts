@@ -8,7 +8,7 @@ import type { StreamRestoreResult } from '../../../results/runResults';
 import { RecordedOperation } from '../../journal/recordedOperation';
 import type { KnownServer } from '../../server/knownServer';
 import { retryRequest } from '../../server/retryRequest';
-import type { RelaxedLimit } from '../checks/listUploadVariants';
+import type { RelaxedLimit } from '../checks/findRelaxedLimits';
 import type { RestoreRequest } from '../plan/restorePlan';
 import { diffValues } from './diffValues';
 

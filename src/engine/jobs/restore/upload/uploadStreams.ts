@@ -7,7 +7,7 @@ import { assertWritable } from '../../../nats/connection/readOnly';
 import { type Emit, type RunEvent } from '../../../progress';
 import type { RestoreResult, StreamRestoreResult } from '../../../results/runResults';
 import { withWorkers, type WorkerPool } from '../../../transfer/threads/workerPool';
-import { EventLoopYielder } from '../../../util/async/pacing';
+import { EventLoopYielder } from '../../../util/async/eventLoopYielder';
 import { applyConfiguration } from '../../configuration/apply';
 import type { ConfigurationPlan } from '../../configuration/plan/plan';
 import { findInterruptedUploads } from '../../journal/findOperations';

@@ -24,7 +24,7 @@ import { assertNotAsOf, joinPath, traitsOf } from '../../../storage/address';
 import { storageOf } from '../../../storage/storageOf';
 import { pathExists, realPathOf, toFileProblem } from '../../../storage/storedFiles';
 import { withWorkers } from '../../../transfer/threads/workerPool';
-import { inParallel } from '../../../util/async/pacing';
+import { inParallel } from '../../../util/async/inParallel';
 import { isDriveRoot } from '../../../util/paths';
 import { countOf, formatBytes } from '../../../util/text/format';
 import { reportProgress, type OperationContext } from '../../run/operationContext';

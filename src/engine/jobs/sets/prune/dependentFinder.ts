@@ -15,7 +15,7 @@ import { SetCache } from '../../../catalog/setCache';
 import { BackupError, isDamageCode } from '../../../errors';
 import { joinPath } from '../../../storage/address';
 import { pathExists, toFileProblem } from '../../../storage/storedFiles';
-import { inParallel } from '../../../util/async/pacing';
+import { inParallel } from '../../../util/async/inParallel';
 import { groupBy } from '../../../util/groupBy';
 import { joinNames } from '../../../util/text/format';
 

@@ -10,7 +10,7 @@ import type { RetentionRule } from '../../../catalog/retention/retentionSlots';
 import { messageOf } from '../../../errors';
 import type { PrunedSet } from '../../../results/runResults';
 import { assertNotAsOf, resolvePath } from '../../../storage/address';
-import { inParallel } from '../../../util/async/pacing';
+import { inParallel } from '../../../util/async/inParallel';
 import { createOperationFinder, type OperationFinder } from './operationFinder';
 import { listReliedPoints, ReplacementChecker, type ReliedPoint } from './replacementChecker';
 

@@ -12,7 +12,7 @@ import { isLogNeeded } from '../../../catalog/retention/isLogNeeded';
 import type { PruneBackupsResult, PrunedSet } from '../../../results/runResults';
 import { traitsOf } from '../../../storage/address';
 import { throwIfAborted } from '../../../util/async/abort';
-import { inParallel } from '../../../util/async/pacing';
+import { inParallel } from '../../../util/async/inParallel';
 import { groupBy } from '../../../util/groupBy';
 import type { OperationContext } from '../../run/operationContext';
 import {

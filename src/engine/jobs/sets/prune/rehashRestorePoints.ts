@@ -10,7 +10,7 @@ import type { RestorePoint } from '../../../catalog/restorePoint';
 import { isDamageCode } from '../../../errors';
 import type { TransferProgress } from '../../../progress';
 import { withWorkers } from '../../../transfer/threads/workerPool';
-import { mapYielding } from '../../../util/async/pacing';
+import { mapYielding } from '../../../util/async/eventLoopYielder';
 import { reportProgress, type OperationContext } from '../../run/operationContext';
 import { RunMeter } from '../../run/runMeter';
 import type { ReplacementChecker } from './replacementChecker';

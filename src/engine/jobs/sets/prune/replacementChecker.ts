@@ -8,7 +8,8 @@ import { ignoreUnreadable } from '../../../catalog/logs/catalogFolder';
 import type { CatalogSet, RestorePoint } from '../../../catalog/restorePoint';
 import type { SetReader } from '../../../catalog/setReader';
 import { traitsOf } from '../../../storage/address';
-import { inParallel, mapYielding } from '../../../util/async/pacing';
+import { mapYielding } from '../../../util/async/eventLoopYielder';
+import { inParallel } from '../../../util/async/inParallel';
 import { groupBy } from '../../../util/groupBy';
 import { isCommandLine } from '../../../util/userTerms';
 

@@ -3,7 +3,8 @@ import { manifestName } from '../../../backupSet/layout/layout';
 import { isProcessFailure, type ErrorCode } from '../../../errors';
 import type { VerifyProblem, VerifyResult } from '../../../results/runResults';
 import { countOf } from '../../../util/text/format';
-import { createAssessment, toFindings, type Assessment, type Finding, type RunStatus } from '../../run/assessment';
+import { createAssessment, toFindings, type Assessment, type Finding } from '../../run/assessment';
+import type { RunStatus } from '../../run/exitCodes';
 
 interface VerificationAssessment extends Assessment {
   /** The problem that decides a status of `damaged` or `failed`. */

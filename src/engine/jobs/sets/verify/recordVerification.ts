@@ -5,8 +5,7 @@ import { backupSetFolderOf, type BackupSource, type SourceStream } from '../../.
 import { recordDecryption } from '../../../catalog/logs/decryptionLog';
 import type { FileVerificationResult, VerificationLog } from '../../../catalog/logs/verificationLog';
 import { isDiskFull } from '../../../disk/fileError';
-import type { BackupError } from '../../../errors';
-import { isDamageCode, messageOf } from '../../../errors';
+import { isDamageCode, messageOf, type BackupError } from '../../../errors';
 import type { ArchiveSummary } from '../../../model';
 import type { Emit } from '../../../progress';
 import type { VerifyProblem, VerifyResult } from '../../../results/runResults';

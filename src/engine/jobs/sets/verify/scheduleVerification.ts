@@ -1,6 +1,6 @@
 import type { SourceStream } from '../../../backupSet/read/source';
 import { maxVerificationsPerWorker } from '../../../transfer/threads/workerPool';
-import { inParallel } from '../../../util/async/pacing';
+import { inParallel } from '../../../util/async/inParallel';
 import { chainBytesOf } from '../../source/fetchArchives';
 
 /** Maximum size of a small archive, in bytes. Many small archives are verified concurrently. */

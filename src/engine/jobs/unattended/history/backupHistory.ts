@@ -1,7 +1,7 @@
 /** The history of a context's backups, as plain data. Times are in milliseconds since 1970. */
 import type { RestoreRecord } from '../../../catalog/logs/restoreLog';
 import type { SafetyReason } from '../../../results/recoveryResults';
-import type { RunStatus } from '../../run/assessment';
+import type { RunStatus } from '../../run/exitCodes';
 import type { StreamBackupState } from '../status/backupStatus';
 import type { BackupCondition } from '../status/listBackups';
 

@@ -8,7 +8,7 @@ import { readDrillRecords } from '../../../catalog/logs/drillLog';
 import { readRestoreRecords } from '../../../catalog/logs/restoreLog';
 import { readLocation } from '../../../catalog/readLocation';
 import { isCancelled, toPlainError } from '../../../errors';
-import { EventLoopYielder, mapYielding } from '../../../util/async/pacing';
+import { EventLoopYielder, mapYielding } from '../../../util/async/eventLoopYielder';
 import { findSetBeforeLoss } from '../../repairPlan/findSetBeforeLoss';
 import type { BackupStatus, OpenFailure, StreamBackupState, StreamStatus } from '../status/backupStatus';
 import { assessLocation, type LocationRecords } from '../status/readStatus';

@@ -3,7 +3,7 @@ import type { Catalog } from '../../../catalog/catalog';
 import type { FailedRun } from '../../../catalog/jobs/failedRuns';
 import type { JobRecord } from '../../../catalog/jobs/jobLog';
 import { isStreamSelected, type StreamSelection } from '../../../util/streamSelection';
-import { exitCodes } from '../../run/assessment';
+import { exitCodes } from '../../run/exitCodes';
 import type { BackupStatus, OpenFailure } from './backupStatus';
 
 /** A backup that can make up for an earlier failure. */

@@ -5,7 +5,8 @@ import { readSmallFile } from '../../../disk/readJson';
 import { replaceFile } from '../../../disk/replaceFile';
 import { messageOf } from '../../../errors';
 import { redactName } from '../../../redact';
-import { exitCodes, type RunReport, type RunStatus } from '../../run/assessment';
+import type { RunReport } from '../../run/assessment';
+import { exitCodes, type RunStatus } from '../../run/exitCodes';
 import type { BackupStatus } from './backupStatus';
 
 const prefix = 'jetstream_backup_';

@@ -15,7 +15,7 @@ import { applyRetention, type KeepReason } from '../../../catalog/retention/appl
 import { BackupError } from '../../../errors';
 import type { DrillRecord } from '../../../results/drillResults';
 import { asOfTimeOf, assertNotAsOf } from '../../../storage/address';
-import { mapYielding } from '../../../util/async/pacing';
+import { mapYielding } from '../../../util/async/eventLoopYielder';
 import {
   describeUnmatchedExclusions,
   describeUnmatchedPatterns,

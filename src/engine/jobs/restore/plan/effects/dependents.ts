@@ -5,7 +5,9 @@ import { maxConcurrentApiRequests, type JetStreamApi } from '../../../../nats/ap
 import { bigintOf } from '../../../../nats/api/replies';
 import type { ServerRules } from '../../../../nats/api/serverRules';
 import { readSourcePosition } from '../../../../nats/api/sourcePosition';
-import { EventLoopYielder, inParallel } from '../../../../util/async/pacing';
+import { EventLoopYielder } from '../../../../util/async/eventLoopYielder';
+import { inParallel } from '../../../../util/async/inParallel';
+import { countOf, joinNames } from '../../../../util/text/format';
 import { uploadsOf, type PlannedStream, type PlannedUpload } from '../restorePlan';
 import {
   describeFullRecopy,
@@ -23,7 +25,6 @@ import {
   readsFromOrigin,
   findSourcesReadingOrigin,
 } from './restoredReaders';
-import { countOf, joinNames } from '../../../../util/text/format';
 
 /** Maximum number of mirrors and sourcing streams that are reported individually. The rest are only counted. */
 const maxReportedDependents = 5;

@@ -3,16 +3,12 @@ import type { StreamConfig, StreamInfo } from '../../../../model';
 import type { JetStreamApi } from '../../../../nats/api/jetstreamApi';
 import type { ServerRules } from '../../../../nats/api/serverRules';
 import { throwIfAborted } from '../../../../util/async/abort';
-import { mapYielding, EventLoopYielder } from '../../../../util/async/pacing';
+import { mapYielding, EventLoopYielder } from '../../../../util/async/eventLoopYielder';
 import { formatBytes } from '../../../../util/text/format';
 import { isUnusedStream } from '../../../server/emptyStreams';
 import { checkQuota, storageTermsOf } from '../../checks/checkQuota';
-import {
-  describeRelaxedLimit,
-  minPeakBytesOf,
-  reservedBytesOf,
-  type UploadVariant,
-} from '../../checks/listUploadVariants';
+import { describeRelaxedLimit } from '../../checks/findRelaxedLimits';
+import { minPeakBytesOf, reservedBytesOf, type UploadVariant } from '../../checks/listUploadVariants';
 import { computeReplicaBytes, type SizedStream } from '../../checks/storedBytes';
 import type { TargetServer } from '../../checks/targetServer';
 import { rejectPlannedStream, toSizedStream, uploadsOf, type PlannedStream, type RestoreRequest } from '../restorePlan';

@@ -1,0 +1,34 @@
+import type { ContextGuard, WritePermit } from '../../services/contexts/contextGuard';
+import { t } from '../../ui/l10n';
+import { runPromptSteps } from '../../ui/questions/ask';
+import { createTypedConfirmationStep } from '../../ui/questions/typedName';
+
+/** Prompts that precede a write to a context. */
+export class WritePrompts {
+  constructor(private readonly guard: ContextGuard) {}
+
+  /**
+   * Rejects a read-only context immediately, before the user answers any other prompt.
+   *
+   * @throws BackupError `readOnlyContext`
+   */
+  assertWritable(context: string): void {
+    if (this.guard.protectionOf(context) === 'readOnly') this.guard.permit(context);
+  }
+
+  /**
+   * Obtains a permit to write to a context. For a protected context, the user must type its name.
+   *
+   * @param operationTitle Description of the operation, such as `Restore 3 streams`.
+   * @returns Undefined if the user cancels.
+   * @throws BackupError `readOnlyContext`
+   */
+  async requestPermit(context: string, operationTitle: string): Promise<WritePermit | undefined> {
+    if (this.guard.protectionOf(context) !== 'protected') return this.guard.permit(context);
+    const prompt = t('Context {0} is protected. Type its name to confirm.', context);
+    const isConfirmed = await runPromptSteps(t('{0} in {1}', operationTitle, context), () => [
+      createTypedConfirmationStep(context, prompt),
+    ]);
+    return isConfirmed ? this.guard.permit(context, context) : undefined;
+  }
+}
