@@ -106,9 +106,13 @@ async function startOnPort(options: NatsServerOptions, clientPort: number): Prom
   // Put the JetStream block last so that it takes precedence. Without store_dir, all servers would share one directory.
   writeFileSync(configFile, `${options.config ?? ''}\n${jetstream}\n`);
   const args = ['--addr', '127.0.0.1', '--port', String(clientPort), '--ports_file_dir', folder];
+  // 2.10 starts its Raft sender before it stores the system account (`setSystemAccount` in server.go). If another thread runs
+  // the sender first, the server delivers no Raft message and never joins its cluster.
+  const hasSenderRace = options.version.startsWith('2.10.') && options.config?.includes('cluster {') === true;
+  const threads = options.threads ?? (hasSenderRace ? 1 : undefined);
   const child = spawn(natsServerPath(options.version), [...args, '--config', configFile], {
     stdio: ['ignore', 'pipe', 'pipe'],
-    env: { ...process.env, ...(options.threads !== undefined && { GOMAXPROCS: String(options.threads) }) },
+    env: { ...process.env, ...(threads !== undefined && { GOMAXPROCS: String(threads) }) },
   });
   const output: string[] = [];
   child.stdout.on('data', (chunk: Buffer) => output.push(chunk.toString()));
