@@ -6,6 +6,7 @@ type MissingFeature =
   | 'TCP keep-alive, which fetch enables'
   | 'taskkill /T'
   | 'git'
+  | 'a POSIX shell'
   | 'the Windows build of esbuild'
   | 'the Windows builds of the linters'
   | 'renaming to another case';

@@ -4,6 +4,7 @@ import { formatNextSteps } from '../../../src/cli/formatNextStep';
 import { readArguments } from '../../../src/cli/readArguments';
 import type { NextStep } from '../../../src/engine';
 import { useTempDir } from '../../support/disk/tempDir';
+import { skipUnderWine } from '../../support/skipUnderWine';
 
 describe('the command line of a next step', () => {
   const temp = useTempDir();
@@ -31,7 +32,8 @@ describe('the command line of a next step', () => {
     { kind: 'salvage' },
     { kind: 'saveConfiguration' },
   ];
-  it('is accepted by the parser for every kind of step, with unchanged names', async () => {
+  it('is accepted by the parser for every kind of step, with unchanged names', async function () {
+    skipUnderWine(this, 'a POSIX shell');
     const options = ['--context', 'prod', '--creds', 'a.creds', '--identity', 'key', '--recipients-file', 'keys'];
     for (const step of steps) {
       const line = await format(step, 'restore', ...options, '--safety-directory', temp(), '--s3-region', 'eu');
@@ -55,12 +57,14 @@ describe('the command line of a next step', () => {
     }
   });
 
-  it('is rejected until the placeholder of a folder is replaced', async () => {
+  it('is rejected until the placeholder of a folder is replaced', async function () {
+    skipUnderWine(this, 'a POSIX shell');
     const line = await format({ kind: 'saveConfiguration' }, 'drift', '--context', 'prod');
     assert.throws(() => parse(line), /<FOLDER> is a placeholder/);
   });
 
-  it('keeps the placement and the next sequence of a repair', async () => {
+  it('keeps the placement and the next sequence of a repair', async function () {
+    skipUnderWine(this, 'a POSIX shell');
     for (const step of [{ kind: 'repair' }, { kind: 'restore', existing: 'replace' }] as const) {
       const { flags } = parse(
         await format(step, 'repair', '--context', 'prod', '--replicas', '1', '--next-sequence', '900'),
