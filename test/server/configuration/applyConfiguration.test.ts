@@ -12,7 +12,6 @@ import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/p
 import { isServerVersionAtLeast } from '../../../src/engine/util/serverVersion';
 import { eachServerTiered } from '../../support/servers/eachServer';
 import { finishRun, plainSettings } from '../../support/engine/engineRun';
-import { eventually } from '../../support/eventually';
 import { withClient } from '../../support/streams/sampleStreams';
 import { useTempDir } from '../../support/disk/tempDir';
 
@@ -47,8 +46,7 @@ eachServerTiered('applyConfiguration', (server, version) => {
 
   beforeEach(() =>
     withManager(async (manager) => {
-      // Retry, because a server can reply `error creating store` right after a stream of the same name was deleted.
-      await eventually(() => manager.streams.add({ name: 'ORDERS', subjects: ['orders.>'] }));
+      await manager.streams.add({ name: 'ORDERS', subjects: ['orders.>'] });
       await manager.consumers.add('ORDERS', { durable_name: 'NEW', ack_policy: AckPolicy.Explicit });
     }),
   );

@@ -7,10 +7,10 @@ import { waitTimeoutMs } from '../waitTimeout';
 const requestTimeoutMs = 30_000;
 
 /**
- * Error code for "error creating store". It occurs while the server is still removing the folder of a deleted stream
- * with the same name, or the account folder.
+ * The error that occurs while the server is still removing the folder of a deleted stream with the same name, or the
+ * account folder. It has no code of its own, because the API reports it as a general failure to create a stream (10049).
  */
-const storeCreateFailedCode = 10077;
+const storeFailureText = 'error creating store for stream';
 
 /**
  * Connects a client for test setup and assertions. It uses long timeouts for busy servers instead of the library's 5 s.
@@ -44,7 +44,7 @@ function guardAgainstDeletionRace({ streams }: JetStreamManager, port: number): 
       try {
         return await add(config);
       } catch (error) {
-        const isTransient = error instanceof NatsError && error.api_error?.err_code === storeCreateFailedCode;
+        const isTransient = error instanceof NatsError && error.message === storeFailureText;
         if (!isTransient || Date.now() > deadline) throw error;
         await delay(20);
       }
