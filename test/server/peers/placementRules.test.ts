@@ -53,7 +53,12 @@ for (const version of natsServerVersions) {
       });
 
       await deployment.startServer('n5', ['az:3']);
-      if (!hasShrunk) await remove(await assessOrders('waitsForPeerRemoval'));
+      if (!hasShrunk) {
+        // A new server replies to an assessment before the meta leader considers it (`selectPeerGroup`).
+        await deployment.waitUntilPlaceable('n5');
+        const second = await remove(await assessOrders('waitsForPeerRemoval'));
+        assert.doesNotMatch(second.messages.join(), /10075/);
+      }
       assert.equal(await deployment.waitUntilReplicated('ORDERS', 3), 20);
     });
   });
