@@ -5,7 +5,7 @@ import { sha256Of } from '../../disk/privateFile';
 import type { Difference } from '../../results/runResults';
 import { formatNanosecondTime } from '../../util/serverTime';
 import type { DrillTask, ExpiryRules, MessageComparison, UnmatchedMessages } from '../threads/drillTask';
-import { StreamReader } from './streamReader';
+import type { StreamReader } from './streamReader';
 
 /** Maximum number of differences of one kind that a drill reports for a stream. */
 export const maxDifferences = 10;

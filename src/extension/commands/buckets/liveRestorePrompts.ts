@@ -10,7 +10,7 @@ import { pickMany, pickOne, type Choice } from '../../ui/questions/ask';
 import { describeKnownRevision, quoteEntryName, shortenEntryName } from '../../ui/texts/describeEntry';
 import type { SelectedContext } from '../options/selection';
 import { maxEntryChoices, withLeafNodeConsent, type BucketPrompts } from './bucketPrompts';
-import { EntryActions } from './entryActions';
+import type { EntryActions } from './entryActions';
 import type { EntryRestorePrompts } from './entryRestorePrompts';
 
 type LiveEntry = EntryTarget & { context: string };
