@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import type { BackupResult, RecoveryReport } from '../../../src/engine';
 import { findConsumersAhead } from '../../../src/engine/jobs/server/consumersAhead';
 import { withApi } from '../../../src/engine/jobs/server/withApi';
@@ -8,6 +9,7 @@ import { neverAborted } from '../../../src/engine/util/async/abort';
 import { useCleanUp } from '../../support/disk/cleanUp';
 import { plainSettings } from '../../support/engine/engineRun';
 import { useTool } from '../../support/engine/useTool';
+import { eventually } from '../../support/eventually';
 import { startCluster } from '../../support/servers/cluster';
 import { startNatsServer } from '../../support/servers/natsServer';
 import { intermediateServerVersions, natsServerVersions } from '../../support/servers/tools';
@@ -55,6 +57,10 @@ for (const version of [...natsServerVersions, ...intermediateServerVersions]) {
       } else {
         await publishNumbered(url, 'JOBS', 100);
         await consume(url, 'JOBS', 'worker', 100);
+        // A server can stop without saving a position that changed during a flush (`writeState` in filestore.go). The four
+        // sequences follow a header of two bytes.
+        const stateFile = join(server.storeDirectory, 'jetstream/$G/streams/JOBS/obs/worker/o.dat');
+        await eventually(() => assert.deepEqual([...readFileSync(stateFile).subarray(2, 6)], [100, 100, 100, 100]));
         cleanUp(await loseMessageFiles(server, 'JOBS'), (each) => each.stop());
       }
       await publishNumbered(url, 'JOBS', 30);
