@@ -12,6 +12,7 @@ import { useTool } from '../../support/engine/useTool';
 import { eventually } from '../../support/eventually';
 import { startCluster } from '../../support/servers/cluster';
 import { startNatsServer } from '../../support/servers/natsServer';
+import { streamFolderOf } from '../../support/servers/streamFolderOf';
 import { intermediateServerVersions, natsServerVersions } from '../../support/servers/tools';
 import { useServerVersion } from '../../support/servers/useServerVersion';
 import {
@@ -59,7 +60,7 @@ for (const version of [...natsServerVersions, ...intermediateServerVersions]) {
         await consume(url, 'JOBS', 'worker', 100);
         // A server can stop without saving a position that changed during a flush (`writeState` in filestore.go). The four
         // sequences follow a header of two bytes.
-        const stateFile = join(server.storeDirectory, 'jetstream/$G/streams/JOBS/obs/worker/o.dat');
+        const stateFile = join(streamFolderOf(server.storeDirectory, 'JOBS'), 'obs', 'worker', 'o.dat');
         await eventually(() => assert.deepEqual([...readFileSync(stateFile).subarray(2, 6)], [100, 100, 100, 100]));
         cleanUp(await loseMessageFiles(server, 'JOBS'), (each) => each.stop());
       }
