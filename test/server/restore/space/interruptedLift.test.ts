@@ -145,7 +145,8 @@ for (const version of smallStoreVersions.filter(countsArchive)) {
       onReset = () => store.reserveElsewhere(8);
       const { out } = await tool.run(3, ...buildArguments(source, '--existing', 'replace', '--confirm', 'ORDERS'));
       onReset = undefined;
-      assert.match(out, /Set max_bytes to 12582912 in stream ORDERS.*10047.*--resolve/);
+      assert.match(out, /Set max_bytes to 12582912 in stream ORDERS.*10047/);
+      assert.match(out, /^ {2}jetstream-backup restore --resolve finish --stream ORDERS /m);
       await resolve(1, 'finish');
       await store.reserveElsewhere(1);
       await resolve(0, 'finish');
