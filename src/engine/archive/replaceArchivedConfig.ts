@@ -1,11 +1,10 @@
 import { isBackupError } from '../errors';
 import type { StreamConfig } from '../model';
+import { tarBlockSize } from './bytes/tarBlocks';
 import { S2Decoder } from './s2/s2Stream';
 import { encodeSmallestS2Chunk, s2Header } from './s2/writeS2';
 import { TarReader } from './v1/tarReader';
 import { TarRewriter } from './v1/tarRewriter';
-
-const tarBlockSize = 512;
 
 /**
  * Replaces the stream's configuration at the start of a V1 archive. The rest of the archive can follow unchanged.

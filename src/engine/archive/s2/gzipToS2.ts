@@ -3,11 +3,11 @@ import { pipeline } from 'node:stream/promises';
 import { createGunzip } from 'node:zlib';
 import { messageOf, toBackupError } from '../../errors';
 import { archiveDamagedError, archiveTruncatedError } from '../bytes/archiveErrors';
-import { S2Writer, encodeUncompressedS2Chunk, s2Header } from './writeS2';
+import { tarBlockSize } from '../bytes/tarBlocks';
+import { encodeUncompressedS2Chunk, s2Header, S2Writer } from './writeS2';
 
 /** Maximum number of zero bytes written at a time. */
 const sliceSize = 1024 * 1024;
-const tarBlockSize = 512;
 
 /**
  * Converts a gzip archive, as written by the 2020 preview servers, to an S2 stream that every server accepts. The tar

@@ -3,16 +3,16 @@ import { archiveDamagedError, archiveTruncatedError } from '../bytes/archiveErro
 import { limits } from '../bytes/limits';
 import { decodeBlock, readBlockLength, copyStoredBlock } from './s2Block';
 
-const compressedChunk = 0x00;
-const storedChunk = 0x01;
+export const compressedChunk = 0x00;
+export const storedChunk = 0x01;
 const seekIndexChunk = 0x99;
 const paddingChunk = 0xfe;
 const identifierChunk = 0xff;
 const s2Identifier = 'S2sTwO';
 const snappyIdentifier = 'sNaPpY';
 
-const headerSize = 4;
-const crcSize = 4;
+export const headerSize = 4;
+export const crcSize = 4;
 
 /** Number of compressed bytes passed to the decoder at a time. */
 const sliceSize = 4 * 1024;

@@ -1,11 +1,7 @@
 import { maxVarintBytes, writeVarint } from '../bytes/integers';
 import { loadWasm } from '../bytes/wasm';
 import { crc32c, maskCrc } from './crc32c';
-
-const compressedChunk = 0x00;
-const storedChunk = 0x01;
-const headerSize = 4;
-const crcSize = 4;
+import { compressedChunk, crcSize, headerSize, storedChunk } from './s2Stream';
 
 /** Uncompressed bytes per chunk. Matches the largest chunks that servers write. */
 const sliceSize = 1024 * 1024;

@@ -1,15 +1,14 @@
 import { loadWasm } from '../bytes/wasm';
 import { crc32c, maskCrc } from '../s2/crc32c';
+import { compressedChunk, storedChunk } from '../s2/s2Stream';
+import { s2Header } from '../s2/writeS2';
 import { hashSize } from '../v1/messageBlock';
 
 /** `cmp`, and the number of the S2 algorithm. The uncompressed size and an S2 stream follow. */
 const magic = Buffer.from('cmp\x01', 'latin1');
-const streamIdentifier = Buffer.from('\xff\x06\x00\x00S2sTwO', 'latin1');
 /** Uncompressed size of every chunk but the last, and its encoding at the start of a compressed chunk. */
 const chunkBytes = 1024 * 1024;
 const chunkLengthPrefix = Buffer.of(0x80, 0x80, 0x40);
-const compressedChunk = 0;
-const storedChunk = 1;
 /** A chunk starts with its type, a length of three bytes and a CRC. */
 const chunkHeaderSize = 8;
 /** The decoder's result for valid elements that do not fill the output, as in the last chunk. */
@@ -31,7 +30,7 @@ export function isCompressedBlock(file: Buffer): boolean {
 export function decompressBlock(file: Buffer): Buffer {
   // The checksum of the last record is not compressed.
   const stream = file.subarray(0, Math.max(0, file.length - hashSize));
-  const identifierAt = stream.subarray(0, 32).indexOf(streamIdentifier);
+  const identifierAt = stream.subarray(0, 32).indexOf(s2Header);
   const parts: Uint8Array[] = [];
   let size = 0;
   let failures = 0;
@@ -43,7 +42,7 @@ export function decompressBlock(file: Buffer): Buffer {
     failures += 1;
     return undefined;
   };
-  let damagedFrom = identifierAt < 0 ? 0 : identifierAt + streamIdentifier.length;
+  let damagedFrom = identifierAt < 0 ? 0 : identifierAt + s2Header.length;
   for (let at = damagedFrom; at <= stream.length && size < maxBlockBytes;) {
     const plain = decodeIfIntact(at);
     if (plain === undefined && at < stream.length) {

@@ -2,10 +2,7 @@ import { archiveDamagedError } from '../bytes/archiveErrors';
 import { hash64 } from '../bytes/highwayHash';
 import { ItemReader } from '../bytes/itemReader';
 import { limits } from '../bytes/limits';
-
-const hasHeadersBit = 0x8000_0000;
-const recordHeaderSize = 22;
-const hashSize = 8;
+import { hasHeadersBit, hashSize, recordHeaderSize } from './messageBlock';
 
 /** Rewrites a message block as it streams through, recomputing the checksum of each record with a new key. */
 export class BlockRehasher {

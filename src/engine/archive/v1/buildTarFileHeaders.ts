@@ -1,7 +1,7 @@
 import { Header } from 'tar/header';
 import { Pax } from 'tar/pax';
+import { tarBlockSize } from '../bytes/tarBlocks';
 
-const blockSize = 512;
 /** Maximum path length in the basic tar header. The preceding extended header holds the full path. */
 const maxBasicPathLength = 100;
 
@@ -10,10 +10,10 @@ export function buildTarFileHeaders(path: string, size = 0): Uint8Array[] {
   const extended = new Pax({ path }).encode();
   const basicPath = path.replace(/[^\x20-\x7e]/g, '').slice(0, maxBasicPathLength);
   const header = new Header({ path: basicPath, mode: 0o600, size, type: 'File', uname: 'nats', gname: 'nats' });
-  const block = Buffer.alloc(blockSize);
+  const block = Buffer.alloc(tarBlockSize);
   header.encode(block);
-  const blocks = Array.from({ length: extended.length / blockSize }, (_, index) =>
-    extended.subarray(index * blockSize, (index + 1) * blockSize),
+  const blocks = Array.from({ length: extended.length / tarBlockSize }, (_, index) =>
+    extended.subarray(index * tarBlockSize, (index + 1) * tarBlockSize),
   );
   return [...blocks, block];
 }

@@ -1,10 +1,8 @@
 import { BackupError } from '../../errors';
 import { hashKeys, RunningHash } from '../bytes/highwayHash';
-import { deletedNodeSize, bitmapWordsByVersion } from './streamIndex';
-
-const hashSize = 8;
-/** Maximum length of a varint that Go accepts, in bytes. */
-const maxVarintBytes = 10;
+import { maxVarintBytes } from '../bytes/integers';
+import { hashSize } from './messageBlock';
+import { bitmapWordsByVersion, deletedNodeSize } from './streamIndex';
 
 /** Field type: a varint. Field types are negative; a non-negative value is a number of bytes to skip. */
 const varintField = -1;

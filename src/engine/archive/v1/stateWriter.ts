@@ -1,4 +1,5 @@
 import type { SequencePair } from '../../model';
+import { encodeVarints, maxVarintBytes, splitIntoHalves, writeVarint } from '../bytes/integers';
 
 /** Magic and version bytes at the start of a consumer's `o.dat`. */
 const stateHeader = Uint8Array.of(22, 2);
@@ -7,17 +8,12 @@ const stateHeader = Uint8Array.of(22, 2);
  * pending and redelivered counts.
  */
 const leadingNumberCount = 6;
-/** Maximum length of a varint in bytes. */
-const maxVarintBytes = 10;
 
 /**
  * Builds the `o.dat` of a consumer that has acknowledged all messages up to the given sequences and has none pending.
  */
 export function buildAcknowledgedState({ consumer, stream }: SequencePair): Uint8Array {
-  const writer = new StateWriter(stateHeader);
-  writer.copy(0, stateHeader.length);
-  for (const number of [consumer, stream, consumer, stream, 0n, 0n]) writer.writeVarint(number);
-  return writer.toBytes();
+  return Uint8Array.of(...stateHeader, ...encodeVarints([consumer, stream, consumer, stream, 0n, 0n]));
 }
 
 /** Writes a consumer's `o.dat`, copying parts from an existing one. */
@@ -39,9 +35,7 @@ export class StateWriter {
   }
 
   writeVarint(value: bigint): void {
-    let rest = value;
-    for (; rest > 0x7fn; rest >>= 7n) this.out[this.size++] = Number(rest & 0x7fn) | 0x80;
-    this.out[this.size++] = Number(rest);
+    this.size = writeVarint(this.out, this.size, ...splitIntoHalves(value));
   }
 
   toBytes(): Uint8Array {

@@ -4,13 +4,13 @@ import { fromZigzag, VarintReader } from '../bytes/integers';
 import { ItemReader } from '../bytes/itemReader';
 import { highestSequence, limits, requireWithinLimit } from '../bytes/limits';
 import { SequenceSet } from '../bytes/sequenceSet';
+import { hashSize } from './messageBlock';
 
 const magic = 11;
 /**
  * Newest known index version. Server 2.10 writes version 1, 2.11 writes 2, 2.12 writes 3, and 2.14 and 2.15 write 4.
  */
 const newestVersion = 4;
-const hashSize = 8;
 /**
  * Upper bound in bytes for any buffered item: the header, a block entry of up to nine numbers, or a node of a deleted
  * set.

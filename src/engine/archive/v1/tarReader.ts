@@ -1,9 +1,9 @@
 import { Header } from 'tar/header';
 import { archiveDamagedError, archiveTruncatedError } from '../bytes/archiveErrors';
 import { limits, requireWithinLimit } from '../bytes/limits';
+import { tarBlockSize } from '../bytes/tarBlocks';
 
-const blockSize = 512;
-const zeroBlock = Buffer.alloc(blockSize);
+const zeroBlock = Buffer.alloc(tarBlockSize);
 
 /** Receives the contents of one file. */
 export interface FileSink {
@@ -23,7 +23,7 @@ type OpenFile = (path: string, size: number) => FileSink;
 export class TarReader {
   /** Offset in the tar of the bytes being read. During a file's first `write`, this is the offset of its contents. */
   position = 0;
-  private readonly block = Buffer.alloc(blockSize);
+  private readonly block = Buffer.alloc(tarBlockSize);
   private blockBytes = 0;
   private extendedHeader: ExtendedHeader | undefined;
   private paxText: Buffer | undefined;
@@ -98,10 +98,10 @@ export class TarReader {
 
   private consumeHeaderBlock(bytes: Uint8Array, position: number): number {
     if (this.zeroBlocks === 2) throw archiveDamagedError('there are bytes after the end of the tar');
-    const consumedBytes = Math.min(blockSize - this.blockBytes, bytes.length - position);
+    const consumedBytes = Math.min(tarBlockSize - this.blockBytes, bytes.length - position);
     this.block.set(bytes.subarray(position, position + consumedBytes), this.blockBytes);
     this.blockBytes += consumedBytes;
-    if (this.blockBytes < blockSize) return consumedBytes;
+    if (this.blockBytes < tarBlockSize) return consumedBytes;
     this.blockBytes = 0;
     this.onBlock(this.block);
     if (this.paxText === undefined) this.readHeader();
@@ -143,12 +143,12 @@ export class TarReader {
     this.path = path;
     this.sink = this.openFile(path, size);
     this.fileBytesLeft = size;
-    this.paddingLeft = (blockSize - (size % blockSize)) % blockSize;
+    this.paddingLeft = (tarBlockSize - (size % tarBlockSize)) % tarBlockSize;
     if (size === 0) this.endFile();
   }
 
   private appendPaxBlock(text: Buffer): void {
-    const count = Math.min(blockSize, text.length - this.paxBytes);
+    const count = Math.min(tarBlockSize, text.length - this.paxBytes);
     this.block.copy(text, this.paxBytes, 0, count);
     this.paxBytes += count;
     if (this.paxBytes === text.length) this.finishPaxHeader(text);

@@ -5,14 +5,14 @@ import { archiveDamagedError } from '../bytes/archiveErrors';
 import { hash64, hashKeys, RunningHash } from '../bytes/highwayHash';
 import { limits } from '../bytes/limits';
 import { parseObject } from '../bytes/metaFile';
+import { createTarPadding } from '../bytes/tarBlocks';
+import { BlockRehasher } from './blockRehasher';
 import { buildTarFileHeaders } from './buildTarFileHeaders';
 import { createBufferingSink, createDiscardingSink } from './fileSinks';
-import { BlockRehasher } from './blockRehasher';
+import { hashSize } from './messageBlock';
 import { buildAcknowledgedState } from './stateWriter';
 import { TarReader, type FileSink } from './tarReader';
 
-const tarBlockSize = 512;
-const hashSize = 8;
 /**
  * Number of values before the checksum in an `N.idx`: version, messages, bytes, first and last sequence with their
  * timestamps, and deletes.
@@ -129,7 +129,7 @@ export class TarRewriter {
       );
     }
     headers.forEach(this.write);
-    return { write: this.write, end: () => this.writePadding(size) };
+    return { write: this.write, end: () => this.write(createTarPadding(size)) };
   }
 
   private rewriteStreamMeta(meta: JsonObject): JsonObject {
@@ -182,7 +182,7 @@ export class TarRewriter {
       write: (bytes) => block.take(bytes),
       end: () => {
         this.lastBlockChecksum = block.finish();
-        this.writePadding(size);
+        this.write(createTarPadding(size));
       },
     };
   }
@@ -237,7 +237,7 @@ export class TarRewriter {
         hash.append(trailer.subarray(0, hashSize));
         trailer.set(hash.digest(), hashSize);
         this.write(trailer);
-        this.writePadding(size);
+        this.write(createTarPadding(size));
       },
     };
   }
@@ -256,11 +256,7 @@ export class TarRewriter {
     if (last !== undefined) setSize(Buffer.from(last.buffer, last.byteOffset, last.length), bytes.length);
     headers.forEach(this.write);
     this.write(bytes);
-    this.writePadding(bytes.length);
-  }
-
-  private writePadding(size: number): void {
-    this.write(new Uint8Array((tarBlockSize - (size % tarBlockSize)) % tarBlockSize));
+    this.write(createTarPadding(bytes.length));
   }
 }
 

@@ -3,7 +3,7 @@ import { isObject } from '../../util/isObject';
 import { stringifyJson } from '../../util/json/losslessJson';
 import { archiveTruncatedError } from '../bytes/archiveErrors';
 import type { ArchivedConsumer } from '../bytes/consumerState';
-import { VarintReader } from '../bytes/integers';
+import { encodeVarints, VarintReader } from '../bytes/integers';
 import { limits, requireWithinLimit } from '../bytes/limits';
 import { parseObject } from '../bytes/metaFile';
 import { encodeConsumerStateJson } from './consumerStateJson';
@@ -93,7 +93,7 @@ export class ConsumerRewriter {
     const data = this.convertEntryData(buffered.subarray(dataOffset, end));
     [
       buffered.subarray(0, sizeOffset),
-      encodeVarint(data.length),
+      encodeVarints([BigInt(data.length)]),
       buffered.subarray(nameOffset, dataOffset),
       data,
     ].forEach(this.write);
@@ -104,8 +104,8 @@ export class ConsumerRewriter {
     const entryName = Buffer.from(consumerPrefix + name);
     const data = Buffer.from(stringifyJson({ config, state: encodeConsumerStateJson(state) }));
     // The entry has no time, sequence or headers.
-    const header = [entryName.length, 0, 0, 0, data.length].map(encodeVarint);
-    [...header, entryName, data].forEach(this.write);
+    const header = encodeVarints([entryName.length, 0, 0, 0, data.length].map(BigInt));
+    [header, entryName, data].forEach(this.write);
   }
 
   private convertEntryData(data: Uint8Array): Uint8Array {
@@ -122,11 +122,4 @@ export class ConsumerRewriter {
     if (changedFields === undefined) return data;
     return Buffer.from(stringifyJson({ ...json, config: { ...config, ...changedFields } }));
   }
-}
-
-function encodeVarint(value: number): Uint8Array {
-  const bytes: number[] = [];
-  let rest = value;
-  for (; rest >= 0x80; rest >>>= 7) bytes.push((rest & 0x7f) | 0x80);
-  return Uint8Array.of(...bytes, rest);
 }

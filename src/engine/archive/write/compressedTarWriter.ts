@@ -1,14 +1,13 @@
 import { stringifyJson } from '../../util/json/losslessJson';
 import type { ArchivedConsumer } from '../bytes/consumerState';
 import { hash64, hashKeys } from '../bytes/highwayHash';
+import { createTarPadding, tarBlockSize } from '../bytes/tarBlocks';
 import type { ReusableBlock } from '../messages/reusableBlocks';
 import type { S2Writer } from '../s2/writeS2';
 import { buildTarFileHeaders } from '../v1/buildTarFileHeaders';
 import { encodeConsumerState } from '../v1/consumerStateFile';
 import { appendBlock, createCompressor } from './compressor';
 import type { WriteBytes } from './streamContent';
-
-const tarBlockSize = 512;
 
 /** Writes the files of a V1 archive as an S2-compressed tar stream. */
 export class CompressedTarWriter {
@@ -33,14 +32,14 @@ export class CompressedTarWriter {
   }
 
   writeFile(path: string, bytes: Uint8Array): void {
-    for (const part of [...buildTarFileHeaders(path, bytes.length), bytes, paddingFor(bytes.length)])
+    for (const part of [...buildTarFileHeaders(path, bytes.length), bytes, createTarPadding(bytes.length)])
       this.s2.write(part);
   }
 
   async copyBlock(block: ReusableBlock): Promise<void> {
     for (const header of buildTarFileHeaders(`msgs/${block.number}.blk`, block.size)) this.s2.write(header);
     await appendBlock(block, this.s2, this.write);
-    this.s2.write(paddingFor(block.size));
+    this.s2.write(createTarPadding(block.size));
   }
 
   /** Writes the buffered bytes without ending the tar. */
@@ -52,8 +51,4 @@ export class CompressedTarWriter {
     this.s2.write(new Uint8Array(2 * tarBlockSize));
     this.flush();
   }
-}
-
-function paddingFor(size: number): Uint8Array {
-  return new Uint8Array(-size & (tarBlockSize - 1));
 }
