@@ -14,6 +14,8 @@ export const serverCodes = {
   streamExists: 10058,
   streamNotFound: 10059,
   consumerNotFound: 10014,
+  /** An update names a consumer that does not exist. */
+  consumerDoesNotExist: 10149,
   noMessage: 10037,
   /** A publish expected another last sequence. Servers use the second code if a competing publish is in flight. */
   wrongLastSequence: 10071,
@@ -71,6 +73,27 @@ export async function apiRequest(
     throw invalidJsonError(operation, cause);
   });
   return throwIfErrorReply(objectOf(reply), operation);
+}
+
+/**
+ * Requests a stored message. Returns undefined if no message matches the query.
+ *
+ * @throws BackupError as {@link apiRequest}
+ */
+export async function requestMessage(
+  connection: ServerConnection,
+  stream: string,
+  operation: string,
+  query: JsonObject,
+  timeoutMs?: number,
+): Promise<JsonObject | undefined> {
+  try {
+    const reply = await apiRequest(connection, ['STREAM', 'MSG', 'GET', stream], operation, query, timeoutMs);
+    return objectOf(reply['message']);
+  } catch (error) {
+    if (toBackupError(error).serverCode === serverCodes.noMessage) return undefined;
+    throw error;
+  }
 }
 
 /**

@@ -11,9 +11,6 @@ import { toNatsError } from '../connection/requestErrors';
 /** The server's validation result for a configuration that is not applied. */
 export type DryRunResult = { valid: true } | ({ valid: false } & ApiRejection);
 
-/** Error code for an update of a consumer that does not exist. */
-const consumerDoesNotExistCode = 10149;
-
 /**
  * Checks whether the server accepts a stream configuration, without creating or changing anything. The request is an
  * update of a nonexistent stream, so it has no effect regardless of its body. Servers 2.9 to 2.15 validate the body as
@@ -86,7 +83,7 @@ export async function dryRunConsumer(api: JetStreamApi, stream: string, config: 
   const body = { stream_name: stream, config: renamedConfig, action: 'update' };
   return toDryRunResult(
     await requestExpectingRejection(api.connection, tokens, operation, body),
-    consumerDoesNotExistCode,
+    serverCodes.consumerDoesNotExist,
     operation,
   );
 }

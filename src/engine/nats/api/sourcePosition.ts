@@ -1,6 +1,5 @@
-import { isBackupError } from '../../errors';
 import type { ArchiveSummary, JsonObject, SourcePosition, StreamInfo } from '../../model';
-import { apiRequest, serverCodes } from './apiRequest';
+import { apiRequest, requestMessage } from './apiRequest';
 import type { JetStreamApi } from './jetstreamApi';
 import { canReadMessages } from './leafNodeLimits';
 import { bigintOf, listOf, objectOf, textOf } from './replies';
@@ -86,15 +85,9 @@ function storedSubjectsOf(source: JsonObject, subjects: readonly string[]): read
 /** Reads the `Nats-Stream-Source` header of the last message on a subject. */
 async function readLastSourceHeader(api: JetStreamApi, stream: string, subject: string): Promise<string> {
   const operation = `Reading the last message of ${stream}`;
-  try {
-    const tokens = ['STREAM', 'MSG', 'GET', stream];
-    const reply = await apiRequest(api.connection, tokens, operation, { last_by_subj: subject });
-    const headers = Buffer.from(textOf(objectOf(reply['message'])['hdrs']), 'base64').toString();
-    return /^Nats-Stream-Source: *(.*?)\r?$/im.exec(headers)?.[1] ?? '';
-  } catch (error) {
-    if (isBackupError(error) && error.serverCode === serverCodes.noMessage) return '';
-    throw error;
-  }
+  const message = await requestMessage(api.connection, stream, operation, { last_by_subj: subject });
+  const headers = Buffer.from(textOf(message?.['hdrs']), 'base64').toString();
+  return /^Nats-Stream-Source: *(.*?)\r?$/im.exec(headers)?.[1] ?? '';
 }
 
 /**

@@ -1,15 +1,12 @@
-import { BackupError, isBackupError } from '../../errors';
+import { BackupError } from '../../errors';
 import type { JsonObject, StreamInfo } from '../../model';
 import { countOf } from '../../util/text/format';
 import type { ServerConnection } from '../connection/serverConnection';
-import { apiRequest } from './apiRequest';
+import { apiRequest, requestMessage } from './apiRequest';
 import type { JetStreamApi } from './jetstreamApi';
 import { assertCanReadMessages, maxSubjectBytes, safeReplyBytes } from './leafNodeLimits';
 import { measureReplyBytes } from './measureReplyBytes';
 import { bigintOf, listOf, numberOf, objectOf, textOf } from './replies';
-
-/** The server's `err_code` if there is no message at or above a sequence. */
-const noMessageErrorCode = 10037;
 
 /** Maximum number of requests for reading a stream's subjects across a leaf node connection. */
 const maxSubjectRequests = 16;
@@ -132,19 +129,8 @@ export async function findFirstMessageFrom(
   await assertCanReadMessages(api, info);
   const stream = info.config.name;
   const body = { seq: sequence, next_by_subj: '>' };
-  try {
-    const reply = await apiRequest(
-      api.connection,
-      ['STREAM', 'MSG', 'GET', stream],
-      `Reading a message of ${stream}`,
-      body,
-    );
-    const message = objectOf(reply['message']);
-    return { sequence: bigintOf(message['seq']), time: textOf(message['time']) };
-  } catch (error) {
-    if (isBackupError(error) && error.serverCode === noMessageErrorCode) return undefined;
-    throw error;
-  }
+  const message = await requestMessage(api.connection, stream, `Reading a message of ${stream}`, body);
+  return message && { sequence: bigintOf(message['seq']), time: textOf(message['time']) };
 }
 
 /**

@@ -1,11 +1,10 @@
 import { createHash } from 'node:crypto';
-import { isBackupError } from '../../errors';
 import type { StreamInfo } from '../../model';
 import { parseTimeToNanoseconds } from '../../util/serverTime';
-import { apiRequest, serverCodes } from './apiRequest';
+import { requestMessage } from './apiRequest';
 import type { JetStreamApi } from './jetstreamApi';
 import { assertCanReadMessages, canReadMessages } from './leafNodeLimits';
-import { bigintOf, objectOf } from './replies';
+import { bigintOf } from './replies';
 
 const base62Digits = '0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz';
 
@@ -43,14 +42,9 @@ export async function findFirstSequenceSince(api: JetStreamApi, stream: StreamIn
     if (config.retention === 'limits') return await findConsumerStart(api, config.name, time);
   }
   await assertCanReadMessages(api, stream);
-  const tokens = ['STREAM', 'MSG', 'GET', config.name];
-  try {
-    const reply = await apiRequest(api.connection, tokens, `Reading a message of ${config.name}`, { start_time: time });
-    return bigintOf(objectOf(reply['message'])['seq']);
-  } catch (error) {
-    if (isBackupError(error) && error.serverCode === serverCodes.noMessage) return state.lastSeq + 1n;
-    throw error;
-  }
+  const operation = `Reading a message of ${config.name}`;
+  const message = await requestMessage(api.connection, config.name, operation, { start_time: time });
+  return message === undefined ? state.lastSeq + 1n : bigintOf(message['seq']);
 }
 
 /** Returns the sequence at which a new consumer starts for a time. The server deletes that consumer after a second. */

@@ -1,12 +1,12 @@
-import { BackupError, isBackupError } from '../../errors';
-import { mostShownOfBody, type StoredMessage } from '../../results/messageResults';
+import { BackupError } from '../../errors';
 import type { JsonObject } from '../../model';
+import { mostShownOfBody, type StoredMessage } from '../../results/messageResults';
 import { readMessageHeaders } from '../../util/messageHeaders';
 import { isServerTime } from '../../util/serverTime';
-import type { ServerConnection } from '../connection/serverConnection';
-import { apiRequest, serverCodes } from '../api/apiRequest';
+import { requestMessage } from '../api/apiRequest';
 import type { JetStreamApi } from '../api/jetstreamApi';
-import { bigintOf, objectOf, textOf } from '../api/replies';
+import { bigintOf, textOf } from '../api/replies';
+import type { ServerConnection } from '../connection/serverConnection';
 
 /** A stored message with its exact bytes. */
 export interface RawMessage {
@@ -55,17 +55,12 @@ export async function readNextRawMessage(
   // The server treats sequence 0 as a request without a sequence.
   const seq = from > 0n ? from : 1n;
   const operation = `Reading messages of stream ${stream}`;
-  try {
-    const tokens = ['STREAM', 'MSG', 'GET', stream];
-    const reply = await apiRequest(connection, tokens, operation, { seq, next_by_subj: subject }, timeoutMs);
-    const message = toRawMessage(objectOf(reply['message']));
-    // A lower sequence would send the caller's search into an endless loop.
-    if (message.seq >= seq && isServerTime(message.time)) return message;
-    throw new BackupError('serverError', `${operation}: the reply is not a valid message at or after sequence ${seq}.`);
-  } catch (error) {
-    if (isBackupError(error) && error.serverCode === serverCodes.noMessage) return undefined;
-    throw error;
-  }
+  const reply = await requestMessage(connection, stream, operation, { seq, next_by_subj: subject }, timeoutMs);
+  if (reply === undefined) return undefined;
+  const message = toRawMessage(reply);
+  // A lower sequence would send the caller's search into an endless loop.
+  if (message.seq >= seq && isServerTime(message.time)) return message;
+  throw new BackupError('serverError', `${operation}: the reply is not a valid message at or after sequence ${seq}.`);
 }
 
 /**
@@ -80,17 +75,12 @@ export async function readLastRawMessage(
   subject: string,
   timeoutMs?: number,
 ): Promise<RawMessage | undefined> {
-  const tokens = ['STREAM', 'MSG', 'GET', stream];
   const operation = `Reading messages of stream ${stream}`;
-  try {
-    const reply = await apiRequest(connection, tokens, operation, { last_by_subj: subject }, timeoutMs);
-    const message = toRawMessage(objectOf(reply['message']));
-    if (message.seq > 0n && isServerTime(message.time)) return message;
-    throw new BackupError('serverError', `${operation}: the reply is not a valid message.`);
-  } catch (error) {
-    if (isBackupError(error) && error.serverCode === serverCodes.noMessage) return undefined;
-    throw error;
-  }
+  const reply = await requestMessage(connection, stream, operation, { last_by_subj: subject }, timeoutMs);
+  if (reply === undefined) return undefined;
+  const message = toRawMessage(reply);
+  if (message.seq > 0n && isServerTime(message.time)) return message;
+  throw new BackupError('serverError', `${operation}: the reply is not a valid message.`);
 }
 
 function toRawMessage(message: JsonObject): RawMessage {
